@@ -217,10 +217,11 @@ link::Link::ClientSide client(const crypto::ClusterKeys &keys, quint16 port)
 
 void failOnLoss(link::Link *link, const bool &isExpected)
 {
-    QObject::connect(link, &link::Link::lost, link, [&isExpected](const link::Ending &ending) {
-        if (!isExpected)
-            qFatal("the link was lost: %s", qUtf8Printable(ending.text()));
-    });
+    QObject::connect(
+        link, &link::Link::lost, link, [&isExpected](const link::Disconnection &ending) {
+            if (!isExpected)
+                qFatal("the link was lost: %s", qUtf8Printable(ending.text()));
+        });
 }
 
 void measureLinkRoundTrip(Extent extent, const crypto::ClusterKeys &keys, quint16 port)

@@ -1,5 +1,5 @@
-# Two wings on one ground. Each folder is a target; its include path is clustd-core/, its reach is what it links.
-# Left, what decides and acts: guard, election, yaml -> drivers -> config. Right, what speaks: crypto -> wire -> link -> control.
+# Each folder is a target; its include path is clustd-core/, its reach is what it links.
+# What decides and acts: guard, election, yaml -> drivers -> config. What communicates: crypto -> wire -> link -> control.
 
 add_library(clustd_pch STATIC util/precompiled.cpp)
 target_link_libraries(clustd_pch PRIVATE Qt6::Core clustd_warnings clustd_qt_rules)

@@ -26,7 +26,7 @@ add_library(clustd_daemon STATIC
     demo/service_probe.cpp
     output.cpp
     plan_directory.cpp
-    process_place.cpp
+    process_context.cpp
     process_tree.cpp
     reader_watch.cpp
     runner/control_socket.cpp

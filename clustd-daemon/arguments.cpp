@@ -3,6 +3,8 @@
 #include "config/instance.h"
 #include "control/request_limits.h"
 #include "output.h"
+#include "util/duration_text.h"
+#include "util/words.h"
 
 namespace clustd::daemon {
 

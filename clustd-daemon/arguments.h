@@ -1,9 +1,9 @@
 #pragma once
 
 #include "commands/command.h"
+#include "util/duration_text.h"
 #include "util/error.h"
 #include "util/result.h"
-#include "util/words.h"
 
 #include <QCommandLineParser>
 #include <QStringList>

@@ -1,6 +1,6 @@
 #include "command_line.h"
 
-#include "util/visible.h"
+#include "util/escaped_text.h"
 #include "util/words.h"
 #include "version.h"
 

@@ -1,6 +1,6 @@
 #include "logging.h"
 
-#include "util/visible.h"
+#include "util/escaped_text.h"
 
 #include <QLoggingCategory>
 #include <QTime>

@@ -2,7 +2,7 @@
 #include "commands/command_table.h"
 #include "logging.h"
 #include "output.h"
-#include "process_place.h"
+#include "process_context.h"
 #include "util/process_start.h"
 #include "version.h"
 

@@ -3,7 +3,7 @@
 #include "arguments.h"
 #include "control/control_api.h"
 #include "reader_watch.h"
-#include "util/visible.h"
+#include "util/escaped_text.h"
 
 #include <QJsonDocument>
 

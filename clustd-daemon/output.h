@@ -10,7 +10,7 @@
 namespace clustd::daemon {
 
 /// Writes @p text and flushes, so that a pipe sees it at once. What a terminal would obey is
-/// spelled out (util/visible.h), here and below. Thread: main.
+/// spelled out (util/escaped_text.h), here and below. Thread: main.
 void printOut(const QString &text);
 
 /// One JSON object on one line, or indented for a person at a terminal.

@@ -4,6 +4,7 @@
 #include "config/config_text.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/read_drivers.h"
+#include "util/duration_text.h"
 #include "util/words.h"
 #include "yaml/key_report.h"
 

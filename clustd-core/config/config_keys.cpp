@@ -1,7 +1,7 @@
 #include "config/config_keys.h"
 
 #include "config/config_text.h"
-#include "util/words.h"
+#include "util/duration_text.h"
 
 namespace clustd::config {
 namespace {

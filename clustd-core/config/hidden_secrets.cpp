@@ -1,6 +1,6 @@
 #include "config/hidden_secrets.h"
 
-#include "util/visible.h"
+#include "util/escaped_text.h"
 #include "util/words.h"
 #include "yaml/section.h"
 

@@ -1,6 +1,7 @@
 #include "config/addresses.h"
 #include "config/config_text.h"
 #include "config/sections.h"
+#include "util/duration_text.h"
 #include "util/secret_form.h"
 #include "util/trusted_file.h"
 

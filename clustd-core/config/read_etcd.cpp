@@ -1,7 +1,7 @@
 // cluster.etcd: the servers that decide, and what opens them.
 
 #include "config/sections.h"
-#include "util/bracketed.h"
+#include "util/ipv6_brackets.h"
 #include "util/trusted_file.h"
 
 #include <QHostAddress>

@@ -1,7 +1,7 @@
 #include "config/addresses.h"
 #include "config/sections.h"
 #include "drivers/contract/secret_file.h"
-#include "util/bracketed.h"
+#include "util/ipv6_brackets.h"
 
 #include <QFileInfo>
 

@@ -1,7 +1,7 @@
 #include "control/access.h"
 
 #include "control/printable.h"
-#include "util/bracketed.h"
+#include "util/ipv6_brackets.h"
 #include "util/trusted_file.h"
 
 #include <QFile>

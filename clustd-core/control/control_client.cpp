@@ -28,7 +28,8 @@ constexpr auto kRedialLongest = 5000ms;
 constexpr int kBusyTriesMax = 5;
 constexpr auto kBusyPause = 50ms;
 
-Error lostError(const QUrl &uri, const link::Ending &ending, bool wasUp, crypto::PeerRole ownRole)
+Error lostError(
+    const QUrl &uri, const link::Disconnection &ending, bool wasUp, crypto::PeerRole ownRole)
 {
     Error error{ErrorCode::Unreachable, uri.toString(), ending.text(), {}};
     if (!ending.reason) {
@@ -230,7 +231,7 @@ void ControlClient::onUp(const QString &server)
     Q_EMIT up(m_server, isOther);
 }
 
-void ControlClient::onLost(const link::Ending &ending)
+void ControlClient::onLost(const link::Disconnection &ending)
 {
     const link::Link &lost = *std::exchange(m_link, nullptr);
     const bool wasUp = !m_server.isEmpty();

@@ -21,7 +21,7 @@
 
 namespace clustd::link {
 class Link;
-struct Ending;
+struct Disconnection;
 } // namespace clustd::link
 
 namespace clustd::control {
@@ -106,7 +106,7 @@ private:
     void dialHere();
     bool send(const wire::Content &content);
     void onUp(const QString &server);
-    void onLost(const link::Ending &ending);
+    void onLost(const link::Disconnection &ending);
     void tryNext(const Error &why);
     void onReceived(const wire::Content &content);
     void onEvent(const wire::ClientEvent &event);

@@ -1,6 +1,6 @@
 #include "control/printable.h"
 
-#include "util/visible.h"
+#include "util/escaped_text.h"
 
 namespace clustd::control {
 

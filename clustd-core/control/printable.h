@@ -4,8 +4,8 @@
 
 namespace clustd::control {
 
-/// Other people's words in a column or a cell, see dotted() in util/visible.h. Names and reasons
-/// were chosen by somebody else. Thread: any.
+/// Other people's words in a column or a cell, see dotted() in util/escaped_text.h. Names and
+/// reasons were chosen by somebody else. Thread: any.
 [[nodiscard]] QString printable(const QString &text);
 
 } // namespace clustd::control

@@ -1,5 +1,5 @@
 #include "control/control_api.h"
-#include "control/event_kind.h"
+#include "control/event_names.h"
 #include "control/row_codec.h"
 
 namespace clustd::control {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/service_gaps.h"
+#include "control/downtime.h"
 #include "control/story.h"
 
 #include <QHash>
@@ -38,7 +38,7 @@ private:
     /// All that the next event depends on, beside the stories themselves.
     struct State
     {
-        ServiceGaps gaps;
+        Downtime gaps;
         std::uint64_t term = 0; ///< Of the newest change of role that is complete
         QHash<QString, std::int64_t> downSince; ///< Machines that a closed story left unreachable
         std::vector<std::uint32_t> open; ///< Stories that may go on, the oldest first

@@ -1,5 +1,6 @@
 #include "control/story.h"
 #include "control/text_table.h"
+#include "util/duration_text.h"
 
 #include <array>
 #include <cmath>

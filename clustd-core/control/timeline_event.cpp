@@ -1,6 +1,6 @@
 #include "control/timeline_event.h"
 
-#include "control/event_kind.h"
+#include "control/event_names.h"
 
 #include <QDateTime>
 

@@ -2,6 +2,7 @@
 
 #include "drivers/chain/fence_plan_of.h"
 #include "drivers/chain/readiness.h"
+#include "util/duration_text.h"
 #include "util/words.h"
 
 #include <QHash>
@@ -186,9 +187,10 @@ void checkFences(const std::vector<DriverConfig> &drivers, const Site &site,
 void checkAddresses(
     const DriverConfig &driver, const QStringList &hosts, const yaml::KeyReport &report)
 {
-    for (const Owned &one : driver.type->owned(driver.own)) {
+    for (const ExclusiveResource &one : driver.type->owned(driver.own)) {
         const auto isOwnOf = [&one](const QString &host) {
-            return one.kind == Owned::Kind::Address && ownedAddress(host, {}).isSame(one);
+            return one.kind == ExclusiveResource::Kind::Address
+                && ownedAddress(host, {}).isSame(one);
         };
         if (std::any_of(hosts.begin(), hosts.end(), isOwnOf))
             report.fault(one.key,

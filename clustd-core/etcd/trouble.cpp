@@ -1,6 +1,6 @@
 #include "etcd/trouble.h"
 
-#include "util/visible.h"
+#include "util/escaped_text.h"
 
 #include <QJsonDocument>
 #include <QNetworkReply>

@@ -19,7 +19,7 @@ add_library(clustd_guard STATIC
     lease_page.cpp
     passed_descriptor.cpp
     plan_file.cpp
-    processes.cpp
+    process_scan.cpp
     realtime.cpp
     watchdog.cpp)
 target_link_libraries(clustd_guard PUBLIC clustd_std PRIVATE clustd_warnings)

@@ -1,6 +1,6 @@
 #include "guard/fence_plan.h"
 
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 #include "util/bytes.h"
 #include "util/ip_prefix.h"
 

@@ -3,7 +3,7 @@
 #include "guard/addresses.h"
 #include "guard/guard_log.h"
 #include "guard/plan_file.h"
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 #include "util/process_start.h"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 #include "guard/guard_log.h"
 #include "guard/last_resort.h"
 #include "guard/passed_descriptor.h"
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 #include "guard/realtime.h"
 #include "guard/timespec.h"
 #include "util/clock.h"

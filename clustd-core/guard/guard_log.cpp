@@ -1,6 +1,6 @@
 #include "guard/guard_log.h"
 
-#include "util/obeyed.h"
+#include "util/control_characters.h"
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 #include "guard/guard_loop.h"
 
 #include "guard/guard_log.h"
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 #include "guard/realtime.h"
 #include "guard/timespec.h"
 #include "util/clock.h"

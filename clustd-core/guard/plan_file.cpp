@@ -1,7 +1,7 @@
 #include "guard/plan_file.h"
 
 #include "guard/guard_log.h"
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 #include "util/bytes.h"
 #include "util/clock.h"
 

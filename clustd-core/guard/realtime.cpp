@@ -1,8 +1,8 @@
 #include "guard/realtime.h"
 
 #include "guard/guard_log.h"
-#include "guard/processes.h"
-#include "util/startup_pages.h"
+#include "guard/process_scan.h"
+#include "util/release_startup_memory.h"
 
 #include <array>
 #include <cstdio>

@@ -1,7 +1,7 @@
 #include "guard/runner_child.h"
 
 #include "guard/guard_log.h"
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 
 #include <array>
 #include <cstdio>

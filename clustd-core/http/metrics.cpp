@@ -1,6 +1,6 @@
 #include "http/metrics.h"
 
-#include "control/event_kind.h"
+#include "control/event_names.h"
 
 #include <algorithm>
 #include <array>

@@ -2,7 +2,7 @@
 
 #include "link/address.h"
 #include "link/limits.h"
-#include "link/segments.h"
+#include "link/tcp_socket.h"
 
 #include <QHostInfo>
 #include <QNetworkProxy>
@@ -199,7 +199,7 @@ void ConnectionRace::drop(Attempt &attempt)
     socket->deleteLater();
 }
 
-void ConnectionRace::lose(const Ending &ending)
+void ConnectionRace::lose(const Disconnection &ending)
 {
     m_isOver = true;
     m_timer.stop();

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "link/ending.h"
+#include "link/disconnection.h"
 #include "util/clock.h"
 
 #include <QHostAddress>
@@ -47,7 +47,7 @@ Q_SIGNALS:
     /// @p socket is a child of the race: the receiver takes it over at once, since its first
     /// message may follow in the same turn. @p timeLeft of what a handshake may take.
     void won(QWebSocket *socket, clustd::Duration timeLeft);
-    void lost(const clustd::link::Ending &ending);
+    void lost(const clustd::link::Disconnection &ending);
 
 private:
     struct Attempt;
@@ -60,7 +60,7 @@ private:
     void onUpgraded(Attempt &attempt);
     void onFailed(Attempt &attempt, const QString &why);
     static void drop(Attempt &attempt);
-    void lose(const Ending &ending);
+    void lose(const Disconnection &ending);
 
     const QUrl m_uri;
     const Clock &m_clock;

@@ -62,12 +62,13 @@ void Dialer::dial()
     m_link = new Link(std::move(self), m_gatekeeper, m_clock, this);
     Link *link = m_link;
     // First of all receivers, so that whoever asks in its own slot finds no link here any more.
-    connect(link, &Link::lost, this, [this, link](const Ending &ending) { onLost(link, ending); });
+    connect(link, &Link::lost, this,
+        [this, link](const Disconnection &ending) { onLost(link, ending); });
     Q_EMIT linkMade(link);
     link->start();
 }
 
-void Dialer::onLost(Link *link, const Ending &ending)
+void Dialer::onLost(Link *link, const Disconnection &ending)
 {
     m_link.clear();
     const bool wasUp = link->upSince() != Instant{};

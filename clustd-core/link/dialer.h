@@ -59,7 +59,7 @@ Q_SIGNALS:
 
 private:
     void dial();
-    void onLost(Link *link, const Ending &ending);
+    void onLost(Link *link, const Disconnection &ending);
 
     Settings m_settings;
     Gatekeeper *m_gatekeeper;

@@ -34,7 +34,7 @@ inline constexpr int kUnauthenticatedMaxPerMachine
 inline constexpr int kUnauthenticatedMaxLocal = 128;
 inline constexpr int kAcceptedPerTurn = 8;
 
-// Of one client, over all its connections (see Allowance). A socket hands over all that it has in
+// Of one client, over all its connections (see RateLimit). A socket hands over all that it has in
 // one turn of the event loop, so what may come at once is also what a heartbeat may have to wait
 // for.
 /// Handshakes; each costs a fraction of a millisecond of the thread that decides.

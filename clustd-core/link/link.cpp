@@ -2,7 +2,7 @@
 
 #include "link/address.h"
 #include "link/connection_race.h"
-#include "link/received_bytes.h"
+#include "link/tcp_socket.h"
 #include "util/assert.h"
 #include "util/log_categories.h"
 #include "wire/codec.h"

@@ -1,10 +1,10 @@
 #pragma once
 
 #include "crypto/handshake.h"
-#include "link/allowance.h"
-#include "link/ending.h"
+#include "link/disconnection.h"
 #include "link/limits.h"
 #include "link/ping_meter.h"
+#include "link/rate_limit.h"
 #include "util/clock.h"
 #include "wire/messages.h"
 #include "wire/sealed_channel.h"
@@ -93,7 +93,7 @@ public:
 
     /// The gatekeeper's yes.
     /// @param allowance of a client, shared with its other links; null: it may send what it likes.
-    void admit(const Liveness &liveness, std::shared_ptr<Allowance> allowance = {});
+    void admit(const Liveness &liveness, std::shared_ptr<RateLimit> allowance = {});
     /// The gatekeeper's no, or an orderly end: bye if the link is up, a close frame, and an abort
     /// if that takes long.
     /// @param why for people; goes into the bye.
@@ -138,7 +138,7 @@ Q_SIGNALS:
     /// All but Ready, Bye, Ping and Pong, which are answered here. @p at was read after the read
     /// returned (T1).
     void received(const clustd::wire::Content &content, clustd::Instant at);
-    void lost(const clustd::link::Ending &ending);
+    void lost(const clustd::link::Disconnection &ending);
 
 private:
     enum class Stage { Connecting, Handshake, Judging, Frame0, Up, Closing, Lost };
@@ -196,13 +196,13 @@ private:
     PingMeter m_meter;
     Instant m_upSince{};
     Instant m_lastOpened{};
-    std::shared_ptr<Allowance> m_allowance;
+    std::shared_ptr<RateLimit> m_allowance;
     quint64 m_received = 0; ///< Bytes since the upgrade
     quint64 m_receivedBefore = 0; ///< Those of the upgrade
     QTimer m_deadline; ///< Of the handshake, then of silence, then of closing
     Instant m_deadlineDue{};
     QTimer m_ping;
-    Ending m_ending;
+    Disconnection m_ending;
 };
 
 } // namespace clustd::link

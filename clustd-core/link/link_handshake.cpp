@@ -34,7 +34,7 @@ void Link::connectToHost()
 {
     m_race = new ConnectionRace(m_client->uri, m_clock, this);
     connect(m_race, &ConnectionRace::won, this, &Link::onConnected);
-    connect(m_race, &ConnectionRace::lost, this, [this](const Ending &ending) {
+    connect(m_race, &ConnectionRace::lost, this, [this](const Disconnection &ending) {
         m_ending = ending;
         end();
     });
@@ -116,7 +116,7 @@ void Link::judge()
         admit(m_client->liveness);
 }
 
-void Link::admit(const Liveness &liveness, std::shared_ptr<Allowance> allowance)
+void Link::admit(const Liveness &liveness, std::shared_ptr<RateLimit> allowance)
 {
     if (m_stage != Stage::Judging)
         return; // It ended while the gatekeeper was thinking.

@@ -1,7 +1,7 @@
 #include "link/listener.h"
 
 #include "link/address.h"
-#include "link/segments.h"
+#include "link/tcp_socket.h"
 #include "util/log_categories.h"
 
 #include <QPointer>
@@ -224,7 +224,7 @@ void Listener::upgraded()
         auto *link = new Link(socket, tcp, m_self, m_gatekeeper, timeLeft, m_clock, this);
         stranger.link = link;
         connect(link, &Link::authenticated, this, [this, number] { forget(number); });
-        connect(link, &Link::lost, this, [this, number, link](const Ending &ending) {
+        connect(link, &Link::lost, this, [this, number, link](const Disconnection &ending) {
             forget(number);
             if (link->upSince() == Instant{}) {
                 const QString node = link->isAuthenticated()
@@ -257,7 +257,7 @@ void Listener::forget(Admission::Number number)
     m_strangers.erase(number);
 }
 
-void Listener::end(Admission::Number number, const Ending &ending)
+void Listener::end(Admission::Number number, const Disconnection &ending)
 {
     const auto found = m_strangers.find(number);
     if (found == m_strangers.end())

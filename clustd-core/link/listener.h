@@ -48,7 +48,7 @@ Q_SIGNALS:
     void linkMade(clustd::link::Link *link);
     /// @p node is empty unless the name was proven.
     void refused(const QHostAddress &from, const QString &address, const QString &node,
-        const clustd::link::Ending &ending);
+        const clustd::link::Disconnection &ending);
 
 private:
     struct Stranger;
@@ -59,7 +59,7 @@ private:
     void sweep();
     void upgraded();
     void forget(Admission::Number number);
-    void end(Admission::Number number, const Ending &ending);
+    void end(Admission::Number number, const Disconnection &ending);
 
     Gatekeeper &m_gatekeeper;
     const Clock &m_clock;

@@ -21,7 +21,7 @@ public:
     explicit RefusalReports(
         std::vector<std::chrono::milliseconds> pauses, QObject *parent = nullptr);
 
-    /// @param reason one of a small fixed set (Ending::label()), for each is kept.
+    /// @param reason one of a small fixed set (Disconnection::label()), for each is kept.
     void note(const QString &address, const QString &node, const QString &reason, int count = 1);
 
 Q_SIGNALS:

@@ -45,7 +45,7 @@ Mesh::Private::Private(Mesh &mesh, MeshConfig meshConfig, const Clock &systemClo
         [this](link::Link *made) { watch(made, nullptr); });
     connect(&listener, &link::Listener::refused, this,
         [this](const QHostAddress &from, const QString &address, const QString &node,
-            const link::Ending &ending) {
+            const link::Disconnection &ending) {
             if (!isClosing)
                 // A connection that was accepted has a new port each time; the alarm is of the
                 // host.

@@ -40,10 +40,10 @@ void Mesh::Private::watch(Link *link, Target *target)
     links.emplace(link, LinkNote{target, std::nullopt, 0, 0});
     connect(link, &Link::up, this, [this, link] { onUp(link); });
     connect(link, &Link::lost, this,
-        [this, link](const link::Ending &ending) { onLost(link, ending); });
+        [this, link](const link::Disconnection &ending) { onLost(link, ending); });
 }
 
-std::shared_ptr<link::Allowance> Mesh::Private::allowanceOf(const Link &client)
+std::shared_ptr<link::RateLimit> Mesh::Private::allowanceOf(const Link &client)
 {
     const std::string name = fullNameOf(client.peer());
     if (const auto known = allowances.find(name); known != allowances.end())
@@ -53,7 +53,7 @@ std::shared_ptr<link::Allowance> Mesh::Private::allowanceOf(const Link &client)
     std::erase_if(allowances, [now](const auto &entry) {
         return entry.second.use_count() == 1 && entry.second->isIdle(now);
     });
-    return allowances.emplace(name, std::make_shared<link::Allowance>()).first->second;
+    return allowances.emplace(name, std::make_shared<link::RateLimit>()).first->second;
 }
 
 bool Mesh::Private::isRevoked(const crypto::PeerIdentity &identity) const
@@ -80,7 +80,7 @@ link::Liveness Mesh::Private::machineLiveness() const
 void Mesh::Private::judgeClient(Link &link, LinkNote &note)
 {
     // Before any X25519, which is what a handshake costs.
-    const std::shared_ptr<link::Allowance> allowance = allowanceOf(link);
+    const std::shared_ptr<link::RateLimit> allowance = allowanceOf(link);
     const Instant now = clock.now();
     if (!allowance->links.take(1, now))
         return link.close(CloseReason::Busy, u"it reconnects too often"_s);
@@ -303,7 +303,7 @@ bool Mesh::Private::decideDuplicates(Peer &peer)
     return isOneClosed;
 }
 
-void Mesh::Private::onLost(Link *link, const link::Ending &ending)
+void Mesh::Private::onLost(Link *link, const link::Disconnection &ending)
 {
     const auto entry = links.find(link);
     if (entry == links.end())
@@ -379,7 +379,7 @@ QString remedyOf(CloseReason reason)
 } // namespace
 
 void Mesh::Private::noteRefusal(
-    const Refused &refused, const link::Ending &ending, bool isOfMachine)
+    const Refused &refused, const link::Disconnection &ending, bool isOfMachine)
 {
     const QString &address = refused.address;
     const QString &node = refused.node;

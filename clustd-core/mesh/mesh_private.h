@@ -3,7 +3,7 @@
 #include "link/dialer.h"
 #include "link/listener.h"
 #include "link/refusal_reports.h"
-#include "mesh/client_places.h"
+#include "mesh/client_limit.h"
 #include "mesh/mesh.h"
 #include "mesh/mesh_alarms.h"
 #include "mesh/roster.h"
@@ -30,7 +30,7 @@ public:
     {
         QUrl uri;
         std::unique_ptr<link::Dialer> dialer;
-        std::optional<link::Ending> lastEnding; ///< Of an attempt since the last link
+        std::optional<link::Disconnection> lastEnding; ///< Of an attempt since the last link
     };
 
     /// A link whose incarnation differs from the one linked, until we know whether that one is
@@ -61,7 +61,7 @@ public:
     {
         Target *target = nullptr; ///< Whose dialer made it; null when accepted
         std::optional<Incarnation> replaces; ///< The former incarnation that did not answer
-        ClientPlaces::Number place = 0; ///< Of an admitted client
+        ClientLimit::Number place = 0; ///< Of an admitted client
         ClientId client = 0; ///< Once up
     };
 
@@ -82,7 +82,7 @@ public:
     void onUp(link::Link *link);
     void onMachineUp(link::Link *link);
     void onClientUp(link::Link *link);
-    void onLost(link::Link *link, const link::Ending &ending);
+    void onLost(link::Link *link, const link::Disconnection &ending);
     void resolveWaiting(link::Link *link);
     /// Leaves one link; returns whether it closed another.
     bool decideDuplicates(Peer &peer);
@@ -94,11 +94,11 @@ public:
         QString place; ///< What stays the same at the next try, for the alarm
         bool isDialled = false; ///< By us
     };
-    void noteRefusal(const Refused &refused, const link::Ending &ending, bool isOfMachine);
+    void noteRefusal(const Refused &refused, const link::Disconnection &ending, bool isOfMachine);
     void clearRefusals(const NodeId &machine);
     void judgeClient(link::Link &link, LinkNote &note);
     void noteUse(const link::Link *link);
-    [[nodiscard]] std::shared_ptr<link::Allowance> allowanceOf(const link::Link &client);
+    [[nodiscard]] std::shared_ptr<link::RateLimit> allowanceOf(const link::Link &client);
     [[nodiscard]] bool isRevoked(const crypto::PeerIdentity &identity) const;
     /// By the wall clock of this machine.
     [[nodiscard]] static bool hasEnded(const crypto::PeerIdentity &identity);
@@ -152,9 +152,9 @@ public:
     std::map<NodeId, Peer> machines;
     std::map<link::Link *, LinkNote> links; ///< Every link from its making to its end
     std::map<ClientId, link::Link *> clientLinks;
-    ClientPlaces places;
+    ClientLimit places;
     /// By role and name. Shared with the links of each, so that they count together.
-    std::map<std::string, std::shared_ptr<link::Allowance>> allowances;
+    std::map<std::string, std::shared_ptr<link::RateLimit>> allowances;
     ClientId nextClient = 1;
     std::vector<QHostAddress> dialledAddresses; ///< Where dialled links led, for URIs with names
     bool isStarted = false;

@@ -1,4 +1,4 @@
-# One machine: the parts that know one thing each, and the node that makes and joins them.
+# One machine: the components that know one thing each, and the node that makes and joins them.
 add_library(clustd_node STATIC
     alarms.cpp
     cluster_plan.cpp
@@ -7,23 +7,23 @@ add_library(clustd_node STATIC
     event_log.cpp
     failure_memory.cpp
     file_orders.cpp
-    gossip.cpp
+    peer_detail.cpp
     http_front.cpp
     joining.cpp
     kept_settings.cpp
-    neighbours.cpp
+    peers.cpp
     node.cpp
     node_wiring.cpp
-    parts.cpp
+    components.cpp
     pause_orders.cpp
-    picture.cpp
-    reasons.cpp
+    cluster_view.cpp
+    explanations.cpp
     replication_topology.cpp
     requests.cpp
     role_change.cpp
     role_history.cpp
     role_orders.cpp
-    self.cpp
+    own_machine.cpp
     status_sender.cpp
     suitability.cpp)
 target_link_libraries(clustd_node PUBLIC clustd_control clustd_etcd clustd_http clustd_mastership clustd_notify clustd_serving clustd_storage clustd_mesh)

@@ -6,7 +6,7 @@ namespace clustd::node {
 
 using namespace Qt::Literals::StringLiterals;
 
-mesh::MeshConfig meshConfig(const Self &self)
+mesh::MeshConfig meshConfig(const OwnMachine &self)
 {
     const config::Config &c = self.config;
     mesh::MeshConfig mesh;
@@ -31,7 +31,7 @@ mesh::MeshConfig meshConfig(const Self &self)
     return mesh;
 }
 
-election::WantedChanged wantedMachines(const Self &self, const mesh::Mesh::Roster &roster)
+election::WantedChanged wantedMachines(const OwnMachine &self, const mesh::Mesh::Roster &roster)
 {
     election::WantedChanged wanted;
     wanted.role = self.config.cluster.role;

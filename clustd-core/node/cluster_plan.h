@@ -2,14 +2,14 @@
 
 #include "election/effects.h"
 #include "mesh/mesh.h"
-#include "node/self.h"
+#include "node/own_machine.h"
 
 /// What the file means to mesh and election. Thread: any.
 namespace clustd::node {
 
-[[nodiscard]] mesh::MeshConfig meshConfig(const Self &self);
+[[nodiscard]] mesh::MeshConfig meshConfig(const OwnMachine &self);
 /// @param roster with the ids that were learnt
 [[nodiscard]] election::WantedChanged wantedMachines(
-    const Self &self, const mesh::Mesh::Roster &roster);
+    const OwnMachine &self, const mesh::Mesh::Roster &roster);
 
 } // namespace clustd::node

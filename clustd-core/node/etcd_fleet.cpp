@@ -2,7 +2,7 @@
 
 #include "config/config_checks.h"
 #include "control/control_client.h"
-#include "control/event_kind.h"
+#include "control/event_names.h"
 #include "crypto/client_name.h"
 #include "node/node_text.h"
 #include "util/expiry.h"
@@ -52,11 +52,11 @@ const QStringList &eventsTold()
 
 } // namespace
 
-EtcdFleet::EtcdFleet(const Self &self, mastership::ElectionLoop &election, Neighbours &neighbours,
+EtcdFleet::EtcdFleet(const OwnMachine &self, mastership::ElectionLoop &election, Peers &peers,
     EventLog &events, Alarms &alarms)
     : m_self(self)
     , m_election(election)
-    , m_neighbours(neighbours)
+    , m_peers(peers)
     , m_events(events)
     , m_alarms(alarms)
     , m_publish(this)
@@ -70,7 +70,7 @@ EtcdFleet::EtcdFleet(const Self &self, mastership::ElectionLoop &election, Neigh
 }
 
 Result<void> EtcdFleet::connectTo(
-    const config::Etcd &etcd, quint16 port, std::function<Detail()> detail)
+    const config::Etcd &etcd, quint16 port, std::function<PeerDetail()> detail)
 {
     const config::Cluster &cluster = m_self.config.cluster;
     m_detail = std::move(detail);
@@ -94,7 +94,7 @@ Result<void> EtcdFleet::connectTo(
     connect(servers, &etcd::EtcdRegister::heard, this,
         [this](const election::Event &event) { m_election.feed(event); });
     connect(servers, &etcd::EtcdRegister::said, this, &EtcdFleet::onSaid);
-    connect(servers, &etcd::EtcdRegister::gone, &m_neighbours, &Neighbours::expire);
+    connect(servers, &etcd::EtcdRegister::gone, &m_peers, &Peers::expire);
     connect(servers, &etcd::EtcdRegister::troubleChanged, this,
         [this](const QString &why, const QString &remedy) {
             m_alarms.set(!why.isEmpty(), u"etcd-unreachable"_s, m_self.id(),
@@ -166,7 +166,7 @@ void EtcdFleet::noteServers(const std::vector<etcd::ServerState> &servers)
 
 void EtcdFleet::publishSoon()
 {
-    const int spread = kTellAfterMsPerMachine * int(m_neighbours.all().size());
+    const int spread = kTellAfterMsPerMachine * int(m_peers.all().size());
     if (!m_publish.isActive())
         m_publish.start(kTellAfterMs + QRandomGenerator::global()->bounded(spread + 1));
 }
@@ -177,7 +177,7 @@ void EtcdFleet::publish()
         return;
     m_publish.stop();
     const QDateTime now = QDateTime::currentDateTimeUtc();
-    Detail own = m_detail();
+    PeerDetail own = m_detail();
     // Whoever may read etcd need not be one who may act here.
     for (control::DriverRow &driver : own.drivers)
         control::withhold(driver.output);
@@ -211,7 +211,7 @@ void EtcdFleet::onSaid(const election::NodeIncarnation &machine, const election:
         return;
     }
     // Who comes later reads what was written long ago.
-    m_neighbours.take(machine, {status, detail},
+    m_peers.take(machine, {status, detail},
         QDateTime::fromString(detail[u"written_at"_s].toString(), Qt::ISODateWithMs));
     std::vector<control::EventEntry> entries;
     for (const QCborValue entry : detail[u"events"_s].toArray()) {
@@ -233,7 +233,7 @@ control::LinkRow EtcdFleet::link() const
 bool EtcdFleet::ask(const QString &machine, const wire::Request &request,
     const serving::Asker &asker, std::chrono::milliseconds timeout, const serving::Reply &reply)
 {
-    const PeerGossip *known = m_neighbours.find(NodeId{machine.toStdString()});
+    const HeardPeer *known = m_peers.find(NodeId{machine.toStdString()});
     if (known == nullptr || known->expiredAt)
         return false;
     // This machine has checked that it is an admin who asks, by which token; the other one sees who

@@ -3,7 +3,7 @@
 #include "crypto/cluster_secret.h"
 #include "etcd/etcd_register.h"
 #include "node/event_log.h"
-#include "node/neighbours.h"
+#include "node/peers.h"
 #include "serving/control_backend.h"
 
 #include <QTimer>
@@ -23,13 +23,13 @@ class EtcdFleet : public QObject
     Q_OBJECT
 public:
     /// All outlive this.
-    EtcdFleet(const Self &self, mastership::ElectionLoop &election, Neighbours &neighbours,
+    EtcdFleet(const OwnMachine &self, mastership::ElectionLoop &election, Peers &peers,
         EventLog &events, Alarms &alarms);
 
     /// @param port at which clients reach this machine
     /// @param detail what this machine says of itself. Errors: Config, System.
     [[nodiscard]] Result<void> connectTo(
-        const config::Etcd &etcd, quint16 port, std::function<Detail()> detail);
+        const config::Etcd &etcd, quint16 port, std::function<PeerDetail()> detail);
     void begin() { m_register->begin(); }
     /// What opens the servers is other than before. Other servers need a restart. True: taken over.
     bool renew(const config::Etcd &fresh);
@@ -55,12 +55,12 @@ private:
         const QJsonObject &told);
     void noteServers(const std::vector<etcd::ServerState> &servers);
 
-    const Self &m_self;
+    const OwnMachine &m_self;
     mastership::ElectionLoop &m_election;
-    Neighbours &m_neighbours;
+    Peers &m_peers;
     EventLog &m_events;
     Alarms &m_alarms;
-    std::function<Detail()> m_detail;
+    std::function<PeerDetail()> m_detail;
     std::unique_ptr<etcd::EtcdRegister> m_register;
     std::optional<election::NodeStatus> m_status; ///< What the others are to know there
     QTimer m_publish; ///< What changes at the same time is told together

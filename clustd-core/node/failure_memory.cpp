@@ -1,6 +1,6 @@
 #include "node/failure_memory.h"
 
-#include "control/event_kind.h"
+#include "control/event_names.h"
 #include "node/node_text.h"
 
 namespace clustd::node {
@@ -47,10 +47,10 @@ void FailureMemory::forgive()
     m_settings.change([](storage::Settings &settings) { settings.failures = {}; });
 }
 
-void FailureMemory::tell(const Neighbours &neighbours, const std::optional<NodeId> &master,
+void FailureMemory::tell(const Peers &peers, const std::optional<NodeId> &master,
     std::int64_t priority, Alarms &alarms) const
 {
-    const PeerGossip *known = master ? neighbours.find(*master) : nullptr;
+    const HeardPeer *known = master ? peers.find(*master) : nullptr;
     const storage::FailureRecord &failures = m_settings.now().failures;
     const bool isAwaited = m_self.config.cluster.failback && known != nullptr
         && known->status.priority < priority && failures.isLate(QDateTime::currentDateTimeUtc());

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "node/kept_settings.h"
-#include "node/neighbours.h"
+#include "node/peers.h"
 #include "node/role_history.h"
 #include "node/suitability.h"
 
@@ -13,7 +13,7 @@ class FailureMemory
 {
 public:
     /// All outlive this.
-    FailureMemory(const Self &self, KeptSettings &settings, const RoleHistory &history)
+    FailureMemory(const OwnMachine &self, KeptSettings &settings, const RoleHistory &history)
         : m_self(self)
         , m_settings(settings)
         , m_history(history)
@@ -31,13 +31,13 @@ public:
     void forgive();
 
     /// Says why the role does not come back here: else it looks as if `failback` had no effect.
-    void tell(const Neighbours &neighbours, const std::optional<NodeId> &master,
-        std::int64_t priority, Alarms &alarms) const;
+    void tell(const Peers &peers, const std::optional<NodeId> &master, std::int64_t priority,
+        Alarms &alarms) const;
 
 private:
     void noteLoss(std::chrono::seconds served);
 
-    const Self &m_self;
+    const OwnMachine &m_self;
     KeptSettings &m_settings;
     const RoleHistory &m_history;
 };

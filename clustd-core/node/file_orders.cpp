@@ -17,7 +17,7 @@ constexpr std::chrono::seconds kExaminedWithin{3};
 
 } // namespace
 
-FileOrders::FileOrders(const Self &self, mastership::Services &services, EventLog &events,
+FileOrders::FileOrders(const OwnMachine &self, mastership::Services &services, EventLog &events,
     Alarms &alarms, Reread reread, Take take)
     : m_self(self)
     , m_services(services)

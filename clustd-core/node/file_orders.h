@@ -3,7 +3,7 @@
 #include "mastership/services.h"
 #include "node/alarms.h"
 #include "node/event_log.h"
-#include "node/self.h"
+#include "node/own_machine.h"
 #include "util/result.h"
 
 #include <functional>
@@ -26,8 +26,8 @@ public:
     using Done = std::function<void(const Result<QStringList> &)>;
 
     /// All outlive this.
-    FileOrders(const Self &self, mastership::Services &services, EventLog &events, Alarms &alarms,
-        Reread reread, Take take);
+    FileOrders(const OwnMachine &self, mastership::Services &services, EventLog &events,
+        Alarms &alarms, Reread reread, Take take);
 
     /// @p then comes once, maybe at once.
     void reload(bool isDryRun, Done then);
@@ -46,7 +46,7 @@ private:
         Instant giveUpAt{};
     };
 
-    const Self &m_self;
+    const OwnMachine &m_self;
     mastership::Services &m_services;
     EventLog &m_events;
     Alarms &m_alarms;

@@ -23,10 +23,10 @@ std::optional<http::Endpoint> endpointOf(const std::optional<config::HttpBind> &
 
 } // namespace
 
-HttpFront::HttpFront(const Facts &facts, const Picture &picture,
+HttpFront::HttpFront(const ViewSources &facts, const ClusterView &clusterView,
     const serving::ControlServer &control, Alarms &alarms, http::OpenPorts ports)
     : m_facts(facts)
-    , m_picture(picture)
+    , m_clusterView(clusterView)
     , m_control(control)
     , m_alarms(alarms)
     , m_server(*this, facts.self.clock, std::move(ports))
@@ -130,7 +130,7 @@ control::ClusterStatus HttpFront::clusterStatus() const
 
 std::vector<control::LinkRow> HttpFront::clusterLinks() const
 {
-    return m_picture.links();
+    return m_clusterView.links();
 }
 
 http::Backend::Events HttpFront::eventsAfter(std::optional<quint64> since, std::size_t most) const

@@ -2,8 +2,8 @@
 
 #include "http/backend.h"
 #include "http/server.h"
-#include "node/facts.h"
-#include "node/picture.h"
+#include "node/cluster_view.h"
+#include "node/view_sources.h"
 #include "serving/control_server.h"
 
 #include <optional>
@@ -17,8 +17,8 @@ class HttpFront : public QObject, public http::Backend
     Q_OBJECT
 public:
     /// All outlive this.
-    HttpFront(const Facts &facts, const Picture &picture, const serving::ControlServer &control,
-        Alarms &alarms, http::OpenPorts ports);
+    HttpFront(const ViewSources &facts, const ClusterView &clusterView,
+        const serving::ControlServer &control, Alarms &alarms, http::OpenPorts ports);
     ~HttpFront() override;
 
     /// By the configuration as it is now.
@@ -40,8 +40,8 @@ private:
     [[nodiscard]] http::Role role();
     [[nodiscard]] http::Standing standingAsReplica();
 
-    const Facts &m_facts;
-    const Picture &m_picture;
+    const ViewSources &m_facts;
+    const ClusterView &m_clusterView;
     const serving::ControlServer &m_control;
     Alarms &m_alarms;
     http::Server m_server;

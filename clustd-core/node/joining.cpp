@@ -18,7 +18,8 @@ constexpr qsizetype kConfigBytesMax = 256 * 1024;
 
 } // namespace
 
-Joining::Joining(const Self &self, const mesh::Mesh &mesh, EventLog &events, ConfigFor configFor)
+Joining::Joining(
+    const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events, ConfigFor configFor)
     : m_self(self)
     , m_mesh(mesh)
     , m_events(events)

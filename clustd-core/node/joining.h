@@ -3,7 +3,7 @@
 #include "config/config_loader.h"
 #include "mesh/mesh.h"
 #include "node/event_log.h"
-#include "node/self.h"
+#include "node/own_machine.h"
 #include "serving/control_backend.h"
 #include "serving/invitations.h"
 
@@ -20,7 +20,7 @@ public:
     using ConfigFor = std::function<config::Loaded(const config::Host &)>;
 
     /// All outlive this.
-    Joining(const Self &self, const mesh::Mesh &mesh, EventLog &events, ConfigFor configFor);
+    Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events, ConfigFor configFor);
 
     /// Whether a machine may come under @p name.
     [[nodiscard]] bool isInvited(const std::string &name) const;
@@ -35,7 +35,7 @@ private:
     [[nodiscard]] QString refusal(
         const config::Loaded &loaded, const std::vector<control::NodeRow> &machines) const;
 
-    const Self &m_self;
+    const OwnMachine &m_self;
     const mesh::Mesh &m_mesh;
     EventLog &m_events;
     const ConfigFor m_configFor;

@@ -2,8 +2,8 @@
 
 #include "config/config_keys.h"
 #include "node/cluster_plan.h"
+#include "node/components.h"
 #include "node/node_text.h"
-#include "node/parts.h"
 #include "util/log_categories.h"
 
 #include <QCoreApplication>
@@ -35,7 +35,7 @@ serving::ControlBackend &Node::requests() const
 
 QString Node::statusLine() const
 {
-    return m_parts->picture.line();
+    return m_parts->clusterView.line();
 }
 
 Result<void> Node::start()
@@ -50,9 +50,9 @@ Result<void> Node::start()
             return fail(
                 ErrorCode::System, {}, u"cannot go on as the former daemon: "_s + text(why));
     }
-    m_parts = std::make_unique<Parts>(m_setup, *stored, m_clock,
+    m_parts = std::make_unique<Components>(m_setup, *stored, m_clock,
         [this](const config::Config &fresh, QStringList &lines) { return takeFile(fresh, lines); });
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     connectPeople();
     if (!m_setup.configTrouble.isEmpty())
         p.alarms.set(true, u"config-invalid"_s, p.self.id(), m_setup.configTrouble);
@@ -66,8 +66,8 @@ Result<void> Node::start()
     connectMesh();
     connectElection();
     if (p.fleet) {
-        if (Result<void> ready = p.fleet->connectTo(
-                p.self.config.cluster.etcd, p.mesh.port(), [&p] { return p.picture.ownDetail(); });
+        if (Result<void> ready = p.fleet->connectTo(p.self.config.cluster.etcd, p.mesh.port(),
+                [&p] { return p.clusterView.ownDetail(); });
             !ready)
             return ready;
     }
@@ -100,15 +100,14 @@ Result<void> Node::start()
 
 void Node::tick()
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     p.role.look();
     p.pause.look();
     p.policy.tell(p.suitability.now());
     p.topology.tell();
     p.disk.look();
-    p.neighbours.look();
-    p.failures.tell(
-        p.neighbours, p.election.situation().master, p.suitability.priority(), p.alarms);
+    p.peers.look();
+    p.failures.tell(p.peers, p.election.situation().master, p.suitability.priority(), p.alarms);
     p.http.look();
     if (p.fleet)
         p.fleet->look();
@@ -118,7 +117,7 @@ void Node::tick()
 
 void Node::onStep()
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     const election::Situation situation = p.election.situation();
     const Phase before = std::exchange(m_phase, situation.phase);
     if (situation.phase == Phase::Fencing && before == Phase::Active)
@@ -154,7 +153,7 @@ void Node::reload(bool dryRun, Reloaded then)
 /// Only what is live is taken over; the rest stays as it was started.
 bool Node::takeFile(const config::Config &fresh, QStringList &lines)
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     config::Config &c = p.self.config;
     bool needsRestart = false;
     const config::Config before = c;
@@ -176,13 +175,13 @@ bool Node::takeFile(const config::Config &fresh, QStringList &lines)
     onReport(mastership::MachineExamined{m_lacks}); // Of a witness nobody expects a service.
     if (c.http != before.http)
         p.http.serve();
-    p.neighbours.compareAccess();
+    p.peers.compareAccess();
     return needsRestart;
 }
 
 void Node::takeRenewedFiles(const config::Config &fresh)
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     config::Config &c = p.self.config;
     if (std::exchange(c.http.token, fresh.http.token) != fresh.http.token)
         p.http.serve();
@@ -192,7 +191,7 @@ void Node::takeRenewedFiles(const config::Config &fresh)
 
 void Node::setInstances(const QMap<QString, QString> &addresses, bool comesLast)
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     p.self.instances = addresses;
     if (!p.suitability.setLast(comesLast))
         return;
@@ -205,14 +204,14 @@ void Node::setInstances(const QMap<QString, QString> &addresses, bool comesLast)
 
 void Node::notifyPeople()
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     // What is sent by a daemon that ends is killed with it; another machine tells it then.
     if (m_isLeaving || p.notifications.readiness() == notify::Readiness::None)
         return;
     std::vector<notify::Notifier> others;
-    for (const auto &[id, gossip] : p.neighbours.all()) {
-        if (p.neighbours.isUp(id) && p.neighbours.counts({id, gossip.incarnation}))
-            others.push_back({text(id), gossip.detail.notify});
+    for (const auto &[id, heard] : p.peers.all()) {
+        if (p.peers.isUp(id) && p.peers.counts({id, heard.incarnation}))
+            others.push_back({text(id), heard.detail.notify});
     }
     p.notifications.look(p.control.status(), std::move(others));
 }
@@ -223,7 +222,7 @@ void Node::leave(const QString &why)
 {
     if (std::exchange(m_isLeaving, true))
         return;
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     if (p.fleet)
         p.fleet->leave();
     p.events.record(EventKind::Stopping, {{u"reason"_s, why}});
@@ -246,7 +245,7 @@ void Node::onGuardLost()
 /// Leaves as soon as nothing is active here any more.
 void Node::continueLeaving()
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     if (!m_isLeaving || m_hasLeft || p.services->isActive())
         return;
     const election::Situation situation = p.election.situation();

@@ -14,7 +14,7 @@ class ControlBackend;
 
 namespace clustd::node {
 
-struct Parts;
+struct Components;
 
 /// One machine of the cluster: makes all parts and carries facts between them. The rules are
 /// elsewhere: who is master in election/, what runs in drivers/, what people order and see in the
@@ -85,7 +85,7 @@ private:
 
     Setup m_setup; ///< Until start()
     const Clock &m_clock;
-    std::unique_ptr<Parts> m_parts; ///< From start() on
+    std::unique_ptr<Components> m_parts; ///< From start() on
     QTimer m_tick; ///< Once a second: one wake-up for all that is regular
 
     election::Phase m_phase = election::Phase::None; ///< As last seen

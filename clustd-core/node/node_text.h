@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-/// Words of the std-only left wing as people read them, and answers to them.
+/// Words of the election, which has no Qt, as people read them, and answers to them.
 namespace clustd::node {
 
 [[nodiscard]] inline QString text(const std::string &value)

@@ -1,9 +1,9 @@
 // What each part of a node reports, and to whom it goes.
 
 #include "node/cluster_plan.h"
+#include "node/components.h"
 #include "node/node.h"
 #include "node/node_text.h"
-#include "node/parts.h"
 #include "util/log_categories.h"
 
 #include <algorithm>
@@ -21,18 +21,18 @@ using mastership::Services;
 
 void Node::connectMesh()
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     connect(&p.mesh, &mesh::Mesh::peerUp, this,
         [this, &p](const election::NodeIncarnation &peer, const wire::Ready &ready) {
             renewDetail(); // The others show who hears whom.
-            if (p.neighbours.counts(peer))
+            if (p.peers.counts(peer))
                 p.events.record(EventKind::LinkUp,
                     {{u"peer"_s, text(peer.machine)}, {u"uri"_s, ready.uri.value_or(QString())}});
             p.election.feed(election::PeerUp{peer});
         });
     connect(&p.mesh, &mesh::Mesh::peerDown, this,
         [this, &p](const election::NodeIncarnation &peer, const QString &reason) {
-            if (p.neighbours.counts(peer))
+            if (p.peers.counts(peer))
                 p.events.record(
                     EventKind::LinkDown, {{u"peer"_s, text(peer.machine)}, {u"reason"_s, reason}});
             renewDetail();
@@ -59,16 +59,14 @@ void Node::connectMesh()
         Q_EMIT left();
     });
     p.mesh.setInvitations([&p](const std::string &name) { return p.joining.isInvited(name); });
-    p.mesh.setMembership([&p](const NodeId &machine) {
-        return p.neighbours.counts({machine, {}});
-    });
-    connect(&p.neighbours, &Neighbours::detailHeard, this, [&p](const NodeId &machine) {
+    p.mesh.setMembership([&p](const NodeId &machine) { return p.peers.counts({machine, {}}); });
+    connect(&p.peers, &Peers::detailHeard, this, [&p](const NodeId &machine) {
         // It may have changed since the link began.
-        if (const QString &role = p.neighbours.find(machine)->detail.role; !role.isEmpty())
+        if (const QString &role = p.peers.find(machine)->detail.role; !role.isEmpty())
             p.mesh.noteRole(machine, role);
     });
-    connect(&p.neighbours, &Neighbours::changed, this, [this, &p](const NodeId &machine) {
-        const PeerGossip *known = p.neighbours.find(machine);
+    connect(&p.peers, &Peers::changed, this, [this, &p](const NodeId &machine) {
+        const HeardPeer *known = p.peers.find(machine);
         if (known != nullptr && known->status.state == "active")
             p.change.noteOtherActive();
         Q_EMIT changed();
@@ -77,7 +75,7 @@ void Node::connectMesh()
 
 void Node::onContent(const election::NodeIncarnation &peer, const wire::Content &content)
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     const auto feed = [&](const election::Message &message) {
         p.election.feed(election::Received{peer, p.self.incarnation, message});
     };
@@ -85,16 +83,16 @@ void Node::onContent(const election::NodeIncarnation &peer, const wire::Content 
         [&](const auto &message) {
             using T = std::decay_t<decltype(message)>;
             if constexpr (std::is_same_v<T, election::Heartbeat>)
-                p.neighbours.noteHeartbeat(peer.machine);
+                p.peers.noteHeartbeat(peer.machine);
             if constexpr (std::is_same_v<T, election::Released>) {
-                if (message.end && p.neighbours.counts(peer))
+                if (message.end && p.peers.counts(peer))
                     p.change.noteEnd(peer.machine, *message.end);
             }
             if constexpr (std::is_constructible_v<election::Message, T>) {
                 feed(message);
             } else if constexpr (std::is_same_v<T, wire::NodeStatusMessage>) {
                 feed(message.status);
-                p.neighbours.take(peer, message);
+                p.peers.take(peer, message);
             }
             // Requests, responses and events of machines go to the control server, which listens to
             // the mesh itself.
@@ -104,7 +102,7 @@ void Node::onContent(const election::NodeIncarnation &peer, const wire::Content 
 
 void Node::send(const election::Envelope &envelope)
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     std::visit(
         [&](const auto &message) {
             using T = std::decay_t<decltype(message)>;
@@ -127,7 +125,7 @@ void Node::send(const election::Envelope &envelope)
 
 void Node::connectElection()
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     if (m_setup.remember)
         connect(&p.election, &ElectionLoop::remember, this, m_setup.remember);
     connect(&p.election, &ElectionLoop::persist, p.store.get(), &storage::StateStore::write);
@@ -155,7 +153,7 @@ void Node::connectElection()
 
 void Node::order(const election::ServiceCommand &command)
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     if (command.kind == election::ServiceCommand::Kind::Start)
         m_previousMaster = p.history.lastKnown();
     p.change.noteStop(command);
@@ -164,7 +162,7 @@ void Node::order(const election::ServiceCommand &command)
 
 void Node::onNotice(const election::Notice &notice)
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     const QString what = text(notice.text);
     switch (severityOf(notice.kind)) {
     case Severity::Warning:
@@ -184,7 +182,7 @@ void Node::onNotice(const election::Notice &notice)
     }
     if (notice.kind == EventKind::QuorumRegained)
         p.policy.tell(mastership::QuorumRegained{});
-    p.reasons.noteDecision(notice);
+    p.explanations.noteDecision(notice);
 
     QCborMap detail = notice.kind == EventKind::Active ? p.change.detail() : QCborMap();
     detail[u"text"_s] = what;
@@ -196,7 +194,7 @@ void Node::onNotice(const election::Notice &notice)
         || notice.kind == EventKind::MasterReleased || notice.kind == EventKind::MasterDied;
     if (isLoss) {
         // A machine that dies closes no connection, so its last heartbeat is the last that it did.
-        const PeerGossip *lost = p.neighbours.find(notice.node);
+        const HeardPeer *lost = p.peers.find(notice.node);
         const Instant now = m_clock.now();
         const Instant since
             = lost != nullptr && lost->heartbeatAt != Instant{} ? lost->heartbeatAt : now;
@@ -211,7 +209,7 @@ void Node::onNotice(const election::Notice &notice)
 /// time). The election has acted on the clock already (T2): a lease that ran out meanwhile is lost.
 void Node::onStall(Duration gap)
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     const Instant now = m_clock.now();
     if (now - m_stallSaidAt < 1s)
         return; // a machine that is short of time need not write about it all the time
@@ -234,7 +232,7 @@ void Node::onStall(Duration gap)
 
 void Node::connectServices()
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     const auto tell = [this] {
         renewDetail();
         Q_EMIT changed();
@@ -258,7 +256,7 @@ void Node::connectServices()
 
 void Node::onNews(const drivers::News &news)
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     if (const auto *report = drivers::newsOf<mastership::ServiceReport>(news)) {
         onReport(*report);
     } else if (const auto *event = drivers::newsOf<drivers::DriverEvent>(news)) {
@@ -276,7 +274,7 @@ void Node::onNews(const drivers::News &news)
 void Node::onReport(const mastership::ServiceReport &report)
 {
     using namespace mastership;
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     if (const auto *examined = std::get_if<MachineExamined>(&report)) {
         m_lacks = examined->lacks;
         p.policy.tell(MachineExamined{p.self.isWitness() ? std::string() : m_lacks});
@@ -309,7 +307,7 @@ void Node::onReport(const mastership::ServiceReport &report)
 
 void Node::connectPeople()
 {
-    Parts &p = *m_parts;
+    Components &p = *m_parts;
     const auto tell = [this] {
         renewDetail();
         Q_EMIT changed();

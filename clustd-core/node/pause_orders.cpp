@@ -18,19 +18,19 @@ constexpr std::chrono::seconds kKnownWithin{3};
 
 } // namespace
 
-PauseOrders::PauseOrders(const Self &self, KeptSettings &settings, Neighbours &neighbours,
+PauseOrders::PauseOrders(const OwnMachine &self, KeptSettings &settings, Peers &peers,
     const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
     EventLog &events)
     : m_self(self)
     , m_settings(settings)
-    , m_neighbours(neighbours)
+    , m_peers(peers)
     , m_election(election)
     , m_policy(policy)
     , m_events(events)
     , m_isOn(settings.isPaused())
 {
-    connect(&neighbours, &Neighbours::detailHeard, this, &PauseOrders::adopt);
-    connect(&neighbours, &Neighbours::heard, this, &PauseOrders::answer);
+    connect(&peers, &Peers::detailHeard, this, &PauseOrders::adopt);
+    connect(&peers, &Peers::heard, this, &PauseOrders::answer);
 }
 
 void PauseOrders::refuse(
@@ -46,8 +46,8 @@ void PauseOrders::pause(const serving::PauseRequest &request, serving::Reply rep
 {
     const election::View view = m_election.view();
     if (view.role != election::Role::Master)
-        return refuse(reply, m_neighbours.master(view),
-            u"only the master can pause or resume the cluster (C4)"_s);
+        return refuse(
+            reply, m_peers.master(view), u"only the master can pause or resume the cluster (C4)"_s);
     m_settings.change([&](storage::Settings &settings) {
         settings.pause = settings.pause.next(view.token);
         settings.pause.on = true;
@@ -67,7 +67,7 @@ void PauseOrders::resume(const serving::Asker &asker, serving::Reply reply)
 {
     const election::View view = m_election.view();
     const bool isMaster = view.role == election::Role::Master;
-    if (const std::optional<NodeId> master = m_neighbours.master(view); !isMaster && master)
+    if (const std::optional<NodeId> master = m_peers.master(view); !isMaster && master)
         return refuse(reply, master, u"the master is %1"_s.arg(text(*master)));
     // Without a master nobody could make the newer word, and a paused cluster elects none: any
     // machine may then resume, one number further in the term of the pause.
@@ -97,7 +97,7 @@ void PauseOrders::tell()
 
 void PauseOrders::adopt(const NodeId &machine)
 {
-    const storage::Pause &pause = m_neighbours.find(machine)->detail.pause;
+    const storage::Pause &pause = m_peers.find(machine)->detail.pause;
     // A term that no election reaches is damage; believed, it would outdo every later pause.
     const std::uint64_t term = m_election.situation().term.value();
     const bool isDamaged
@@ -124,8 +124,8 @@ void PauseOrders::answer()
     if (m_waiting.empty())
         return;
     QCborArray unconfirmed;
-    for (const auto &[id, gossip] : m_neighbours.all()) {
-        if (m_neighbours.isUp(id) && gossip.status.paused != m_isOn)
+    for (const auto &[id, heard] : m_peers.all()) {
+        if (m_peers.isUp(id) && heard.status.paused != m_isOn)
             unconfirmed.append(text(id));
     }
     const Instant now = m_self.clock.now();

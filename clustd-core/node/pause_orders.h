@@ -3,7 +3,7 @@
 #include "mastership/policy_loop.h"
 #include "node/event_log.h"
 #include "node/kept_settings.h"
-#include "node/neighbours.h"
+#include "node/peers.h"
 #include "serving/control_backend.h"
 
 #include <vector>
@@ -17,7 +17,7 @@ class PauseOrders : public QObject
     Q_OBJECT
 public:
     /// All outlive this.
-    PauseOrders(const Self &self, KeptSettings &settings, Neighbours &neighbours,
+    PauseOrders(const OwnMachine &self, KeptSettings &settings, Peers &peers,
         const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
         EventLog &events);
 
@@ -49,9 +49,9 @@ private:
         Instant giveUpAt{};
     };
 
-    const Self &m_self;
+    const OwnMachine &m_self;
     KeptSettings &m_settings;
-    Neighbours &m_neighbours;
+    Peers &m_peers;
     const mastership::ElectionLoop &m_election;
     const mastership::PolicyLoop &m_policy;
     EventLog &m_events;

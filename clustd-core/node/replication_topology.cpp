@@ -35,7 +35,7 @@ void ReplicationTopology::tell()
     const election::Situation situation = m_election.situation();
     topology.token = situation.masterToken;
     topology.aloneSince = situation.aloneSince;
-    if (const PeerGossip *known = m_neighbours.find(master)) {
+    if (const HeardPeer *known = m_peers.find(master)) {
         for (const control::DriverRow &driver : known->detail.drivers)
             topology.written = std::max(topology.written, driver.writtenBytes.value_or(0));
     }

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "mastership/services.h"
-#include "node/neighbours.h"
+#include "node/peers.h"
 
 namespace clustd::node {
 
@@ -10,11 +10,11 @@ class ReplicationTopology
 {
 public:
     /// All outlive this.
-    ReplicationTopology(const Self &self, const mesh::Mesh &mesh, const Neighbours &neighbours,
+    ReplicationTopology(const OwnMachine &self, const mesh::Mesh &mesh, const Peers &peers,
         const mastership::ElectionLoop &election, mastership::Services &services)
         : m_self(self)
         , m_mesh(mesh)
-        , m_neighbours(neighbours)
+        , m_peers(peers)
         , m_election(election)
         , m_services(services)
     {
@@ -26,9 +26,9 @@ public:
     void tell();
 
 private:
-    const Self &m_self;
+    const OwnMachine &m_self;
     const mesh::Mesh &m_mesh;
-    const Neighbours &m_neighbours;
+    const Peers &m_peers;
     const mastership::ElectionLoop &m_election;
     mastership::Services &m_services;
     drivers::Topology m_told;

@@ -14,12 +14,12 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-using Parts = Requests::Parts;
+using Collaborators = Requests::Collaborators;
 
-void rebuild(const Parts &parts, const std::optional<QString> &master, const serving::Asker &asker,
-    const serving::Reply &reply)
+void rebuild(const Collaborators &parts, const std::optional<QString> &master,
+    const serving::Asker &asker, const serving::Reply &reply)
 {
-    const Self &self = parts.facts.self;
+    const OwnMachine &self = parts.facts.self;
     const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
     if (driver == nullptr || !driver->type->data(driver->own)->canRebuild)
         return refuse(

@@ -1,9 +1,9 @@
 #pragma once
 
+#include "node/cluster_view.h"
 #include "node/file_orders.h"
 #include "node/joining.h"
 #include "node/pause_orders.h"
-#include "node/picture.h"
 #include "node/role_orders.h"
 
 namespace clustd::node {
@@ -13,11 +13,11 @@ namespace clustd::node {
 class Requests final : public serving::ControlBackend
 {
 public:
-    struct Parts
+    struct Collaborators
     {
-        const Facts &facts;
-        const Picture &picture;
-        const Reasons &reasons;
+        const ViewSources &facts;
+        const ClusterView &clusterView;
+        const Explanations &explanations;
         EventLog &events;
         RoleOrders &role;
         PauseOrders &pause;
@@ -27,32 +27,35 @@ public:
         mastership::Services &services;
     };
     /// All outlive this.
-    explicit Requests(const Parts &parts)
+    explicit Requests(const Collaborators &parts)
         : m_parts(parts)
     {
     }
 
     [[nodiscard]] bool counts(const election::NodeIncarnation &machine) const override
     {
-        return m_parts.facts.neighbours.counts(machine);
+        return m_parts.facts.peers.counts(machine);
     }
     [[nodiscard]] control::ClusterStatus status() const override
     {
-        return m_parts.picture.status();
+        return m_parts.clusterView.status();
     }
-    [[nodiscard]] quint64 clusterNumber() const override { return m_parts.picture.clusterNumber(); }
+    [[nodiscard]] quint64 clusterNumber() const override
+    {
+        return m_parts.clusterView.clusterNumber();
+    }
     [[nodiscard]] std::vector<control::LinkRow> links() const override
     {
-        return m_parts.picture.links();
+        return m_parts.clusterView.links();
     }
     [[nodiscard]] storage::Journal &journal() override { return m_parts.events.journal(); }
     [[nodiscard]] QStringList explain(std::optional<quint64> seq) const override
     {
-        return m_parts.reasons.explain(seq, status());
+        return m_parts.explanations.explain(seq, status());
     }
     [[nodiscard]] WhatIf whatIf(const QStringList &down) const override
     {
-        return m_parts.reasons.whatIf(down);
+        return m_parts.explanations.whatIf(down);
     }
     bool askElsewhere(const QString &machine, const wire::Request &request,
         const serving::Asker &asker, std::chrono::milliseconds timeout,
@@ -99,7 +102,7 @@ public:
     }
 
 private:
-    Parts m_parts;
+    Collaborators m_parts;
 };
 
 } // namespace clustd::node

@@ -1,6 +1,6 @@
 #include "node/role_history.h"
 
-#include "control/event_kind.h"
+#include "control/event_names.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "election/election.h"
-#include "node/self.h"
+#include "node/own_machine.h"
 #include "storage/journal.h"
 
 #include <QDateTime>
@@ -15,7 +15,7 @@ class RoleHistory
 {
 public:
     /// @param self outlives this
-    explicit RoleHistory(const Self &self)
+    explicit RoleHistory(const OwnMachine &self)
         : m_self(self)
     {
     }
@@ -33,7 +33,7 @@ public:
     [[nodiscard]] QString lastKnown() const;
 
 private:
-    const Self &m_self;
+    const OwnMachine &m_self;
     std::optional<NodeId> m_master;
     std::optional<NodeId> m_known;
     QDateTime m_since;

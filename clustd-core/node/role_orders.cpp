@@ -1,6 +1,6 @@
 #include "node/role_orders.h"
 
-#include "control/event_kind.h"
+#include "control/event_names.h"
 #include "node/node_text.h"
 
 #include <QCborArray>
@@ -14,12 +14,12 @@ using namespace Qt::Literals::StringLiterals;
 using election::HandOverReason;
 using election::Phase;
 
-RoleOrders::RoleOrders(const Parts &parts)
+RoleOrders::RoleOrders(const Collaborators &parts)
     : m_parts(parts)
     , m_isMaintained(parts.settings.isMaintained())
 {
-    connect(&parts.neighbours, &Neighbours::changed, this, [this](const NodeId &machine) {
-        const PeerGossip *known = m_parts.neighbours.find(machine);
+    connect(&parts.peers, &Peers::changed, this, [this](const NodeId &machine) {
+        const HeardPeer *known = m_parts.peers.find(machine);
         if (known != nullptr && known->status.state == "active")
             m_switchover.noteActive(text(machine), known->status.term);
     });
@@ -33,7 +33,7 @@ void RoleOrders::switchover(const serving::SwitchoverRequest &request, serving::
     const election::View view = m_parts.election.view();
     if (view.role == election::Role::Master)
         return handOver(request, std::move(reply), view.token);
-    const std::optional<NodeId> master = m_parts.neighbours.master(view);
+    const std::optional<NodeId> master = m_parts.peers.master(view);
     if (!master && request.acceptsLoss)
         return standWithLoss(request, std::move(reply));
     if (!master)
@@ -51,7 +51,7 @@ void RoleOrders::handOver(
         return refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
     const std::optional<NodeId> to
         = request.to.isEmpty() ? std::nullopt : std::optional(NodeId{request.to.toStdString()});
-    if (to && request.to != self && m_parts.neighbours.find(*to) == nullptr)
+    if (to && request.to != self && m_parts.peers.find(*to) == nullptr)
         return refuse(
             reply, u"not-found"_s, u"there is no machine '%1' in this cluster"_s.arg(request.to));
     election::HandOverAsked asked{0, HandOverReason::Switchover, to};
@@ -62,7 +62,7 @@ void RoleOrders::handOver(
                 reply(QCborMap{
                     {u"from"_s, self}, {u"to"_s, text(*answer.successor)}, {u"dry_run"_s, true}});
             else
-                refuse(reply, u"refused"_s, m_parts.reasons.noHandOver(answer.why, to));
+                refuse(reply, u"refused"_s, m_parts.explanations.noHandOver(answer.why, to));
         });
         return;
     }
@@ -74,7 +74,7 @@ void RoleOrders::handOver(
         {std::move(reply), self, request.to, giveUpAt, token, m_parts.events.journal().lastSeq()});
     m_parts.policy.askHandOver(asked, [this, to, request](const election::Answer &answer) {
         if (!answer.accepted)
-            return m_switchover.fail(u"refused"_s, m_parts.reasons.noHandOver(answer.why, to));
+            return m_switchover.fail(u"refused"_s, m_parts.explanations.noHandOver(answer.why, to));
         // Before what comes of it; an order that was refused is no cause of anything.
         m_parts.change.noteOrder(request.asker, request.reason);
         m_parts.events.record(EventKind::SwitchoverRequested,
@@ -151,7 +151,7 @@ void RoleOrders::maintenance(
     m_parts.policy.askHandOver({0, HandOverReason::Maintenance, {}},
         [this, request, reply](const election::Answer &answer) {
             if (!answer.accepted)
-                return refuse(reply, u"refused"_s, m_parts.reasons.noHandOver(answer.why));
+                return refuse(reply, u"refused"_s, m_parts.explanations.noHandOver(answer.why));
             m_parts.change.noteOrder(request.asker, request.reason);
             setMaintenance(request, reply);
         });

@@ -2,8 +2,8 @@
 
 #include "mastership/switchover_order.h"
 #include "node/event_log.h"
+#include "node/explanations.h"
 #include "node/failure_memory.h"
-#include "node/reasons.h"
 #include "node/role_change.h"
 
 namespace clustd::node {
@@ -14,11 +14,11 @@ class RoleOrders : public QObject
 {
     Q_OBJECT
 public:
-    struct Parts
+    struct Collaborators
     {
-        const Self &self;
-        const Neighbours &neighbours;
-        const Reasons &reasons;
+        const OwnMachine &self;
+        const Peers &peers;
+        const Explanations &explanations;
         KeptSettings &settings;
         Suitability &suitability;
         FailureMemory &failures;
@@ -28,7 +28,7 @@ public:
         mastership::PolicyLoop &policy;
     };
     /// All outlive this.
-    explicit RoleOrders(const Parts &parts);
+    explicit RoleOrders(const Collaborators &parts);
 
     void switchover(const serving::SwitchoverRequest &request, serving::Reply reply);
     void maintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
@@ -45,7 +45,7 @@ private:
     void setMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
     void watchOthers();
 
-    Parts m_parts;
+    Collaborators m_parts;
     mastership::SwitchoverOrder m_switchover;
     bool m_isMaintained; ///< As last seen
     election::Phase m_phase = election::Phase::None; ///< As last seen

@@ -36,7 +36,7 @@ struct Setup
     std::function<std::unique_ptr<notify::Sender>()> makeSender;
     Descriptor localSocket; ///< For programs of this machine; not open: they use the network
     http::OpenPorts httpPorts; ///< Of `http:`, where somebody keeps them open
-    bool hasServiceManager = false; ///< See Self, as for the next
+    bool hasServiceManager = false; ///< See OwnMachine, as for the next
     bool advise = false;
     QString configTrouble; ///< Why an older configuration than the file's is in force
     QString version;

@@ -10,7 +10,8 @@ namespace {
 constexpr auto kDetailEvery = 5s;
 }
 
-StatusSender::StatusSender(const Self &self, mesh::Mesh &mesh, std::function<Detail()> detail)
+StatusSender::StatusSender(
+    const OwnMachine &self, mesh::Mesh &mesh, std::function<PeerDetail()> detail)
     : m_self(self)
     , m_mesh(mesh)
     , m_make(std::move(detail))

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "node/gossip.h"
-#include "node/self.h"
+#include "node/own_machine.h"
+#include "node/peer_detail.h"
 
 #include <functional>
 #include <map>
@@ -15,7 +15,7 @@ class StatusSender
 {
 public:
     /// All outlive this. @param detail what this machine says of itself
-    StatusSender(const Self &self, mesh::Mesh &mesh, std::function<Detail()> detail);
+    StatusSender(const OwnMachine &self, mesh::Mesh &mesh, std::function<PeerDetail()> detail);
 
     void send(const election::NodeIncarnation &to, const election::NodeStatus &status);
     /// The next status of each machine carries it.
@@ -24,9 +24,9 @@ public:
 private:
     [[nodiscard]] const QCborMap &detail(Instant now);
 
-    const Self &m_self;
+    const OwnMachine &m_self;
     mesh::Mesh &m_mesh;
-    const std::function<Detail()> m_make;
+    const std::function<PeerDetail()> m_make;
     std::optional<QCborMap>
         m_detail; ///< Made once for all machines that it is sent to in one round
     Instant m_madeAt{};

@@ -3,7 +3,7 @@
 #include "mastership/policy_events.h"
 #include "mastership/services.h"
 #include "node/kept_settings.h"
-#include "node/self.h"
+#include "node/own_machine.h"
 
 namespace clustd::node {
 
@@ -14,7 +14,7 @@ class Suitability
 public:
     /// All outlive this.
     Suitability(
-        const Self &self, const KeptSettings &settings, const mastership::Services &services)
+        const OwnMachine &self, const KeptSettings &settings, const mastership::Services &services)
         : m_self(self)
         , m_settings(settings)
         , m_services(services)
@@ -30,7 +30,7 @@ public:
     void acceptLoss(Instant until) { m_lossAcceptedUntil = until; }
 
 private:
-    const Self &m_self;
+    const OwnMachine &m_self;
     const KeptSettings &m_settings;
     const mastership::Services &m_services;
     bool m_comesLast = false;

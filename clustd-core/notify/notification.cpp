@@ -6,7 +6,7 @@
 #include "control/status_text.h"
 #include "control/text_table.h"
 #include "control/verdict.h"
-#include "util/visible.h"
+#include "util/escaped_text.h"
 #include "util/words.h"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "notify/news.h"
+#include "notify/occasion.h"
 
 #include <QDateTime>
 

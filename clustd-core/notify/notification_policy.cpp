@@ -1,6 +1,6 @@
 #include "notify/notification_policy.h"
 
-#include "control/event_kind.h"
+#include "control/event_names.h"
 #include "control/verdict.h"
 
 #include <algorithm>

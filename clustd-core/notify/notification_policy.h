@@ -1,7 +1,7 @@
 #pragma once
 
-#include "notify/news.h"
 #include "notify/notifier.h"
+#include "notify/occasion.h"
 
 #include <deque>
 #include <map>

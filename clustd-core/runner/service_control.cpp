@@ -4,7 +4,7 @@
 #include "drivers/chain/driver_changes.h"
 #include "drivers/chain/fence_plan_of.h"
 #include "drivers/contract/driver_type.h"
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "drivers/driver_factory.h"
 #include "guard/watchdog.h"
 #include "util/log_categories.h"

@@ -1,8 +1,8 @@
 #include "storage/journal.h"
 
 #include "util/clock.h"
+#include "util/escaped_text.h"
 #include "util/log_categories.h"
-#include "util/visible.h"
 
 #include <QCborArray>
 #include <QDateTime>

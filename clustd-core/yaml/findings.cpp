@@ -1,6 +1,6 @@
 #include "yaml/findings.h"
 
-#include "util/visible.h"
+#include "util/escaped_text.h"
 
 #include <algorithm>
 

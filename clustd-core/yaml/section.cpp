@@ -1,5 +1,7 @@
 #include "yaml/section.h"
 
+#include "util/duration_text.h"
+
 #include <QDir>
 
 #include <algorithm>

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "util/duration_text.h"
 #include "util/words.h"
 #include "yaml/findings.h"
 #include "yaml/yaml_document.h"

@@ -8,6 +8,7 @@
 #include "config/config_text.h"
 #include "control/control_api.h"
 #include "output.h"
+#include "util/duration_text.h"
 #include "util/words.h"
 #include "yaml/key_report.h"
 

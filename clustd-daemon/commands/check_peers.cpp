@@ -4,7 +4,7 @@
 #include "commands/text_table.h"
 #include "config/config_text.h"
 #include "drivers/contract/driver_type.h"
-#include "util/words.h"
+#include "util/duration_text.h"
 #include "version.h"
 
 #include <QJsonArray>

@@ -35,7 +35,7 @@ target_sources(clustd_daemon PRIVATE
     commands/report.cpp
     commands/resume.cpp
     commands/status.cpp
-    commands/status_text.cpp
+    commands/status_board.cpp
     commands/switchover.cpp
     commands/system_unit.cpp
     commands/upgrade.cpp

@@ -2,7 +2,7 @@
 
 #include "commands/own_daemon.h"
 #include "control/access.h"
-#include "control/scout.h"
+#include "control/majority_finder.h"
 #include "crypto/cluster_secret.h"
 #include "output.h"
 #include "runner/control_socket.h"
@@ -167,7 +167,7 @@ std::vector<Credentials> ControlSession::credentialsElsewhere() const
 std::optional<ControlSession::View> ControlSession::viewFromElsewhere(
     const control::ClusterStatus *own) const
 {
-    if (own && control::Scout::isClear(*own))
+    if (own && control::MajorityFinder::isClear(*own))
         return std::nullopt;
     std::vector<QUrl> others = m_others;
     if (own) {
@@ -183,13 +183,13 @@ std::optional<ControlSession::View> ControlSession::viewFromElsewhere(
         return std::nullopt;
     QEventLoop loop;
     std::optional<View> view;
-    control::Scout scout(std::move(who), ownSoftware());
-    QObject::connect(&scout, &control::Scout::found, &loop,
+    control::MajorityFinder scout(std::move(who), ownSoftware());
+    QObject::connect(&scout, &control::MajorityFinder::found, &loop,
         [&](const QUrl &where, const control::ClusterStatus &status) {
             view = {where, status};
             loop.quit();
         });
-    QObject::connect(&scout, &control::Scout::exhausted, &loop, &QEventLoop::quit);
+    QObject::connect(&scout, &control::MajorityFinder::exhausted, &loop, &QEventLoop::quit);
     QTimer::singleShot(kElsewhere, &loop, &QEventLoop::quit);
     scout.look(std::move(others));
     loop.exec();

@@ -8,7 +8,7 @@
 #include "commands/text_table.h"
 #include "config/config_text.h"
 #include "output.h"
-#include "process_place.h"
+#include "process_context.h"
 
 #include <QCborArray>
 #include <QJsonArray>
@@ -35,7 +35,7 @@ QString wordFor(Health health)
 }
 
 /// The alarms of a running daemon, and whether it answers.
-std::pair<bool, QList<Examined>> askDaemon(const Arguments &arguments)
+std::pair<bool, QList<Finding>> askDaemon(const Arguments &arguments)
 {
     const auto session = ControlSession::make(arguments);
     if (!session)
@@ -48,7 +48,7 @@ std::pair<bool, QList<Examined>> askDaemon(const Arguments &arguments)
     const Result<control::ClusterStatus> status = control::statusFromCbor(*answer);
     if (!status)
         return {true, {{u"daemon"_s, Health::Fault, status.error().text(), {}}}};
-    QList<Examined> list{{u"daemon"_s, status->master ? Health::Ok : Health::Warning,
+    QList<Finding> list{{u"daemon"_s, status->master ? Health::Ok : Health::Warning,
         status->master ? u"answers; the master is "_s + *status->master
                        : u"answers; there is no master: "_s + status->why,
         {}}};
@@ -58,9 +58,9 @@ std::pair<bool, QList<Examined>> askDaemon(const Arguments &arguments)
     return {true, list};
 }
 
-QList<Examined> examineFile(const config::Loaded &loaded)
+QList<Finding> examineFile(const config::Loaded &loaded)
 {
-    QList<Examined> list;
+    QList<Finding> list;
     for (const yaml::Finding &fault : loaded.findings.faults)
         list.push_back({u"file"_s, Health::Fault, fault.text(loaded.file), {}});
     for (const yaml::Finding &warning : loaded.findings.warnings)
@@ -71,7 +71,7 @@ QList<Examined> examineFile(const config::Loaded &loaded)
 }
 
 /// The rest of what is said here is about the file.
-QList<Examined> examineUse(const Arguments &arguments)
+QList<Finding> examineUse(const Arguments &arguments)
 {
     const auto session = ControlSession::make(arguments);
     const auto changed = session ? (*session)->request(u"reload"_s, {{u"dry_run"_s, true}}, 3s)
@@ -89,7 +89,7 @@ QList<Examined> examineUse(const Arguments &arguments)
 }
 
 /// From where the daemon stands, if it runs: what a person's shell may or finds says nothing of it.
-Examined goWhereTheDaemonStands(const OwnDaemon &own)
+Finding goWhereTheDaemonStands(const OwnDaemon &own)
 {
     const QString subject = u"environment"_s;
     if (!own.guard)
@@ -117,10 +117,10 @@ ExitCode executeDoctor(const Arguments &arguments)
         return report(file.error(), arguments);
     config::Loaded loaded = loadFile(*file, Uses::State);
     loaded.findings.warnings += conflictsWithOtherInstances(loaded);
-    QList<Examined> list = examineFile(loaded);
+    QList<Finding> list = examineFile(loaded);
     // From here: a relative path means nothing where the daemon stands.
     const auto [isUp, told]
-        = loaded.config ? askDaemon(arguments) : std::pair<bool, QList<Examined>>();
+        = loaded.config ? askDaemon(arguments) : std::pair<bool, QList<Finding>>();
     if (loaded.config) {
         if (const std::optional<OwnDaemon> own = findOwnDaemon(arguments)) {
             if (isUp)
@@ -136,15 +136,15 @@ ExitCode executeDoctor(const Arguments &arguments)
             + examineTiming(*loaded.config);
     }
     const bool hasFault = std::any_of(
-        list.begin(), list.end(), [](const Examined &one) { return one.health == Health::Fault; });
+        list.begin(), list.end(), [](const Finding &one) { return one.health == Health::Fault; });
     if (arguments.isJson()) {
         QJsonArray checks;
-        for (const Examined &one : list)
+        for (const Finding &one : list)
             checks += QJsonObject{{u"subject"_s, one.subject}, {u"health"_s, wordFor(one.health)},
                 {u"what"_s, factOf(one)}, {u"remedy"_s, one.remedy}};
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, !hasFault}, {u"checks"_s, checks}});
     } else {
-        for (const Examined &one : list) {
+        for (const Finding &one : list) {
             const QString remedy = one.remedy.isEmpty() ? QString() : u"; "_s + one.remedy;
             printOut(printable(u"%1 %2 %3%4"_s.arg(wordFor(one.health), -8)
                                    .arg(one.subject, -14)

@@ -7,7 +7,7 @@
 #include "storage/state_file.h"
 #include "util/capability.h"
 #include "util/clock.h"
-#include "util/words.h"
+#include "util/duration_text.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -63,7 +63,7 @@ std::optional<Duration> slowestWrite(const QString &folder)
     return slowest;
 }
 
-Examined fileSystemOf(const QString &folder)
+Finding fileSystemOf(const QString &folder)
 {
     struct statfs system = {};
     if (::statfs(QFile::encodeName(folder).constData(), &system) != 0)
@@ -84,7 +84,7 @@ Examined fileSystemOf(const QString &folder)
     }
 }
 
-Examined limitOf(const QString &subject, int capability, int resource, quint64 enough,
+Finding limitOf(const QString &subject, int capability, int resource, quint64 enough,
     const QString &unit, const QString &remedy)
 {
     rlimit limit = {};
@@ -102,7 +102,7 @@ Examined limitOf(const QString &subject, int capability, int resource, quint64 e
 
 /// One line for each address of the machine's name: links take whichever answers first.
 /// @param what "machine" or "etcd"; @param program that listens there
-QList<Examined> examineServer(
+QList<Finding> examineServer(
     const QString &what, const QString &program, const QUrl &uri, Duration rtt)
 {
     const QHostAddress literal(uri.host());
@@ -114,7 +114,7 @@ QList<Examined> examineServer(
             u"%1: no address: %2"_s.arg(uri.toString(), host.errorString()),
             u"correct the name in the configuration, or make sure that this machine can resolve "
             u"it"_s}};
-    QList<Examined> list;
+    QList<Finding> list;
     for (const QHostAddress &address : addresses) {
         QTcpSocket socket;
         const Instant from = clusterNow();
@@ -141,7 +141,7 @@ QList<Examined> examineServer(
 }
 
 /// Whether clustd could listen on a port of HTTP. One that is taken stops nothing else.
-Examined examineHttp(const QString &key, const config::HttpBind &bind)
+Finding examineHttp(const QString &key, const config::HttpBind &bind)
 {
     const http::Endpoint endpoint{bind.address, bind.port};
     const auto listening = http::listenOn(endpoint, key);
@@ -154,7 +154,7 @@ Examined examineHttp(const QString &key, const config::HttpBind &bind)
 
 } // namespace
 
-QList<Examined> examineClock()
+QList<Finding> examineClock()
 {
     timex state = {};
     const int verdict = ::adjtimex(&state);
@@ -169,7 +169,7 @@ QList<Examined> examineClock()
     return {{u"clock"_s, Health::Ok, u"the wall clock is synchronised"_s, {}}};
 }
 
-QList<Examined> examineRights()
+QList<Finding> examineRights()
 {
     return {limitOf(u"locked memory"_s, CAP_IPC_LOCK, RLIMIT_MEMLOCK, 64ULL * 1024 * 1024,
                 u" bytes"_s, u"LimitMEMLOCK=infinity in the unit"_s),
@@ -177,12 +177,12 @@ QList<Examined> examineRights()
             u"real-time"_s, CAP_SYS_NICE, RLIMIT_RTPRIO, 1, {}, u"LimitRTPRIO=10 in the unit"_s)};
 }
 
-QList<Examined> examineLastNets(const config::Config &config)
+QList<Finding> examineLastNets(const config::Config &config)
 {
     const auto canWrite = [](const QString &path) {
         return ::access(QFile::encodeName(path).constData(), W_OK) == 0;
     };
-    QList<Examined> list;
+    QList<Finding> list;
     const QString trigger = u"/proc/sysrq-trigger"_s;
     if (config.lastResort != config::LastResort::Reset)
         list.push_back({u"last resort"_s, Health::Warning,
@@ -211,7 +211,7 @@ QList<Examined> examineLastNets(const config::Config &config)
     return list;
 }
 
-QList<Examined> examineState(const config::Config &config)
+QList<Finding> examineState(const config::Config &config)
 {
     const QString &folder = config.stateDir;
     const QFileInfo info(folder);
@@ -226,7 +226,7 @@ QList<Examined> examineState(const config::Config &config)
     if (!info.isDir() || !info.isWritable())
         return {{u"state"_s, Health::Fault, folder + u" cannot be written by this user"_s,
             u"run as the daemon's user, or make the directory writable for it"_s}};
-    QList<Examined> list{fileSystemOf(folder)};
+    QList<Finding> list{fileSystemOf(folder)};
     QFile vote(folder + u"/vote"_s);
     if (vote.open(QIODevice::ReadOnly)) {
         const auto state = storage::parseState(
@@ -250,7 +250,7 @@ QList<Examined> examineState(const config::Config &config)
     return list;
 }
 
-Examined examinePort(const config::Config &config, bool isDaemonUp)
+Finding examinePort(const config::Config &config, bool isDaemonUp)
 {
     const QString port = u"port %1"_s.arg(config.server.bindPort);
     QTcpServer server;
@@ -262,9 +262,9 @@ Examined examinePort(const config::Config &config, bool isDaemonUp)
         u"find out with 'ss -ltnp' who uses it, or change server.bind_port"_s};
 }
 
-QList<Examined> examineNetwork(const config::Config &config, bool isDaemonUp)
+QList<Finding> examineNetwork(const config::Config &config, bool isDaemonUp)
 {
-    QList<Examined> list{examinePort(config, isDaemonUp)};
+    QList<Finding> list{examinePort(config, isDaemonUp)};
     // Of a running daemon it is an alarm.
     if (config.http.bind && !isDaemonUp)
         list.push_back(examineHttp(u"http.bind"_s, *config.http.bind));
@@ -279,10 +279,10 @@ QList<Examined> examineNetwork(const config::Config &config, bool isDaemonUp)
     return list;
 }
 
-QList<Examined> examineTiming(const config::Config &config)
+QList<Finding> examineTiming(const config::Config &config)
 {
     // A file whose times do not fit is refused before we come here.
-    QList<Examined> list{{u"timing"_s, Health::Ok,
+    QList<Finding> list{{u"timing"_s, Health::Ok,
         u"a failover takes at most %1, failover_within is %2"_s.arg(
             roundedUp(config.timing.worstCaseFailover()),
             durationText(config.timing.failoverWithin)),

@@ -9,31 +9,31 @@
 /// nothing that stays. Thread: main; they block, each for a bounded time.
 namespace clustd::daemon {
 
-using drivers::Examined;
+using drivers::Finding;
 using drivers::Health;
 
 /// With what a program printed of it, for those who may read the configuration anyway.
-[[nodiscard]] QString factOf(const Examined &one);
+[[nodiscard]] QString factOf(const Finding &one);
 
-[[nodiscard]] QList<Examined> examineClock();
+[[nodiscard]] QList<Finding> examineClock();
 /// Rights that the guard wants: locked memory and real-time priority.
-[[nodiscard]] QList<Examined> examineRights();
+[[nodiscard]] QList<Finding> examineRights();
 /// What resets this machine when nothing else stops the service, where the file asks for it.
-[[nodiscard]] QList<Examined> examineLastNets(const config::Config &config);
+[[nodiscard]] QList<Finding> examineLastNets(const config::Config &config);
 /// The folder, its file system, and how long a durable write takes there.
-[[nodiscard]] QList<Examined> examineState(const config::Config &config);
+[[nodiscard]] QList<Finding> examineState(const config::Config &config);
 /// Whether our port is free.
-[[nodiscard]] Examined examinePort(const config::Config &config, bool isDaemonUp);
+[[nodiscard]] Finding examinePort(const config::Config &config, bool isDaemonUp);
 /// The same, and whether the others can be reached.
-[[nodiscard]] QList<Examined> examineNetwork(const config::Config &config, bool isDaemonUp);
+[[nodiscard]] QList<Finding> examineNetwork(const config::Config &config, bool isDaemonUp);
 /// Whether each server of etcd lets this machine in and will go on doing so.
-[[nodiscard]] QList<Examined> examineEtcd(const config::Config &config);
+[[nodiscard]] QList<Finding> examineEtcd(const config::Config &config);
 /// Certificates in files of the configuration that end soon.
-[[nodiscard]] QList<Examined> examineCertificates(const config::Config &config);
+[[nodiscard]] QList<Finding> examineCertificates(const config::Config &config);
 /// What the type of each driver finds out about this machine.
-[[nodiscard]] QList<Examined> examineDrivers(const config::Config &config);
+[[nodiscard]] QList<Finding> examineDrivers(const config::Config &config);
 /// The programs and secrets that `notify` needs.
-[[nodiscard]] QList<Examined> examineNotify(const config::Config &config);
-[[nodiscard]] QList<Examined> examineTiming(const config::Config &config);
+[[nodiscard]] QList<Finding> examineNotify(const config::Config &config);
+[[nodiscard]] QList<Finding> examineTiming(const config::Config &config);
 
 } // namespace clustd::daemon

@@ -6,18 +6,18 @@ namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
 
-QString factOf(const Examined &one)
+QString factOf(const Finding &one)
 {
     return one.output.isEmpty() ? one.what : u"%1 (%2)"_s.arg(one.what, one.output);
 }
 
-QList<Examined> examineDrivers(const config::Config &config)
+QList<Finding> examineDrivers(const config::Config &config)
 {
-    QList<Examined> list;
+    QList<Finding> list;
     for (const drivers::DriverConfig &driver : config.drivers)
         list += driver.type->examine(driver, config::scopeOf(config));
     if (config.lastResort == config::LastResort::Reset)
-        list.removeIf([](const Examined &one) { return one.isForLastResort; });
+        list.removeIf([](const Finding &one) { return one.isForLastResort; });
     return list;
 }
 

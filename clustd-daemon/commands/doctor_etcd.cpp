@@ -33,7 +33,7 @@ Result<QJsonObject> ask(etcd::Servers &server, const QString &path, const QJsonO
 }
 
 /// Full servers go on refusing when there is room again.
-QList<Examined> examineAlarm(etcd::Servers &server)
+QList<Finding> examineAlarm(etcd::Servers &server)
 {
     const Result<QJsonObject> answer
         = ask(server, u"/v3/maintenance/alarm"_s, {{u"action"_s, u"GET"_s}});
@@ -48,9 +48,9 @@ QList<Examined> examineAlarm(etcd::Servers &server)
     return {};
 }
 
-QList<Examined> examineHealth(const etcd::ServerState &state)
+QList<Finding> examineHealth(const etcd::ServerState &state)
 {
-    QList<Examined> list;
+    QList<Finding> list;
     if (const std::optional<etcd::Fill> &fill = state.fill) {
         list.push_back({kSubject, fill->isNearlyFull() ? Health::Fault : Health::Ok,
             u"%1: the database takes %2"_s.arg(state.server, fill->text()),
@@ -70,11 +70,11 @@ QList<Examined> examineHealth(const etcd::ServerState &state)
     return list;
 }
 
-QList<Examined> examineMember(const etcd::Credentials &credentials, const QByteArray &key)
+QList<Finding> examineMember(const etcd::Credentials &credentials, const QByteArray &key)
 {
     etcd::Servers server(credentials, kPatience);
     const Result<QJsonObject> read = ask(server, u"/v3/kv/range"_s, etcd::rangeOf(key));
-    QList<Examined> list;
+    QList<Finding> list;
     if (read)
         list.push_back({kSubject, Health::Ok,
             u"%1: %2 can be read%3"_s.arg(server.nameOf(0), QString::fromUtf8(key),
@@ -95,7 +95,7 @@ QList<Examined> examineMember(const etcd::Credentials &credentials, const QByteA
 
 } // namespace
 
-QList<Examined> examineEtcd(const config::Config &config)
+QList<Finding> examineEtcd(const config::Config &config)
 {
     const config::Cluster &cluster = config.cluster;
     const Result<etcd::Credentials> credentials
@@ -104,7 +104,7 @@ QList<Examined> examineEtcd(const config::Config &config)
         return {{kSubject, Health::Fault, credentials.error().what, credentials.error().remedy}};
     const QByteArray key
         = etcd::EtcdRegister::masterKey({cluster.etcd.prefix, cluster.name, cluster.id});
-    QList<Examined> list;
+    QList<Finding> list;
     for (const QUrl &endpoint : credentials->endpoints) {
         etcd::Credentials one = *credentials;
         one.endpoints = {endpoint};
@@ -113,9 +113,9 @@ QList<Examined> examineEtcd(const config::Config &config)
     return list;
 }
 
-QList<Examined> examineCertificates(const config::Config &config)
+QList<Finding> examineCertificates(const config::Config &config)
 {
-    QList<Examined> list;
+    QList<Finding> list;
     const QDateTime now = QDateTime::currentDateTimeUtc();
     for (const yaml::Finding &one : config::endingCertificates(config.renewed, now))
         list.push_back(

@@ -16,23 +16,23 @@ namespace {
 const QStringList kFolders{u"/usr/local/sbin"_s, u"/usr/local/bin"_s, u"/usr/sbin"_s, u"/usr/bin"_s,
     u"/sbin"_s, u"/bin"_s};
 
-Examined examineProgram(const QString &way, const QString &program, const QString &remedy)
+Finding examineProgram(const QString &way, const QString &program, const QString &remedy)
 {
     const bool isThere = !QStandardPaths::findExecutable(program).isEmpty()
         || !QStandardPaths::findExecutable(program, kFolders).isEmpty();
     return isThere
-        ? Examined{u"notify"_s, Health::Ok, u"%1: %2 is installed"_s.arg(way, program), {}}
-        : Examined{u"notify"_s, Health::Fault, u"%1: the program %2 is missing"_s.arg(way, program),
+        ? Finding{u"notify"_s, Health::Ok, u"%1: %2 is installed"_s.arg(way, program), {}}
+        : Finding{u"notify"_s, Health::Fault, u"%1: the program %2 is missing"_s.arg(way, program),
             remedy};
 }
 
 } // namespace
 
-QList<Examined> examineNotify(const config::Config &config)
+QList<Finding> examineNotify(const config::Config &config)
 {
     const config::Notify &notify = config.notify;
     const QString folder = config::scopeOf(config).folder;
-    QList<Examined> list = drivers::changeableByOthers(
+    QList<Finding> list = drivers::changeableByOthers(
         u"notify"_s, u"command"_s, drivers::programFiles(notify.command, folder));
     if (notify.mail)
         list += examineProgram(u"mail"_s, u"sendmail"_s,

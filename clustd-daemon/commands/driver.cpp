@@ -8,7 +8,7 @@
 #include "drivers/processes/output_reader.h"
 #include "logging.h"
 #include "output.h"
-#include "process_place.h"
+#include "process_context.h"
 #include "signal_watcher.h"
 #include "util/words.h"
 

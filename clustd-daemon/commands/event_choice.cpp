@@ -1,6 +1,7 @@
 #include "commands/event_choice.h"
 
-#include "control/event_kind.h"
+#include "control/event_names.h"
+#include "util/duration_text.h"
 #include "util/words.h"
 
 #include <QRegularExpression>

@@ -2,7 +2,7 @@
 #include "commands/control_session.h"
 #include "commands/event_choice.h"
 #include "commands/event_stories.h"
-#include "commands/status_text.h"
+#include "commands/status_board.h"
 #include "output.h"
 #include "reader_watch.h"
 #include "util/words.h"

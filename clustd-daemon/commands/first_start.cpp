@@ -15,7 +15,7 @@ bool isReadyToStart(const config::Config &config)
 {
     const bool isRunning = ControlSocket::find(config).has_value();
     bool isReady = true;
-    for (const Examined &one : QList{examinePort(config, isRunning)} + examineDrivers(config)) {
+    for (const Finding &one : QList{examinePort(config, isRunning)} + examineDrivers(config)) {
         if (one.health == Health::Ok)
             continue;
         isReady = isReady && one.health != Health::Fault;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/shared_things.h"
+#include "config/resource_conflicts.h"
 
 namespace clustd::daemon {
 

@@ -1,6 +1,7 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
 #include "output.h"
+#include "util/duration_text.h"
 #include "util/words.h"
 
 namespace clustd::daemon {

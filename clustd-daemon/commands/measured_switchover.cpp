@@ -1,6 +1,6 @@
 #include "commands/measured_switchover.h"
 
-#include "control/event_kind.h"
+#include "control/event_names.h"
 
 #include <QCborArray>
 #include <QDeadlineTimer>

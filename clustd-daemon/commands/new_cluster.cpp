@@ -1,6 +1,6 @@
 #include "commands/new_cluster.h"
 
-#include "util/bracketed.h"
+#include "util/ipv6_brackets.h"
 #include "util/words.h"
 
 #include <QHostAddress>

@@ -1,7 +1,7 @@
 #include "commands/own_guard.h"
 
 #include "guard/plan_file.h"
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 #include "plan_directory.h"
 #include "util/trusted_file.h"
 

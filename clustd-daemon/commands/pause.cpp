@@ -1,7 +1,7 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
 #include "output.h"
-#include "util/words.h"
+#include "util/duration_text.h"
 
 namespace clustd::daemon {
 namespace {

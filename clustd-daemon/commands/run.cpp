@@ -2,7 +2,7 @@
 #include "commands/instance_conflicts.h"
 #include "commands/load_config.h"
 #include "config/config_text.h"
-#include "config/kept_name.h"
+#include "config/stored_machine_id.h"
 #include "daemon.h"
 #include "guard/guard_process.h"
 #include "logging.h"
@@ -14,7 +14,7 @@
 #include "runner/runner.h"
 #include "util/clock.h"
 #include "util/log_categories.h"
-#include "util/startup_pages.h"
+#include "util/release_startup_memory.h"
 #include "util/trusted_file.h"
 #include "version.h"
 

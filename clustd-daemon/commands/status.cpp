@@ -1,7 +1,7 @@
 #include "commands/all_instances.h"
 #include "commands/command_table.h"
 #include "commands/control_session.h"
-#include "commands/status_text.h"
+#include "commands/status_board.h"
 #include "output.h"
 
 namespace clustd::daemon {

@@ -1,7 +1,7 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
-#include "commands/status_text.h"
-#include "control/scout.h"
+#include "commands/status_board.h"
+#include "control/majority_finder.h"
 #include "output.h"
 #include "reader_watch.h"
 #include "signal_watcher.h"
@@ -137,14 +137,14 @@ ExitCode executeWatch(const Arguments &arguments)
                              QJsonDocument(control::toJson(entry)).toJson(QJsonDocument::Compact))
                     + u'\n');
         });
-    control::Scout scout((*session)->credentialsElsewhere(), ownSoftware());
-    QObject::connect(
-        &scout, &control::Scout::found, &loop, [&](const QUrl &where) { client.moveTo(where); });
+    control::MajorityFinder scout((*session)->credentialsElsewhere(), ownSoftware());
+    QObject::connect(&scout, &control::MajorityFinder::found, &loop,
+        [&](const QUrl &where) { client.moveTo(where); });
     QObject::connect(
         &client, &ControlClient::clusterChanged, &loop, [&](const ClusterStatus &status) {
             if (!isJson)
                 board.show(status);
-            if (control::Scout::isClear(status))
+            if (control::MajorityFinder::isClear(status))
                 return scout.stop();
             std::vector<QUrl> others = control::addressesOf(status);
             std::erase(others, client.uri());

@@ -1,8 +1,8 @@
 #include "demo/demo_board.h"
 
-#include "commands/status_text.h"
+#include "commands/status_board.h"
 #include "commands/text_table.h"
-#include "control/event_kind.h"
+#include "control/event_names.h"
 #include "control/event_text.h"
 
 #include <QDateTime>

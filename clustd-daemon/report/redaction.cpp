@@ -1,7 +1,7 @@
 #include "report/redaction.h"
 
 #include "drivers/contract/secret_file.h"
-#include "util/visible.h"
+#include "util/escaped_text.h"
 
 #include <QDir>
 #include <QRegularExpression>

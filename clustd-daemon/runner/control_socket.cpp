@@ -2,7 +2,7 @@
 
 #include "drivers/processes/account.h"
 #include "guard/guard_process.h"
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 #include "link/local_channel.h"
 #include "plan_directory.h"
 #include "process_tree.h"

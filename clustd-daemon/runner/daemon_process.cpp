@@ -1,7 +1,7 @@
 #include "runner/daemon_process.h"
 
 #include "drivers/processes/orphans.h"
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 #include "runner/language.h"
 #include "util/clock.h"
 #include "util/process_start.h"

@@ -91,7 +91,7 @@ void OtherInstances::readAvoidance()
         files[name] = {cluster.avoid, cluster.failback.has_value()};
         names += cluster.avoid;
     }
-    const config::Avoidance avoidance(own, files);
+    const config::AntiAffinity avoidance(own, files);
     m_avoided = avoidance.apartFrom();
     m_stronger = avoidance.givesWayTo();
 }

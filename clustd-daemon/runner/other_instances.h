@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/avoidance.h"
+#include "config/anti_affinity.h"
 #include "control/control_client.h"
 #include "runner/daemon_line.h"
 #include "runner/kept_config.h"
@@ -50,8 +50,8 @@ private:
     const runner::ServicesHost &m_host;
     QString m_file; ///< Our own
     config::AvoidingFile m_own;
-    QStringList m_avoided; ///< config::Avoidance::apartFrom()
-    QStringList m_stronger; ///< config::Avoidance::givesWayTo()
+    QStringList m_avoided; ///< config::AntiAffinity::apartFrom()
+    QStringList m_stronger; ///< config::AntiAffinity::givesWayTo()
     QTimer m_look;
     QDateTime m_listedAt; ///< The folder's time when its files were read
     std::map<QString, std::unique_ptr<control::ControlClient>> m_clients; ///< Of m_avoided

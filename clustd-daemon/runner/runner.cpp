@@ -4,15 +4,15 @@
 #include "commands/instance_conflicts.h"
 #include "commands/load_config.h"
 #include "config/config_loader.h"
-#include "config/kept_name.h"
+#include "config/stored_machine_id.h"
 #include "drivers/processes/command_environment.h"
 #include "drivers/processes/command_run.h"
 #include "drivers/processes/driver_processes.h"
 #include "logging.h"
 #include "util/capability.h"
 #include "util/clock.h"
+#include "util/escaped_text.h"
 #include "util/log_categories.h"
-#include "util/visible.h"
 
 #include <QCoreApplication>
 #include <QFile>

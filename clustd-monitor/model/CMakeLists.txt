@@ -8,7 +8,7 @@ add_library(clustd_monitor_model STATIC
     cluster_series.cpp
     cluster_model.cpp
     event_export.cpp
-    event_kind.cpp
+    event_weight.cpp
     event_model.cpp
     event_rows.cpp
     event_search.cpp

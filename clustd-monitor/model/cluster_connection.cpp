@@ -49,7 +49,7 @@ ClusterConnection::ClusterConnection(Setup setup, QObject *parent)
     , m_client(makeClient(m_setup.uris, m_setup.credentials, true))
     , m_scout(alone(m_setup.credentials), software())
 {
-    connect(&m_scout, &control::Scout::found, this,
+    connect(&m_scout, &control::MajorityFinder::found, this,
         [this](const QUrl &where) { m_client->moveTo(where); });
     m_stale.setSingleShot(true);
     connect(&m_stale, &QTimer::timeout, this, [this] {
@@ -190,7 +190,7 @@ void ClusterConnection::followMaster(const ClusterStatus &status)
 
 void ClusterConnection::lookElsewhere(const ClusterStatus &status)
 {
-    if (control::Scout::isClear(status))
+    if (control::MajorityFinder::isClear(status))
         return m_scout.stop();
     std::vector<QUrl> others;
     for (const std::vector<QUrl> *known : {&m_learnt, &m_setup.uris}) {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control/control_client.h"
-#include "control/scout.h"
+#include "control/majority_finder.h"
 
 #include <QObject>
 #include <QTimer>
@@ -90,7 +90,7 @@ private:
     std::unique_ptr<control::ControlClient>
         m_masterClient; ///< Only while the master is not server()
     QUrl m_masterUri;
-    control::Scout m_scout;
+    control::MajorityFinder m_scout;
     std::vector<QUrl> m_learnt;
     ConnectionState m_state = ConnectionState::Connecting;
     QString m_trouble;

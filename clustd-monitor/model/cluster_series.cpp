@@ -46,7 +46,7 @@ void ClusterSeries::addLease(qint64 timeMs, qint64 leftMs)
 std::vector<Gap> gapsOf(const EventStore &store)
 {
     std::vector<Gap> gaps;
-    control::ServiceGaps service;
+    control::Downtime service;
     for (const Event &event : store.events()) {
         if (const std::optional<Gap> gap = service.take(timelineEventOf(store, event)))
             gaps.push_back(*gap);

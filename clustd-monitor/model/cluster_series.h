@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control/control_api.h"
-#include "control/service_gaps.h"
+#include "control/downtime.h"
 #include "model/event_store.h"
 #include "model/series.h"
 

@@ -1,6 +1,6 @@
 #include "model/event_store.h"
 
-#include "control/event_kind.h"
+#include "control/event_names.h"
 #include "control/event_text.h"
 
 #include <QDateTime>

@@ -2,7 +2,7 @@
 
 #include "control/control_api.h"
 #include "control/printable.h"
-#include "model/event_kind.h"
+#include "model/event_weight.h"
 
 #include <QByteArray>
 #include <QCborMap>

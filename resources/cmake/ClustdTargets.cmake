@@ -60,7 +60,7 @@ function(clustd_moc target)
     target_sources(${target} PRIVATE ${folder}/all.cpp ${made})
 endfunction()
 
-# A static library of the right wing's kind: Qt, moc, the precompiled header. WITHOUT_MOC: no class in it has signals or slots.
+# A target with Qt: moc, the precompiled header. WITHOUT_MOC: no class in it has signals or slots.
 function(clustd_qt_target target)
     target_link_libraries(${target} PRIVATE clustd_warnings clustd_qt_rules)
     if(NOT "WITHOUT_MOC" IN_LIST ARGN)

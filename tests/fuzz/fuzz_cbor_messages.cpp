@@ -4,7 +4,7 @@
 // Input: one byte (bits 0-1: role of the sender, bit 2: frame 0), then the plaintext.
 
 #include "fuzz/fuzz.h"
-#include "node/gossip.h"
+#include "node/peer_detail.h"
 #include "wire/cbor_strict.h"
 #include "wire/codec.h"
 
@@ -39,7 +39,7 @@ void checkStrict(const QByteArray &bytes, const std::optional<QCborValue> &value
 void checkDetail(const QCborMap &map)
 {
     const QDateTime now = QDateTime::fromMSecsSinceEpoch(1'700'000'000'000, Qt::UTC);
-    const node::Detail detail = node::detailFromCbor(map, u"n2"_s, now);
+    const node::PeerDetail detail = node::detailFromCbor(map, u"n2"_s, now);
     const QByteArray written = wire::encodeDeterministic(node::toCbor(detail, now));
     const auto again = wire::decodeStrict(written);
     FUZZ_PROMISE(again);

@@ -8,6 +8,7 @@
 #include "commands/command_table.h"
 #include "control/access.h"
 #include "fuzz/fuzz.h"
+#include "util/duration_text.h"
 #include "util/words.h"
 
 #include <cmath>

@@ -4,8 +4,8 @@
 #include "config/config_checks.h"
 #include "config/config_differences.h"
 #include "config/config_loader.h"
+#include "drivers/contract/builtin_types.h"
 #include "drivers/exec/exec_settings.h"
-#include "drivers/exec/exec_type.h"
 #include "fuzz/fuzz.h"
 #include "util/words.h"
 

@@ -6,7 +6,7 @@
 #include "fuzz/fuzz.h"
 #include "guard/guard_pipe.h"
 #include "guard/plan_file.h"
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 #include "util/bytes.h"
 
 #include <array>

@@ -127,7 +127,8 @@ public:
         FUZZ_PROMISE(m_listener.listen(QHostAddress::LocalHost, 0));
         QObject::connect(&m_listener, &Listener::linkMade, [this] { ++m_links; });
         QObject::connect(&m_listener, &Listener::refused,
-            [this](const QHostAddress &, const QString &, const QString &node, const Ending &how) {
+            [this](const QHostAddress &, const QString &, const QString &node,
+                const Disconnection &how) {
                 FUZZ_PROMISE(node.isEmpty() && !how.label().isEmpty());
                 ++m_refusals;
             });
@@ -199,7 +200,7 @@ public:
         auto *link = new Link(std::move(self), nullptr, m_clock, &owner);
         QObject::connect(link, &Link::authenticated, &owner,
             [] { FUZZ_PROMISE(false && "a stranger proved a name"); });
-        QObject::connect(link, &Link::lost, &owner, [&losses](const Ending &how) {
+        QObject::connect(link, &Link::lost, &owner, [&losses](const Disconnection &how) {
             FUZZ_PROMISE(!how.label().isEmpty());
             ++losses;
         });

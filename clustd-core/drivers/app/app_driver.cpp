@@ -1,6 +1,6 @@
 #include "drivers/app/app_driver.h"
 
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "drivers/processes/driver_processes.h"
 #include "util/log_categories.h"
 #include "util/trusted_file.h"

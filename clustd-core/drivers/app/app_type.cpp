@@ -1,6 +1,5 @@
-#include "drivers/app/app_type.h"
-
 #include "drivers/app/app_driver.h"
+#include "drivers/contract/builtin_types.h"
 
 namespace clustd::drivers {
 namespace {
@@ -36,10 +35,11 @@ public:
         own.account = readAccount(section);
         return Settings(own);
     }
-    [[nodiscard]] QList<Owned> owned(const Settings &own) const override
+    [[nodiscard]] QList<ExclusiveResource> owned(const Settings &own) const override
     {
         const QString socket = own.as<AppSettings>().socket;
-        return socket.isEmpty() ? QList<Owned>() : QList<Owned>{ownedPath(socket, u"socket"_s)};
+        return socket.isEmpty() ? QList<ExclusiveResource>()
+                                : QList<ExclusiveResource>{ownedPath(socket, u"socket"_s)};
     }
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {

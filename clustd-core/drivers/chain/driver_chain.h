@@ -148,7 +148,7 @@ private:
     void takeFile();
     [[nodiscard]] bool isAnyStartFailed() const;
 
-    // driver_chain_descent.cpp
+    // driver_chain_stop.cpp
     void advanceDown();
     void beginDescent(const QString &reason, const QList<Term> &tokens = {},
         DescentKind kind = DescentKind::Ordinary);

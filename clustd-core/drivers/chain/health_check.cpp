@@ -1,6 +1,6 @@
 #include "drivers/chain/health_check.h"
 
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "util/clock.h"
 
 #include <algorithm>

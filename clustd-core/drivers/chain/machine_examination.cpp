@@ -2,7 +2,7 @@
 
 #include "drivers/chain/driver_changes.h"
 #include "drivers/contract/driver_type.h"
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "util/clock.h"
 
 #include <algorithm>
@@ -33,8 +33,8 @@ Lacking lackingFor(const std::vector<DriverConfig> &drivers, const ProcessScope 
         if (driver.runOn == RunOn::Others)
             continue;
         const bool isNeeded = driver.onFailure == OnFailure::Handover;
-        for (const Examined &one :
-            isNeeded ? driver.type->examine(driver, scope) : QList<Examined>()) {
+        for (const Finding &one :
+            isNeeded ? driver.type->examine(driver, scope) : QList<Finding>()) {
             const bool mayCome = one.isOfFile && (mayFilesCome || !driver.waitFor.empty());
             if (one.health != Health::Fault || one.isGuess || mayCome)
                 continue;

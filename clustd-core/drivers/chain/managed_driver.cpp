@@ -1,7 +1,7 @@
 #include "drivers/chain/managed_driver.h"
 
 #include "drivers/contract/driver_type.h"
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "util/log_categories.h"
 
 #include <utility>

@@ -1,6 +1,6 @@
 #include "drivers/chain/readiness.h"
 
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "util/words.h"
 
 #include <QDir>

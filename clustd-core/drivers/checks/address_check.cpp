@@ -1,6 +1,6 @@
 #include "drivers/checks/address_check.h"
 
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 
 #include <QNetworkProxy>
 #include <QTcpSocket>

@@ -1,7 +1,7 @@
 #include "drivers/checks/service_check.h"
 
 #include "drivers/processes/read_commands.h"
-#include "util/bracketed.h"
+#include "util/ipv6_brackets.h"
 #include "util/words.h"
 
 #include <QRegularExpression>

@@ -1,6 +1,6 @@
 #include "drivers/checks/service_probe.h"
 
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 
 #include <utility>
 
@@ -25,8 +25,7 @@ void ServiceProbe::start(
     delete m_command;
     m_command = new CommandRun(this);
     spec.argv = check.command.argv;
-    m_command->start(
-        spec, u"check"_s, {within, Duration::zero(), kKillWithin},
+    m_command->start(spec, u"check"_s, {within, Duration::zero(), kKillWithin},
         [this, done = std::move(done)](const Outcome &outcome) {
             std::exchange(m_command, nullptr)->deleteLater();
             done(outcome);

@@ -1,6 +1,6 @@
 #include "drivers/container/container_driver.h"
 
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "drivers/processes/command_environment.h"
 #include "drivers/systemd/shutdown_order.h"
 #include "drivers/systemd/unit_names.h"

@@ -34,11 +34,11 @@ Result<QStringList> answerOf(ChildSpec command)
     return answer;
 }
 
-std::optional<Examined> faultOfEngine(const QString &name)
+std::optional<Finding> faultOfEngine(const QString &name)
 {
     const auto fault = [&name](const QString &what, const QString &remedy,
                            const Result<QStringList> &answer = {}) {
-        return Examined{.subject = u"driver"_s,
+        return Finding{.subject = u"driver"_s,
             .health = Health::Fault,
             .what = name + u": "_s + what,
             .remedy = remedy,
@@ -54,7 +54,7 @@ std::optional<Examined> faultOfEngine(const QString &name)
     const Result<QStringList> options
         = answerOf(dockerCommand({u"info"_s, u"--format"_s, u"{{.SecurityOptions}}"_s}));
     if (!options) {
-        Examined silent
+        Finding silent
             = fault(u"Docker does not respond"_s, u"run 'systemctl start docker'"_s, options);
         silent.isSilence = true;
         return silent;
@@ -65,10 +65,10 @@ std::optional<Examined> faultOfEngine(const QString &name)
     return std::nullopt;
 }
 
-std::optional<Examined> faultOfProject(const QString &name, const QString &folder)
+std::optional<Finding> faultOfProject(const QString &name, const QString &folder)
 {
     const auto fault = [&name](const QString &what, const QString &remedy) {
-        return Examined{.subject = u"driver"_s,
+        return Finding{.subject = u"driver"_s,
             .health = Health::Fault,
             .what = name + u": "_s + what,
             .remedy = remedy,
@@ -82,7 +82,7 @@ std::optional<Examined> faultOfProject(const QString &name, const QString &folde
     const Result<QStringList> config = answerOf(composeCommand(folder, {u"config"_s}));
     if (!config) {
         // It repeats what it cannot read, such as a password with a $ in it.
-        Examined refused = fault(
+        Finding refused = fault(
             u"Compose refuses %1"_s.arg(folder), u"see what 'docker compose config' says there"_s);
         refused.output = config.error().text();
         return refused;
@@ -101,23 +101,23 @@ std::optional<Examined> faultOfProject(const QString &name, const QString &folde
     return std::nullopt;
 }
 
-std::optional<Examined> faultOfContainer(const QString &name, const QString &container)
+std::optional<Finding> faultOfContainer(const QString &name, const QString &container)
 {
     const Result<QStringList> found = answerOf(dockerCommand({u"container"_s, u"inspect"_s,
         u"--format"_s, u"removed={{.HostConfig.AutoRemove}}"_s, container}));
     if (found && !found->contains(u"removed=true"_s))
         return std::nullopt;
-    return Examined{u"driver"_s, Health::Fault,
+    return Finding{u"driver"_s, Health::Fault,
         u"%1: there is no container %2 that can be started again"_s.arg(name, container),
         u"make it with 'docker create --name %1 ...', without --rm"_s.arg(container)};
 }
 
 } // namespace
 
-QList<Examined> examineContainers(const DriverConfig &driver)
+QList<Finding> examineContainers(const DriverConfig &driver)
 {
     const auto &own = driver.own.as<ContainerSettings>();
-    std::optional<Examined> fault = faultOfEngine(driver.name);
+    std::optional<Finding> fault = faultOfEngine(driver.name);
     if (!fault)
         fault = own.isProject() ? faultOfProject(driver.name, own.folder)
                                 : faultOfContainer(driver.name, own.container);
@@ -129,7 +129,7 @@ QList<Examined> examineContainers(const DriverConfig &driver)
             ? folder.entryList({u"*compose*.y*ml"_s, u".env"_s}, QDir::Files | QDir::Hidden)
             : QStringList())
         files += folder.filePath(name);
-    return QList<Examined>{{u"driver"_s, Health::Ok, driver.name + u": Docker can start it"_s, {}}}
+    return QList<Finding>{{u"driver"_s, Health::Ok, driver.name + u": Docker can start it"_s, {}}}
     + changeableByOthers(u"driver"_s, driver.name, files);
 }
 

@@ -1,7 +1,6 @@
-#include "drivers/container/container_type.h"
-
 #include "drivers/container/container_driver.h"
 #include "drivers/container/container_examination.h"
+#include "drivers/contract/builtin_types.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -75,12 +74,12 @@ public:
         return before.folder == after.folder && before.container == after.container;
     }
 
-    [[nodiscard]] QList<Owned> owned(const Settings &settings) const override
+    [[nodiscard]] QList<ExclusiveResource> owned(const Settings &settings) const override
     {
         const auto &own = settings.as<ContainerSettings>();
         if (own.isProject())
             return {ownedPath(own.folder, u"compose"_s)};
-        return {{Owned::Kind::Unit, u"container "_s + own.container, u"container"_s}};
+        return {{ExclusiveResource::Kind::Unit, u"container "_s + own.container, u"container"_s}};
     }
 
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
@@ -89,7 +88,7 @@ public:
         return own.isProject() ? own.folder : own.container;
     }
 
-    [[nodiscard]] QList<Examined> examine(
+    [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope & /*scope*/) const override
     {
         return examineContainers(driver);

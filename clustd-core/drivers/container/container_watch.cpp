@@ -1,5 +1,5 @@
 #include "drivers/container/container_driver.h"
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "drivers/processes/command_environment.h"
 #include "util/clock.h"
 

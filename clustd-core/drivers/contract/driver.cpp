@@ -71,7 +71,7 @@ bool DriverType::isSameService(const Settings &running, const Settings &fresh) c
     return running == fresh;
 }
 
-QList<Examined> DriverType::examine(
+QList<Finding> DriverType::examine(
     const DriverConfig & /*driver*/, const ProcessScope & /*scope*/) const
 {
     return {};

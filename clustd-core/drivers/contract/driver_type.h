@@ -2,8 +2,8 @@
 
 #include "drivers/contract/activation.h"
 #include "drivers/contract/driver_config.h"
-#include "drivers/contract/examined.h"
-#include "drivers/contract/owned.h"
+#include "drivers/contract/exclusive_resource.h"
+#include "drivers/contract/finding.h"
 #include "drivers/contract/process_scope.h"
 #include "drivers/contract/replication.h"
 #include "guard/fence_plan.h"
@@ -87,7 +87,10 @@ public:
         return {};
     }
     /// What nobody else may have while it has it; checkDrivers() and others compare it.
-    [[nodiscard]] virtual QList<Owned> owned(const Settings & /*own*/) const { return {}; }
+    [[nodiscard]] virtual QList<ExclusiveResource> owned(const Settings & /*own*/) const
+    {
+        return {};
+    }
     /// What its keys say together with the rest of the file.
     virtual void check(
         const DriverConfig &driver, const Site &site, const yaml::KeyReport &report) const;
@@ -103,7 +106,7 @@ public:
     [[nodiscard]] virtual QString describe(const DriverConfig &driver) const = 0;
     /// Whether this machine has what it needs, found out without starting anything. May take a
     /// second.
-    [[nodiscard]] virtual QList<Examined> examine(
+    [[nodiscard]] virtual QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope &scope) const;
 
     [[nodiscard]] virtual std::unique_ptr<Driver> make(

@@ -98,9 +98,10 @@ std::vector<InterfaceAddress> readInterfaceAddresses(
     return result;
 }
 
-QList<Owned> ownedAddresses(const std::vector<InterfaceAddress> &addresses, const QString &key)
+QList<ExclusiveResource> ownedAddresses(
+    const std::vector<InterfaceAddress> &addresses, const QString &key)
 {
-    QList<Owned> owned;
+    QList<ExclusiveResource> owned;
     for (const InterfaceAddress &one : addresses)
         owned += ownedAddress(one.address, key);
     return owned;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "drivers/contract/owned.h"
+#include "drivers/contract/exclusive_resource.h"
 #include "guard/fence_plan.h"
 #include "yaml/section.h"
 
@@ -47,7 +47,7 @@ struct AddressFault
     const yaml::Section &above, const QString &key, yaml::Reading &reading);
 
 /// Which have one owner each.
-[[nodiscard]] QList<Owned> ownedAddresses(
+[[nodiscard]] QList<ExclusiveResource> ownedAddresses(
     const std::vector<InterfaceAddress> &addresses, const QString &key);
 
 /// Those that their interfaces have. Where the kernel does not tell: all.

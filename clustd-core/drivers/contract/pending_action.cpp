@@ -1,6 +1,6 @@
 #include "drivers/contract/pending_action.h"
 
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 
 #include <utility>
 

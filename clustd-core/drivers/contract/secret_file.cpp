@@ -101,7 +101,7 @@ QString SecretFile::hide(QString text) const
     return text;
 }
 
-Examined SecretFile::examine(const QString &subject) const
+Finding SecretFile::examine(const QString &subject) const
 {
     const Result<QByteArray> bytes = contents();
     if (!bytes)

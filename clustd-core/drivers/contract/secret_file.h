@@ -1,6 +1,6 @@
 #pragma once
 
-#include "drivers/contract/examined.h"
+#include "drivers/contract/finding.h"
 #include "util/result.h"
 #include "yaml/section.h"
 
@@ -45,7 +45,7 @@ public:
     [[nodiscard]] QString hide(QString text) const;
 
     /// Whether it can be read, for `clustd doctor`. @param subject names the driver
-    [[nodiscard]] Examined examine(const QString &subject) const;
+    [[nodiscard]] Finding examine(const QString &subject) const;
 
 private:
     QString m_source;

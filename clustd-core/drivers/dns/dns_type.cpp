@@ -1,5 +1,4 @@
-#include "drivers/dns/dns_type.h"
-
+#include "drivers/contract/builtin_types.h"
 #include "drivers/contract/secret_file.h"
 #include "drivers/dns/dns_driver.h"
 #include "drivers/network/helper_program.h"
@@ -54,11 +53,11 @@ public:
     }
 
     /// Of one name, several servers may have records.
-    [[nodiscard]] QList<Owned> owned(const Settings &settings) const override
+    [[nodiscard]] QList<ExclusiveResource> owned(const Settings &settings) const override
     {
         const auto &own = settings.as<DnsSettings>();
         const QString where = own.server.isEmpty() ? QString() : u" at "_s + own.server;
-        return {{Owned::Kind::Record, own.name + where, u"record"_s}};
+        return {{ExclusiveResource::Kind::Record, own.name + where, u"record"_s}};
     }
 
     /// A provider that is down is no reason to move the service.
@@ -90,12 +89,12 @@ public:
         return u"%1 -> %2"_s.arg(own.name, toText(own.wanted));
     }
 
-    [[nodiscard]] QList<Examined> examine(
+    [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope & /*scope*/) const override
     {
         const auto &own = driver.own.as<DnsSettings>();
         const QString package = u"bind9-dnsutils"_s;
-        QList<Examined> list;
+        QList<Finding> list;
         if (own.provider == DnsSettings::Provider::Cloudflare)
             list += examineHelper(driver.name, u"curl"_s, u"curl"_s);
         else

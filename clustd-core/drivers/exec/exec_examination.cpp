@@ -75,7 +75,7 @@ bool isOneCommand(const Command &command)
             [text = command.argv.last()](QChar one) { return text.contains(one); });
 }
 
-Examined programsThere(const QString &name, const ExecSettings &own, const QDir &folder)
+Finding programsThere(const QString &name, const ExecSettings &own, const QDir &folder)
 {
     QStringList missing;
     bool isGuess = true;
@@ -113,16 +113,16 @@ QStringList filesRun(const ExecSettings &own, const QString &folder)
     return files;
 }
 
-QList<Examined> rightsThere(const QString &name, const ExecSettings &own)
+QList<Finding> rightsThere(const QString &name, const ExecSettings &own)
 {
-    QList<Examined> list;
+    QList<Finding> list;
     const auto miss = [&](const QString &what, const QString &capability) {
-        const Examined one{u"driver"_s, Health::Fault,
+        const Finding one{u"driver"_s, Health::Fault,
             u"%1: %2 without %3 ('Operation not permitted')"_s.arg(name, what, capability),
             u"run clustd as root; in a unit add CapabilityBoundingSet=%1 ('systemctl edit "
             "clustd')"_s.arg(capability)};
         const bool isKnown = std::any_of(list.begin(), list.end(),
-            [&one](const Examined &other) { return other.what == one.what; });
+            [&one](const Finding &other) { return other.what == one.what; });
         if (!isKnown)
             list += one;
     };
@@ -143,9 +143,9 @@ QList<Examined> rightsThere(const QString &name, const ExecSettings &own)
 
 } // namespace
 
-QList<Examined> examineExec(const QString &name, const ExecSettings &own, const ProcessScope &scope)
+QList<Finding> examineExec(const QString &name, const ExecSettings &own, const ProcessScope &scope)
 {
-    QList<Examined> list;
+    QList<Finding> list;
     list += programsThere(name, own, QDir(scope.folder));
     list += rightsThere(name, own);
     list += changeableByOthers(u"driver"_s, name, filesRun(own, scope.folder));

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "drivers/contract/examined.h"
+#include "drivers/contract/finding.h"
 #include "drivers/contract/process_scope.h"
 #include "drivers/exec/exec_settings.h"
 
@@ -10,7 +10,7 @@ namespace clustd::drivers {
 
 /// Whether this process could do what the commands of the driver @p name need: their programs are
 /// there, also those that a shell text names, and it has the rights that these are known to need.
-[[nodiscard]] QList<Examined> examineExec(
+[[nodiscard]] QList<Finding> examineExec(
     const QString &name, const ExecSettings &own, const ProcessScope &scope);
 
 } // namespace clustd::drivers

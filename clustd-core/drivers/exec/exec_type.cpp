@@ -1,12 +1,11 @@
-#include "drivers/exec/exec_type.h"
-
+#include "drivers/contract/builtin_types.h"
 #include "drivers/exec/exec_driver.h"
 #include "drivers/exec/exec_examination.h"
 #include "drivers/exec/replicated_driver.h"
 #include "drivers/exec/service_managers.h"
 #include "drivers/processes/fence_command.h"
 #include "drivers/processes/read_commands.h"
-#include "util/words.h"
+#include "util/duration_text.h"
 
 #include <limits>
 
@@ -126,12 +125,12 @@ public:
         return Settings(own);
     }
 
-    [[nodiscard]] QList<Owned> owned(const Settings &settings) const override
+    [[nodiscard]] QList<ExclusiveResource> owned(const Settings &settings) const override
     {
         const auto &own = settings.as<ExecSettings>();
-        QList<Owned> things = ownedAddresses(own.fenceAddresses, u"fence_addresses"_s);
+        QList<ExclusiveResource> things = ownedAddresses(own.fenceAddresses, u"fence_addresses"_s);
         for (const QString &unit : unitsStartedBy(own.start))
-            things += Owned{Owned::Kind::Unit, unit, u"start"_s};
+            things += ExclusiveResource{ExclusiveResource::Kind::Unit, unit, u"start"_s};
         return things;
     }
 
@@ -186,7 +185,7 @@ public:
         return driver.own.as<ExecSettings>().run.isEmpty() ? u"start and stop"_s : u"run"_s;
     }
 
-    [[nodiscard]] QList<Examined> examine(
+    [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope &scope) const override
     {
         return examineExec(driver.name, driver.own.as<ExecSettings>(), scope);

@@ -55,7 +55,7 @@ ChildSpec helperSpec(const QByteArray &mark, const QStringList &argv)
     return spec;
 }
 
-Examined examineHelper(const QString &driver, const QString &program, const QString &package)
+Finding examineHelper(const QString &driver, const QString &program, const QString &package)
 {
     if (!QStandardPaths::findExecutable(program).isEmpty())
         return {u"driver"_s, Health::Ok, u"%1: %2 is installed"_s.arg(driver, program), {}};

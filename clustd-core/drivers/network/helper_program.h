@@ -1,6 +1,6 @@
 #pragma once
 
-#include "drivers/contract/examined.h"
+#include "drivers/contract/finding.h"
 #include "drivers/processes/child_process.h"
 
 #include <optional>
@@ -26,7 +26,7 @@ inline constexpr uid_t kHelperUser = 65527;
 [[nodiscard]] ChildSpec helperSpec(const QByteArray &mark, const QStringList &argv);
 
 /// For `clustd doctor`. @param package Debian's that has it
-[[nodiscard]] Examined examineHelper(
+[[nodiscard]] Finding examineHelper(
     const QString &driver, const QString &program, const QString &package);
 
 } // namespace clustd::drivers

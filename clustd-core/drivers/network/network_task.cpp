@@ -3,7 +3,7 @@
 #include "drivers/network/helper_program.h"
 #include "drivers/processes/memory_file.h"
 #include "util/clock.h"
-#include "util/words.h"
+#include "util/duration_text.h"
 
 #include <algorithm>
 

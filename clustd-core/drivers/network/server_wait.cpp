@@ -1,6 +1,6 @@
 #include "drivers/network/server_wait.h"
 
-#include "util/words.h"
+#include "util/duration_text.h"
 
 namespace clustd::drivers {
 

@@ -1,7 +1,7 @@
 #include "drivers/network/web_request.h"
 
 #include "drivers/contract/secret_file.h"
-#include "util/bracketed.h"
+#include "util/ipv6_brackets.h"
 #include "util/words.h"
 
 #include <QJsonDocument>

@@ -1,6 +1,6 @@
 #include "drivers/ocf/ocf_agent.h"
 
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "util/trusted_file.h"
 #include "util/words.h"
 

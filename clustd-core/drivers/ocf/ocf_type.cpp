@@ -1,5 +1,4 @@
-#include "drivers/ocf/ocf_type.h"
-
+#include "drivers/contract/builtin_types.h"
 #include "drivers/ocf/ocf_driver.h"
 #include "drivers/processes/fence_command.h"
 
@@ -53,11 +52,11 @@ public:
     }
 
     /// By the names that the agents of the project ClusterLabs have for these.
-    [[nodiscard]] QList<Owned> owned(const Settings &own) const override
+    [[nodiscard]] QList<ExclusiveResource> owned(const Settings &own) const override
     {
         static const QStringList paths{u"device"_s, u"directory"_s, u"datadir"_s, u"pgdata"_s,
             u"pidfile"_s, u"pid"_s, u"socket"_s};
-        QList<Owned> things;
+        QList<ExclusiveResource> things;
         for (const auto &[variable, value] : own.as<OcfSettings>().parameters) {
             const QString name = variable.section(u'_', 2);
             const QString key = u"parameters."_s + name;
@@ -87,7 +86,7 @@ public:
     }
 
     /// What the agent itself finds out about this machine and its parameters.
-    [[nodiscard]] QList<Examined> examine(
+    [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope &scope) const override
     {
         const auto &own = driver.own.as<OcfSettings>();
@@ -102,11 +101,11 @@ public:
         environment.insert(environment.end(), added.begin(), added.end());
         const Result<OcfAnswer> answer = askOcfAgent(own.agent, action, environment, within);
         const auto say = [&](Health health, const QString &what, const QString &remedy) {
-            return QList<Examined>{{u"driver"_s, health, driver.name + u": "_s + what, remedy}};
+            return QList<Finding>{{u"driver"_s, health, driver.name + u": "_s + what, remedy}};
         };
         constexpr int kUnimplemented = 3;
         if (!answer) {
-            QList<Examined> list = say(Health::Fault, answer.error().what, answer.error().remedy);
+            QList<Finding> list = say(Health::Fault, answer.error().what, answer.error().remedy);
             list.front().isSilence = answer.error().code == ErrorCode::System;
             return list;
         }

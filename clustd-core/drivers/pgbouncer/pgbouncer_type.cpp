@@ -1,5 +1,4 @@
-#include "drivers/pgbouncer/pgbouncer_type.h"
-
+#include "drivers/contract/builtin_types.h"
 #include "drivers/network/helper_program.h"
 #include "drivers/pgbouncer/pgbouncer_driver.h"
 
@@ -86,7 +85,7 @@ public:
         return driver.own.as<PgbouncerSettings>().poolers.value(0).section(u' ', 0, 1);
     }
 
-    [[nodiscard]] QList<Examined> examine(
+    [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope & /*scope*/) const override
     {
         if (QFileInfo(driver.own.as<PgbouncerSettings>().psql).isExecutable())

@@ -2,7 +2,7 @@
 
 #include "drivers/postgresql/copy_fetch.h"
 #include "drivers/postgresql/data_folder.h"
-#include "drivers/postgresql/wal_shelter.h"
+#include "drivers/postgresql/saved_wal.h"
 
 namespace clustd::drivers {
 
@@ -31,7 +31,10 @@ public:
     /// ended(false) follows as soon as its tool is gone.
     void cancel();
     /// See CopyFetch.
-    [[nodiscard]] const std::optional<control::CopyRow> &progress() const { return m_fetch.progress(); }
+    [[nodiscard]] const std::optional<control::CopyRow> &progress() const
+    {
+        return m_fetch.progress();
+    }
     void noteStreaming() { m_fetch.noteStreaming(); }
     void tidy() { m_fetch.tidy(); }
     void stopTidying() { m_fetch.stopTidying(); }
@@ -63,7 +66,7 @@ private:
     const CopyFetch::ToolSpec m_spec;
     const QString m_driver;
     Source m_source;
-    std::optional<WalShelter> m_shelter; ///< While it is rewound
+    std::optional<SavedWal> m_shelter; ///< While it is rewound
     bool m_isAtWork = false;
     bool m_isCancelled = false;
     ToolRun m_tool;

@@ -94,14 +94,14 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     connect(&m_watch, &ReplicaWatch::alarmed, this, &Driver::alarmed);
     connect(&m_server, &ServerWatch::alarmed, this, &Driver::alarmed);
     connect(&m_server, &ServerWatch::restartWanted, this, &PostgresqlDriver::considerRestart);
-    connect(&m_rule, &CommitRule::copiesSeen, this, [this](const CopiesSeen &seen) {
+    connect(&m_rule, &SynchronousStandbys::copiesSeen, this, [this](const CopiesSeen &seen) {
         CopiesReported report{seen.number, {}};
         for (const QString &machine : seen.whole)
             report.whole.push_back(machine.toStdString());
         Q_EMIT said(ServiceReport(report));
     });
-    connect(&m_rule, &CommitRule::restored, &m_server, &ServerWatch::noteRuleRestored);
-    connect(&m_rule, &CommitRule::delayed, this, [this](bool isDelayed) {
+    connect(&m_rule, &SynchronousStandbys::restored, &m_server, &ServerWatch::noteRuleRestored);
+    connect(&m_rule, &SynchronousStandbys::delayed, this, [this](bool isDelayed) {
         Q_EMIT alarmed(u"no-synchronous-standby"_s,
             isDelayed ? u"no replica runs that has the data -> commits wait"_s : QString());
     });

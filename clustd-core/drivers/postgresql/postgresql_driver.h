@@ -1,7 +1,6 @@
 #pragma once
 
 #include "drivers/exec/exec_driver.h"
-#include "drivers/postgresql/commit_rule.h"
 #include "drivers/postgresql/control_data.h"
 #include "drivers/postgresql/copy_memory.h"
 #include "drivers/postgresql/copy_repair.h"
@@ -11,6 +10,7 @@
 #include "drivers/postgresql/replica_watch.h"
 #include "drivers/postgresql/server_options.h"
 #include "drivers/postgresql/server_watch.h"
+#include "drivers/postgresql/synchronous_standbys.h"
 #include "drivers/postgresql/wal_end.h"
 #include "drivers/processes/tool_run.h"
 #include "util/clock.h"
@@ -249,7 +249,7 @@ private:
     quint64 m_lookCount = 0;
     QTimer m_look;
     ReplicaWatch m_watch;
-    CommitRule m_rule;
+    SynchronousStandbys m_rule;
     CopyRepair m_repair;
 };
 

@@ -71,9 +71,9 @@ void PostgresqlDriver::promoteFrom(const Position &position)
 QString PostgresqlDriver::takeRule()
 {
     const QString rule
-        = settings().isSynchronous ? CommitRule::namesOf(m_topology.machines) : QString();
+        = settings().isSynchronous ? SynchronousStandbys::namesOf(m_topology.machines) : QString();
     const bool isPresent = rule.isEmpty() || std::exchange(m_rulePresent, rule) == rule;
-    return isPresent ? QString() : CommitRule::inForce(rule);
+    return isPresent ? QString() : SynchronousStandbys::inForce(rule);
 }
 
 /// Queries of readers end where they hold it up: PostgreSQL would let them, for up to

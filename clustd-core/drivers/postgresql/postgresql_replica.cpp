@@ -218,8 +218,8 @@ void PostgresqlDriver::tellServer(const QString &more)
 {
     // It may be the primary next: then commits wait from the first one on.
     const QString names
-        = settings().isSynchronous ? CommitRule::namesOf(m_topology.machines) : QString();
-    const QString rule = names.isEmpty() ? QString() : CommitRule::inForce(names);
+        = settings().isSynchronous ? SynchronousStandbys::namesOf(m_topology.machines) : QString();
+    const QString rule = names.isEmpty() ? QString() : SynchronousStandbys::inForce(names);
     // It follows at once, as commits may wait for it.
     m_local.ask(more
             + u"ALTER SYSTEM SET primary_slot_name = '%1'; ALTER SYSTEM SET primary_conninfo = %2; "

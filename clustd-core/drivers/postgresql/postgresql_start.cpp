@@ -244,8 +244,8 @@ Result<void> PostgresqlDriver::writeFiles(StartAs as)
     own[u"primary_slot_name"_s] = u""_s; // Of who looked after replication before
     own[u"sync_replication_slots"_s] = QString(); // Until there is a slot for it
     if (settings().isSynchronous && !m_topology.machines.isEmpty())
-        own[u"synchronous_standby_names"_s] = CommitRule::namesOf(m_topology.machines);
-    else if (CommitRule::isOurs(serverConfig().value(u"synchronous_standby_names"_s)))
+        own[u"synchronous_standby_names"_s] = SynchronousStandbys::namesOf(m_topology.machines);
+    else if (SynchronousStandbys::isOurs(serverConfig().value(u"synchronous_standby_names"_s)))
         own[u"synchronous_standby_names"_s] = QString();
     m_rulePresent = own.value(u"synchronous_standby_names"_s);
     Result<void> done = as == StartAs::Restored ? Result<void>() : m_folder.setStandby(isReplica);

@@ -1,6 +1,5 @@
-#include "drivers/postgresql/postgresql_type.h"
-
-#include "drivers/contract/spans.h"
+#include "drivers/contract/builtin_types.h"
+#include "drivers/contract/timer_limits.h"
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/server_places.h"
@@ -149,19 +148,19 @@ public:
         return advice;
     }
 
-    [[nodiscard]] QList<Owned> owned(const Settings &settings) const override
+    [[nodiscard]] QList<ExclusiveResource> owned(const Settings &settings) const override
     {
         const auto &own = settings.as<PostgresqlSettings>();
         const QString key = own.configFile.isEmpty() ? u"data_dir"_s : u"cluster"_s;
-        QList<Owned> things{ownedPath(own.dataFolder, key),
-            {Owned::Kind::Port, QString::number(own.port), u"port"_s}};
+        QList<ExclusiveResource> things{ownedPath(own.dataFolder, key),
+            {ExclusiveResource::Kind::Port, QString::number(own.port), u"port"_s}};
         // "/etc/postgresql/15/main/postgresql.conf"
         const QString unit = own.configFile.isEmpty()
             ? ServerPlaces::unitFor(own.dataFolder)
             : u"postgresql@%1.service"_s.arg(
                 own.configFile.section(u'/', 3, 4).replace(u'/', u'-'));
         if (!unit.isEmpty())
-            things += Owned{Owned::Kind::Unit, unit, key};
+            things += ExclusiveResource{ExclusiveResource::Kind::Unit, unit, key};
         return things;
     }
 
@@ -186,12 +185,12 @@ public:
         return driver.own.as<PostgresqlSettings>().dataFolder;
     }
 
-    [[nodiscard]] QList<Examined> examine(
+    [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope & /*scope*/) const override
     {
         const auto &own = driver.own.as<PostgresqlSettings>();
         const auto say = [&](Health health, const QString &what, const QString &remedy = {}) {
-            return Examined{u"driver"_s, health, driver.name + u": "_s + what, remedy};
+            return Finding{u"driver"_s, health, driver.name + u": "_s + what, remedy};
         };
         for (const char *program : {"postgres", "psql", "pg_basebackup", "pg_rewind"}) {
             const QString path = own.programs + u'/' + QString::fromLatin1(program);

@@ -1,6 +1,6 @@
 #include "drivers/postgresql/psql_session.h"
 
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "util/clock.h"
 
 #include <array>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "drivers/contract/driver.h"
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "drivers/processes/child_process.h"
 #include "drivers/processes/output_reader.h"
 

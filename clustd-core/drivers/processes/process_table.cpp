@@ -1,6 +1,6 @@
 #include "drivers/processes/process_table.h"
 
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 #include "util/descriptor.h"
 
 #include <QList>

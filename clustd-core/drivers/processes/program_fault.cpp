@@ -1,8 +1,8 @@
 #include "drivers/processes/program_fault.h"
 
 #include "drivers/processes/shell_commands.h"
+#include "util/escaped_text.h"
 #include "util/trusted_path.h"
-#include "util/visible.h"
 
 #include <QDir>
 #include <QFile>
@@ -101,10 +101,10 @@ QString programFaultIn(const Command &command, const QString &folder)
     return {};
 }
 
-QList<Examined> changeableByOthers(
+QList<Finding> changeableByOthers(
     const QString &subject, const QString &name, const QStringList &files)
 {
-    QList<Examined> list;
+    QList<Finding> list;
     for (const QString &path : files) {
         const auto file = openTrustedFile(QFile::encodeName(path).toStdString());
         if (file || !file.error().isDistrust())
@@ -113,7 +113,7 @@ QList<Examined> changeableByOthers(
         const QString what = u"%1: others can change what clustd runs: %2 %3"_s.arg(
             name, QString::fromStdString(fault.path), QString::fromStdString(fault.what()));
         const bool isKnown = std::any_of(
-            list.begin(), list.end(), [&what](const Examined &one) { return one.what == what; });
+            list.begin(), list.end(), [&what](const Finding &one) { return one.what == what; });
         if (!isKnown)
             list += {subject, Health::Warning, what, QString::fromStdString(fault.remedy())};
     }

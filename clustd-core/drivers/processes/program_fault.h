@@ -1,6 +1,6 @@
 #pragma once
 
-#include "drivers/contract/examined.h"
+#include "drivers/contract/finding.h"
 
 #include <QList>
 #include <QString>
@@ -22,7 +22,7 @@ struct Command;
 
 /// Warnings where others than root and this user may change one of @p files: what they write there
 /// runs with the rights of this process. @param name of what runs them
-[[nodiscard]] QList<Examined> changeableByOthers(
+[[nodiscard]] QList<Finding> changeableByOthers(
     const QString &subject, const QString &name, const QStringList &files);
 
 /// The programs of @p command as files, as far as they are there.

@@ -1,6 +1,6 @@
 #include "drivers/systemd/systemd_bus.h"
 
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "drivers/systemd/unit_names.h"
 #include "util/log_categories.h"
 

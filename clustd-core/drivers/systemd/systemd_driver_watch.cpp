@@ -1,4 +1,4 @@
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "drivers/processes/command_environment.h"
 #include "drivers/systemd/package_work.h"
 #include "drivers/systemd/systemd_driver.h"

@@ -30,7 +30,7 @@ bool isContainerOutside(const UnitState &unit)
 
 } // namespace
 
-QList<Examined> examineSystemd(const DriverConfig &driver)
+QList<Finding> examineSystemd(const DriverConfig &driver)
 {
     const auto &own = driver.own.as<SystemdSettings>();
     const QString name = driver.name;
@@ -60,7 +60,7 @@ QList<Examined> examineSystemd(const DriverConfig &driver)
     if (examined.fault)
         return {{subject, Health::Fault, name + u": "_s + examined.fault->what,
             examined.fault->remedy}};
-    QList<Examined> list;
+    QList<Finding> list;
     const UnitState &unit = examined.units.first();
     if (isMountUnit(unit.unit()) || unit.remainsAfterExit())
         list += {.subject = subject,

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "drivers/contract/driver_config.h"
-#include "drivers/contract/examined.h"
+#include "drivers/contract/finding.h"
 
 #include <QList>
 
@@ -9,6 +9,6 @@ namespace clustd::drivers {
 
 /// Whether systemd can be asked, and whether the unit of @p driver is there, can start,
 /// and starts by nobody but clustd. Waits for the answers, two seconds at most.
-[[nodiscard]] QList<Examined> examineSystemd(const DriverConfig &driver);
+[[nodiscard]] QList<Finding> examineSystemd(const DriverConfig &driver);
 
 } // namespace clustd::drivers

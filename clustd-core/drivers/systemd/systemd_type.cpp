@@ -1,5 +1,4 @@
-#include "drivers/systemd/systemd_type.h"
-
+#include "drivers/contract/builtin_types.h"
 #include "drivers/systemd/stop_command.h"
 #include "drivers/systemd/systemd_driver.h"
 #include "drivers/systemd/systemd_examination.h"
@@ -57,12 +56,12 @@ public:
         return Settings(own) == fresh;
     }
 
-    [[nodiscard]] QList<Owned> owned(const Settings &settings) const override
+    [[nodiscard]] QList<ExclusiveResource> owned(const Settings &settings) const override
     {
         const auto &own = settings.as<SystemdSettings>();
-        QList<Owned> units;
+        QList<ExclusiveResource> units;
         for (const QString &unit : unitsOf(own.unit))
-            units += Owned{Owned::Kind::Unit,
+            units += ExclusiveResource{ExclusiveResource::Kind::Unit,
                 own.isOfUser ? unit + u" of the user"_s : installedName(unit), u"unit"_s};
         return units;
     }
@@ -75,7 +74,7 @@ public:
         return own.isOfUser ? own.unit + u" of its user"_s : own.unit;
     }
 
-    [[nodiscard]] QList<Examined> examine(
+    [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope &) const override
     {
         return examineSystemd(driver);

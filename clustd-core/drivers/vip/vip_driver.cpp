@@ -1,6 +1,6 @@
 #include "drivers/vip/vip_driver.h"
 
-#include "drivers/contract/spans.h"
+#include "drivers/contract/timer_limits.h"
 #include "util/clock.h"
 #include "util/log_categories.h"
 

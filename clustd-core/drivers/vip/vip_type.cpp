@@ -1,5 +1,4 @@
-#include "drivers/vip/vip_type.h"
-
+#include "drivers/contract/builtin_types.h"
 #include "drivers/vip/vip_driver.h"
 #include "drivers/vip/vip_interface.h"
 #include "drivers/vip/vip_settings.h"
@@ -181,7 +180,7 @@ public:
         return Settings(own);
     }
 
-    [[nodiscard]] QList<Owned> owned(const Settings &own) const override
+    [[nodiscard]] QList<ExclusiveResource> owned(const Settings &own) const override
     {
         return ownedAddresses(own.as<VipSettings>().addresses, u"address"_s);
     }
@@ -207,11 +206,11 @@ public:
         return u"%1 on %2"_s.arg(addresses.join(u", "_s), own.interface);
     }
 
-    [[nodiscard]] QList<Examined> examine(
+    [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope & /*scope*/) const override
     {
         const auto &own = driver.own.as<VipSettings>();
-        QList<Examined> list;
+        QList<Finding> list;
         const auto miss = [&](const QString &what, const QString &remedy) {
             list.push_back({u"driver"_s, Health::Fault, driver.name + u": "_s + what, remedy});
         };

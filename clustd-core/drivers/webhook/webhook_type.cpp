@@ -1,5 +1,4 @@
-#include "drivers/webhook/webhook_type.h"
-
+#include "drivers/contract/builtin_types.h"
 #include "drivers/contract/secret_file.h"
 #include "drivers/network/helper_program.h"
 #include "drivers/webhook/webhook_driver.h"
@@ -84,11 +83,11 @@ public:
         return any == nullptr ? u"check alone"_s : serverOf(fill(any->url, {}, TextKind::Url));
     }
 
-    [[nodiscard]] QList<Examined> examine(
+    [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope & /*scope*/) const override
     {
         const auto &own = driver.own.as<WebhookSettings>();
-        QList<Examined> list{examineHelper(driver.name, u"curl"_s, u"curl"_s)};
+        QList<Finding> list{examineHelper(driver.name, u"curl"_s, u"curl"_s)};
         if (!own.secretFile.isEmpty())
             list += SecretFile(own.secretFile).examine(driver.name);
         return list;

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "control/verdict.h"
-#include "model/event_kind.h"
+#include "model/event_weight.h"
 #include "model/replay.h"
 
 #include <QColor>

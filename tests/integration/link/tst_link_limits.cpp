@@ -1,5 +1,5 @@
 #include "link/listener.h"
-#include "link/segments.h"
+#include "link/tcp_socket.h"
 #include "support/hand_client.h"
 #include "support/link_fixture.h"
 #include "support/mesh_machine.h"

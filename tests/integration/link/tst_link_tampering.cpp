@@ -22,7 +22,7 @@ struct Attempt
     std::unique_ptr<link::Link> link;
     bool wasUp = false;
     bool hasContent = false;
-    std::optional<link::Ending> ending;
+    std::optional<link::Disconnection> ending;
 };
 
 link::Link::ClientSide observer(quint16 port, int number)
@@ -131,10 +131,11 @@ void TestLinkTampering::anyFlippedBitEndsTheLink()
                 link->send(wire::Request{1, u"get_master"_s, {}, {}});
             });
             connect(link, &link::Link::received, this, [&one] { one.hasContent = true; });
-            connect(link, &link::Link::lost, this, [&one, &ended](const link::Ending &ending) {
-                one.ending = ending;
-                ++ended;
-            });
+            connect(
+                link, &link::Link::lost, this, [&one, &ended](const link::Disconnection &ending) {
+                    one.ending = ending;
+                    ++ended;
+                });
             link->start();
             attempts.push_back(std::move(attempt));
         }

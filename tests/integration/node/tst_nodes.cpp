@@ -1,7 +1,7 @@
 // Do several machines live in one process, each with its own state, as their docs say?
 
 #include "config/config_loader.h"
-#include "control/event_kind.h"
+#include "control/event_names.h"
 #include "node/node.h"
 #include "serving/control_backend.h"
 #include "storage/journal.h"

@@ -1,6 +1,7 @@
 // Do times, names and near misses read as the documentation says?
 
 #include "config/config_text.h"
+#include "util/duration_text.h"
 #include "util/words.h"
 
 #include <QTest>

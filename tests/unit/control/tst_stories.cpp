@@ -2,8 +2,9 @@
 // come in? The journals were recorded from live daemons.
 
 #include "control/causes.h"
-#include "control/event_kind.h"
+#include "control/event_names.h"
 #include "control/story_builder.h"
+#include "util/duration_text.h"
 
 #include <QFile>
 #include <QJsonDocument>

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "drivers/chain/machine_drivers.h"
+#include "drivers/contract/builtin_types.h"
 #include "drivers/driver_factory.h"
 #include "drivers/exec/exec_settings.h"
-#include "drivers/exec/exec_type.h"
 
 #include <QFile>
 #include <QTemporaryDir>

@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 class AskedType final : public RecordingType
 {
 public:
-    [[nodiscard]] QList<Examined> examine(const DriverConfig &, const ProcessScope &) const override
+    [[nodiscard]] QList<Finding> examine(const DriverConfig &, const ProcessScope &) const override
     {
         if (silences-- <= 0)
             return {};

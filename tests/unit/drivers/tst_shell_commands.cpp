@@ -81,7 +81,7 @@ private Q_SLOTS:
         QVERIFY(files.contains(folder.filePath(u"start.sh"_s)));
         QVERIFY(changeableByOthers(u"driver"_s, u"web"_s, files).isEmpty());
         QVERIFY(script.setPermissions(owner | QFile::WriteOther));
-        const QList<Examined> found = changeableByOthers(u"driver"_s, u"web"_s, files + files);
+        const QList<Finding> found = changeableByOthers(u"driver"_s, u"web"_s, files + files);
         QCOMPARE(found.size(), 1);
         QCOMPARE(found.front().health, Health::Warning);
         QVERIFY2(found.front().remedy.contains(u"chmod"_s), qPrintable(found.front().remedy));

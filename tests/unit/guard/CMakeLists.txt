@@ -7,7 +7,7 @@ clustd_test(NAME tst_plan_file LABEL unit SOURCES tst_plan_file.cpp LIBS clustd_
 clustd_test(NAME tst_fence_run LABEL unit SOURCES tst_fence_run.cpp LIBS clustd_guard)
 clustd_test(NAME tst_last_resort LABEL unit SOURCES tst_last_resort.cpp LIBS clustd_guard)
 clustd_test(NAME tst_watchdog LABEL unit SOURCES tst_watchdog.cpp LIBS clustd_guard)
-clustd_test(NAME tst_processes LABEL unit SOURCES tst_processes.cpp LIBS clustd_guard)
+clustd_test(NAME tst_process_scan LABEL unit SOURCES tst_process_scan.cpp LIBS clustd_guard)
 
 # A runner to be guarded: std and POSIX only, as the guard demands of the process that it forks.
 add_executable(guard_helper guard_helper.cpp)

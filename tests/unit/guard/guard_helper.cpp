@@ -5,7 +5,7 @@
 // then does what STORY says; a later incarnation writes what it was told and found, and leaves.
 
 #include "guard/guard_process.h"
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 #include "util/clock.h"
 #include "util/process_start.h"
 

@@ -3,7 +3,7 @@
 #include "guard/fence_run.h"
 #include "guard/guard_process.h"
 #include "guard/plan_file.h"
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 #include "util/clock.h"
 
 #include <QDir>

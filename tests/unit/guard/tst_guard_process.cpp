@@ -1,7 +1,7 @@
 // Is everything that a runner started gone before the next incarnation of it begins, however it
 // ends?
 
-#include "guard/processes.h"
+#include "guard/process_scan.h"
 
 #include <QDir>
 #include <QElapsedTimer>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "node/parts.h"
+#include "node/components.h"
 #include "support/fake_services.h"
 #include "support/hand_clock.h"
 #include "support/silent_store.h"
@@ -26,10 +26,10 @@ public:
         message.status.state = state;
         message.status.paused = pause.on;
         message.status.term = Term{5};
-        Detail detail;
+        PeerDetail detail;
         detail.pause = pause;
         message.detail = toCbor(detail, QDateTime::currentDateTimeUtc());
-        parts.neighbours.take({NodeId{machine}, Incarnation{1}}, message);
+        parts.peers.take({NodeId{machine}, Incarnation{1}}, message);
     }
     /// Names of this machine's events, the oldest first.
     [[nodiscard]] QStringList events() const
@@ -66,7 +66,7 @@ private:
     Setup m_setup;
 
 public:
-    Parts parts;
+    Components parts;
 };
 
 } // namespace clustd::node

@@ -26,7 +26,7 @@ private Q_SLOTS:
     void aPauseOfAnotherMachineHoldsHereToo()
     {
         node::PartsByHand machine;
-        node::Parts &p = machine.parts;
+        node::Components &p = machine.parts;
         machine.hear("cm-2", "active", pauseOf(Term{5}, true));
         QVERIFY(p.pause.isOn());
         QVERIFY(p.settings.isPaused());
@@ -57,7 +57,7 @@ private Q_SLOTS:
     void aMaintenanceEndsByItself()
     {
         node::PartsByHand machine;
-        node::Parts &p = machine.parts;
+        node::Components &p = machine.parts;
         p.requests.maintenance({true, u"cm-1"_s, 0, u"new disk"_s, u"admin/a"_s},
             [](const auto &answer) { QVERIFY(answer.has_value()); });
         QVERIFY(!p.settings.isMaintained()); // Its time is over at once.
@@ -68,7 +68,7 @@ private Q_SLOTS:
     void whatSpeaksAgainstThisMachineIsSaidAtOnce()
     {
         node::PartsByHand machine;
-        node::Parts &p = machine.parts;
+        node::Components &p = machine.parts;
         p.failures.noteLoss(); // The first one is forgiven.
         const QSignalSpy said(&p.policy, &mastership::PolicyLoop::selfChanged);
         p.failures.noteLoss();
@@ -88,7 +88,7 @@ private Q_SLOTS:
     {
         QFETCH(bool, isKept);
         node::PartsByHand machine;
-        node::Parts &p = machine.parts;
+        node::Components &p = machine.parts;
         p.events.record(EventKind::Active);
         p.events.record(EventKind::Fencing);
         if (isKept)
@@ -110,13 +110,13 @@ private Q_SLOTS:
         node::PartsByHand machine;
         machine.hear("cm-9", "active", pauseOf(Term{9}, true));
         QVERIFY(!machine.parts.pause.isOn());
-        QVERIFY(machine.parts.neighbours.all().empty());
+        QVERIFY(machine.parts.peers.all().empty());
     }
 
     void theServiceThatFailedHereComesBackLater()
     {
         node::PartsByHand machine;
-        node::Parts &p = machine.parts;
+        node::Components &p = machine.parts;
         p.failures.noteUnhealthy();
         QVERIFY(p.suitability.now().wasUnhealthyLately);
         p.failures.forgive();

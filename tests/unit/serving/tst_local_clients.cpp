@@ -2,7 +2,7 @@
 // another user's, by one that sends nonsense or by a long path?
 
 #include "control/control_client.h"
-#include "control/scout.h"
+#include "control/majority_finder.h"
 #include "link/local_channel.h"
 #include "serving/local_clients.h"
 
@@ -113,9 +113,9 @@ private Q_SLOTS:
     /// A member of the group may not read the secret, and `clustd watch` looks elsewhere.
     void withoutASecretNobodyElseIsAsked()
     {
-        control::Scout scout({}, u"clustd"_s);
+        control::MajorityFinder scout({}, u"clustd"_s);
         bool isOver = false;
-        connect(&scout, &control::Scout::exhausted, this, [&isOver] { isOver = true; });
+        connect(&scout, &control::MajorityFinder::exhausted, this, [&isOver] { isOver = true; });
         scout.look({QUrl(u"ws://127.0.0.1:1"_s)});
         QTRY_VERIFY(isOver);
     }

@@ -1,5 +1,5 @@
-clustd_test(NAME tst_bracketed LABEL unit SOURCES tst_bracketed.cpp LIBS clustd_util)
-clustd_test(NAME tst_startup_pages LABEL unit SOURCES tst_startup_pages.cpp LIBS clustd_util)
+clustd_test(NAME tst_ipv6_brackets LABEL unit SOURCES tst_ipv6_brackets.cpp LIBS clustd_util)
+clustd_test(NAME tst_release_startup_memory LABEL unit SOURCES tst_release_startup_memory.cpp LIBS clustd_util)
 clustd_test(NAME tst_trusted_path LABEL unit SOURCES tst_trusted_path.cpp LIBS clustd_util)
-clustd_test(NAME tst_visible LABEL unit SOURCES tst_visible.cpp LIBS clustd_util)
+clustd_test(NAME tst_escaped_text LABEL unit SOURCES tst_escaped_text.cpp LIBS clustd_util)
 clustd_test(NAME tst_words LABEL unit SOURCES tst_words.cpp LIBS clustd_util)

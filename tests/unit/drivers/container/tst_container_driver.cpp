@@ -152,7 +152,7 @@ private Q_SLOTS:
         const config::Loaded loaded
             = m_hand->read("{name: web, type: container, compose: " + folder + "}");
         write(u"mistake"_s, "invalid interpolation format for services.web.environment: \"$2a$x\"");
-        const QList<Examined> found = loaded.config->drivers.front().type->examine(
+        const QList<Finding> found = loaded.config->drivers.front().type->examine(
             loaded.config->drivers.front(), config::scopeOf(*loaded.config));
         QCOMPARE(found.size(), 1);
         QVERIFY(found.front().output.contains(u"$2a$x"_s));

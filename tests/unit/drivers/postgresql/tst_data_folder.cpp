@@ -1,7 +1,7 @@
 // The files of a server that clustd reads and writes beside people and other programs.
 
 #include "drivers/postgresql/data_folder.h"
-#include "drivers/postgresql/wal_shelter.h"
+#include "drivers/postgresql/saved_wal.h"
 
 #include <QDir>
 #include <QFile>
@@ -151,7 +151,7 @@ private Q_SLOTS:
         QCOMPARE(folder.firstWalFile(), u"000000010000000000000002"_s);
         QCOMPARE(folder.walFileSize(), quint64(16));
         {
-            const WalShelter shelter(folder.path(), {});
+            const SavedWal shelter(folder.path(), {});
             for (int number : {1, 2, 3})
                 QVERIFY(QFile::remove(m_folder.filePath(file(number))));
             shelter.restore(3 * 16 + 5, folder.walFileSize());

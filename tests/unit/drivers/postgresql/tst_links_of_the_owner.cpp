@@ -3,7 +3,7 @@
 
 #include "drivers/postgresql/copy_places.h"
 #include "drivers/postgresql/data_folder.h"
-#include "drivers/postgresql/wal_shelter.h"
+#include "drivers/postgresql/saved_wal.h"
 
 #include <QDir>
 #include <QFile>
@@ -97,7 +97,7 @@ private Q_SLOTS:
         QVERIFY(QFile::link(at(u"roots"_s), at(u"home/data.clustd-wal"_s)));
         const QStringList before = whatIsRoots();
         {
-            const WalShelter shelter(at(u"home/data"_s), m_owner);
+            const SavedWal shelter(at(u"home/data"_s), m_owner);
             shelter.restore(1 << 30, 1 << 24);
         }
         QCOMPARE(whatIsRoots(), before);
@@ -142,7 +142,7 @@ private Q_SLOTS:
         makeFolder(u"roots/15/data/pg_wal"_s, m_owner.uid);
         const QString shelter = data + u".clustd-wal"_s;
         {
-            const WalShelter sheltered(data, m_owner);
+            const SavedWal sheltered(data, m_owner);
             QCOMPARE(QFileInfo(shelter).ownerId(), m_owner.uid);
         }
         QVERIFY(!QFile::exists(shelter));

@@ -2,9 +2,9 @@
 // what happens when systemd or the message bus hangs, refuses, talks nonsense or goes away? (What a
 // real systemd does: tests/systemd/tst_systemd_driver.py.)
 
+#include "drivers/contract/builtin_types.h"
 #include "drivers/systemd/control_group.h"
 #include "drivers/systemd/systemd_driver.h"
-#include "drivers/systemd/systemd_type.h"
 #include "drivers/systemd/unit_names.h"
 #include "guard/fence_run.h"
 #include "unit/drivers/systemd/fake_systemd.h"
@@ -216,7 +216,7 @@ private Q_SLOTS:
         QCOMPARE(m_systemd->calls.contains(u"StartUnit "_s + m_unit), why.isEmpty());
 
         // `clustd doctor` knows it before.
-        const QList<Examined> examined
+        const QList<Finding> examined
             = systemdType()->examine(m_driver->config(), m_driver->scope());
         QCOMPARE(examined.size(), 1);
         QCOMPARE(examined[0].health, why.isEmpty() ? Health::Ok : Health::Fault);
@@ -228,7 +228,7 @@ private Q_SLOTS:
     void whoIsSilentIsNotSaidToBeMissing()
     {
         m_systemd->faults[u"GetAll"_s] = FakeSystemd::Fault::Silent;
-        const QList<Examined> examined
+        const QList<Finding> examined
             = systemdType()->examine(m_driver->config(), m_driver->scope());
         QCOMPARE(examined.size(), 1);
         QVERIFY(examined[0].isSilence);
@@ -457,7 +457,7 @@ private Q_SLOTS:
     void doctorAsksForAResetWhereForceDoesNotHelp()
     {
         m_systemd->unit(m_unit) = {{u"Type"_s, u"oneshot"_s}, {u"RemainAfterExit"_s, true}};
-        const QList<Examined> examined
+        const QList<Finding> examined
             = systemdType()->examine(m_driver->config(), m_driver->scope());
         QCOMPARE(examined.size(), 2);
         QCOMPARE(examined[0].remedy, u"set last_resort: reset"_s);
@@ -474,8 +474,7 @@ private Q_SLOTS:
             file.write("[Service]\nExecStart=" + line + "\n");
             file.flush();
             QStringList list;
-            for (const Examined &one :
-                systemdType()->examine(m_driver->config(), m_driver->scope()))
+            for (const Finding &one : systemdType()->examine(m_driver->config(), m_driver->scope()))
                 list += one.remedy;
             return list.join(u' ');
         };

@@ -1,8 +1,8 @@
 // Do addresses move between two machines so that a third one finds them at once, and is everything
 // noticed that can happen to them? In network namespaces; needs root, ip and nft.
 
+#include "drivers/contract/builtin_types.h"
 #include "drivers/vip/vip_driver.h"
-#include "drivers/vip/vip_type.h"
 #include "guard/fence_run.h"
 #include "support/test_network.h"
 #include "util/clock.h"

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <QMap>
+#include <QString>
+#include <QStringList>
+
+namespace clustd::config {
+
+/// What one file says of keeping services apart.
+struct AvoidingFile
+{
+    QStringList avoid; ///< `cluster.avoid`
+    bool movesBack = false; ///< It has a `failback`, so its role can leave a machine that serves
+};
+
+/// Which of several instances gives way where they avoid each other, so that they part and stay:
+/// if both did, both would go to the same machine, again and again.
+///
+/// The same on all machines, as long as the files are.
+class AntiAffinity
+{
+public:
+    /// @param files by the name of their instance, with all that are named there, one by another
+    AntiAffinity(QString own, QMap<QString, AvoidingFile> files);
+
+    /// While this machine is master of one of them, it is the last choice as the next master here.
+    [[nodiscard]] QStringList apartFrom() const;
+    /// The same of a master that serves: for these it leaves.
+    [[nodiscard]] QStringList givesWayTo() const;
+
+private:
+    /// Whether @p from avoids @p to, or one that does.
+    [[nodiscard]] bool leadsTo(const QString &from, const QString &to) const;
+
+    QString m_own;
+    QMap<QString, AvoidingFile> m_files;
+};
+
+} // namespace clustd::config

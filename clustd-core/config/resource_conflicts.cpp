@@ -1,0 +1,141 @@
+#include "config/resource_conflicts.h"
+
+#include "config/addresses.h"
+#include "config/config_checks.h"
+#include "drivers/contract/driver_type.h"
+#include "yaml/key_report.h"
+
+#include <algorithm>
+#include <map>
+
+namespace clustd::config {
+
+using namespace Qt::Literals::StringLiterals;
+using drivers::DriverConfig;
+using drivers::ExclusiveResource;
+using drivers::RunOn;
+
+namespace {
+
+struct OwnedPort
+{
+    QString key;
+    HttpBind bind;
+};
+
+std::vector<OwnedPort> portsOf(const Config &config)
+{
+    std::vector<OwnedPort> ports{
+        {u"server.bind_port"_s, {config.server.bindAddress, config.server.bindPort}}};
+    if (config.http.bind)
+        ports.push_back({u"http.bind"_s, *config.http.bind});
+    if (config.http.agent)
+        ports.push_back({u"http.agent"_s, *config.http.agent});
+    std::erase_if(ports, [](const OwnedPort &one) { return one.bind.port == 0; });
+    return ports;
+}
+
+struct OwnedThing
+{
+    ExclusiveResource thing;
+    QString key; ///< In the file
+    const DriverConfig *driver = nullptr;
+};
+
+std::vector<OwnedThing> thingsOf(const Config &config)
+{
+    std::vector<OwnedThing> things;
+    for (std::size_t i = 0; i < config.drivers.size(); ++i) {
+        const DriverConfig &driver = config.drivers[i];
+        for (const ExclusiveResource &one : driver.type->owned(driver.own))
+            things.push_back({one, u"drivers[%1].%2"_s.arg(i).arg(one.key), &driver});
+    }
+    return things;
+}
+
+/// Two machines of one cluster on one host, as for a try.
+bool areOfOneCluster(const Config &one, const Config &other)
+{
+    return one.cluster.name == other.cluster.name && one.cluster.secret == other.cluster.secret
+        && one.cluster.id != other.cluster.id;
+}
+
+/// The first watchdog has two names.
+QString deviceOf(const QString &watchdog)
+{
+    return watchdog == u"/dev/watchdog0" ? u"/dev/watchdog"_s : watchdog;
+}
+
+QString textOf(const ExclusiveResource &thing)
+{
+    return thing.kind == ExclusiveResource::Kind::Port ? u"port "_s + thing.name : thing.name;
+}
+
+} // namespace
+
+QList<Claimed> claimedByBoth(const Loaded &loaded, const Config &other)
+{
+    const Config &config = loaded.asFarAsRead;
+    QList<Claimed> claimed;
+    const auto claim
+        = [&](const QString &key, const QString &what, const QString &remedy, bool isHarmful) {
+              yaml::Findings findings;
+              yaml::KeyReport(loaded.lines, findings).warn(key, what, remedy);
+              claimed += {findings.warnings.first(), isHarmful};
+          };
+    for (const OwnedPort &own : portsOf(config)) {
+        for (const OwnedPort &its : portsOf(other)) {
+            if (!canBothListen(own.bind, its.bind))
+                claim(own.key, u"%1 belongs to %2 too"_s.arg(own.bind.port).arg(other.file),
+                    own.key == u"server.bind_port"
+                        ? u"use another port in cluster.machines, on all machines"_s
+                        : u"use another port"_s,
+                    false);
+        }
+    }
+    const auto isSamePath = [](const QString &one, const QString &another) {
+        return !one.isEmpty()
+            && drivers::ownedPath(one, {}).isSame(drivers::ownedPath(another, {}));
+    };
+    if (isSamePath(deviceOf(config.watchdog), deviceOf(other.watchdog)))
+        claim(u"watchdog"_s,
+            u"%1 belongs to %2, and a device has one owner"_s.arg(config.watchdog, other.file),
+            u"remove it here: guard, fencer and systemd stop the services of this one"_s, false);
+    if (isSamePath(config.stateDir, other.stateDir))
+        claim(u"state_dir"_s, u"%1 belongs to %2"_s.arg(config.stateDir, other.file),
+            u"give each clustd its own"_s, false);
+    if (isSamePath(config.log.journal, other.log.journal))
+        claim(u"log.journal"_s, u"%1 belongs to %2"_s.arg(config.log.journal, other.file),
+            u"give each clustd its own"_s, false);
+    if (areOfOneCluster(config, other))
+        return claimed;
+
+    const QStringList hosts = hostsOf(other);
+    const std::vector<OwnedThing> theirs = thingsOf(other);
+    std::map<std::pair<const DriverConfig *, const DriverConfig *>, ExclusiveResource::Kind> told;
+    for (const OwnedThing &own : thingsOf(config)) {
+        const bool isMachines = own.thing.kind == ExclusiveResource::Kind::Address
+            && std::any_of(hosts.begin(), hosts.end(), [&own](const QString &host) {
+                   return drivers::ownedAddress(host, {}).isSame(own.thing);
+               });
+        if (isMachines)
+            claim(own.key,
+                u"%1 is the own address of a machine in %2"_s.arg(own.thing.name, other.file),
+                u"list only addresses that move with the service"_s, true);
+        const auto its = std::find_if(theirs.begin(), theirs.end(),
+            [&own](const OwnedThing &one) { return one.thing.isSame(own.thing); });
+        // A database that is the same has the same port and unit, too.
+        if (its != theirs.end()
+            && told.try_emplace({own.driver, its->driver}, own.thing.kind).first->second
+                == own.thing.kind)
+            claim(own.key,
+                u"%1 belongs to %2 (%3) too, and two clustds undo each other's work"_s.arg(
+                    textOf(own.thing), other.file, its->key),
+                u"remove it from one of the two; delete a file that is no longer used"_s,
+                own.thing.kind != ExclusiveResource::Kind::Port
+                    && (own.driver->runOn != RunOn::All || its->driver->runOn != RunOn::All));
+    }
+    return claimed;
+}
+
+} // namespace clustd::config

@@ -1,0 +1,78 @@
+#include "config/stored_machine_id.h"
+
+#include "util/trusted_file.h"
+#include "util/words.h"
+
+#include <QDir>
+#include <QFileInfo>
+
+namespace clustd::config {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr qsizetype kTextMax = 4096;
+
+/// The file names no state folder, so each id has one of its own.
+bool hasFolderOfId(const Config &config)
+{
+    const QString usual = u"state-"_s + QString::fromStdString(config.cluster.id.value());
+    return config.stateDir == QFileInfo(config.file).absoluteDir().filePath(usual);
+}
+
+/// Those that may be this machine's.
+QStringList stateFoldersOf(const Config &config)
+{
+    const QDir folder = QFileInfo(config.file).absoluteDir();
+    if (!hasFolderOfId(config))
+        return {config.stateDir};
+    QStringList paths;
+    for (const QString &name : folder.entryList({u"state-*"_s}, QDir::Dirs, QDir::Name))
+        paths += folder.filePath(name);
+    return paths;
+}
+
+/// Id and address that were written there; empty: none.
+QList<QByteArray> keptIn(const QString &folder)
+{
+    const auto text = readTrustedFile(folder + u'/' + QLatin1StringView(kKeptName), kTextMax);
+    const QList<QByteArray> words = text.value_or(QByteArray()).trimmed().split(' ');
+    return words.size() == 2 && isName(QString::fromUtf8(words[0])) ? words : QList<QByteArray>();
+}
+
+} // namespace
+
+QByteArray keptNameText(const Config &config)
+{
+    return QByteArray::fromStdString(config.cluster.id.value()) + ' '
+        + config.server.remoteAddress.toEncoded() + '\n';
+}
+
+QString keptName(const Config &config)
+{
+    const QByteArray address = config.server.remoteAddress.toEncoded();
+    if (!config.cluster.isNamedByHost || address.isEmpty())
+        return {};
+    const QString present = QString::fromStdString(config.cluster.id.value());
+    QStringList names;
+    for (const QString &folder : stateFoldersOf(config)) {
+        if (const QList<QByteArray> words = keptIn(folder); words.value(1) == address)
+            names += QString::fromUtf8(words[0]);
+    }
+    return names.isEmpty() || names.contains(present) ? QString() : names.first();
+}
+
+QString formerStateFolder(const Config &config)
+{
+    const QByteArray address = config.server.remoteAddress.toEncoded();
+    if (address.isEmpty() || !hasFolderOfId(config) || QFileInfo::exists(config.stateDir))
+        return {};
+    for (const QString &folder : stateFoldersOf(config)) {
+        if (keptIn(folder).value(1) == address)
+            return folder;
+    }
+    return {};
+}
+
+} // namespace clustd::config

@@ -1,0 +1,424 @@
+#include "drivers/chain/driver_chain.h"
+#include "drivers/contract/timer_limits.h"
+#include "drivers/processes/driver_processes.h"
+#include "drivers/processes/strays.h"
+#include "util/log_categories.h"
+
+#include <algorithm>
+#include <csignal>
+#include <utility>
+
+// The way down: who is stopped when, by which path, and what it came to.
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr Duration kSliceMin = 1ms;
+constexpr std::chrono::milliseconds kRetryPauseMin = 10ms;
+constexpr std::chrono::milliseconds kRetryPauseMax = 100ms;
+
+} // namespace
+
+// ---- orders
+
+void DriverChain::restart(const QStringList &names, const QString &reason)
+{
+    if (!m_up || isGoingDown())
+        return;
+    const std::vector<ManagedDriver *> all = drivers();
+    // What others rest on comes before them in the file.
+    const auto first = std::find_if(all.begin(), all.end(), [&](const ManagedDriver *driver) {
+        return driver->isVital() && names.contains(driver->name());
+    });
+    const auto isMeant = [&](const ManagedDriver &driver) {
+        const auto at = std::find(all.begin(), all.end(), &driver);
+        const bool isInTheWay = first != all.end() && !driver.isVital() && &driver == m_busy
+            && m_action == Action::Start;
+        const bool goesOn = driver.phase() == Phase::Started && !driver.driver().restsOnOthers();
+        return (at >= first && !goesOn) || names.contains(driver.name()) || isInTheWay;
+    };
+    if (first != all.end())
+        m_isHalted = false;
+    beginRestart(reason, isMeant);
+}
+
+/// False: that was said, as nothing is left of @p token.
+bool DriverChain::isToStopFor(Term token)
+{
+    if (m_up && m_up->token <= token)
+        m_up.reset();
+    tellAwaited();
+    if (!m_up)
+        forgetFailures();
+    const bool isOfLater = m_up && !isGoingDown();
+    if (!isOfLater && isAnyToStop())
+        return true;
+    if (!m_up)
+        m_roleSince.reset();
+    Q_EMIT stopped(token);
+    return false;
+}
+
+/// The mandate ends: what has failed to start, and has stopped since, waits for no other start.
+void DriverChain::forgetFailures()
+{
+    endRestart();
+    for (ManagedDriver *driver : drivers())
+        driver->forgetFailure();
+}
+
+void DriverChain::stop(Term token, const QString &reason)
+{
+    if (!isToStopFor(token))
+        return;
+    if (m_descent) {
+        m_descent->answerTo(token);
+        return;
+    }
+    beginDescent(reason, {token});
+}
+
+void DriverChain::fence(Term token, const QString &reason, Duration within)
+{
+    if (!isToStopFor(token))
+        return;
+    const bool isForcedAlready = m_descent && m_descent->isForced;
+    if (!m_descent)
+        m_descent.emplace();
+    m_descent->answerTo(token);
+    if (isForcedAlready)
+        return;
+    m_descent->reason = reason;
+    m_descent->isForced = true;
+    m_descent->forcedAt = m_clock.now();
+    m_descent->within = within;
+    m_descent->failures.clear();
+    for (ManagedDriver *driver : drivers()) {
+        if (driver->part != Part::Done || driver->isActive())
+            driver->part = Part::ToStop;
+    }
+    m_killTimer.start(timerSpan(within / 4));
+    qCWarning(lcDrivers).noquote()
+        << u"%1 -> stop all by force within %2"_s.arg(reason, spanText(within / 4));
+    interrupt();
+}
+
+void DriverChain::cleanUp()
+{
+    if (m_up || drivers().empty()) {
+        Q_EMIT cleanedUp(true, brokenStops());
+        return;
+    }
+    if (m_descent) {
+        // One that cleans up already answers this too.
+        m_wantsClean = m_wantsClean || m_descent->kind != DescentKind::CleanUp;
+        return;
+    }
+    beginDescent(u"nothing must run here"_s, {}, DescentKind::CleanUp);
+}
+
+void DriverChain::shutdown()
+{
+    if (std::exchange(m_isShuttingDown, true))
+        return;
+    m_up.reset();
+    tellAwaited();
+    m_wantsClean = false;
+    endRestart();
+    if (isAnyActive()) {
+        if (!m_descent)
+            beginDescent(u"clustd ends"_s);
+        return;
+    }
+    // Nothing is active, so putting right may be given up.
+    m_descent.reset();
+    m_retryTimer.stop();
+    m_pending.forget();
+    if (ManagedDriver *busy = std::exchange(m_busy, nullptr))
+        busy->cutShort();
+    Q_EMIT shutDown();
+}
+
+// ---- one after the other
+
+void DriverChain::beginDescent(const QString &reason, const QList<Term> &tokens, DescentKind kind)
+{
+    m_descent.emplace();
+    m_descent->reason = reason;
+    m_descent->tokens = tokens;
+    m_descent->kind = kind;
+    for (ManagedDriver *driver : drivers())
+        driver->part = Part::ToStop;
+    interrupt();
+}
+
+/// A way down for some, the others go on meanwhile.
+void DriverChain::beginRestart(
+    const QString &reason, const std::function<bool(const ManagedDriver &)> &isMeant)
+{
+    if (!m_descent) {
+        m_descent.emplace();
+        m_descent->kind = DescentKind::Restart;
+    }
+    m_descent->reason = reason;
+    for (ManagedDriver *driver : drivers()) {
+        if (driver->part == Part::None && isMeant(*driver))
+            driver->part = Part::ToStop;
+    }
+    interrupt();
+}
+
+/// Everything is to be stopped now: a restart under way becomes a way down for all.
+void DriverChain::endRestart()
+{
+    m_isHalted = false;
+    if (!m_descent || m_descent->kind != DescentKind::Restart)
+        return;
+    m_descent->kind = DescentKind::Ordinary;
+    m_descent->failures.clear();
+    for (ManagedDriver *driver : drivers()) {
+        if (driver->part == Part::None)
+            driver->endChecks(false);
+        if (driver->part != Part::Done || driver->isActive())
+            driver->part = Part::ToStop;
+    }
+    if (!m_busy) {
+        advance();
+    } else if (m_action == Action::Start) {
+        m_isCut = true;
+        m_busy->cutShort();
+    }
+}
+
+void DriverChain::interrupt()
+{
+    for (ManagedDriver *driver : drivers()) {
+        if (driver->part != Part::None)
+            driver->endChecks(true);
+    }
+    m_retryTimer.stop();
+    if (!m_busy) {
+        advance();
+    } else if (m_busy->part != Part::None && (m_action == Action::Start || m_descent->isForced)) {
+        // A stop that is under way goes on, whoever asks for another one.
+        m_isCut = true;
+        m_busy->cutShort();
+    }
+}
+
+void DriverChain::advanceDown()
+{
+    if (ManagedDriver *driver = nextDown()) {
+        if (m_descent->isForced)
+            begin(*driver, Action::Fence);
+        else if (!driver->isActive() && !driver->isUnknown())
+            begin(*driver, driver->hasCheck() ? Action::Check : Action::Sweep);
+        else
+            begin(*driver, Action::Stop);
+        return;
+    }
+    const bool isTimeLeft
+        = m_descent->isForced && m_clock.now() < m_descent->forcedAt + m_descent->within / 2;
+    if (m_descent->failures.isEmpty() || !isTimeLeft) {
+        if (!killStrays())
+            finishDescent();
+        return;
+    }
+    // Force again for what has failed: a command may need what was stopped only after it.
+    m_descent->failures.clear();
+    for (ManagedDriver *driver : drivers()) {
+        if (driver->isActive())
+            driver->part = Part::ToStop;
+    }
+    m_retryTimer.start(
+        std::clamp(timerSpan(m_descent->within / 16), kRetryPauseMin, kRetryPauseMax));
+}
+
+QList<FoundProcess> DriverChain::straysOfRole() const
+{
+    QList<FoundProcess> strays;
+    if (!m_roleSince)
+        return strays;
+    for (const Process &process : findStrays(*m_roleSince))
+        strays += {process.pid, process.group, process.startTicks, process.name};
+    return strays;
+}
+
+/// Nobody can tell whose they are while any driver of the role runs. True: to be looked at again.
+bool DriverChain::killStrays()
+{
+    if (m_descent->kind != DescentKind::Ordinary || m_up)
+        return false;
+    const QList<FoundProcess> strays = straysOfRole();
+    if (strays.isEmpty())
+        return false;
+    const Instant now = m_clock.now();
+    if (m_descent->straysKilledAt == Instant{}) {
+        m_descent->straysKilledAt = now;
+        qCWarning(lcDrivers).noquote()
+            << u"left behind by a driver that has stopped: %1 -> SIGKILL"_s.arg(toText(strays));
+    }
+    if (now - m_descent->straysKilledAt >= kKillWithin) {
+        m_descent->failures += toText(strays) + u" survived SIGKILL"_s;
+        return false;
+    }
+    DriverProcesses::signal(strays, SIGKILL);
+    m_retryTimer.start(kRetryPauseMin);
+    return true;
+}
+
+QString DriverChain::brokenStops() const
+{
+    QStringList broken;
+    for (const ManagedDriver *driver : drivers()) {
+        if (!driver->brokenStop().isEmpty())
+            broken += driver->name() + u": "_s + driver->brokenStop();
+    }
+    return broken.join(u"; "_s);
+}
+
+ManagedDriver *DriverChain::nextDown() const
+{
+    const std::vector<ManagedDriver *> all = drivers();
+    const auto next = std::find_if(all.rbegin(), all.rend(), [this](const ManagedDriver *driver) {
+        return driver->part == Part::ToStop
+            && (driver->isActive() || driver->isNew() || m_descent->kind == DescentKind::CleanUp);
+    });
+    return next == all.rend() ? nullptr : *next;
+}
+
+Duration DriverChain::forcedSlice() const
+{
+    const Instant now = m_clock.now();
+    const Instant quarter = m_descent->forcedAt + m_descent->within / 4;
+    const Instant end = now < quarter ? quarter : m_descent->forcedAt + m_descent->within / 2;
+    const std::vector<ManagedDriver *> all = drivers();
+    const auto waiting = std::count_if(all.begin(), all.end(), [](const ManagedDriver *driver) {
+        return driver->isActive() && driver->part != Part::Done;
+    });
+    return std::max<Duration>((end - now) / std::max<std::ptrdiff_t>(waiting, 1), kSliceMin);
+}
+
+void DriverChain::onDescended(ManagedDriver &driver, Action action, const Outcome &outcome)
+{
+    const bool isLenient = m_descent->kind == DescentKind::CleanUp && !driver.isActive();
+    switch (action) {
+    case Action::Start:
+        return;
+    case Action::Stop:
+        driver.noteStopTried(outcome);
+        if (!outcome.isOk) {
+            qCWarning(lcDrivers).noquote()
+                << u"%1: %2 -> stop by force"_s.arg(driver.name(), outcome.why);
+            begin(driver, Action::Fence);
+        } else if (isLenient) {
+            begin(driver, Action::Sweep);
+        } else {
+            settle(driver, {});
+        }
+        return;
+    case Action::Fence:
+        driver.noteStopTried(outcome);
+        if (isLenient)
+            begin(driver, !outcome.isOk && driver.hasCheck() ? Action::Check : Action::Sweep);
+        else
+            settle(driver, outcome.why, outcome.output);
+        return;
+    case Action::Check:
+        if (!outcome.isOk)
+            begin(driver, Action::Sweep);
+        else if (driver.stopFailure().isEmpty())
+            begin(driver, Action::Stop);
+        else
+            settle(driver, u"is running although it must not; "_s + driver.stopFailure());
+        return;
+    case Action::Sweep:
+        if (outcome.isOk && !driver.stopFailure().isEmpty())
+            qCWarning(lcDrivers).noquote()
+                << u"%1: %2; none of its processes is left -> considered stopped"_s.arg(
+                       driver.name(), driver.stopFailure());
+        settle(driver, outcome.why, outcome.output);
+        return;
+    }
+}
+
+void DriverChain::settle(ManagedDriver &driver, const QString &failure, const QString &output)
+{
+    driver.part = Part::Done;
+    if (failure.isEmpty()) {
+        driver.noteStopped(m_descent->kind == DescentKind::Restart);
+    } else {
+        driver.noteNotStopped(failure, output);
+        m_descent->failures += driver.name() + u": "_s + failure;
+    }
+}
+
+void DriverChain::finishDescent()
+{
+    m_killTimer.stop();
+    const Descent ended = *std::exchange(m_descent, std::nullopt);
+    const bool isDown = ended.failures.isEmpty();
+    m_isStuck = !isDown;
+    if (isDown && !m_up)
+        m_roleSince.reset();
+    std::vector<ManagedDriver *> stuck;
+    for (ManagedDriver *driver : drivers()) {
+        if (std::exchange(driver->part, Part::None) != Part::None && driver->isActive())
+            stuck.push_back(driver);
+    }
+    const QString why = ended.failures.join(u"; "_s);
+    if (!isDown)
+        qCCritical(lcDrivers).noquote() << u"not everything has stopped: "_s + why;
+    for (const Term token : ended.tokens) {
+        if (isDown)
+            Q_EMIT stopped(token);
+        else
+            Q_EMIT stopFailed(token, why);
+    }
+    if (ended.kind == DescentKind::CleanUp)
+        Q_EMIT cleanedUp(isDown, isDown ? brokenStops() : why);
+    if (m_isShuttingDown) {
+        Q_EMIT shutDown();
+        return;
+    }
+    if (!isDown && m_up) {
+        const Term token = m_up->token;
+        // Nothing is started over what still runs: restart() stops it first.
+        for (ManagedDriver *driver : stuck) {
+            driver->noteInTheWay();
+            m_isHalted = m_isHalted || driver->isVital();
+        }
+        for (const ManagedDriver *driver : stuck)
+            Q_EMIT startFailed(token, driver->name(), u"it cannot be stopped: "_s + why);
+    }
+    if (std::exchange(m_wantsClean, false))
+        cleanUp();
+    advance();
+}
+
+void DriverChain::killAll()
+{
+    for (const ManagedDriver *driver : drivers()) {
+        if (driver->isActive())
+            driver->driver().killNow();
+    }
+}
+
+bool DriverChain::isGoingDown() const
+{
+    return m_descent && m_descent->kind != DescentKind::Restart;
+}
+
+bool DriverChain::isAnyToStop() const
+{
+    const std::vector<ManagedDriver *> all = drivers();
+    return isAnyActive() || std::any_of(all.begin(), all.end(), [](const ManagedDriver *driver) {
+        return driver->isNew();
+    }) || !straysOfRole().isEmpty();
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <QString>
+
+namespace clustd::drivers {
+
+enum class Health { Ok, Warning, Fault };
+
+/// One line of what `clustd doctor` finds out.
+struct Finding
+{
+    QString subject; ///< "clock", "driver"
+    Health health = Health::Ok;
+    QString what; ///< The fact; of a fault, everybody reads it
+    QString remedy; ///< Empty where all is well
+    /// Of a fault: a start may succeed all the same, as only a shell knows what it will run.
+    bool isGuess = false;
+    /// Of a fault: a file is missing, which a mount may bring.
+    bool isOfFile = false;
+    /// Of a fault: somebody gave no answer in time, and may only be busy.
+    bool isSilence = false;
+    bool isForLastResort = false; ///< No matter where that resets the machine
+    QString output = {}; ///< What a program printed; may hold a password, so only `doctor` shows it
+};
+
+} // namespace clustd::drivers

@@ -1,0 +1,227 @@
+#include "drivers/postgresql/synchronous_standbys.h"
+
+#include "util/log_categories.h"
+
+#include <QRegularExpression>
+
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::chrono::milliseconds kCopiesLook = 100ms;
+constexpr std::chrono::milliseconds kRuleLook = 20ms;
+constexpr Duration kAnswerWithin = 5s;
+constexpr Duration kInForceWithin = 1s;
+constexpr Duration kCheckpointMost = 1h;
+constexpr Duration kDelayMost = 5s; ///< Replicas follow a new primary in less.
+/// A copy that is no further behind is waited for again: it soon has the rest.
+constexpr quint64 kNear = 16ULL << 20U;
+
+/// How far this server has written, how far each replica has, and which rule is in force.
+constexpr auto kCopies
+    = "SELECT pg_current_wal_flush_lsn() - '0/0', coalesce((SELECT string_agg(application_name || "
+      "'=' || (flush_lsn - '0/0'), ',') FROM pg_stat_replication WHERE state = 'streaming' AND "
+      "flush_lsn IS NOT NULL), ''), current_setting('synchronous_standby_names');";
+
+} // namespace
+
+SynchronousStandbys::SynchronousStandbys(
+    PsqlSession &local, PsqlSession &chores, QString driver, QObject *parent)
+    : QObject(parent)
+    , m_local(local)
+    , m_chores(chores)
+    , m_driver(std::move(driver))
+    , m_look(this)
+{
+    connect(&m_look, &QTimer::timeout, this, &SynchronousStandbys::look);
+}
+
+QString SynchronousStandbys::namesOf(const QStringList &machines)
+{
+    return machines.isEmpty()
+        ? QString()
+        : u"ANY %1 (\"%2\")"_s.arg(machines.size() / 2).arg(machines.join(u"\", \""_s));
+}
+
+bool SynchronousStandbys::isOurs(const QString &value)
+{
+    static const QRegularExpression form(u"^ANY \\d+ \\((\"[^\"]+\"(, )?)+\\)$"_s);
+    return form.match(value).hasMatch();
+}
+
+QString SynchronousStandbys::inForce(const QString &names)
+{
+    return u"ALTER SYSTEM SET synchronous_standby_names = %1; SELECT pg_reload_conf(); "_s.arg(
+        sqlText(names));
+}
+
+void SynchronousStandbys::setTopology(const Topology &topology)
+{
+    const bool areOthers = m_topology.machines != topology.machines;
+    m_topology = topology;
+    if (areOthers && m_look.isActive() && m_isWaiting)
+        set(true);
+}
+
+void SynchronousStandbys::begin()
+{
+    m_hasBegun = true;
+    m_isWaiting = true;
+    m_copies = {m_copies.number + 1, {}};
+    Q_EMIT copiesSeen(m_copies);
+    goOn();
+}
+
+void SynchronousStandbys::goOn()
+{
+    if (!m_hasBegun) { // A reload has made this object: what the one before it was allowed is over.
+        begin();
+        return;
+    }
+    m_confirmedAt = clusterNow();
+    m_isInForce = m_wasInForce = false;
+    m_look.start(kCopiesLook);
+    await(clusterNow() + kInForceWithin);
+}
+
+void SynchronousStandbys::end()
+{
+    m_look.stop();
+    ++m_count;
+    if (std::exchange(m_isDelayTold, false))
+        Q_EMIT delayed(false);
+}
+
+void SynchronousStandbys::set(bool isWaiting)
+{
+    const bool before = std::exchange(m_isWaiting, isWaiting);
+    m_isInForce = false;
+    m_wholeFrom.reset();
+    ++m_count;
+    m_local.ask(inForce(names()), kAnswerWithin,
+        [this, before, count = m_count](const Result<QStringList> &told) {
+            if (count != m_count)
+                return;
+            if (!told)
+                m_isWaiting = before; // The next look tries again.
+            await(clusterNow() + kInForceWithin);
+        });
+}
+
+/// Commits rest on a flag that only the checkpointer sets, and not while it writes a checkpoint. A
+/// new one begins with the settings as they are: from its end on every commit waits.
+/// @param until then it is set anew: somebody has taken it away
+void SynchronousStandbys::await(Instant until)
+{
+    const quint64 count = ++m_count;
+    m_wholeFrom.reset();
+    const QString isInForce
+        = u"SELECT current_setting('synchronous_standby_names') = %1;"_s.arg(sqlText(names()));
+    m_chores.ask(isInForce, kAnswerWithin, [this, count, until](const Result<QStringList> &lines) {
+        if (count != m_count)
+            return;
+        if (!lines || lines->value(0) != u"t") {
+            QTimer::singleShot(kRuleLook, this, [this, count, until] {
+                if (count != m_count)
+                    return;
+                if (clusterNow() < until)
+                    await(until);
+                else
+                    restore();
+            });
+            return;
+        }
+        m_isInForce = m_wasInForce = true;
+        if (!m_isWaiting)
+            return;
+        m_chores.ask(u"CHECKPOINT; SELECT pg_current_wal_flush_lsn() - '0/0';"_s, kCheckpointMost,
+            [this, count, until](const Result<QStringList> &end) {
+                if (count != m_count)
+                    return;
+                if (end)
+                    m_wholeFrom = end->value(0).toULongLong();
+                else // Until then, no copy may take over.
+                    QTimer::singleShot(kRuleLook, this, [this, count, until] {
+                        if (count == m_count)
+                            await(until);
+                    });
+            });
+    });
+}
+
+void SynchronousStandbys::restore()
+{
+    if (!m_wasInForce) { // Other machines than when the server was started
+        set(m_isWaiting);
+        return;
+    }
+    qCWarning(lcDrivers).noquote()
+        << u"%1: synchronous_standby_names is not as clustd has set it -> set it again"_s.arg(
+               m_driver);
+    set(m_isWaiting);
+    Q_EMIT restored();
+}
+
+void SynchronousStandbys::look()
+{
+    m_local.ask(
+        QString::fromLatin1(kCopies), kAnswerWithin, [this](const Result<QStringList> &row) {
+            if (row && m_look.isActive())
+                judge(row->value(0).split(u'|'));
+        });
+}
+
+void SynchronousStandbys::judge(const QStringList &row)
+{
+    if (m_isInForce && row.value(2) != names()) {
+        restore();
+        return;
+    }
+    const quint64 end = row.value(0).toULongLong();
+    QStringList whole;
+    bool isAnyNear = false;
+    for (const QString &copy : row.value(1).split(u',', Qt::SkipEmptyParts)) {
+        const QString machine = copy.section(u'=', 0, -2);
+        const quint64 reached = copy.section(u'=', -1).toULongLong();
+        if (!m_topology.machines.contains(machine))
+            continue;
+        isAnyNear = isAnyNear || reached + kNear >= end;
+        if (m_wholeFrom && reached >= *m_wholeFrom)
+            whole += machine;
+    }
+    tellDelay(isAnyNear);
+    whole.sort();
+    if (whole != m_copies.whole) {
+        m_copies = {m_copies.number + 1, whole};
+        Q_EMIT copiesSeen(m_copies);
+    }
+    // D4: the number says that the permission knows what was said last.
+    const bool mayGoAlone = m_isWaiting && !isAnyNear && m_topology.aloneSince != 0
+        && m_topology.aloneSince == m_copies.number;
+    const bool isBack = !m_isWaiting && isAnyNear;
+    if (!mayGoAlone && !isBack)
+        return;
+    qCInfo(lcDrivers).noquote() << m_driver
+            + (isBack ? u": a replica is back -> commits wait for it again"_s
+                      : u": no replica has the data, and no other machine can become master -> "
+                        "commits wait for nobody"_s);
+    set(isBack);
+}
+
+/// To a client it only looks as if the database hung.
+void SynchronousStandbys::tellDelay(bool isAnyNear)
+{
+    const Instant now = clusterNow();
+    if (isAnyNear || !m_isWaiting)
+        m_confirmedAt = now;
+    const bool isDelayed = now - m_confirmedAt >= kDelayMost;
+    if (std::exchange(m_isDelayTold, isDelayed) != isDelayed)
+        Q_EMIT delayed(isDelayed);
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,433 @@
+#include "node/cluster_view.h"
+
+#include "config/config_text.h"
+#include "control/verdict.h"
+#include "drivers/contract/driver_type.h"
+#include "mesh/roster.h"
+#include "node/node_text.h"
+#include "util/words.h"
+
+#include <QDateTime>
+#include <QJsonObject>
+
+#include <algorithm>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+using election::MachineRole;
+using election::Phase;
+using election::Role;
+
+namespace {
+
+QString linkText(mesh::LinkState state)
+{
+    switch (state) {
+    case mesh::LinkState::Up:
+        return u"up"_s;
+    case mesh::LinkState::Suspect:
+        return u"suspect"_s;
+    case mesh::LinkState::Down:
+        return u"down"_s;
+    case mesh::LinkState::Refused:
+        return u"refused"_s;
+    }
+    return {};
+}
+
+qint64 microseconds(Duration span)
+{
+    return std::chrono::duration_cast<std::chrono::microseconds>(span).count();
+}
+
+QStringList names(const std::vector<NodeId> &ids)
+{
+    QStringList list;
+    for (const NodeId &id : ids)
+        list << text(id);
+    return list;
+}
+
+control::SetRow setRow(const election::VoterSet &set)
+{
+    control::SetRow row;
+    row.term = set.epoch().term.value();
+    row.n = set.epoch().n;
+    for (const election::Member &member : set.members())
+        row.voters[text(member.id)] = member.isWitness ? u"witness"_s : u"voter"_s;
+    return row;
+}
+
+/// Beside an alarm, which says already which drivers do not work.
+QString outputOfFailed(const std::vector<control::DriverRow> &drivers)
+{
+    QStringList printed;
+    for (const control::DriverRow &driver : drivers) {
+        if (!driver.healthy && !driver.output.value_or(QString()).isEmpty())
+            printed << *driver.output;
+    }
+    return printed.join(u"; "_s);
+}
+
+QString isoText(const QDateTime &time)
+{
+    return time.isValid() ? time.toUTC().toString(Qt::ISODateWithMs) : QString();
+}
+
+void showMaintenance(control::NodeRow &row, const PeerDetail &detail)
+{
+    row.maintenance = detail.isInMaintenance;
+    row.fencing = detail.fencing;
+    const storage::Maintenance &order = detail.maintenance;
+    if (row.maintenance)
+        row.maintenanceOrder = {order.by, order.reason, isoText(order.until)};
+}
+
+/// Who stops the services when this process does not.
+QStringList fencingOf(const OwnMachine &self)
+{
+    QStringList chain{u"guard"_s, u"fencer"_s};
+    if (!self.config.watchdog.isEmpty())
+        chain << u"watchdog"_s;
+    if (self.hasServiceManager)
+        chain << u"service-manager"_s;
+    return chain;
+}
+
+} // namespace
+
+QString ClusterView::ownState(const election::View &view) const
+{
+    if (view.phase != Phase::None)
+        return QString::fromLatin1(election::stateText(view.phase));
+    if (m_facts.settings.isMaintained())
+        return u"maintenance"_s;
+    if (view.role == Role::PreCandidate || view.role == Role::Candidate)
+        return u"candidate"_s;
+    const bool isStarting
+        = view.isRecovering || view.hasJustStarted || !m_facts.policy.policy().isClean();
+    return isStarting ? u"starting"_s : u"follower"_s;
+}
+
+std::vector<control::AlarmRow> ClusterView::ownAlarms(const election::View &view) const
+{
+    std::vector<control::AlarmRow> rows = m_facts.alarms.rows();
+    for (control::AlarmRow &alarm : rows) {
+        if (alarm.code == u"service-unhealthy" || alarm.code == u"driver-down")
+            alarm.output = outputOfFailed(m_facts.services.drivers());
+    }
+    for (const election::Notice &alarm : view.alarms) {
+        const QString node = alarm.node.value().empty() ? m_facts.self.id() : text(alarm.node);
+        rows.push_back(
+            {QString::fromLatin1(toText(*alarm.alarm)), node, QString::fromStdString(alarm.text)});
+    }
+    return rows;
+}
+
+PeerDetail ClusterView::ownDetail() const
+{
+    const OwnMachine &self = m_facts.self;
+    const election::View view = m_facts.election.view();
+    PeerDetail detail;
+    detail.uri
+        = (m_facts.fleet ? m_facts.fleet->address() : self.config.server.remoteAddress).toString();
+    detail.role = mesh::roleText(m_facts.self.config.cluster.role);
+    detail.isHealthy = !m_facts.policy.policy().service().isFailing();
+    detail.isInMaintenance = m_facts.settings.isMaintained();
+    detail.maintenance = m_facts.settings.now().maintenance;
+    detail.fencing = fencingOf(self);
+    detail.version = self.version;
+    detail.uptimeSeconds = (self.clock.now() - self.startedAt) / std::chrono::seconds(1);
+    detail.drivers = m_facts.services.drivers();
+    if (m_facts.fleet)
+        detail.links.push_back(m_facts.fleet->link());
+    for (const mesh::PeerView &peer :
+        m_facts.fleet ? std::vector<mesh::PeerView>() : m_facts.peers.machines()) {
+        control::LinkRow row;
+        row.from = m_facts.self.id();
+        row.to = text(peer.id);
+        row.state = linkText(peer.state);
+        row.rttUs = microseconds(peer.rtt);
+        row.lossPpm = peer.lossPpm;
+        detail.links.push_back(row);
+        detail.usesOldKey = detail.usesOldKey || peer.usesPreviousSecret;
+    }
+    detail.alarms = ownAlarms(view);
+    detail.accessHash = accessHash(self.config.revoked);
+    detail.pause = m_facts.settings.now().pause;
+    detail.notify = m_facts.notifications.readiness();
+    if (view.role == Role::Master)
+        detail.masterSince = m_facts.history.since();
+    return detail;
+}
+
+control::NodeRow ClusterView::ownRow(const election::View &view) const
+{
+    const PeerDetail detail = ownDetail();
+    control::NodeRow row;
+    row.id = m_facts.self.id();
+    row.uri = detail.uri;
+    row.role = detail.role;
+    row.state = ownState(view);
+    row.priority = m_facts.suitability.priority();
+    row.link = u"self"_s;
+    row.term = view.term.value();
+    showMaintenance(row, detail);
+    row.healthy = detail.isHealthy;
+    row.version = detail.version;
+    row.uptimeS = detail.uptimeSeconds;
+    row.drivers = detail.drivers;
+    return row;
+}
+
+control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
+{
+    control::NodeRow row;
+    row.id = text(peer.id);
+    row.uri = peer.uri.toString();
+    row.link = linkText(peer.state);
+    row.detail = peer.detail;
+    row.rttUs = microseconds(peer.rtt);
+    row.state = u"unreachable"_s;
+    for (const config::Machine &machine : m_facts.self.config.cluster.machines) {
+        if (machine.uri == peer.uri)
+            row.role = mesh::roleText(machine.role);
+    }
+    const HeardPeer *known = m_facts.peers.find(peer.id);
+    if (known == nullptr)
+        return row;
+    const HeardPeer &heard = *known;
+    const bool isLinked
+        = peer.state == mesh::LinkState::Up || peer.state == mesh::LinkState::Suspect;
+    if (isLinked && heard.incarnation == peer.incarnation && !heard.status.state.empty())
+        row.state = heard.detail.isInMaintenance && heard.status.state == "follower"
+            ? u"maintenance"_s
+            : QString::fromStdString(heard.status.state);
+    row.priority = heard.status.priority;
+    row.term = heard.status.term.value();
+    showMaintenance(row, heard.detail);
+    row.healthy = heard.detail.isHealthy;
+    row.version = heard.detail.version;
+    if (heard.detailAt)
+        row.uptimeS = heard.detail.uptimeSeconds
+            + (m_facts.self.clock.now() - *heard.detailAt) / std::chrono::seconds(1);
+    row.drivers = heard.detail.drivers;
+    if (!heard.detail.role.isEmpty())
+        row.role = heard.detail.role;
+    if (row.state == u"unreachable") {
+        // What it ran when it was last heard may be stopped by now, or run elsewhere: nothing is
+        // claimed.
+        row.healthy = false;
+        row.drivers.clear();
+    }
+    return row;
+}
+
+/// Who is master, since when, and whether it serves. The table of machines says the same.
+void ClusterView::showMaster(control::ClusterStatus &status, const election::View &view) const
+{
+    const std::optional<NodeId> master = m_facts.peers.master(view);
+    status.since = m_facts.history.since().toString(Qt::ISODateWithMs);
+    if (!master)
+        return;
+    status.master = text(*master);
+    // Its own word is older than what a machine that was started since has seen.
+    if (const HeardPeer *known = m_facts.peers.find(*master);
+        known != nullptr && known->detail.masterSince.isValid())
+        status.since = known->detail.masterSince.toString(Qt::ISODateWithMs);
+    for (control::NodeRow &node : status.nodes) {
+        if (node.id == status.master)
+            status.active = node.state == u"active";
+        // Nobody is elected before the former master has stopped; its word of that is on its way.
+        else if (node.state == u"active" && status.election != u"naive")
+            node.state = u"follower"_s;
+    }
+}
+
+/// D3: how many more copies of @p driver's data may be lost before commits wait for one. Of two
+/// machines with data the last goes on alone (D4).
+static std::ptrdiff_t spareCopies(
+    const control::ClusterStatus &status, const election::VoterSet &set, const QString &driver)
+{
+    std::ptrdiff_t machines = 0;
+    std::ptrdiff_t copies = 0;
+    for (const control::NodeRow &node : status.nodes) {
+        const election::Member *member = set.find(NodeId{node.id.toStdString()});
+        if (!member || member->isWitness)
+            continue;
+        ++machines;
+        const bool isUp = std::any_of(node.drivers.begin(), node.drivers.end(),
+            [&driver](const control::DriverRow &one) { return one.name == driver && one.isUp(); });
+        const bool isWhole = std::none_of(
+            status.alarms.begin(), status.alarms.end(), [&node](const control::AlarmRow &alarm) {
+                return alarm.node == node.id
+                    && (alarm.code == u"replica-not-whole" || alarm.code == u"replica-not-streaming"
+                        || alarm.code == u"replay-held-up");
+            });
+        copies += isUp && isWhole ? 1 : 0;
+    }
+    return machines > 2 ? copies - machines / 2 - 1 : machines;
+}
+
+/// How many more machines may fail before nobody serves: a majority of the voters must be left, and
+/// one on which the service has not failed.
+void ClusterView::showTolerance(control::ClusterStatus &status, const election::View &view) const
+{
+    const std::vector<election::Successor> succession = m_facts.election.succession();
+    const auto able = std::count_if(
+        succession.begin(), succession.end(), [&status](const election::Successor &one) {
+            // Such a replica would take over, but nobody knows when.
+            const bool isHeldUp = std::any_of(
+                status.alarms.begin(), status.alarms.end(), [&one](const control::AlarmRow &alarm) {
+                    return alarm.code == u"replay-held-up" && alarm.node == text(one.id);
+                });
+            return one.lastRun == election::LastRun::Good && !isHeldUp;
+        });
+    // A machine that has just started votes for nobody yet (V3).
+    const auto voting = std::count_if(
+        view.heardVoters.begin(), view.heardVoters.end(), [&status](const NodeId &id) {
+            return std::none_of(
+                status.nodes.begin(), status.nodes.end(), [&id](const control::NodeRow &node) {
+                    return node.id == text(id) && node.state == u"starting";
+                });
+        });
+    // Where etcd has the only vote, machines may fail as long as one is left that can serve.
+    const std::ptrdiff_t votes
+        = m_facts.fleet ? able : voting - std::ptrdiff_t(view.set->majority());
+    status.canLose = int(std::clamp<std::ptrdiff_t>(
+        view.master ? able : able - 1, 0, std::max<std::ptrdiff_t>(votes, 0)));
+    const drivers::DriverConfig *data = m_facts.self.dataDriver();
+    if (data && data->type->data(data->own)->isSynchronous && status.master) {
+        const int spare
+            = int(std::max<std::ptrdiff_t>(spareCopies(status, *view.set, data->name), 0));
+        status.needsCopies = spare < status.canLose;
+        status.canLose = std::min(status.canLose, spare);
+    }
+}
+
+quint64 ClusterView::clusterNumber() const
+{
+    const election::SharedVoterSet set = m_facts.election.view().set;
+    return set && set->identity().isSettled ? set->identity().number : 0;
+}
+
+control::ClusterStatus ClusterView::status() const
+{
+    const election::View view = m_facts.election.view();
+    const Instant now = m_facts.self.clock.now();
+    control::ClusterStatus status;
+    status.cluster = m_facts.self.config.cluster.name;
+    status.self = m_facts.self.id();
+    status.term = view.term.value();
+    status.token = view.token.value();
+    status.election = config::toText(m_facts.self.config.cluster.election);
+    status.paused = view.isPaused;
+    if (view.isPaused)
+        status.pause = {m_facts.settings.now().pause.by, m_facts.settings.now().pause.reason,
+            isoText(m_facts.settings.now().pause.until)};
+    status.nodes.push_back(ownRow(view));
+    for (const mesh::PeerView &peer : m_facts.peers.machines())
+        status.nodes.push_back(peerRow(peer));
+    std::sort(status.nodes.begin(), status.nodes.end(),
+        [](const control::NodeRow &a, const control::NodeRow &b) { return isBefore(a.id, b.id); });
+
+    showMaster(status, view);
+    if (view.set) {
+        status.quorum.voters = int(view.set->size());
+        status.quorum.needed = int(view.set->majority());
+        // S3: while a change is under way the old set still counts, and the new one is where it
+        // leads.
+        status.set = setRow(view.oldSet ? *view.oldSet : *view.set);
+        if (view.oldSet)
+            status.newSet = setRow(*view.set);
+        // D4
+        for (control::NodeRow &node : status.nodes) {
+            const election::Member *member = view.set->find(NodeId{node.id.toStdString()});
+            if (node.detail.isEmpty() && node.role == u"voter" && member && member->isWitness)
+                node.detail = u"its data lack confirmed writes"_s;
+        }
+    } else {
+        // Before the first start there is no set in force; what is wanted says how many it will
+        // take.
+        int voters = m_facts.self.config.cluster.role == MachineRole::Standby ? 0 : 1;
+        for (const config::Machine &machine : m_facts.self.config.cluster.machines)
+            voters += machine.role == MachineRole::Standby ? 0 : 1;
+        status.quorum.voters = voters;
+        status.quorum.needed = voters / 2 + 1;
+    }
+    status.quorum.reachable = int(view.heardVoters.size());
+    const election::Timing &timing = m_facts.self.config.timing;
+    status.leaseMs = timing.lease / std::chrono::milliseconds(1);
+    status.fenceMs = timing.fence / std::chrono::milliseconds(1);
+    status.failoverWithinMs = timing.failoverWithin / std::chrono::milliseconds(1);
+    status.lastResort
+        = m_facts.self.config.lastResort == config::LastResort::Reset ? u"reset"_s : u"alarm"_s;
+    status.watchdog = m_facts.self.config.watchdog;
+    status.instances = m_facts.self.instances.toStdMap();
+    status.waitingFor = names(view.waitingFor);
+    if (view.isRecovering) {
+        for (const mesh::MachineAddress &machine : m_facts.mesh.roster().machines) {
+            if (!machine.id)
+                status.waitingFor.append(machine.uri.toString());
+        }
+    }
+    if (view.leaseUntil)
+        status.leaseMsLeft
+            = std::max<qint64>(0, (*view.leaseUntil - now) / std::chrono::milliseconds(1));
+
+    status.alarms = ownAlarms(view);
+    for (const auto &[id, heard] : m_facts.peers.all()) {
+        if (!m_facts.peers.isUp(id))
+            continue;
+        for (const control::AlarmRow &alarm : heard.detail.alarms) {
+            const bool isKnown = std::any_of(
+                status.alarms.begin(), status.alarms.end(), [&](const control::AlarmRow &own) {
+                    return own.code == alarm.code && own.node == alarm.node;
+                });
+            if (isKnown)
+                continue;
+            status.alarms.push_back(alarm);
+            // "Our" and "this machine" in it are those of who says it.
+            if (alarm.node != text(id))
+                status.alarms.back().text = u"%1 says: %2"_s.arg(text(id), alarm.text);
+        }
+    }
+    if (view.set)
+        showTolerance(status, view);
+    status.why = m_explanations.why(view, status);
+    return status;
+}
+
+QString ClusterView::line() const
+{
+    const control::ClusterStatus now = status();
+    QString line = now.master
+        ? u"master %1%2, term %3"_s
+              .arg(*now.master, now.active ? QString() : u" (not active yet)"_s)
+              .arg(now.term)
+        : u"no master: %1"_s.arg(now.why);
+    line += u"; %1 of %2 voters reachable, can lose %3"_s.arg(now.quorum.reachable)
+                .arg(now.quorum.voters)
+                .arg(now.canLose);
+    if (!now.alarms.empty())
+        line += u"; %1 alarms"_s.arg(now.alarms.size());
+    return line;
+}
+
+std::vector<control::LinkRow> ClusterView::links() const
+{
+    std::vector<control::LinkRow> rows = ownDetail().links;
+    for (const auto &[id, heard] : m_facts.peers.all()) {
+        if (m_facts.fleet) {
+            rows.push_back(m_facts.fleet->link());
+            rows.back().from = text(id);
+            rows.back().state = m_facts.peers.isUp(id) ? u"up"_s : u"down"_s;
+        } else if (m_facts.peers.isUp(id)) {
+            rows.insert(rows.end(), heard.detail.links.begin(), heard.detail.links.end());
+        }
+    }
+    return rows;
+}
+
+} // namespace clustd::node

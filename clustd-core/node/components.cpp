@@ -1,0 +1,103 @@
+#include "node/components.h"
+
+#include "node/cluster_plan.h"
+#include "util/log_categories.h"
+
+#include <QRandomGenerator>
+
+#include <utility>
+
+namespace clustd::node {
+
+namespace {
+
+std::unique_ptr<election::Election> electionOf(
+    config::ElectionMode mode, election::Options options, Instant start)
+{
+    switch (mode) {
+    case config::ElectionMode::Quorum:
+        break;
+    case config::ElectionMode::Etcd:
+        return election::makeRegisterElection(std::move(options), start);
+    case config::ElectionMode::Naive:
+        return election::makeNaiveElection(std::move(options), start);
+    }
+    return election::makeElectionEngine(std::move(options), start);
+}
+
+mastership::MastershipPolicy::Options policyOf(
+    const OwnMachine &self, const Suitability &suitability)
+{
+    return {suitability.now(), self.config.cluster.election != config::ElectionMode::Naive,
+        !self.config.watchdog.isEmpty()};
+}
+
+std::unique_ptr<election::Election> electionOf(
+    Components &parts, const Setup &setup, std::optional<election::DurableState> stored)
+{
+    const OwnMachine &self = parts.self;
+    election::Options options;
+    options.self = {self.nodeId(), self.incarnation};
+    options.timing = self.config.timing;
+    options.stored = std::move(stored);
+    options.resumed = setup.resumed;
+    options.wanted = wantedMachines(self, parts.mesh.roster());
+    options.registerName = "etcd";
+    options.registerKey
+        = (self.config.cluster.etcd.prefix + u'/' + self.config.cluster.name).toStdString();
+    options.machine = mastership::MastershipPolicy(policyOf(self, parts.suitability)).self();
+    options.random = Random(QRandomGenerator::system()->generate64());
+    options.isPaused = parts.settings.isPaused();
+    options.trace = lcElection().isDebugEnabled();
+    return electionOf(self.config.cluster.election, std::move(options), self.startedAt);
+}
+
+} // namespace
+
+Components::Components(Setup &setup, std::optional<election::DurableState> stored,
+    const Clock &clock, FileOrders::Take takeFile)
+    : self{setup.config, setup.incarnation, clock, setup.version, clock.now(), setup.advise,
+        setup.hasServiceManager, {}}
+    , store(std::move(setup.store))
+    , events(std::move(setup.journal), alarms)
+    , settings(*store, alarms, self.id())
+    , mesh(meshConfig(self), clock)
+    , services(std::move(setup.services))
+    , suitability(self, settings, *services)
+    , election(electionOf(*this, setup, std::move(stored)), clock, self.config.timing.heartbeat)
+    , policy(policyOf(self, suitability), election, *services, clock)
+    , peers(self, mesh, election, alarms)
+    , history(self)
+    , change(self.nodeId(), clock)
+    , failures(self, settings, history)
+    , notifications(self.config, events.journal(), clock, setup.makeSender)
+    , fleet(self.config.cluster.election == config::ElectionMode::Etcd
+              ? std::make_unique<EtcdFleet>(self, election, peers, events, alarms)
+              : nullptr)
+    , facts{self, mesh, peers, election, policy, *services, settings, suitability, history, alarms,
+          notifications, events.journal(), fleet}
+    , explanations(facts)
+    , clusterView(facts, explanations)
+    , sender(self, mesh, [this] { return clusterView.ownDetail(); })
+    , topology(self, mesh, peers, election, *services)
+    , disk(*store, alarms, self.id(), self.config.timing, clock)
+    , pause(self, settings, peers, election, policy, events)
+    , file(self, *services, events, alarms, setup.reread, std::move(takeFile))
+    , role({self, peers, explanations, settings, suitability, failures, change, events, election,
+          policy})
+    , joining(self, mesh, events, setup.configFor)
+    , requests({facts, clusterView, explanations, events, role, pause, file, joining, notifications,
+          *services})
+    , localClients(setup.localSocket.isOpen()
+              ? std::make_unique<serving::LocalClients>(std::move(setup.localSocket), self.id())
+              : nullptr)
+    , control(requests, mesh, localClients.get())
+    , http(facts, clusterView, control, alarms, std::move(setup.httpPorts))
+{
+    events.follow(election);
+    // At once: a master that hears late of a failure here would give the role back too early.
+    QObject::connect(
+        &settings, &KeptSettings::changed, &policy, [this] { policy.tell(suitability.now()); });
+}
+
+} // namespace clustd::node

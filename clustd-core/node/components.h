@@ -1,0 +1,60 @@
+#pragma once
+
+#include "link/refusal_reports.h"
+#include "mastership/policy_loop.h"
+#include "node/disk_health.h"
+#include "node/http_front.h"
+#include "node/replication_topology.h"
+#include "node/requests.h"
+#include "node/setup.h"
+#include "node/status_sender.h"
+#include "serving/local_clients.h"
+
+namespace clustd::node {
+
+/// The parts of one machine, in the order in which they are made: each may know those before it.
+/// Owner: Node, which joins them.
+struct Components
+{
+    /// Takes out of @p setup what it needs. @param stored the vote, as the state folder has it
+    Components(Setup &setup, std::optional<election::DurableState> stored, const Clock &clock,
+        FileOrders::Take takeFile);
+
+    OwnMachine self;
+    std::unique_ptr<storage::StateStore> store;
+    Alarms alarms;
+    EventLog events;
+    KeptSettings settings;
+    mesh::Mesh mesh;
+    /// Strangers who try again and again do not push last night's failover out of the journal.
+    link::RefusalReports refusals{
+        {std::chrono::minutes(1), std::chrono::minutes(10), std::chrono::hours(1)}};
+    std::unique_ptr<mastership::Services> services;
+    Suitability suitability;
+    mastership::ElectionLoop election;
+    mastership::PolicyLoop policy;
+    Peers peers;
+    RoleHistory history;
+    RoleChange change;
+    FailureMemory failures;
+    notify::Notifications notifications;
+    std::unique_ptr<EtcdFleet> fleet; ///< Null: the machines elect one themselves
+
+    const ViewSources facts;
+    Explanations explanations;
+    ClusterView clusterView;
+
+    StatusSender sender;
+    ReplicationTopology topology;
+    DiskHealth disk;
+    PauseOrders pause;
+    FileOrders file;
+    RoleOrders role;
+    Joining joining;
+    Requests requests;
+    std::unique_ptr<serving::LocalClients> localClients; ///< Null: they use the network
+    serving::ControlServer control;
+    HttpFront http;
+};
+
+} // namespace clustd::node

@@ -1,0 +1,295 @@
+#include "node/explanations.h"
+
+#include "control/causes.h"
+#include "control/event_filter.h"
+#include "control/event_names.h"
+#include "control/event_text.h"
+#include "control/story_builder.h"
+#include "control/verdict.h"
+#include "node/node_text.h"
+#include "storage/journal.h"
+
+#include <QDateTime>
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+using election::Role;
+
+namespace {
+
+QString unableCode()
+{
+    return mastership::codeOf(mastership::PolicyAlarm::CannotServe);
+}
+
+/// Event @p seq, what led to it, what led to that, and where the chain ends.
+QStringList explainEvent(const storage::Journal &journal, quint64 seq)
+{
+    constexpr int kBeforeMin = 15; // No cause is older.
+    constexpr qsizetype kLinesMax = 20;
+    const auto &entries = journal.entries();
+    const auto asked = std::find_if(entries.begin(), entries.end(),
+        [&](const control::EventEntry &entry) { return entry.seq == seq; });
+    if (asked == entries.end())
+        return {};
+    const QDateTime time = QDateTime::fromString(asked->time, Qt::ISODateWithMs);
+    const QString from = control::eventTime(time.addSecs(-60 * kBeforeMin));
+    const QString to = control::eventTime(time.addMSecs(control::kClocksMs));
+    // Who may only look asks this too, and the master's lease is renewed by the same thread.
+    constexpr std::ptrdiff_t kBeforeMax = 5000;
+    constexpr std::ptrdiff_t kLateMax = 500; ///< Events of others arrive late
+    std::vector<control::EventEntry> before; ///< And what may only seem to be later
+    std::copy_if(asked - std::min<std::ptrdiff_t>(asked - entries.begin(), kBeforeMax),
+        asked + std::min<std::ptrdiff_t>(entries.end() - asked, kLateMax),
+        std::back_inserter(before), [&](const control::EventEntry &entry) {
+            // ISO times in UTC compare as text.
+            return entry.time >= from && entry.time <= to;
+        });
+    control::sortByTime(before);
+    std::vector<control::TimelineEvent> timeline; // Each is looked at many times.
+    timeline.reserve(before.size());
+    for (const control::EventEntry &entry : before)
+        timeline.push_back(control::timelineEvent(entry));
+    const auto at = [&timeline](std::size_t i) { return timeline[i]; };
+    const auto line = [](control::EventEntry entry) {
+        entry.detail.remove(QString(control::kOutputKey));
+        const QString text = control::eventText(entry);
+        return u"%1 %2 %3 in term %4%5"_s.arg(entry.time, entry.node, entry.event)
+            .arg(entry.term)
+            .arg(text.isEmpty() ? text : u": "_s + text);
+    };
+    const auto found = std::find_if(before.begin(), before.end(),
+        [seq](const control::EventEntry &entry) { return entry.seq == seq; });
+    auto event = static_cast<std::size_t>(found - before.begin());
+    QStringList lines{line(*found)};
+    while (lines.size() < kLinesMax) {
+        const std::optional<std::size_t> cause = control::causeOf(at, event, timeline.size());
+        if (!cause)
+            break;
+        event = *cause;
+        lines << u"because: "_s + line(before[event]);
+    }
+    lines << control::chainEndText(control::endOfChain(at(event)));
+    return lines;
+}
+
+constexpr std::size_t kDecisionsKept = 32;
+
+/// What a person wants to know of who was master before, and why.
+bool isOfMastership(EventKind kind)
+{
+    using K = EventKind;
+    constexpr std::array kKinds{K::MasterElected, K::MasterLost, K::MasterReleased, K::MasterDied,
+        K::Fencing, K::Released, K::CandidacyLost, K::Active, K::Inactive};
+    return std::find(kKinds.begin(), kKinds.end(), kind) != kKinds.end();
+}
+
+} // namespace
+
+void Explanations::noteDecision(const election::Notice &notice)
+{
+    m_decisions.push_back(notice);
+    if (m_decisions.size() > kDecisionsKept)
+        m_decisions.erase(m_decisions.begin());
+}
+
+QString Explanations::why(const election::View &view, const control::ClusterStatus &status) const
+{
+    if (view.isRecovering) {
+        if (status.waitingFor.isEmpty())
+            return u"no state file yet: asking the other machines (V4)"_s;
+        return u"no state file yet: waiting for %1 (V4)"_s.arg(status.waitingFor.join(u", "_s));
+    }
+    if (status.master && status.active) {
+        const QString cause = causeOfChange(*status.master);
+        return u"%1 was elected"_s.arg(*status.master)
+            + (cause.isEmpty() ? QString() : u": "_s + cause);
+    }
+    if (status.master && control::isStopping(status))
+        return u"%1 is stopping its drivers"_s.arg(*status.master);
+    if (control::isMasterLost(status))
+        return u"%1 cannot be reached; if the others have lost it too, one of them takes over"_s
+            .arg(*status.master);
+    if (status.master)
+        return u"%1 was elected and is not active yet"_s.arg(*status.master);
+    if (status.paused)
+        return u"the cluster is paused: no machine stands for election (C4); 'clustd resume' ends "
+               u"the pause"_s;
+    if (status.quorum.reachable < status.quorum.needed && m_facts.fleet)
+        return u"etcd does not answer, and nobody else decides who is master"_s;
+    if (status.quorum.reachable < status.quorum.needed)
+        return u"no quorum: this machine reaches %1 of %2 voters, %3 are needed"_s
+            .arg(status.quorum.reachable)
+            .arg(status.quorum.voters)
+            .arg(status.quorum.needed);
+    if (!view.isEligible && !view.whyNotEligible.empty())
+        return u"an election is due, but this machine does not stand: %1"_s.arg(
+            QString::fromStdString(view.whyNotEligible));
+    const QString reason = QString::fromStdString(view.heldUpBy);
+    return u"an election is in progress"_s + (reason.isEmpty() ? QString() : u": "_s + reason);
+}
+
+/// Why the role came to @p master, as the story of that change has it. Empty where nothing tells.
+QString Explanations::causeOfChange(const QString &master) const
+{
+    constexpr std::ptrdiff_t kLookBackMax = 400;
+    const quint64 newest = m_facts.journal.lastSeq();
+    if (m_cause.upTo == newest && m_cause.master == master)
+        return m_cause.text; // Status is asked for often.
+    const auto &entries = m_facts.journal.entries();
+    std::vector<control::EventEntry> latest(
+        entries.end() - std::min<std::ptrdiff_t>(std::ssize(entries), kLookBackMax), entries.end());
+    control::sortByTime(latest); // Events of others arrive late.
+    control::StoryBuilder stories;
+    std::optional<std::size_t> active;
+    for (const control::EventEntry &entry : latest) {
+        if (entry.node == master && control::kindOf(entry) == EventKind::Active)
+            active = stories.size();
+        stories.add(control::timelineEvent(entry));
+    }
+    const control::Story *story = active ? stories.storyOf(*active) : nullptr;
+    m_cause = {newest, master, story ? control::causeText(*story) : QString()};
+    return m_cause.text;
+}
+
+QString Explanations::noHandOver(const std::string &why, const std::optional<NodeId> &to) const
+{
+    QStringList known;
+    if (to) {
+        const HeardPeer *peer = m_facts.peers.find(*to);
+        if (peer == nullptr || !m_facts.peers.isUp(*to))
+            return QString::fromStdString(why);
+        const election::NodeStatus &status = peer->status;
+        const PeerDetail &detail = peer->detail;
+        if (status.service.lastRun == election::LastRun::CannotStart)
+            return unable(*to, *peer);
+        if (!status.eligible)
+            known << u"its state is '%1'"_s.arg(QString::fromStdString(status.state));
+        if (detail.role == u"witness" || detail.role == u"standby")
+            known << u"its role is %1"_s.arg(detail.role);
+        for (const control::AlarmRow &alarm : detail.alarms) {
+            if (alarm.node == text(*to))
+                known << u"alarm %1"_s.arg(alarm.code);
+        }
+    } else if (const Follower after = followerWithout({m_facts.self.id()});
+               after.isForWantOfMeans) {
+        known << after.why;
+    }
+    const QString said = QString::fromStdString(why);
+    return known.isEmpty() ? said : u"%1 (%2)"_s.arg(said, known.join(u", "_s));
+}
+
+QString Explanations::unable(const NodeId &machine, const HeardPeer &heard) const
+{
+    const QString id = text(machine);
+    const auto &alarms = heard.detail.alarms;
+    const auto reason
+        = std::find_if(alarms.begin(), alarms.end(), [&id](const control::AlarmRow &alarm) {
+              return alarm.code == unableCode() && alarm.node == id;
+          });
+    return id + u' ' + (reason == alarms.end() ? u"cannot run the service"_s : reason->text);
+}
+
+QStringList Explanations::explain(
+    std::optional<quint64> seq, const control::ClusterStatus &now) const
+{
+    if (seq)
+        return explainEvent(m_facts.journal, *seq);
+    const election::View view = m_facts.election.view();
+    QStringList lines{now.why};
+    if (view.role == Role::Master)
+        lines << u"this machine is master: it holds the lease of term %1 for another %2 ms"_s
+                     .arg(view.term.value())
+                     .arg(now.leaseMsLeft.value_or(0));
+    else if (!view.isEligible)
+        lines << u"this machine cannot become master: %1"_s.arg(
+            QString::fromStdString(view.whyNotEligible));
+    else if (view.master)
+        lines << u"this machine follows %1 and acknowledges its heartbeats"_s.arg(
+            text(view.master->machine));
+    else
+        lines << u"this machine stands for election when its election timeout expires (C1)"_s;
+    if (const QString *lacking = m_facts.alarms.find(unableCode(), m_facts.self.id()))
+        lines << u"it %1 -> it takes over only if no other machine can"_s.arg(*lacking);
+    if (view.promisedTo && m_facts.self.clock.now() < view.promiseUntil)
+        lines << u"it has promised %1 to elect nobody else for %2 ms (V1)"_s
+                     .arg(text(view.promisedTo->machine))
+                     .arg((view.promiseUntil - m_facts.self.clock.now())
+                         / std::chrono::milliseconds(1));
+    for (const election::Notice &notice : m_decisions) {
+        if (isOfMastership(notice.kind))
+            lines << u"earlier: %1"_s.arg(QString::fromStdString(notice.text));
+    }
+    return lines;
+}
+
+Explanations::WhatIf Explanations::whatIf(const QStringList &down) const
+{
+    const std::optional<NodeId> master = m_facts.election.situation().master;
+    if (m_facts.settings.isPaused() && master && down.contains(text(*master)))
+        return {
+            {}, u"the cluster is paused, so nobody takes over until 'clustd resume' is run (C4)"_s};
+    return followerWithout(down);
+}
+
+Explanations::Follower Explanations::followerWithout(const QStringList &down) const
+{
+    Follower answer;
+    const election::View view = m_facts.election.view();
+    if (!view.set) {
+        answer.why = u"this machine has no voter set yet"_s;
+        return answer;
+    }
+    const auto isGone = [&](const NodeId &id) { return down.contains(text(id)); };
+    int left = 0;
+    for (const NodeId &id : view.heardVoters)
+        left += isGone(id) ? 0 : 1;
+    // N2: in naive mode whoever is left is active, alone too.
+    const config::ElectionMode mode = m_facts.self.config.cluster.election;
+    const bool isNaive = mode == config::ElectionMode::Naive;
+    if (mode == config::ElectionMode::Quorum && left < int(view.set->majority())) {
+        answer.why = u"%1 of %2 voters would be left, %3 are needed"_s.arg(left)
+                         .arg(view.set->size())
+                         .arg(view.set->majority());
+        return answer;
+    }
+    if (view.master && !isGone(view.master->machine)) {
+        answer.master = text(view.master->machine);
+        answer.why = mode != config::ElectionMode::Quorum
+            ? u"it is master now"_s
+            : u"it is master now and still reaches a majority"_s;
+        return answer;
+    }
+    const std::vector<election::Successor> succession = m_facts.election.succession();
+    const auto best = std::find_if(succession.begin(), succession.end(),
+        [&](const election::Successor &successor) { return !isGone(successor.id); });
+    if (best != succession.end() && best->lastRun == election::LastRun::CannotStart) {
+        QStringList reasons;
+        for (const auto &[id, heard] : m_facts.peers.all()) {
+            if (m_facts.peers.isUp(id) && !isGone(id)
+                && heard.status.service.lastRun == election::LastRun::CannotStart)
+                reasons.append(unable(id, heard));
+        }
+        const QString *own = m_facts.alarms.find(unableCode(), m_facts.self.id());
+        if (own && !isGone(m_facts.self.nodeId()))
+            reasons.append(m_facts.self.id() + u' ' + *own);
+        answer.why = reasons.join(u"; "_s);
+        answer.isForWantOfMeans = true;
+    } else if (best != succession.end()) {
+        answer.master = text(best->id);
+        answer.why = isNaive ? u"first in election order among the remaining eligible machines "
+                               u"(N2)"_s
+                             : u"first in election order among the remaining eligible machines "
+                               u"(C1)"_s;
+    } else {
+        answer.why = u"none of the remaining machines is eligible"_s;
+    }
+    return answer;
+}
+
+} // namespace clustd::node

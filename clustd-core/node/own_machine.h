@@ -1,0 +1,34 @@
+#pragma once
+
+#include "config/config.h"
+#include "util/clock.h"
+
+#include <QMap>
+#include <QString>
+
+namespace clustd::node {
+
+/// What all parts know of their own machine. Owner: Node, which alone changes it.
+struct OwnMachine
+{
+    config::Config
+        config; ///< In force: of what a reload has changed, only what takes effect at once
+    Incarnation incarnation;
+    const Clock &clock;
+    QString version;
+    Instant startedAt{}; ///< V3 counts from here
+    bool advise = false; ///< Runs no driver and logs what it would do
+    bool hasServiceManager = false; ///< It runs `clustd fence` if guard and fencer are gone
+    QMap<QString, QString> instances; ///< As control::ClusterStatus has them
+
+    [[nodiscard]] const NodeId &nodeId() const { return config.cluster.id; }
+    [[nodiscard]] QString id() const { return QString::fromStdString(nodeId().value()); }
+    [[nodiscard]] bool isWitness() const
+    {
+        return config.cluster.role == election::MachineRole::Witness;
+    }
+    /// The driver whose service replicates its data itself; null: there is none.
+    [[nodiscard]] const drivers::DriverConfig *dataDriver() const;
+};
+
+} // namespace clustd::node

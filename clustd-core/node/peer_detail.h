@@ -1,0 +1,76 @@
+#pragma once
+
+#include "control/control_api.h"
+#include "mesh/mesh.h"
+#include "notify/notifier.h"
+#include "storage/settings.h"
+#include "wire/messages.h"
+
+#include <QCborMap>
+
+#include <optional>
+#include <vector>
+
+/// The `detail` map of NodeStatus: what machines tell each other for people, and the pause. Never
+/// heard in a vote.
+namespace clustd::node {
+
+struct PeerDetail
+{
+    QString uri;
+    QString role;
+    bool isHealthy = true;
+    bool isInMaintenance = false;
+    storage::Maintenance maintenance; ///< Who ordered it; `on` may differ once it is over
+    QStringList fencing; ///< See control::NodeRow
+    QString version;
+    std::int64_t uptimeSeconds = 0;
+    std::vector<control::DriverRow> drivers;
+    std::vector<control::LinkRow> links; ///< From the sender's side; `from` is the sender
+    std::vector<control::AlarmRow> alarms;
+    bool isLeaving = false; ///< On purpose: nobody need miss it
+    bool usesOldKey = false;
+    QByteArray accessHash; ///< First 8 bytes of SHA-256 over the sorted revoked list
+    storage::Pause pause;
+    notify::Readiness notify = notify::Readiness::None;
+    QDateTime masterSince; ///< Since when the sender is master; invalid: it is not
+
+    /// Those that travel as they are.
+    [[nodiscard]] static constexpr auto fields()
+    {
+        using control::Field;
+        using control::Shown;
+        return std::tuple(Field("uri", &PeerDetail::uri), Field("role", &PeerDetail::role),
+            Field("healthy", &PeerDetail::isHealthy),
+            Field("maintenance", &PeerDetail::isInMaintenance),
+            Field("fencing", &PeerDetail::fencing, Shown::IfSet),
+            Field("version", &PeerDetail::version), Field("uptime_s", &PeerDetail::uptimeSeconds),
+            Field("drivers", &PeerDetail::drivers), Field("alarms", &PeerDetail::alarms),
+            Field("leaving", &PeerDetail::isLeaving, Shown::IfSet),
+            Field("old_key", &PeerDetail::usesOldKey));
+    }
+};
+
+[[nodiscard]] QCborMap toCbor(const PeerDetail &detail, const QDateTime &now);
+/// Takes what has the right type and leaves the rest at its default: it comes from an authenticated
+/// machine, maybe of another release, and nothing that is decided hangs on it.
+/// @param sender fills `from` of the links.
+[[nodiscard]] PeerDetail detailFromCbor(
+    const QCborMap &map, const QString &sender, const QDateTime &now);
+
+/// First 8 bytes of SHA-256 over the sorted revoked list, a newline after each.
+[[nodiscard]] QByteArray accessHash(const QStringList &revoked);
+
+/// What one machine last said of itself.
+struct HeardPeer
+{
+    election::NodeStatus status;
+    PeerDetail detail;
+    Instant heardAt{};
+    Instant heartbeatAt{}; ///< Of a master: the last one
+    std::optional<Instant> detailAt; ///< When `detail` was heard; nothing: not yet
+    Incarnation incarnation;
+    std::optional<Instant> expiredAt; ///< Its word has expired on etcd
+};
+
+} // namespace clustd::node

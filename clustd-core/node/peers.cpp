@@ -1,0 +1,236 @@
+#include "node/peers.h"
+
+#include "node/node_text.h"
+#include "util/words.h"
+
+#include <algorithm>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// A fleet changes daily: who is gone for so long is no trouble any more.
+constexpr auto kGoneShown = 1h;
+constexpr auto kMachinesComeWithin = 1min; ///< Where etcd alone knows them
+
+} // namespace
+
+Peers::Peers(const OwnMachine &self, const mesh::Mesh &mesh,
+    const mastership::ElectionLoop &election, Alarms &alarms)
+    : m_self(self)
+    , m_mesh(mesh)
+    , m_election(election)
+    , m_alarms(alarms)
+    , m_areOnEtcd(self.config.cluster.election == config::ElectionMode::Etcd)
+{
+}
+
+const HeardPeer *Peers::find(const NodeId &machine) const
+{
+    const auto known = m_all.find(machine);
+    return known == m_all.end() ? nullptr : &known->second;
+}
+
+bool Peers::isUp(const NodeId &machine) const
+{
+    if (!m_areOnEtcd)
+        return m_mesh.isUp(machine);
+    const HeardPeer *known = find(machine);
+    return known != nullptr && !known->expiredAt;
+}
+
+/// S5: neither the file nor the election names it.
+bool Peers::isStranger(const election::NodeIncarnation &machine) const
+{
+    const std::vector<mesh::MachineAddress> machines = m_mesh.roster().machines;
+    return !counts(machine)
+        && std::none_of(machines.begin(), machines.end(),
+            [&](const mesh::MachineAddress &entry) { return entry.id == machine.machine; });
+}
+
+std::vector<mesh::PeerView> Peers::machines() const
+{
+    if (m_areOnEtcd)
+        return machinesOnEtcd();
+    std::vector<mesh::PeerView> peers = m_mesh.peers();
+    std::erase_if(peers, [this](const mesh::PeerView &peer) {
+        return peer.id != NodeId{} && isStranger({peer.id, peer.incarnation});
+    });
+    return peers;
+}
+
+std::vector<mesh::PeerView> Peers::machinesOnEtcd() const
+{
+    std::vector<mesh::PeerView> machines;
+    for (const auto &[id, heard] : m_all) {
+        if (heard.expiredAt && m_self.clock.now() - *heard.expiredAt > kGoneShown)
+            continue;
+        mesh::PeerView view;
+        view.id = id;
+        view.uri = QUrl(heard.detail.uri);
+        view.state = heard.expiredAt ? mesh::LinkState::Down : mesh::LinkState::Up;
+        if (heard.expiredAt)
+            view.detail = u"it no longer reaches etcd"_s;
+        view.incarnation = heard.incarnation;
+        machines.push_back(std::move(view));
+    }
+    return machines;
+}
+
+/// Between the first status of a master and its first heartbeat it is known as one already; but who
+/// has no state yet follows nobody (V4).
+std::optional<NodeId> Peers::master(const election::View &view) const
+{
+    if (view.master)
+        return view.master->machine;
+    for (auto it = m_all.begin(); !view.isRecovering && it != m_all.end(); ++it) {
+        const bool isMaster = it->second.status.state == "active" && isUp(it->first)
+            && it->second.status.term >= view.term;
+        if (isMaster && counts({it->first, it->second.incarnation}))
+            return it->first;
+    }
+    return std::nullopt;
+}
+
+void Peers::noteHeartbeat(const NodeId &machine)
+{
+    if (const auto known = m_all.find(machine); known != m_all.end())
+        known->second.heartbeatAt = m_self.clock.now();
+}
+
+void Peers::take(const election::NodeIncarnation &machine, const wire::NodeStatusMessage &message,
+    const QDateTime &writtenAt)
+{
+    if (!counts(machine)) {
+        // S5: nothing that a stranger says of itself or others is shown, taken over or passed on.
+        m_all.erase(machine.machine);
+        return;
+    }
+    const QDateTime wall = QDateTime::currentDateTimeUtc();
+    const bool wasUp = isUp(machine.machine);
+    HeardPeer &peer = m_all[machine.machine];
+    const std::string stateBefore = peer.status.state;
+    peer.status = message.status;
+    peer.heardAt = m_self.clock.now();
+    peer.incarnation = machine.incarnation;
+    peer.expiredAt.reset();
+    if (message.detail) {
+        const QDateTime saidAt = writtenAt.isValid() && writtenAt < wall ? writtenAt : wall;
+        peer.detailAt = peer.heardAt - std::chrono::milliseconds(saidAt.msecsTo(wall));
+        peer.detail = detailFromCbor(*message.detail, text(machine.machine), saidAt);
+        compareAccess(machine.machine, peer.detail);
+        Q_EMIT detailHeard(machine.machine);
+    }
+    if (peer.status.state != stateBefore || (m_areOnEtcd && !wasUp))
+        Q_EMIT changed(machine.machine);
+    Q_EMIT heard(machine.machine);
+}
+
+void Peers::expire(const NodeId &machine)
+{
+    const auto known = m_all.find(machine);
+    if (known == m_all.end())
+        return;
+    if (known->second.detail.isLeaving)
+        m_all.erase(known);
+    else
+        known->second.expiredAt = m_self.clock.now();
+    Q_EMIT changed(machine);
+}
+
+void Peers::look()
+{
+    lookAtStrangers();
+    lookAtPreference();
+    // A machine that is down or was removed lets nobody in, and says nothing that would end its
+    // alarm.
+    m_alarms.clearWhere(u"access-mismatch"_s, [this](const QString &name) {
+        const NodeId machine{name.toStdString()};
+        return !(isUp(machine) && counts({machine, {}}));
+    });
+}
+
+void Peers::compareAccess()
+{
+    for (const auto &[machine, heard] : m_all)
+        compareAccess(machine, heard.detail);
+}
+
+void Peers::compareAccess(const NodeId &machine, const PeerDetail &detail)
+{
+    const QString code = u"access-mismatch"_s;
+    const bool differs
+        = !detail.accessHash.isEmpty() && detail.accessHash != accessHash(m_self.config.revoked);
+    if (differs || m_alarms.find(code, text(machine))) {
+        m_alarms.set(differs, code, text(machine),
+            u"access.revoked differs between %1 and %2: a revoked token still works on one of "
+            u"them; make the lists equal and run 'clustd reload'"_s.arg(
+                text(machine), m_self.id()));
+    }
+}
+
+/// `cluster.prefer` may name machines by ids that the file does not tell. Once all are known, or
+/// enough time has passed for them to come, the master says which name fits none.
+void Peers::lookAtPreference()
+{
+    const QString code = u"unknown-preference"_s;
+    const QStringList &unseen = m_self.config.cluster.preferredUnseen;
+    if (unseen.isEmpty() && !m_alarms.find(code, m_self.id()))
+        return;
+    QStringList ids{m_self.id()};
+    for (const mesh::PeerView &peer : machines())
+        ids += text(peer.id);
+    const bool areAllKnown = m_areOnEtcd
+        ? m_self.clock.now() - m_self.startedAt > kMachinesComeWithin
+        : m_mesh.roster().complete;
+    QStringList strangers;
+    for (const QString &name : unseen) {
+        if (!ids.contains(name, Qt::CaseInsensitive))
+            strangers += quoted(name);
+    }
+    ids.removeAll(QString());
+    ids.sort();
+    const bool isLeading = m_election.situation().role == election::Role::Master;
+    m_alarms.set(!strangers.isEmpty() && areAllKnown && isLeading, code, m_self.id(),
+        u"cluster.prefer names %1, but the machines are called %2: correct it in every file, then "
+        u"run 'clustd reload' on each"_s.arg(strangers.join(u" and "_s), ids.join(u", "_s)));
+}
+
+/// S5: a machine that holds the secret without being named is either forgotten in a file or not
+/// ours.
+void Peers::lookAtStrangers()
+{
+    std::map<NodeId, QString> linked;
+    for (const mesh::PeerView &peer : m_mesh.peers()) {
+        const bool isLinked
+            = peer.state == mesh::LinkState::Up || peer.state == mesh::LinkState::Suspect;
+        if (isLinked && isStranger({peer.id, peer.incarnation}))
+            linked[peer.id] = peer.uri.toString();
+    }
+    const QString code = u"unknown-machine"_s;
+    m_strangers.look(
+        linked,
+        [this](const NodeId &id) {
+            return isStranger({id, {}});
+        },
+        m_self.clock.now());
+    const std::vector<NodeId> troubles = m_strangers.troubles();
+    m_alarms.clearWhere(code, [&troubles](const QString &name) {
+        return std::find(troubles.begin(), troubles.end(), NodeId{name.toStdString()})
+            == troubles.end();
+    });
+    for (const NodeId &id : troubles) {
+        if (linked.contains(id))
+            m_alarms.set(true, code, text(id),
+                u"%1 (%2) has the secret of this cluster, but neither the configuration of %3 nor "
+                u"the voter set includes it, so it is ignored: add it to cluster.machines in every "
+                u"file and reload; if it was removed from the cluster, stop clustd on it; if it is "
+                u"not yours, change cluster.secret on all machines"_s.arg(
+                    text(id), linked[id], m_self.id()));
+    }
+}
+
+} // namespace clustd::node

@@ -1,0 +1,34 @@
+#pragma once
+
+#include "mastership/policy_loop.h"
+#include "node/alarms.h"
+#include "node/etcd_fleet.h"
+#include "node/kept_settings.h"
+#include "node/peers.h"
+#include "node/role_history.h"
+#include "node/suitability.h"
+#include "notify/notifications.h"
+
+#include <memory>
+
+namespace clustd::node {
+
+/// What the picture of a machine is made from: each part owns its own, and none is changed here.
+struct ViewSources
+{
+    const OwnMachine &self;
+    const mesh::Mesh &mesh;
+    const Peers &peers;
+    const mastership::ElectionLoop &election;
+    const mastership::PolicyLoop &policy;
+    const mastership::Services &services;
+    const KeptSettings &settings;
+    const Suitability &suitability;
+    const RoleHistory &history;
+    const Alarms &alarms;
+    const notify::Notifications &notifications;
+    const storage::Journal &journal;
+    const std::unique_ptr<EtcdFleet> &fleet; ///< Null: the machines elect one themselves
+};
+
+} // namespace clustd::node

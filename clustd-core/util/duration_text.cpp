@@ -1,0 +1,76 @@
+#include "util/duration_text.h"
+
+#include "util/words.h"
+
+#include <QRegularExpression>
+
+#include <array>
+#include <cmath>
+
+namespace clustd {
+namespace {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+struct Unit
+{
+    QStringView suffix;
+    Duration span;
+};
+
+constexpr std::array<Unit, 4> kUnits{{{u"ms", 1ms}, {u"s", 1s}, {u"m", 1min}, {u"h", 1h}}};
+constexpr Duration kLongest = 10000h;
+
+} // namespace
+
+Result<Duration> parseDuration(QStringView text)
+{
+    static const QRegularExpression form(
+        u"^\\s*([0-9]{1,12}(?:\\.[0-9]{1,9})?)\\s*(ms|s|m|h|d)?\\s*$"_s);
+    const QRegularExpressionMatch match = form.match(text.toString());
+    if (!match.hasMatch())
+        return fail(ErrorCode::Config, {}, quoted(text.toString()) + u" is not a time"_s,
+            u"use a number with ms, s, m, h or d, such as 500ms or 2s"_s);
+
+    // Read only: a time that is printed stays in hours, which are the same in every season.
+    Duration unit = match.capturedView(2) == u"d" ? Duration(24h) : Duration(1ms);
+    for (const Unit &known : kUnits) {
+        if (match.capturedView(2) == known.suffix)
+            unit = known.span;
+    }
+    const double nanoseconds = match.captured(1).toDouble() * static_cast<double>(unit.count());
+    if (nanoseconds > static_cast<double>(kLongest.count()))
+        return fail(ErrorCode::Config, {}, quoted(text.toString()) + u" is longer than 10000h"_s,
+            u"use a shorter time"_s);
+    return Duration(static_cast<Duration::rep>(std::llround(nanoseconds)));
+}
+
+Meaning meaningOf(QStringView text, Duration span, const Unitless &unitless)
+{
+    const QStringView number = text.trimmed();
+    const bool hasUnit = !number.isEmpty() && number.back().isLetter();
+    if (hasUnit || span == Duration::zero())
+        return Meaning::Clear;
+    return span < unitless.least ? Meaning::Impossible
+        : span < unitless.clear  ? Meaning::Doubtful
+                                 : Meaning::Clear;
+}
+
+QString durationText(Duration span)
+{
+    // What is written is read back as the same text, so what is not shown has no say in the unit.
+    span = std::chrono::round<std::chrono::microseconds>(span);
+    for (auto unit = kUnits.rbegin(); unit != kUnits.rend(); ++unit) {
+        if (span >= unit->span && span % unit->span == Duration::zero())
+            return QString::number(span / unit->span) + unit->suffix.toString();
+    }
+    QString text = QString::number(static_cast<double>(span.count()) / 1e6, 'f', 3);
+    while (text.endsWith(u'0'))
+        text.chop(1);
+    if (text.endsWith(u'.'))
+        text.chop(1);
+    return text + u"ms"_s;
+}
+
+} // namespace clustd

@@ -1,0 +1,43 @@
+#include "util/release_startup_memory.h"
+
+#include <cstdint>
+#include <link.h>
+#include <malloc.h>
+#include <string_view>
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+namespace clustd {
+namespace {
+
+/// Segments that nobody can write to are as they are in the file. What the loader has relocated is
+/// in a writable one, even where it was made read-only afterwards.
+int releaseReadOnly(dl_phdr_info *object, std::size_t, void *keep)
+{
+    const std::string_view name = object->dlpi_name; // Empty: the program itself
+    const bool isOwn = name.empty() || name.find("/libc.so") != std::string_view::npos;
+    if (isOwn && *static_cast<const Keep *>(keep) == Keep::OwnCode)
+        return 0;
+    const auto pageSize = static_cast<std::uintptr_t>(::sysconf(_SC_PAGESIZE));
+    for (int i = 0; i < object->dlpi_phnum; ++i) {
+        const ElfW(Phdr) &segment = object->dlpi_phdr[i];
+        if (segment.p_type != PT_LOAD || (segment.p_flags & PF_W) != 0)
+            continue;
+        const std::uintptr_t begin = (object->dlpi_addr + segment.p_vaddr) & ~(pageSize - 1);
+        const std::uintptr_t end = object->dlpi_addr + segment.p_vaddr + segment.p_memsz;
+        auto *pages = reinterpret_cast<void *>(begin); // NOLINT(performance-no-int-to-ptr)
+        ::madvise(pages, end - begin, MADV_DONTNEED);
+    }
+    return 0;
+}
+
+} // namespace
+
+void releaseStartupPages(Keep keep)
+{
+    ::dl_iterate_phdr(&releaseReadOnly, &keep);
+    ::malloc_trim(0);
+}
+
+} // namespace clustd
