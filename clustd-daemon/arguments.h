@@ -37,7 +37,7 @@ public:
     /// The same, and more than @p most is refused.
     [[nodiscard]] Result<std::optional<Duration>> durationUpTo(
         const QString &option, Duration most) const;
-    /// The same as duration(), and zero is refused.
+    /// A duration() that refuses zero.
     [[nodiscard]] Result<std::optional<Duration>> durationAboveZero(const QString &option) const;
     /// `--reason TEXT`; nothing when it is absent. Errors: Usage, where no daemon takes so long a
     /// text.
@@ -50,7 +50,7 @@ public:
     [[nodiscard]] QString connectUri() const { return value(QStringLiteral("connect")); }
     [[nodiscard]] QString tokenFile() const { return value(QStringLiteral("token-file")); }
 
-    /// Of main(), for a QCoreApplication.
+    /// The argc of main(), for a QCoreApplication.
     [[nodiscard]] int &argc() const { return *m_argc; }
     [[nodiscard]] char **argv() const { return m_argv; }
 

@@ -16,8 +16,8 @@ namespace clustd::daemon {
 /// nothing starts anything while the tree is walked. Reaps none of them.
 void killTree(pid_t pid);
 
-/// As when the power goes: killTree() of a guard, and the fencer, which stands beside it to survive
-/// it.
+/// Ends a machine as a power cut does: killTree() of a guard, and the fencer, which stands beside
+/// it to survive it.
 void cutPowerOf(pid_t guard);
 
 /// Whether a signal holds @p pid (state T of /proc/PID/stat).

@@ -26,7 +26,7 @@ struct Look
 ///        and LANG that is set.
 [[nodiscard]] Look lookOf(
     bool isTerminal, const QString &term, const QString &noColour, const QString &locale);
-/// Of this process. Before anything of Qt changes the locale it gives the user's.
+/// The look of this process. Before anything of Qt changes the locale it gives the user's.
 [[nodiscard]] Look ownLook();
 
 struct ScreenSize
@@ -36,7 +36,7 @@ struct ScreenSize
 
     friend bool operator==(const ScreenSize &, const ScreenSize &) = default;
 };
-/// Of standard output now; 80 by 24 where it does not say.
+/// The size of standard output now; 80 by 24 where it does not say.
 [[nodiscard]] ScreenSize screenSize();
 
 enum class Ink { Plain, Strong, Dim, Good, Warn, Bad };

@@ -10,7 +10,8 @@ namespace clustd::config {
 struct AvoidingFile
 {
     QStringList avoid; ///< `cluster.avoid`
-    bool movesBack = false; ///< It has a `failback`, so its role can leave a machine that serves
+    bool movesBack
+        = false; ///< The instance has a `failback`, so its role can leave a machine that serves
 };
 
 /// Which of several instances gives way where they avoid each other, so that they part and stay:
@@ -25,7 +26,7 @@ public:
 
     /// While this machine is master of one of them, it is the last choice as the next master here.
     [[nodiscard]] QStringList apartFrom() const;
-    /// The same of a master that serves: for these it leaves.
+    /// Those of apartFrom() for which a master that serves leaves.
     [[nodiscard]] QStringList givesWayTo() const;
 
 private:

@@ -78,12 +78,13 @@ struct Cluster
     std::vector<Machine> machines; ///< Every other machine, in the file's order
     /// Where the file lists this machine among them; nothing: it lists only the others.
     std::optional<std::size_t> ownEntry;
-    /// It lists machines, and none of them is this one, by its name or by an address that it has
-    /// now. The address may still come, while the machine boots.
+    /// The file lists machines, and none of them is this one, by its name or by an address that it
+    /// has now. The address may still come, while the machine boots.
     bool isUnlisted = false;
     election::MachineRole role = election::MachineRole::Voter; ///< This machine's
     std::int64_t priority = 100; ///< Higher is preferred; follows from `prefer` where that is given
-    /// Of `prefer`: what is no id or address in the file, and may be an id that it does not tell.
+    /// Entries of `prefer`: what is no id or address in the file, and may be an id that it does not
+    /// tell.
     QStringList preferredUnseen;
     /// Other instances of this machine (config::Instance, but beside this file): while it is master
     /// of one of them, it comes last here.

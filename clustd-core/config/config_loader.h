@@ -17,8 +17,8 @@ struct Loaded
     QString file; ///< As it is named in messages
     QByteArray yaml; ///< What was read
     std::optional<Config> config; ///< Nothing when there is any fault
-    /// The same with all faults passed over, and defaults in their place: for what must go on
-    /// beside a faulty file. Never to run a daemon with.
+    /// The configuration with all faults passed over, and defaults in their place: for what must go
+    /// on beside a faulty file. Never to run a daemon with.
     Config asFarAsRead;
     /// Others could have written the file, or the folders that it names: nothing of it counts, not
     /// even as far as read.
@@ -45,8 +45,8 @@ struct LoadOptions
 /// Thread: any; reads files, so not the one that decides while a lease is held.
 [[nodiscard]] Loaded loadConfig(const QString &path, LoadOptions options = {});
 
-/// The same from memory. @p file names it in messages and its folder is where relative paths start;
-/// it need not exist.
+/// Reads a configuration from memory. @p file names it in messages and its folder is where relative
+/// paths start; it need not exist.
 [[nodiscard]] Loaded parseConfig(
     const QByteArray &yaml, const QString &file, LoadOptions options = {});
 

@@ -24,7 +24,7 @@ void readCluster(const Section &top, const Host &host, Config &config, Reading &
 struct Listed
 {
     Machine machine;
-    bool hasRole = false; ///< Its role is written there
+    bool hasRole = false; ///< This machine's role is written there
     int line = 0;
 };
 /// Fills in who this machine is and which are the others: `cluster.id` and, where they follow from
@@ -32,7 +32,7 @@ struct Listed
 /// was read.
 void findSelf(std::vector<Listed> listed, const Section &cluster, const Host &host, Config &config,
     Reading &reading);
-/// The same where machines find each other through etcd, and the file lists none.
+/// Names this machine where machines find each other through etcd, and the file lists none.
 void nameSelf(const Section &cluster, const Host &host, Config &config, Reading &reading);
 void readEtcd(const Section &cluster, Config &config, Reading &reading);
 /// `cluster.prefer` and `avoid`. To be called when this machine and the others are known.

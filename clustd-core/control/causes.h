@@ -22,7 +22,7 @@ using TimelineAt = std::function<TimelineEvent(std::size_t)>;
 struct ChainEnd
 {
     enum class Ask {
-        Nobody, ///< It explains itself
+        Nobody, ///< The event explains itself
         Person, ///< `whom` asked for it
         Machine, ///< `whom` has told nothing of it: its power, its network, its system log
         Service ///< The log of the service on `whom`
@@ -31,7 +31,7 @@ struct ChainEnd
     QString whom;
 };
 [[nodiscard]] ChainEnd endOfChain(const TimelineEvent &first);
-/// The same as a sentence.
+/// The end of a chain as a sentence.
 [[nodiscard]] QString chainEndText(const ChainEnd &end);
 
 } // namespace clustd::control

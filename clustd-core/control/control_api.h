@@ -47,9 +47,10 @@ struct DriverRow
     bool healthy = true;
     QString detail; ///< Empty while all is as it should be
     Output output = QString(); ///< Of what `detail` tells
-    /// Of a replica: how old what it shows is, in bytes that were written since, in whole MiB.
+    /// The lag of a replica: how old what it shows is, in bytes that were written since, in whole
+    /// MiB.
     std::optional<qint64> lagBytes = {};
-    /// Of a master: how far it has written, in the same way. By this a replica knows how far it is
+    /// How far a master has written, in whole MiB. By this a replica knows how far it is
     /// behind where it receives nothing.
     std::optional<qint64> writtenBytes = {};
     std::optional<CopyRow> copy = {}; ///< Only while one is being fetched

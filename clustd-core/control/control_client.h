@@ -46,7 +46,7 @@ public:
         /// Tried in this order, again from the first. `unix:/path` is the socket of the daemon on
         /// this machine, which asks for no credentials.
         std::vector<QUrl> uris;
-        /// The same name under the current secret and the previous ones; a machine that does not
+        /// One name name under the current secret and the previous ones; a machine that does not
         /// know the first is offered the next. At least one, if any URI is of the network.
         std::vector<crypto::Credentials> credentials;
         QString software; ///< "clustd 0.1.0"
@@ -70,7 +70,7 @@ public:
     void setUris(std::vector<QUrl> uris);
     /// Leaves the present one, without down(), and dials @p uri; the others stay known.
     void moveTo(const QUrl &uri);
-    /// Of Setup::uris, the one that is spoken to or dialled now.
+    /// The one of Setup::uris that is spoken to or dialled now.
     [[nodiscard]] const QUrl &uri() const { return m_setup.uris[m_uri]; }
     /// The machine at the other end; empty while there is none.
     [[nodiscard]] const QString &server() const { return m_server; }

@@ -44,7 +44,7 @@ private:
     QString m_serving;
     QString m_elected; ///< The last one
     std::uint64_t m_electedIn = 0; ///< The term
-    bool m_hasSaidSo = false; ///< It has told something itself since
+    bool m_hasSaidSo = false; ///< The master has told something itself since
     bool m_isLost = false; ///< Since m_lostMs nobody is active
     std::int64_t m_lostMs = 0;
     std::uint64_t m_missedIn = 0; ///< The term, where only others say so: they may hear it again

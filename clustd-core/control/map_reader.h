@@ -50,7 +50,7 @@ public:
 
     /// "waits_ms: not a parameter here"; nothing when all was well.
     [[nodiscard]] const std::optional<QString> &fault() const { return m_fault; }
-    /// The same as the answer to whoever sent it.
+    /// fault() as the answer to whoever sent it.
     [[nodiscard]] tl::unexpected<Error> malformed() const;
 
     /// Longest text that a person or a machine has a reason to send.

@@ -16,7 +16,7 @@ struct EventEntry;
 /// Nothing: it is withheld from this reader. Empty: there is none.
 using Output = std::optional<QString>;
 
-/// Of rows and of the detail of events: a text, null where it is withheld, else absent.
+/// The key of output in rows and events: a text, null where it is withheld, else absent.
 inline constexpr QLatin1StringView kOutputKey{"output"};
 void addOutput(QCborMap &map, const Output &output);
 void addOutput(QJsonObject &object, const Output &output);

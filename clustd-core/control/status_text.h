@@ -28,8 +28,8 @@ namespace clustd::control {
 /// The line, the details and the alarms.
 [[nodiscard]] QString statusText(const ClusterStatus &status, const QDateTime &now);
 
-/// Of a replica of data, "3 MB behind", or how much of it is fetched; empty where it is not behind,
-/// or nobody knows.
+/// The lag of a replica of data, "3 MB behind", or how much of it is fetched; empty where it is not
+/// behind, or nobody knows.
 [[nodiscard]] QString lagText(const DriverRow &driver);
 
 /// What a person can do where there is no majority; empty elsewhere.

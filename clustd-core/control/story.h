@@ -26,7 +26,7 @@ struct Story
         Unknown,
         Lost, ///< Nothing was heard of the master any more
         Crashed, ///< And its machine has booted since, without a word before
-        CutOff, ///< It says itself that it reached no majority
+        CutOff, ///< The master says itself that it reached no majority
         DaemonDied,
         Automatic, ///< `by` says which rule: "failback"
         Stopped,
@@ -55,13 +55,13 @@ struct Story
     QString by; ///< Who asked for it
     QString reason; ///< What they, or the stopped daemon, gave as reason
     QString driver; ///< That failed
-    QString why; ///< It failed
+    QString why; ///< Why the service failed
 
     bool hasFirstMaster = false; ///< Role: there was none before
     bool wentDown = false; ///< Connections were lost
     bool isBack = false; ///< The machine has been heard since
-    bool hasStopped = false; ///< It was stopped in good order
-    bool hasStarted = false; ///< Its daemon has started
+    bool hasStopped = false; ///< The machine was stopped in good order
+    bool hasStarted = false; ///< The machine's daemon has started
     bool hasRestarted = false; ///< Service: its driver has started again
     bool isWell = false; ///< Service: it works again
     std::int64_t stalledMs = 0; ///< The machine is known not to have run for so long

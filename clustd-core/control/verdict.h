@@ -18,7 +18,7 @@ enum class Verdict {
 
 /// Thread: any.
 [[nodiscard]] Verdict verdictOf(const ClusterStatus &status);
-/// Its master stops what it served, in order or by force; false where there is none.
+/// The cluster's master stops what it served, in order or by force; false where there is none.
 [[nodiscard]] bool isStopping(const ClusterStatus &status);
 /// Whoever says so cannot reach the master that it knows: it is gone, or only the way to it is.
 [[nodiscard]] bool isMasterLost(const ClusterStatus &status);

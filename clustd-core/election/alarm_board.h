@@ -18,7 +18,7 @@ public:
     /// Adds an AlarmCleared to @p notices if it held.
     void clear(ElectionAlarm code, const NodeId &node, Term term, std::vector<Notice> &notices);
 
-    /// The same for every machine that the alarm is about.
+    /// Clears @p code for every machine that the alarm is about.
     void clearAll(ElectionAlarm code, Term term, std::vector<Notice> &notices);
 
     /// T3: whether the file of @p self has other times than that of the master.

@@ -21,7 +21,7 @@ struct DataPosition
 inline constexpr DataPosition kLossAccepted{
     Term{std::numeric_limits<std::int64_t>::max()}, std::numeric_limits<std::int64_t>::max()};
 
-/// Of a service that replicates its data itself.
+/// The rules of a service that replicates its data itself.
 struct DataRules
 {
     /// A write is confirmed once a majority of the machines with data has it, so every later master

@@ -263,7 +263,7 @@ enum class ElectionAlarm {
     NaiveMachines,
     BothActive
 };
-/// Of TwoMasters: the older one has stopped within moments, before anybody has seen the alarm.
+/// How long TwoMasters is shown: the older one has stopped before anybody has seen the alarm.
 inline constexpr Duration kTwoMastersShown = std::chrono::minutes(1);
 /// "voter-set-differs", ...: as it stands on the wire.
 [[nodiscard]] const char *toText(ElectionAlarm alarm);

@@ -20,7 +20,7 @@ struct Situation
     Instant leaseUntil = kNever; ///< q + L; kNever: not master, or there is no lease
     /// D4: the ReplicationSeen after which the service may confirm writes alone; 0: it may not.
     std::uint64_t aloneSince = 0;
-    /// Of the master's mandate, where its service has data; 0: not known yet.
+    /// The token of the master's mandate, where its service has data; 0: not known yet.
     Term masterToken = {};
 };
 

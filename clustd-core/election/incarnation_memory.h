@@ -27,12 +27,12 @@ struct IncarnationMemory
     /// something of it may be active, the guard then stops that at once.
     enum class Unfinished : std::uint8_t {
         Nothing,
-        Campaign, ///< It asked for votes
+        Campaign, ///< The incarnation asked for votes
         Mandate ///< The service was starting or stopping, the mandate was being renewed, the voter
                 ///< set was changing, or a write was under way
     };
 
-    /// Of an active master.
+    /// What an active master must remember.
     struct Mastership
     {
         Term token;
@@ -51,7 +51,7 @@ struct IncarnationMemory
     /// so it never stands for it again (V6).
     Term decided;
     Term term; ///< On disk, as far as the incarnation knew
-    Epoch set; ///< The same of the voter set
+    Epoch set; ///< The version of the stored voter set
     Promise promise{Instant::min()}; ///< V1, and V3 while that incarnation was starting
     std::vector<ReleasedIncarnation> released; ///< V6: the newest last, at most kReleasedMax
     std::optional<Mastership> master;

@@ -42,7 +42,7 @@ public:
         m_q = q;
         m_isInherited = true;
     }
-    /// It did so, and has not renewed the lease since.
+    /// The lease was taken over from the previous daemon, and has not been renewed since.
     [[nodiscard]] bool isInherited() const { return m_isInherited; }
 
     [[nodiscard]] Instant q() const { return m_q; }

@@ -23,7 +23,7 @@ struct Peer
     std::int64_t priority = 100;
     ServiceRecord service;
     WantedMembers wanted;
-    Instant damagedAt = Instant::min(); ///< Its last message with an absurd term
+    Instant damagedAt = Instant::min(); ///< The peer's last message with an absurd term
     Instant foreignAt = Instant::min(); ///< S6: its last message from another cluster
     SharedVoterSet held; ///< S2: the set that its last acknowledgement said it holds
 

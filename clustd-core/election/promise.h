@@ -42,7 +42,8 @@ public:
     [[nodiscard]] Term term() const { return m_term; }
     [[nodiscard]] Instant until() const { return m_until; }
 
-    /// The same for @p span longer; for as long as nobody was promised anything, that is nothing.
+    /// This promise for @p span longer; for as long as nobody was promised anything, that is
+    /// nothing.
     [[nodiscard]] Promise longerBy(Duration span) const;
     /// Whoever keeps this one keeps @p other as well, and holds up nobody else.
     [[nodiscard]] bool covers(const Promise &other) const;

@@ -23,7 +23,7 @@ public:
     /// The next call; only where isFree().
     /// @param canWait Many machines ask at once, and none of them needs the answer soon (E10).
     [[nodiscard]] RegisterCall look(Instant now, bool canWait = false);
-    /// As look(). @p record gets a number of its own, which is returned in it.
+    /// A call that writes @p record, which gets a number of its own, returned in the call.
     [[nodiscard]] RegisterCall write(MasterRecord record, Instant now);
 
     /// Whether no call is under way, or the last one has waited for its answer long enough.
@@ -41,7 +41,7 @@ public:
     [[nodiscard]] const std::optional<RegisterState> &known() const { return m_known; }
     /// E3: when the known value was first received.
     [[nodiscard]] Instant knownSince() const { return m_knownSince; }
-    /// Its last word, whatever it was; the start of this process before the first one.
+    /// The register's last word, whatever it was; the start of this process before the first one.
     [[nodiscard]] Instant heardAt() const { return m_heardAt; }
     /// E2: when this process sent the write of that number; nothing if it did not, or so long ago
     /// that no lease is left of it.

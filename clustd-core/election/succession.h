@@ -11,8 +11,8 @@ namespace clustd::election {
 
 /// How the service fared the last time that it ran on a machine; the best first.
 enum class LastRun {
-    Good, ///< It worked until it was stopped, or it never ran there
-    Died, ///< It came up, and failed later
+    Good, ///< The service worked until it was stopped, or it never ran there
+    Died, ///< The service came up, and failed later
     DidNotStart,
     /// What it needs is missing there at present, as far as can be seen. That may be wrong, so the
     /// machine tries all the same where no other can.

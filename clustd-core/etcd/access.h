@@ -16,7 +16,7 @@ struct Access
     QList<QUrl> endpoints; ///< http or https, without a path
     QByteArray authority; ///< PEM; empty: the system's
     QByteArray certificate; ///< Of this client, PEM; empty: none
-    QByteArray key; ///< Its key, PEM, RSA or EC
+    QByteArray key; ///< The client's key, PEM, RSA or EC
     QString user; ///< Empty: none
     QByteArray password;
 };

@@ -21,7 +21,7 @@ struct Fill
     [[nodiscard]] QString text() const;
 };
 
-/// Of what a server answers at /metrics; nothing if that is missing there.
+/// How full a server is, by what it answers at /metrics. Nothing if that is missing there.
 [[nodiscard]] std::optional<Fill> fillOf(const QByteArray &metrics);
 
 } // namespace clustd::etcd

@@ -27,7 +27,7 @@ public:
     struct Place
     {
         QString prefix; ///< "/clustd"
-        QString cluster; ///< Its name
+        QString cluster; ///< The cluster's name
         NodeId self;
     };
     EtcdRegister(Credentials credentials, const Place &place, const election::Timing &timing,
@@ -46,7 +46,7 @@ public:
     {
         etcd::lookAtServers(m_servers, std::move(done));
     }
-    /// Of who is master, in etcd: "/clustd/NAME/master".
+    /// The key of who is master, in etcd: "/clustd/NAME/master".
     [[nodiscard]] static QByteArray masterKey(const Place &place);
 
     /// Why the last call had no answer, server by server; empty if it had, or etcd works since.

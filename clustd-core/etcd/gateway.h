@@ -32,11 +32,11 @@ struct KeyValue
 [[nodiscard]] QJsonObject watchUnder(const QByteArray &prefix, quint64 fromRevision);
 
 // ---- answered
-/// Of a range.
+/// The keys and values of a range.
 [[nodiscard]] QList<KeyValue> keyValuesOf(const QJsonObject &answer);
 /// What the key holds after putIfUnchanged().
 [[nodiscard]] std::optional<KeyValue> heldAfter(const QJsonObject &answer);
-/// Of the whole store at that moment.
+/// The revision of the whole store at that moment.
 [[nodiscard]] quint64 storeRevisionOf(const QJsonObject &answer);
 
 /// One line of a watch.

@@ -41,7 +41,7 @@ private:
     const QByteArray m_key;
     const std::chrono::seconds m_lifetime;
     QByteArray m_value;
-    QString m_lease; ///< Its number; empty: none
+    QString m_lease; ///< The lease's number; empty: none
     QDeadlineTimer m_renew; ///< When the lease is to be renewed
     bool m_isWritten = false;
     bool m_isAsking = false;

@@ -91,7 +91,7 @@ private:
     int m_renewals = 0;
     const Patience m_patience;
     std::unique_ptr<QNetworkAccessManager> m_manager;
-    /// Of before renew(): what was asked then is still answered.
+    /// The connections of before renew(): what was asked then is still answered.
     std::unique_ptr<QNetworkAccessManager> m_formerManager;
     qsizetype m_preferred = 0;
     QByteArray m_token;

@@ -32,7 +32,7 @@ struct Trouble
 /// have it one level further down, and each release of etcd names its parts in another way.
 [[nodiscard]] std::optional<Trouble> refusalIn(const QJsonObject &answer);
 
-/// Of a finished @p reply, whose body is @p body; nothing if all is well.
+/// The trouble of a finished @p reply, whose body is @p body; nothing if all is well.
 [[nodiscard]] std::optional<Trouble> troubleOf(const QNetworkReply &reply, const QByteArray &body);
 
 } // namespace clustd::etcd

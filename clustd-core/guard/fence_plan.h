@@ -28,7 +28,7 @@ struct FenceCommand
     Duration
         timeout{}; ///< After it, or when the lease ends sooner, SIGKILL; a timeout is a failure
     bool isRequired
-        = true; ///< Its failure (any exit but 0) fails the fence, which is then repeated
+        = true; ///< The command's failure (any exit but 0) fails the fence, which is then repeated
 };
 
 /// The fence plan of one activation (G1). Whatever it says, the guard first kills the runner and

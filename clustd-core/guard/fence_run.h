@@ -62,7 +62,7 @@ public:
     /// Why an attempt has failed: the name of the first command that did, or "a process ...", "an
     /// address ...".
     [[nodiscard]] std::string_view culprit() const { return m_culprit; }
-    /// Of a command: "ended with exit code 1"; else empty.
+    /// How a command ended: "ended with exit code 1". Empty for other steps.
     [[nodiscard]] const char *how() const { return m_how.data(); }
 
 private:

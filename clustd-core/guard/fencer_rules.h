@@ -11,14 +11,14 @@ namespace clustd::guard {
 /// What the fencer sees when it looks.
 struct GuardView
 {
-    bool isGuardAlive = true; ///< Its pipe is open; it may be stopped all the same
+    bool isGuardAlive = true; ///< The guard's pipe is open; it may be stopped all the same
     bool isRunnerAlive = true;
     Instant guardGoneSince = kNever; ///< When it was first seen dead
     std::optional<Term> active; ///< The token of what may run
     Instant deadline{}; ///< q + L of it
     Instant lastLook{}; ///< When the guard was last at work
-    bool isGuardFencing = false; ///< It is in the middle of an attempt
-    bool isGuardRunnable = false; ///< It waits for nothing but the processor
+    bool isGuardFencing = false; ///< The guard is in the middle of an attempt
+    bool isGuardRunnable = false; ///< The guard waits for nothing but the processor
     unsigned takeOvers = 0; ///< How often one has taken the fence from the other
     Duration fence{}; ///< D
 };

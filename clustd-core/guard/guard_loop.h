@@ -88,7 +88,7 @@ private:
     // The present incarnation of the runner.
     RunnerChild m_child;
     Instant m_muteUntil
-        = kNever; ///< Its end of the pipe is closed; it is dead if not reaped by then
+        = kNever; ///< The runner's end of the pipe is closed; it is dead if not reaped by then
     Incarnation m_incarnation; ///< 0 before its Hello
     bool m_isLeaving = false;
 

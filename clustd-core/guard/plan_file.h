@@ -44,7 +44,7 @@ struct Trouble
     std::string what; ///< For people
     bool isPlanLeft = false; ///< Something may still run that the plan is to stop
 };
-/// As whoever looks after it has noted it; nothing where no runner is to run.
+/// Why no runner runs, as the guard has noted it. Nothing where no runner is to run.
 [[nodiscard]] std::optional<Trouble> troubleOn(const std::string &directory);
 
 /// Removes the plan folder @p name of a former boot, unless it holds anything else. Never through a
@@ -76,8 +76,8 @@ public:
     [[nodiscard]] bool isOpen() const { return m_directory.has_value(); }
 
     enum class Place {
-        Same, ///< Its path leads to it
-        Other, ///< It was deleted or replaced: what its path names is open now, and locked
+        Same, ///< The folder's path leads to it
+        Other, ///< The folder was deleted or replaced: what its path names is open now, and locked
         Lost ///< That cannot be opened; the old one stays open
     };
     /// A directory may be deleted or replaced while it is open. Allocates.

@@ -24,7 +24,7 @@ struct ProcessStat
 
     /// A process whose main thread has ended alone (pthread_exit) shows 'Z' and goes on.
     [[nodiscard]] bool isDead() const { return (state == 'Z' || state == 'X') && threads <= 1; }
-    /// It runs, or would if a processor were free.
+    /// The process runs, or would if a processor were free.
     [[nodiscard]] bool isRunnable() const { return state == 'R'; }
 };
 

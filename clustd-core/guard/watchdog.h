@@ -53,7 +53,7 @@ private:
     WatchdogOptions m_options;
     int m_device = -1;
     bool m_canStop = true;
-    bool m_isUsable = false; ///< It has the timeout that is wanted
+    bool m_isUsable = false; ///< The device has the timeout that is wanted
     Instant m_nextFeed = kNever;
 };
 

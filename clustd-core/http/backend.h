@@ -20,7 +20,7 @@ public:
     virtual ~Backend() = default;
 
     [[nodiscard]] virtual control::ClusterStatus clusterStatus() const = 0;
-    /// As this machine and the others see them.
+    /// The links as this machine and the others see them.
     [[nodiscard]] virtual std::vector<control::LinkRow> clusterLinks() const = 0;
     /// The oldest events after number @p since, at most @p most; nothing: none of the past.
     [[nodiscard]] virtual Events eventsAfter(

@@ -37,7 +37,7 @@ public:
 
     /// Closes those that listen elsewhere.
     void keep(const std::vector<Endpoint> &wanted);
-    /// As http::listenOn(), with one of these where there is one.
+    /// Listens as http::listenOn() does, with one of the open ports where there is one.
     [[nodiscard]] Result<Descriptor> listenOn(const Endpoint &endpoint, const QString &key) const;
 
 private:

@@ -24,7 +24,8 @@ enum class Standing : std::uint8_t {
 struct Role
 {
     Standing standing = Standing::Starting;
-    /// Of Active: the service is stopped by force from here on, unless the lease is renewed (M3).
+    /// While Active: the service is stopped by force from here on, unless the lease is renewed
+    /// (M3).
     Instant activeUntil{};
     Instant saidAt{}; ///< When that thread was last at work
     std::int64_t lagBytes = -1; ///< Of a replica of data: how far it is behind; -1: not known

@@ -20,7 +20,8 @@ namespace clustd::link {
 
 /// Whether the other end of @p socket is on this machine too.
 [[nodiscard]] bool isFromThisMachine(const QAbstractSocket &socket);
-/// The same by both of its addresses, as plainAddress() gives them.
+/// Whether a connection is from this machine, by both of its addresses as plainAddress() gives
+/// them.
 [[nodiscard]] bool isFromThisMachine(const QHostAddress &from, const QHostAddress &to);
 
 /// "10.0.0.1:3001", "[fe80::1]:3001".

@@ -29,7 +29,7 @@ public:
 
     /// @param isLocal it comes from this machine itself, which has places of its own too
     [[nodiscard]] Arrival arrive(const QHostAddress &from, bool isLocal = false);
-    /// It proved its name, or ended. Harmless when it has left already.
+    /// The connection proved its name, or ended. Harmless when it has left already.
     void leave(Number number);
     [[nodiscard]] std::size_t count() const { return m_present.size(); }
 

@@ -14,7 +14,7 @@ struct Disconnection
     std::optional<crypto::CloseReason> reason; ///< Nothing: the connection broke, or never stood
     bool byPeer = false; ///< The other side gave the reason
     bool isAuthentic
-        = false; ///< It stood in a sealed bye; a close code anybody on the way may forge
+        = false; ///< The reason stood in a sealed bye; a close code anybody on the way may forge
     QString detail; ///< The fact, in words: "Connection refused"
     bool isOfClient = false; ///< Who came said to be no machine, whether that was proven or not
 

@@ -63,7 +63,8 @@ inline constexpr Duration kNextAddressAfterAccept = std::chrono::seconds(1);
 
 /// How long an orderly close may take before the connection is aborted.
 inline constexpr Duration kCloseTime = std::chrono::milliseconds(250);
-/// The same for a duplicate, on which the other side may still have written what it says only once.
+/// The time to close for a duplicate, on which the other side may still have written what it says
+/// only once.
 inline constexpr Duration kDuplicateTime = std::chrono::seconds(3);
 
 inline constexpr Duration kRedialMin = std::chrono::milliseconds(100);

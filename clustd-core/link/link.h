@@ -161,7 +161,7 @@ private:
     void readLate(const QByteArray &frame, Instant at);
     void becomeUpIfReady();
     void watchSilence(Instant now);
-    /// Of whatever stands on the connection, before the WebSocket looks at it.
+    /// Sees whatever stands on the connection, before the WebSocket looks at it.
     void onBytes(QTcpSocket *tcp);
     void watchBytes(QTcpSocket *tcp);
     [[nodiscard]] bool isFromClient() const;

@@ -94,7 +94,7 @@ public:
     [[nodiscard]] Decision decide(
         const std::vector<election::Successor> &successors, bool mayMove, Instant now);
 
-    /// The same while this machine does not lead, for what runs here all the same.
+    /// Restarts that are due while this machine does not lead, for what runs here all the same.
     [[nodiscard]] std::vector<std::string> restartOutsideRole(Instant now);
 
     /// This machine leads, and the service does not work: a driver whose failure moves the role has
@@ -103,7 +103,7 @@ public:
     {
         return m_isLeading && (!m_vital.isEmpty() || m_isComingBack);
     }
-    /// It is being restarted here.
+    /// The service is being restarted here.
     [[nodiscard]] bool isRestarting() const
     {
         return m_vital.isRestarting() || (m_isComingBack && m_vital.isEmpty());

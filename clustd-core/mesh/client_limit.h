@@ -25,7 +25,7 @@ public:
     static constexpr std::size_t kAdminsMax = 8;
     static constexpr std::size_t kDriversMax = 32;
     static constexpr std::size_t kJoinersMax = 8;
-    /// Of one name.
+    /// The connections of one name.
     static constexpr std::size_t kPerNameMax = 4;
     /// Without a request, an answer or news for so long, a link is idle. Subscribers hear something
     /// every second.
@@ -44,7 +44,7 @@ public:
 
     /// Nothing: there is no place, since all are in use.
     [[nodiscard]] std::optional<Arrival> arrive(const Client &client, Instant now);
-    /// It asked something, or was told something.
+    /// The client asked something, or was told something.
     void use(Number number, Instant now);
     /// Harmless when it has left already.
     void leave(Number number);

@@ -121,8 +121,8 @@ public:
     /// The latter, whichever secret it is.
     [[nodiscard]] bool isOfPlainSecret(const link::Link &link) const;
     void noteOldSecret(const NodeId &machine, const Peer &peer);
-    /// The same for whoever comes with the token of @p client. Commands on the machine itself make
-    /// their own from its file, and are left out.
+    /// Notes an old secret for whoever comes with the token of @p client. Commands on the machine
+    /// itself make their own from its file, and are left out.
     void noteOldToken(const crypto::PeerIdentity &client);
     /// Dials machines that are linked under a previous secret alone once more, with the current
     /// one. A link that comes of it takes the place of the other; until both sides have the current

@@ -46,7 +46,7 @@ Q_SIGNALS:
 private:
     const std::string m_cluster;
     std::map<QByteArray, QByteArray> m_stretched; ///< By secret
-    QThreadPool m_pool; ///< Its end waits for what runs there
+    QThreadPool m_pool; ///< The pool's end waits for what runs there
 };
 
 } // namespace clustd::mesh

@@ -23,7 +23,7 @@ public:
     [[nodiscard]] control::ClusterStatus status() const;
     /// "master cm-1 (term 7) ...": for the service manager and `clustd status`.
     [[nodiscard]] QString line() const;
-    /// As this machine and the others see them.
+    /// The links as this machine and the others see them.
     [[nodiscard]] std::vector<control::LinkRow> links() const;
     [[nodiscard]] quint64 clusterNumber() const;
     [[nodiscard]] PeerDetail ownDetail() const;

@@ -30,7 +30,7 @@ public:
     void record(const QString &event, const QCborMap &detail, std::optional<Term> term = {});
 
 Q_SIGNALS:
-    /// It is the journal's newest.
+    /// @p event is the journal's newest.
     void recorded(const QString &event);
 
 private:

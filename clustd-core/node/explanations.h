@@ -44,7 +44,7 @@ private:
     [[nodiscard]] QString unable(const NodeId &machine, const HeardPeer &heard) const;
     [[nodiscard]] QString causeOfChange(const QString &master) const;
 
-    /// As causeOfChange() last found it.
+    /// What causeOfChange() last found.
     struct Cause
     {
         quint64 upTo = 0; ///< Number of the newest event then

@@ -70,7 +70,7 @@ struct HeardPeer
     Instant heartbeatAt{}; ///< Of a master: the last one
     std::optional<Instant> detailAt; ///< When `detail` was heard; nothing: not yet
     Incarnation incarnation;
-    std::optional<Instant> expiredAt; ///< Its word has expired on etcd
+    std::optional<Instant> expiredAt; ///< The peer's word has expired on etcd
 };
 
 } // namespace clustd::node

@@ -39,20 +39,20 @@ public:
     void take(const election::NodeIncarnation &machine, const wire::NodeStatusMessage &message,
         const QDateTime &writtenAt = {});
     void noteHeartbeat(const NodeId &machine);
-    /// Its word has expired on etcd.
+    /// The machine's word has expired on etcd.
     void expire(const NodeId &machine);
 
     /// To be called every second or so.
     void look();
-    /// Of `access.revoked`, after a reload.
+    /// Compares `access.revoked` with that of the others, after a reload.
     void compareAccess();
 
 Q_SIGNALS:
-    /// It counts, and has said something.
+    /// The machine counts, and has said something.
     void heard(const clustd::NodeId &machine);
     /// With what people see of it, and the pause; before heard().
     void detailHeard(const clustd::NodeId &machine);
-    /// It has another state than before, or is there again, or no longer.
+    /// The machine has another state than before, or is there again, or no longer.
     void changed(const clustd::NodeId &machine);
 
 private:

@@ -46,7 +46,7 @@ public:
     void noteLoss(const NodeId &master, EventKind kind, Instant since);
     void noteOtherActive() { m_gap.reset(); }
 
-    /// Of the event `active`, now.
+    /// The detail of the event `active`, now.
     [[nodiscard]] QCborMap detail() const;
 
 private:

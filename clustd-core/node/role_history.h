@@ -25,7 +25,7 @@ public:
     /// This machine is master since the last time that @p journal says so.
     void recall(const storage::Journal &journal);
 
-    /// Of the present master, or of having none.
+    /// The beginning of the present master, or of having none.
     [[nodiscard]] const QDateTime &since() const { return m_since; }
     /// This machine as master, until now.
     [[nodiscard]] std::chrono::seconds servedFor() const;

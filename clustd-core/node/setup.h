@@ -30,7 +30,7 @@ struct Setup
     /// Keeps what the next process would go on with, before this returns; null: nobody does.
     std::function<void(const election::IncarnationMemory &)> remember;
     std::unique_ptr<mastership::Services> services;
-    std::unique_ptr<storage::StateStore> store; ///< It holds the lock of the state folder
+    std::unique_ptr<storage::StateStore> store; ///< Holds the lock of the state folder
     std::unique_ptr<storage::Journal> journal;
     /// Makes what notifies people, each time that `notify:` has changed.
     std::function<std::unique_ptr<notify::Sender>()> makeSender;

@@ -6,10 +6,10 @@ namespace clustd::notify {
 
 /// Whether a machine can notify people, as it tells the others.
 enum class Readiness {
-    None, ///< Its file has no `notify:`
+    None, ///< The machine's file has no `notify:`
     Ready,
-    Busy, ///< It is telling something right now
-    Failing ///< Its last try did not get through by all ways
+    Busy, ///< The machine is telling something right now
+    Failing ///< The machine's last try did not get through by all ways
 };
 /// "ready", "busy", "failing"; empty for None.
 [[nodiscard]] QString toText(Readiness readiness);

@@ -28,7 +28,7 @@ struct News
     Duration standing{}; ///< For how long it has been so, where that was waited for
 };
 
-/// Of an event `notified`: what every machine must know so that nobody is told twice.
+/// The detail of an event `notified`: what every machine must know so that nobody is told twice.
 [[nodiscard]] QCborMap toDetail(const News &news);
 /// Nothing where @p entry is no such event, or was only a test.
 [[nodiscard]] std::optional<News> newsOf(const control::EventEntry &entry);

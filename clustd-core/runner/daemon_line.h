@@ -22,7 +22,7 @@ public:
     void connectTo(Descriptor end);
     /// What it has said is heard now.
     void hear();
-    /// It is dead: what it had still said is heard.
+    /// The daemon is dead: what it had still said is heard.
     void drain();
     void say(const FromRunner &news);
 

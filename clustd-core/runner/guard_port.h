@@ -56,7 +56,7 @@ private:
     QTimer m_askTimer;
     int m_unanswered = 0; ///< Turns of the timer since a question that has no answer yet
     bool m_isAsked = false;
-    bool m_isActive = false; ///< It holds a plan
+    bool m_isActive = false; ///< The guard holds a plan
     bool m_isSilent = false;
     bool m_isLossTold = false;
 };

@@ -233,7 +233,8 @@ struct FilesRenewed
 struct Instances
 {
     QMap<QString, QString> addresses;
-    bool comesLast = false; ///< It is master of one that is to be avoided (`cluster.avoid`)
+    bool comesLast
+        = false; ///< This machine is master of one that is to be avoided (`cluster.avoid`)
     [[nodiscard]] auto fields() { return std::tie(addresses, comesLast); }
 
     friend bool operator==(const Instances &, const Instances &) = default;
@@ -243,7 +244,7 @@ struct DriversTaken
     QString refusal; ///< Empty: they are taken over
     [[nodiscard]] auto fields() { return std::tie(refusal); }
 };
-/// Of each way: its name, why it failed, what it printed.
+/// The outcome of each way: its name, why it failed, what it printed.
 struct Delivered
 {
     std::vector<QStringList> ways;

@@ -33,7 +33,7 @@ public:
     /// What the daemon goes by, as root has read it; with each reload. Before, no machine is known.
     void follow(const config::Config &config);
 
-    /// Of this process itself; the next daemons hear it too. @param what empty: it is over
+    /// An alarm of this process itself; the next daemons hear it too. @param what empty: it is over
     void setAlarm(const QString &code, const QString &what);
 
     /// Where a new process can go on from here: nothing is being started or stopped.
@@ -43,7 +43,7 @@ public:
     {
         return m_token == Term{} ? std::nullopt : std::optional(m_token);
     }
-    /// It has said what the next one is to know.
+    /// The daemon has said what the next one is to know.
     [[nodiscard]] bool hasMemory() const { return !m_memory.isEmpty(); }
     /// C4: nothing happens without a person's word.
     [[nodiscard]] bool isPaused() const { return m_isPaused; }

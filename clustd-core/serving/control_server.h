@@ -85,7 +85,7 @@ public:
     static constexpr std::chrono::milliseconds kClusterInterval{
         100}; ///< Between two `cluster` events
     static constexpr std::chrono::milliseconds kRefreshInterval{
-        1000}; ///< The same when nothing was noted
+        1000}; ///< The same wait, when nothing was noted
     static constexpr std::chrono::milliseconds kPassOnExtra{
         3000}; ///< Beyond the wait that was asked for
 
@@ -147,7 +147,7 @@ private:
     // Passing on
     void passOn(const std::shared_ptr<Requester> &requester, const wire::Request &request,
         const QString &machine, qint64 waitMs);
-    /// The same to a machine without a link here.
+    /// Passes a request on to a machine without a link here.
     bool askElsewhere(const std::shared_ptr<Requester> &requester, const wire::Request &request,
         const QString &machine, qint64 waitMs);
     bool ask(const std::shared_ptr<Requester> &machine, const QString &method,

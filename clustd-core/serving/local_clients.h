@@ -25,7 +25,7 @@ class LocalClients : public QObject
 {
     Q_OBJECT
 public:
-    /// Of one user, so that no other is kept out.
+    /// The connections of one user, so that no other is kept out.
     static constexpr int kPerUserMax = 16;
 
     /// @param listening a Unix socket

@@ -40,7 +40,7 @@ struct ControlServer::Requester
     };
     std::optional<Subscription> subscription;
 
-    /// Of a machine: whether we are told its events, are just asking for them, or have to ask.
+    /// Whether we are told a machine's events, are just asking for them, or have to ask.
     enum class Journal { Wanted, Asked, Told };
     Journal journal = Journal::Wanted;
     /// From where we asked for them, until it is answered: what comes meanwhile may have a gap

@@ -118,7 +118,7 @@ private:
     const Limits m_limits;
     std::function<Stamp()> m_stamp;
     std::deque<control::EventEntry> m_entries;
-    std::deque<wire::CborBytes> m_encoded; ///< The same entries
+    std::deque<wire::CborBytes> m_encoded; ///< m_entries as bytes
     std::set<Key> m_keys; ///< Of m_entries
     std::map<QString, quint64> m_heardUpTo;
     quint64 m_lastSeq = 0;

@@ -75,8 +75,8 @@ public:
     /// @param servedFor how long this machine had been master; a failure after a day is a new
     /// trouble
     void noteFailure(const QDateTime &now, std::chrono::seconds servedFor);
-    /// It ended without having stopped the service, or lost its lease. The first time that may be
-    /// anybody's fault, and nothing waits.
+    /// The daemon ended without having stopped the service, or lost its lease. The first time that
+    /// may be anybody's fault, and nothing waits.
     void noteLoss(const QDateTime &now, std::chrono::seconds servedFor);
     [[nodiscard]] bool isLate(const QDateTime &now) const;
     [[nodiscard]] QDateTime until() const { return m_until; }

@@ -39,7 +39,7 @@ public:
     /// at, nothing is stored any more, and failed() follows: the next incarnation finds no vote
     /// (V4).
     virtual void setAside(const QString &why) = 0;
-    /// As write(), for a small file; no answer but fileFailed(), which ends nothing.
+    /// Writes a small file, with no answer but fileFailed(), which ends nothing.
     virtual void writeFile(const QString &name, const QByteArray &bytes) = 0;
 
     /// Stores a small file and looks how much room is left; probed() follows, behind whatever

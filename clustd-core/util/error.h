@@ -10,7 +10,7 @@ enum class ErrorCode {
     Unreachable, ///< No daemon answers (4)
     Forbidden, ///< The role does not allow it (5)
     NoMaster, ///< No master or no quorum (6)
-    Timeout, ///< It took longer than asked for (7)
+    Timeout, ///< Something took longer than asked for (7)
     Malformed, ///< Bytes that do not have the agreed shape
     NotAuthentic, ///< Bytes that were not sealed by whom they should be
     System, ///< The operating system said no (errno)

@@ -14,10 +14,11 @@ enum class Tabs { Kept, SpelledOut };
 /// stays JSON and means the same.
 [[nodiscard]] QString visible(QStringView text, Tabs tabs = Tabs::SpelledOut);
 
-/// The same for text of several lines, which keeps them.
+/// visible() for text of several lines, which keeps them.
 [[nodiscard]] QString visibleLines(const QString &text);
 
-/// As long as @p text, for columns and cells: a dot in place of each letter that would be obeyed.
+/// @p text at its length, for columns and cells: a dot in place of each letter that would be
+/// obeyed.
 [[nodiscard]] QString dotted(const QString &text);
 
 } // namespace clustd

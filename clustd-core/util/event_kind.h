@@ -16,7 +16,7 @@ enum class EventKind : std::uint8_t {
     LinkRefused,
     TermChanged,
     MasterElected,
-    MasterLost, ///< It was silent for too long
+    MasterLost, ///< The master was silent for too long
     MasterReleased, ///< `master-lost`: it has stopped, and said so
     MasterDied, ///< `master-lost`: its daemon has died, and its guard has stopped everything
     Promoting,

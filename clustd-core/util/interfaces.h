@@ -28,7 +28,7 @@ struct NetworkInterface
 struct AddressEntry
 {
     IpPrefix prefix;
-    int interface = 0; ///< Its index
+    int interface = 0; ///< The interface's index
     std::uint32_t flags = 0; ///< IFA_F_...
     std::uint8_t scope = 0; ///< RT_SCOPE_...
     std::uint8_t origin = 0; ///< IFA_PROTO: who has put it there, if that one says so

@@ -15,7 +15,7 @@ namespace clustd {
 [[nodiscard]] tl::expected<QByteArray, PathFault> readTrustedFile(
     const QString &path, qsizetype bytesMax);
 
-/// The same from an open file.
+/// All bytes from an open file.
 [[nodiscard]] tl::expected<QByteArray, PathFault> readAll(
     const Descriptor &file, const QString &path, qsizetype bytesMax);
 

@@ -23,7 +23,7 @@ struct PathFault
 {
     enum class Kind {
         System, ///< The kernel says no: `error`
-        Owner, ///< It belongs to somebody else
+        Owner, ///< The file belongs to somebody else
         Writable, ///< Others may write it
         Link, ///< A link, symbolic or hard, where something is to be written
         NotAFile, ///< A pipe, a socket or a device

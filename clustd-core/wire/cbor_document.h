@@ -25,7 +25,7 @@ public:
     [[nodiscard]] bool isArray() const { return is(Type::Array); }
     [[nodiscard]] bool isMap() const { return is(Type::Map); }
 
-    /// Of another type: false, 0, empty.
+    /// An item of another type gives false, 0 or nothing.
     [[nodiscard]] bool toBool() const { return isBool() && m_node->number != 0; }
     [[nodiscard]] std::int64_t toInteger() const { return isInteger() ? m_node->number : 0; }
     /// UTF-8; a view of the document's bytes.
@@ -34,9 +34,9 @@ public:
     /// With all that is inside it; undefined for none.
     [[nodiscard]] QCborValue toCbor() const;
 
-    /// Of an array or a map: its items or entries.
+    /// The size of an array or a map: its items or entries.
     [[nodiscard]] std::size_t size() const;
-    /// Of a map: the value of @p key, or none.
+    /// The value of @p key in a map, or none.
     [[nodiscard]] CborItem find(std::string_view key) const;
     /// Calls @p take(item) for each item of an array.
     template <typename Take> void forEachItem(Take take) const;

@@ -16,12 +16,12 @@ struct Finding
     QString key; ///< "cluster.machines[1].uri"; may be empty
     QString what; ///< The fact, with the offending value unless that is a secret
     QString remedy;
-    /// Of an unknown key: the path of the one that was meant, where that is clear.
+    /// For an unknown key: the path of the one that was meant, where that is clear.
     QString meant = {};
 
     /// "config.yml:14: timing.fence: what; remedy", leaving out what is empty.
     [[nodiscard]] QString text(const QString &file) const;
-    /// The same as an Error of code Config.
+    /// The finding as an Error of code Config.
     [[nodiscard]] Error toError(const QString &file) const;
 
     friend bool operator==(const Finding &, const Finding &) = default;
@@ -33,7 +33,7 @@ struct Findings
     QList<Finding> faults;
     QList<Finding> warnings;
 
-    /// The same once: a key may be looked at several times.
+    /// Notes a fault once: a key may be looked at several times.
     void fault(const Finding &finding)
     {
         if (!faults.contains(finding))

@@ -31,7 +31,7 @@ struct PeerReport
     std::vector<PeerDifference> differences;
 };
 
-/// Of the machine at @p uri, which says @p status of itself and the cluster.
+/// The differences of the machine at @p uri, which says @p status of itself and the cluster.
 /// @param ids uri -> id of all machines of the file as far as they are known
 [[nodiscard]] std::vector<PeerDifference> differencesOf(const config::Config &file,
     const QString &uri, const control::ClusterStatus &status,

@@ -33,14 +33,14 @@ struct Command
     QString name = {};
     QString summary = {}; ///< One line for the list of commands: an imperative without a full stop
     QString details = {}; ///< Further sentences for `clustd NAME --help`; may be empty
-    /// As shown in the usage line: "[FILE]", "on|off [ID]". A comma parts one form from the next.
-    /// Completions are made from it: words in lower case are offered as they stand.
+    /// The arguments as in the usage line: "[FILE]", "on|off [ID]". A comma parts one form from the
+    /// next. Completions are made from it: words in lower case are offered as they stand.
     QString argumentsSyntax = {};
     int argumentsMin = 0;
     int argumentsMax = 0;
-    QList<QCommandLineOption> options = {}; ///< Its own, beside the global ones
-    /// It acts on this machine alone: --connect and --token-file are refused, lest it do here what
-    /// is meant for another machine.
+    QList<QCommandLineOption> options = {}; ///< The command's own, beside the global ones
+    /// The command acts on this machine alone: --connect and --token-file are refused, lest it do
+    /// here what is meant for another machine.
     bool isLocal = false;
 
     /// Does the work and says how the process ends. Thread: main. A QCoreApplication exists, and no

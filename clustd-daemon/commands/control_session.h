@@ -52,7 +52,7 @@ public:
         control::ClusterStatus status;
     };
     [[nodiscard]] std::optional<View> viewFromElsewhere(const control::ClusterStatus *own) const;
-    /// Of the machines that the configuration names.
+    /// The addresses of the machines that the configuration names.
     [[nodiscard]] const std::vector<QUrl> &others() const { return m_others; }
     [[nodiscard]] std::vector<crypto::Credentials> credentialsElsewhere() const;
     /// To the machine at @p uri, as the same person.

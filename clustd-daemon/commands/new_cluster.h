@@ -44,7 +44,7 @@ struct NewCluster
 /// Why its machines cannot form a cluster, or nothing.
 [[nodiscard]] std::optional<Error> conflictIn(const NewCluster &cluster);
 
-/// The same configuration for every machine.
+/// One configuration for every machine.
 [[nodiscard]] QByteArray configTextOf(const NewCluster &cluster);
 
 } // namespace clustd::daemon

@@ -12,9 +12,9 @@ namespace clustd::daemon {
 /// Lets drivers of the unit move addresses (`type: vip`): adds resources/systemd/vip.conf to it, if
 /// it lacks these permissions. Errors: System.
 [[nodiscard]] Result<void> permitAddresses(const config::Instance &instance);
-/// The same for databases (`type: postgresql`) and postgresql.conf.
+/// Lets the unit have what it needs for databases (`type: postgresql`) and postgresql.conf.
 [[nodiscard]] Result<void> permitDatabases(const config::Instance &instance);
-/// The same for containers (`type: container`) and container.conf.
+/// Lets the unit have what it needs for containers (`type: container`) and container.conf.
 [[nodiscard]] Result<void> permitContainers(const config::Instance &instance);
 /// Starts it now and at every boot; if it is running, restarts it. Returns when the daemon is
 /// ready. Errors: System.

@@ -31,10 +31,10 @@ public:
 
     struct View
     {
-        bool isHeard = false; ///< It spoke within the last 1.5 s
-        std::optional<control::ClusterStatus> status; ///< Its last word
+        bool isHeard = false; ///< The machine spoke within the last 1.5 s
+        std::optional<control::ClusterStatus> status; ///< The machine's last word
         Instant at{}; ///< When that came
-        /// Of its own row in status; null before the first word.
+        /// The machine's own row in status, or null before the first word.
         [[nodiscard]] const control::NodeRow *self() const;
     };
     [[nodiscard]] View view(int i) const;

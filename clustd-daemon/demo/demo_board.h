@@ -19,9 +19,9 @@ struct BoardModel
     struct Machine
     {
         QString id;
-        bool isOn = false; ///< Its guard runs
+        bool isOn = false; ///< The machine's guard runs
         bool isHung = false; ///< A signal holds its daemon
-        bool isHeard = false; ///< Its daemon answers us
+        bool isHeard = false; ///< The machine's daemon answers us
         std::optional<control::ClusterStatus> status; ///< The last that it said
         std::vector<bool> isCut; ///< By our hand: what it sends does not reach machine number ...
     };

@@ -55,10 +55,10 @@ public:
     static void giveUpPorts();
 
     void kill() const;
-    /// It does nothing more until resume(). Waits until that is so; false: it is not soon.
+    /// The daemon does nothing more until resume(). Waits until that is so; false: it is not soon.
     [[nodiscard]] bool suspend() const;
     void resume() const;
-    /// It waits for a processor, so its silence says nothing of it.
+    /// The daemon waits for a processor, so its silence says nothing of it.
     [[nodiscard]] bool isStarved() const;
 
 Q_SIGNALS:

@@ -34,11 +34,11 @@ public:
     /// The bytes of what a daemon goes by that has begun with one file and read another since, for
     /// one that may read none of them. Empty when nothing was kept.
     [[nodiscard]] QByteArray content() const;
-    /// The same of what was just read.
+    /// The content() of what was just read.
     [[nodiscard]] static QByteArray contentOf(const config::Loaded &loaded);
     /// Nothing for damaged bytes.
     [[nodiscard]] static std::optional<config::Config> inForce(const QByteArray &content);
-    /// The same as latest(), as the machine @p host would read it.
+    /// latest(), as the machine @p host would read it.
     [[nodiscard]] config::Loaded latestFor(const config::Host &host) const;
 
 private:

@@ -28,8 +28,8 @@ public:
     {
         /// This program is master from now on. It counts as started when this returns.
         std::function<void(std::uint64_t token)> start;
-        /// It is master no longer. Another machine waits until this returns, or until the lease
-        /// ends.
+        /// This machine is master no longer. Another machine waits until this returns, or until the
+        /// lease ends.
         std::function<void()> stop;
     };
 

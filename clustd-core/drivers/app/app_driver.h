@@ -48,8 +48,8 @@ public:
     [[nodiscard]] bool canOutliveUs() const override { return false; }
     void addRunning(guard::FencePlan &plan) const override;
 
-    /// As configured; else app/NAME.sock in the service manager's runtime folder, or beside the
-    /// state.
+    /// The socket as configured, else app/NAME.sock in the service manager's runtime folder, or
+    /// beside the state.
     [[nodiscard]] QString socketPath() const;
 
 private:
@@ -82,7 +82,7 @@ private:
     QPointer<QLocalSocket> m_socket;
     std::optional<Program> m_program;
     QString m_refused; ///< Why the last one was that was not let in
-    std::optional<Activation> m_wanted; ///< It is to be active
+    std::optional<Activation> m_wanted; ///< The program is to be active
     bool m_isStarted = false; ///< The start has succeeded, and its end is news
 
     PendingAction m_action;

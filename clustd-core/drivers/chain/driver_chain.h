@@ -34,7 +34,7 @@ public:
     DriverChain(RunOn place, DriverList &list, const Clock &clock, QObject *parent);
 
     [[nodiscard]] std::vector<ManagedDriver *> drivers() const { return m_list.at(m_place); }
-    /// As checked() says, at this moment.
+    /// Whether all drivers work at this moment, as checked() tells it.
     [[nodiscard]] bool isWorking() const;
     [[nodiscard]] bool isAnyActive() const;
     [[nodiscard]] bool isUp() const { return m_up.has_value(); }
@@ -176,9 +176,9 @@ private:
     ManagedDriver *m_busy = nullptr; ///< Whose action is under way
     Action m_action = Action::Start; ///< That of m_busy
     PendingAction m_pending; ///< The same
-    bool m_isCut = false; ///< It was told to end at once: its failure means nothing
+    bool m_isCut = false; ///< The action was told to end at once: its failure means nothing
     bool m_isUpTold = false; ///< started(m_up) was said
-    bool m_isWorkTold = false; ///< Its drivers were told that all of it works
+    bool m_isWorkTold = false; ///< The drivers were told that all of it works
     bool m_isHalted = false; ///< A start failed; restart() goes on with it
     bool m_isChangeHeld = false;
     bool m_isTaking = false; ///< Posted

@@ -15,8 +15,8 @@ struct DriverChange
     enum class Kind {
         Added, ///< Started where it is to run
         Removed, ///< Stopped
-        Restarted, ///< Its service is another one now
-        Moved, ///< It is to run on other machines than before
+        Restarted, ///< The driver's service is another one now
+        Moved, ///< The driver is to run on other machines than before
         Adjusted ///< Times, check or limits are others; what runs goes on
     };
     QString name;

@@ -114,7 +114,7 @@ private:
     std::optional<Instant> m_roleSince; ///< Until the master's service works, or has failed
     std::optional<Instant> m_outsideSince; ///< Until what runs everywhere works
     Duration m_roleTook{}; ///< See DriverFailed::startTook
-    Duration m_outsideTook{}; ///< The same of what runs everywhere
+    Duration m_outsideTook{}; ///< A start of what runs everywhere
     bool m_isStanding = false; ///< What runs outside of the role is wanted
     Pause m_pause;
     Topology m_topology;

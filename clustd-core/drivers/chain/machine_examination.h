@@ -52,7 +52,7 @@ public:
     void examineFresh(const std::vector<DriverConfig> &drivers);
 
 Q_SIGNALS:
-    /// As lackingFor(): the first time, and when it changes.
+    /// What this machine lacks (lackingFor()): the first time, and when it changes.
     void examined(const QString &lacks);
     void freshExamined(const QString &lacks);
 

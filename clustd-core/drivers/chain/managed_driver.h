@@ -26,7 +26,7 @@ public:
     enum class Action { Start, Stop, Fence, Check, Sweep };
     /// In the way down that its chain is on.
     enum class Part {
-        None, ///< It goes on meanwhile
+        None, ///< The driver goes on meanwhile
         ToStop,
         Done ///< Stopped, or not even by force
     };
@@ -37,17 +37,17 @@ public:
     [[nodiscard]] const DriverConfig &config() const { return m_driver->config(); }
     [[nodiscard]] QString name() const { return config().name; }
     [[nodiscard]] Driver &driver() const { return *m_driver; }
-    /// Its failure moves the role, and what comes after it rests on it.
+    /// The driver's failure moves the role, and what comes after it rests on it.
     [[nodiscard]] bool isVital() const { return config().onFailure == OnFailure::Handover; }
     [[nodiscard]] control::DriverRow row() const;
     [[nodiscard]] Phase phase() const { return m_phase; }
 
     [[nodiscard]] bool isActive() const { return m_isActive; }
-    /// It came by a reload, and somebody may have started it before.
+    /// The driver came by a reload, and somebody may have started it before.
     [[nodiscard]] bool isNew() const { return m_isNew; }
     /// Nobody knows yet what a former daemon left running.
     [[nodiscard]] bool isUnknown() const { return m_isUnknown; }
-    /// Its start was tried in this activation.
+    /// The driver's start was tried in this activation.
     [[nodiscard]] bool isTried() const { return m_isTried; }
     [[nodiscard]] bool isFailureTold() const { return m_isFailureTold; }
     [[nodiscard]] bool hasCheck() const { return m_health != nullptr; }
@@ -55,7 +55,7 @@ public:
     [[nodiscard]] bool isWorking() const;
     /// Why its last stop failed, also by force; empty: it did not.
     [[nodiscard]] const QString &brokenStop() const { return m_brokenStop; }
-    /// The same of the way down under way.
+    /// Why the driver did not stop in the chain's present stop.
     [[nodiscard]] const QString &stopFailure() const { return m_stopFailure; }
 
     /// The file has it no more, or another one in its place: what fails now moves no role.
@@ -65,7 +65,7 @@ public:
     void adjust(const DriverConfig &config);
     /// @param isKnown nothing of it can run
     void setNew(bool isKnown) { m_isNew = m_isUnknown = !isKnown; }
-    /// Of one that is promotable: it belongs to the role from now on, or no longer.
+    /// A promotable driver belongs to the role from now on, or no longer.
     void changeSides(bool isOfRole);
     /// Before it is deleted.
     void retire();
@@ -81,13 +81,13 @@ public:
 
     void noteStarted();
     void noteNotStarted(const Outcome &outcome);
-    /// Of a start that a stop has overtaken.
+    /// The outcome of a start that a stop has overtaken.
     void noteOvertaken(const Outcome &outcome);
     void noteStopTried(const Outcome &outcome);
     /// @param isRestart what was unhealthy stays so until it works
     void noteStopped(bool isRestart);
     void noteNotStopped(const QString &why, const QString &output);
-    /// It ended by itself, or was started again by somebody.
+    /// The service ended by itself, or was started again by somebody.
     void noteEnded(const QString &why, const QString &output);
     void noteRevived(const Activation &activation);
     /// Nothing is started over what still runs.
@@ -106,14 +106,14 @@ Q_SIGNALS:
     /// Driver::ended(), and inDoubt() where there is no check to ask.
     void ended(const QString &why, const QString &output);
     void revived();
-    /// Its check has passed.
+    /// The driver's check has passed.
     void passed();
-    /// It had started and does not work any more: its process ended, or its check failed more often
-    /// in a row than retries forgive. Said once until recovered() or its next start.
+    /// The service had started and does not work any more: its process ended, or its check failed
+    /// more often in a row than retries forgive. Said once until recovered() or its next start.
     /// @param hasWorked since its last start; false: it has never passed its check
     void unhealthy(const QString &driver, const QString &why, bool hasWorked);
-    /// It works again (after a restart: its check has succeeded too), or it was stopped and so is
-    /// no longer known to be unhealthy.
+    /// The service works again (after a restart: its check has succeeded too), or it was stopped
+    /// and so is no longer known to be unhealthy.
     void recovered(const QString &driver);
     void said(const clustd::drivers::News &news);
     void output(const QString &driver, const QString &line);
@@ -143,7 +143,7 @@ private:
     bool m_isNew = false;
     bool m_isUnknown = true;
     bool m_isTried = false;
-    bool m_isChecked = false; ///< Its check, if it has one, has succeeded since its start
+    bool m_isChecked = false; ///< The check, if it has one, has succeeded since its start
     bool m_isHealthy = true;
     bool m_isFailureTold = false;
     bool m_isLeaving = false;

@@ -29,10 +29,10 @@ struct Container
     bool isRemovedAtEnd = false; ///< `--rm`
     bool isOneOff = false; ///< Of `docker compose run`
     QDateTime created;
-    QString project = {}; ///< Its name, if Compose has made it
+    QString project = {}; ///< The project's name, if Compose has made it
     QString folder = {}; ///< From which it did
     QString files = {}; ///< Those of that project, as Compose was told them
-    QString service = {}; ///< Its name there
+    QString service = {}; ///< The service's name there
     bool isDeclared = true; ///< Those files still have it, be it in another profile
     std::optional<Duration> stopWithin = {}; ///< `stop_grace_period`, where somebody has set one
     int stopSignal = SIGTERM;

@@ -57,7 +57,7 @@ private:
         Preparing, ///< Before its start
         Announcing, ///< The guard is told how to stop it
         Starting,
-        Probing, ///< It runs; its check has not succeeded yet
+        Probing, ///< The container runs; its check has not succeeded yet
         Up,
         Ended, ///< That was said; somebody may start it by hand
         Stopping,

@@ -10,7 +10,7 @@ namespace clustd::drivers {
 struct ContainerSettings
 {
     QString folder; ///< Of a Compose project, absolute
-    QString container; ///< Its name
+    QString container; ///< The name of a single one
     ServiceCheck check;
     bool isStopTimeGiven
         = false; ///< `timeouts.stop`; else that of the containers' own files counts

@@ -17,7 +17,7 @@ namespace clustd::drivers {
 /// How the commands of this machine's engine are run, never those of another one: what runs
 /// elsewhere could not be killed here.
 [[nodiscard]] ChildSpec dockerCommand(const QStringList &arguments);
-/// Of Compose 2, or of 1 where there is no other.
+/// A command of Compose 2, or of 1 where there is no other.
 [[nodiscard]] ChildSpec composeCommand(const QString &folder, const QStringList &arguments);
 
 /// The containers of one driver, by the commands of Docker and Compose.
@@ -54,7 +54,7 @@ public:
     /// Docker starts none of them by itself any more.
     void takePolicyOff(const Containers &containers, const Then &then);
 
-    /// Of all that is under way. What Docker has accepted it finishes all the same.
+    /// Drops all calls that are under way. What Docker has accepted it finishes all the same.
     void cancel();
 
 Q_SIGNALS:
@@ -74,7 +74,7 @@ private:
     const ContainerSettings m_settings;
     QSet<QString> m_judged; ///< Ids of which Compose has said whether they are the project's
     QSet<QString> m_declared; ///< Those of the services that its files have
-    QString m_project; ///< Its name; empty: not known, or it has no container
+    QString m_project; ///< The name; empty: not known, or it has no container
     QTimer m_unsure;
     quint64 m_turn = 0; ///< Answers of an earlier one are dropped
 };

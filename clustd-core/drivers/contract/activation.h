@@ -20,14 +20,14 @@ struct Activation
     QString reason; ///< For people: why it starts or stops
     Instant deadline{}; ///< q + L when the order was given; it moves on with each renewal
     std::shared_ptr<const LeaseEnd> lease = {}; ///< The deadline as it moves; null: tried by hand
-    /// Of a stop: the role ends here, so what runs on other machines too need not. False where it
+    /// In a stop: the role ends here, so what runs on other machines too need not. False where it
     /// is to be restarted, or to go.
     bool isRoleEnding = false;
     /// Who was master before, as far as this machine knows: itself where the role has come back,
     /// empty where nobody is known.
     QString previousMaster = {};
 
-    /// Of what runs on other machines too: whether this is the master's.
+    /// Whether a driver that runs on other machines too is started as the master's.
     [[nodiscard]] bool isOfMaster() const { return token != Term{} && master == node; }
 
     /// For drivers that change what others see too: they ask before each change.

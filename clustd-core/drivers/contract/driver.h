@@ -27,7 +27,7 @@ struct Outcome
 {
     bool isOk = false;
     QString why; ///< Of a failure, for people
-    /// Of a failure: the last line that was printed. Never a part of `why`, since it may hold a
+    /// The last line that a failed action printed. Never a part of `why`, since it may hold a
     /// password, and not everybody may read it.
     QString output;
 
@@ -63,7 +63,8 @@ public:
     void setPaused(bool isPaused) { m_isPaused = isPaused; }
     [[nodiscard]] bool isPaused() const { return m_isPaused; }
 
-    /// Its turn to be started comes: what it will have may be there before, by the start of others.
+    /// The driver's turn to be started comes: what it will have may be there before, by the start
+    /// of others.
     void setAwaited(bool isAwaited) { m_isAwaited = isAwaited; }
     [[nodiscard]] bool isAwaited() const { return m_isAwaited; }
 
@@ -141,12 +142,13 @@ Q_SIGNALS:
     /// What was started may be gone. Its check, if it has one, is asked at once, and its first
     /// failure counts; else this is ended().
     void inDoubt(const QString &why, const QString &output = {});
-    /// It was running though nobody had told this driver to start it, and was stopped again.
+    /// The service was running though nobody had told this driver to start it, and was stopped
+    /// again.
     void intruderStopped(const QString &what);
     /// One line for the log: of what its commands print, bounded in length and rate, or of what it
     /// does by itself.
     void output(const QString &line);
-    /// The same of its check, for whoever tries it by hand.
+    /// A line that the driver's check printed, for whoever tries it by hand.
     void checkOutput(const QString &line);
     /// What only people can put right, while the service goes on: an alarm of this machine until it
     /// is taken back, at the latest by a stop.

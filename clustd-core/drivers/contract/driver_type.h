@@ -72,16 +72,16 @@ public:
     /// Reads its keys. What is wrong with one goes to @p section, and its default stands in for it.
     [[nodiscard]] virtual Settings read(
         const yaml::Section &section, yaml::Reading &reading) const = 0;
-    /// Of a type that knows better than clustd what it takes.
+    /// Defaults of a type that knows better than clustd what it takes.
     [[nodiscard]] virtual Advice advice(const Settings &own) const;
     /// Once it is started, files may be there that were not: on what it mounts.
     [[nodiscard]] virtual bool mayBringFiles(const Settings & /*own*/) const { return false; }
     /// What its commands in the guard's plan take on an ordinary machine; 0: hardly anything.
     [[nodiscard]] virtual Duration fenceTime() const { return {}; }
-    /// It runs on every machine, and what it does on the master is more than that: its driver heeds
-    /// Activation::isOfMaster() and isRoleEnding.
+    /// The driver runs on every machine, and what it does on the master is more than that: its
+    /// driver heeds Activation::isOfMaster() and isRoleEnding.
     [[nodiscard]] virtual bool isPromotable(const Settings & /*own*/) const { return false; }
-    /// It keeps data of its own on each machine, and replicates them.
+    /// The service keeps data of its own on each machine, and replicates them.
     [[nodiscard]] virtual std::optional<DataKept> data(const Settings & /*own*/) const
     {
         return {};

@@ -13,11 +13,11 @@ struct Finding
     Health health = Health::Ok;
     QString what; ///< The fact; of a fault, everybody reads it
     QString remedy; ///< Empty where all is well
-    /// Of a fault: a start may succeed all the same, as only a shell knows what it will run.
+    /// A start may succeed despite this fault, as only a shell knows what it will run.
     bool isGuess = false;
-    /// Of a fault: a file is missing, which a mount may bring.
+    /// The fault is a missing file, which a mount may bring.
     bool isOfFile = false;
-    /// Of a fault: somebody gave no answer in time, and may only be busy.
+    /// The fault is that somebody gave no answer in time, and may only be busy.
     bool isSilence = false;
     bool isForLastResort = false; ///< No matter where that resets the machine
     QString output = {}; ///< What a program printed; may hold a password, so only `doctor` shows it

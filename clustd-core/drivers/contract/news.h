@@ -44,7 +44,7 @@ struct FreshExamined
     [[nodiscard]] auto fields() { return std::tie(lacks); }
 };
 
-/// Of the process that runs the drivers. Their own alarms are in their rows.
+/// An alarm of the process that runs the drivers. Their own alarms are in their rows.
 struct AlarmChanged
 {
     QString code;

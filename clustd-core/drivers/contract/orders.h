@@ -30,7 +30,7 @@ struct PrepareStop
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
 
-/// Of data that are replicated: a new copy in the place of the one here, on a person's order.
+/// A new copy of replicated data in the place of the one here, on a person's order.
 struct RebuildCopy
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }

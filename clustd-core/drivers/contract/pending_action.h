@@ -23,7 +23,7 @@ public:
     void begin(Driver::Done done);
     /// Calls @p onLate after @p within, unless it is over by then. The last word counts.
     void limit(Duration within, std::function<void()> onLate);
-    /// It goes on without a limit.
+    /// The action goes on without a limit.
     void lift() { m_timer.stop(); }
 
     /// Nobody has had an answer yet.
@@ -44,7 +44,7 @@ public:
         };
     }
 
-    /// The same from the event loop.
+    /// Calls @p then from the event loop, unless the action has ended by then.
     template <typename Then> void later(Then then)
     {
         QMetaObject::invokeMethod(
@@ -54,7 +54,7 @@ public:
 private:
     Driver::Done m_done;
     std::shared_ptr<int> m_life; ///< Ends with each action
-    QTimer m_timer; ///< Its child, so that it goes to another thread with it
+    QTimer m_timer; ///< A child, so that it goes to another thread with it
 };
 
 } // namespace clustd::drivers

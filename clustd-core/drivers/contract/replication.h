@@ -56,7 +56,7 @@ struct CopiesSeen
     friend bool operator==(const CopiesSeen &, const CopiesSeen &) = default;
 };
 
-/// Of a type that keeps data.
+/// What a type of driver says of the data that it keeps.
 struct DataKept
 {
     bool isSynchronous = false;

@@ -35,8 +35,8 @@ public:
 
     /// All of it, from a file that nobody else can change (util/trusted_path.h).
     [[nodiscard]] Result<QByteArray> contents() const;
-    /// Its only line: visible ASCII without quotation marks, backslashes and spaces, so that it
-    /// means the same in a header, a URL and JSON. Empty where there is no secret.
+    /// The file's only line: visible ASCII without quotation marks, backslashes and spaces, so that
+    /// it means the same in a header, a URL and JSON. Empty where there is no secret.
     [[nodiscard]] Result<QByteArray> token();
 
     /// From now on hide() knows @p secret too.

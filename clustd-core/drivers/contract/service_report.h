@@ -20,10 +20,10 @@ struct DriverFailed
 {
     std::string driver;
     std::string why;
-    bool hadStarted = false; ///< It came up and failed later
+    bool hadStarted = false; ///< The driver came up and failed later
     bool movesRole = true; ///< False: `on_failure: ignore`
     RestartLimit restarts;
-    bool isOutsideRole = false; ///< It runs here whoever is master: `run_on`
+    bool isOutsideRole = false; ///< The driver runs here whoever is master: `run_on`
     /// What it last took here from the order to start until the whole service worked; 0: not known.
     Duration startTook{};
     bool isRestarting = false; ///< That was ordered already, by the daemon before this one

@@ -46,7 +46,7 @@ private:
 
     const DnsSettings m_settings;
     SecretFile m_token;
-    QString m_zone; ///< Its id, once it is known
+    QString m_zone; ///< The zone's id, once it is known
     std::vector<Known> m_known; ///< By the last read()
 };
 

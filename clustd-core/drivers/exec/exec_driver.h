@@ -91,11 +91,11 @@ protected:
         const CommandLimits &limits, Done done);
     /// How long a check that has failed is left alone while `run` starts.
     [[nodiscard]] virtual std::chrono::milliseconds probeInterval() const;
-    /// Of `run`: its start is over only once its check has succeeded.
+    /// The start of a `run` program is over only once its check has succeeded.
     [[nodiscard]] virtual bool isProbed() const { return !own().check.isEmpty(); }
-    /// Of `run`, where its start has taken timeouts.start: it is given as long again.
+    /// A `run` program whose start has taken timeouts.start is given as long again.
     [[nodiscard]] virtual bool isGettingOn() { return false; }
-    /// Of `run`; 0: it does not run.
+    /// The process of `run`; 0: it does not run.
     [[nodiscard]] pid_t servicePid() const { return m_service ? m_service->sessionId() : 0; }
     /// How the last check exited; -1: it did not.
     [[nodiscard]] int checkCode() const { return m_checkCode; }

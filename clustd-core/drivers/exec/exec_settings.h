@@ -23,7 +23,7 @@ struct ExecSettings
     std::vector<InterfaceAddress> fenceAddresses; ///< What `start` adds and nothing may keep
     Environment env;
     std::optional<Account> account; ///< `user` and `group`; nothing: the daemon's
-    /// Of `run`: what asks the program itself, and none of its children, to end; 0: SIGTERM to all.
+    /// The signal that asks a `run` program, and none of its children, to end. 0: SIGTERM to all.
     int stopSignal = 0;
 
     friend bool operator==(const ExecSettings &, const ExecSettings &) = default;

@@ -32,8 +32,8 @@ public:
 
 protected:
     [[nodiscard]] bool isPromotable() const { return config().runOn == RunOn::Promotable; }
-    /// Its check tells whether it is promoted, by the exit codes of OCF: one that should not be, or
-    /// should, fails it.
+    /// The service's check tells whether it is promoted, by the exit codes of OCF: one that should
+    /// not be, or should, fails it.
     [[nodiscard]] virtual bool saysLevel() const { return false; }
     /// @param action "promote" or "demote"
     [[nodiscard]] virtual Command roleCommand(const QString &action) const;
@@ -66,7 +66,7 @@ private:
     Levels m_levels; ///< Nothing is known of what a previous run has left.
     Action m_action; ///< The last
     bool m_isCut = false; ///< The action under way
-    bool m_isWaiting = false; ///< It begins when what is busy has ended
+    bool m_isWaiting = false; ///< The order begins when what is busy has ended
     bool m_isBusy = false;
     bool m_isStarted = false;
 };

@@ -31,7 +31,7 @@ enum class RoleStep : std::uint8_t {
     Demote,
     Stop,
     Done,
-    GiveUp ///< It could not be demoted
+    GiveUp ///< The service could not be demoted
 };
 
 /// One way to a goal, and what it has come to so far.

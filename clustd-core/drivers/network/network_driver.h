@@ -13,7 +13,7 @@ class NetworkDriver : public Driver
 {
     Q_OBJECT
 public:
-    /// Of helpers; what a server has been told stays.
+    /// Ends the helper programs. What a server has been told stays.
     void sweep(Duration killWithin, Done done) override;
     void cutShort() override;
     void killNow() override { cutShort(); }
@@ -31,7 +31,7 @@ protected:
     /// A server has asked to be left alone, and that time is not over.
     [[nodiscard]] bool isToWait() const { return !m_wait.isOver(); }
 
-    /// Of a stop or check that follows no start: nobody tries it by hand, but the chain makes sure
+    /// A stop or check that follows no start: nobody tries it by hand, but the chain makes sure
     /// that nothing is left here. No server need be asked for that.
     [[nodiscard]] static bool isOutsideMastership(const Activation &activation);
 

@@ -29,7 +29,7 @@ struct WebRequest
     friend bool operator==(const WebRequest &, const WebRequest &) = default;
 };
 
-/// Its keys in the file.
+/// A request's keys in the file.
 [[nodiscard]] const QStringList &webRequestKeys();
 
 /// Reads them; what the map does not have stays as it is in @p request.

@@ -57,8 +57,8 @@ struct OcfAnswer
     const Environment &environment, Duration within = kOcfAnswerWithin);
 
 [[nodiscard]] Result<OcfMetadata> readOcfMetadata(const OcfAgent &agent);
-/// The same from the agent's own text, without running anything, for whoever must not wait: shell
-/// scripts have it there as it is. Nothing for the few that make it up when they are asked.
+/// The metadata from the agent's own text, without running anything, for whoever must not wait:
+/// shell scripts have it there as it is. Nothing for the few that make it up when they are asked.
 [[nodiscard]] std::optional<OcfMetadata> findOcfMetadata(const OcfAgent &agent);
 
 /// "not running" for 7 (resource agent API 1.1, 'Return codes'); empty for what OCF does not know.

@@ -23,7 +23,7 @@ struct ControlData
 
     /// In order, and not as a replica: its WAL ends with that.
     [[nodiscard]] bool isShutDownAsPrimary() const { return state == QStringLiteral("shut down"); }
-    /// It has taken writes since it was last started.
+    /// The copy has taken writes since it was last started.
     [[nodiscard]] bool isOfPrimary() const
     {
         return isShutDownAsPrimary() || state == QStringLiteral("in production")

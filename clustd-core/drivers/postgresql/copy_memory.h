@@ -34,7 +34,7 @@ public:
     {
         return m_role == Role::Unknown ? hadCopy() : system == m_system;
     }
-    /// Of the copy of database @p system; empty: it is another one than was noted.
+    /// The history of the copy of database @p system; empty: it is another one than was noted.
     [[nodiscard]] WriteHistory historyOf(const QString &system) const
     {
         return system == m_system ? m_history : WriteHistory();

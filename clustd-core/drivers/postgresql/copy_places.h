@@ -24,7 +24,7 @@ namespace clustd::drivers {
 class CopyPlaces
 {
 public:
-    /// Of the master; one without a path lies in the data directory.
+    /// A tablespace of the master; one without a path lies in the data directory.
     struct Tablespace
     {
         QString path;

@@ -35,7 +35,7 @@ public:
         pid_t pid = 0;
         quint16 port = 0;
         QString socketFolder;
-        bool isUp = false; ///< It takes connections
+        bool isUp = false; ///< The server takes connections
     };
     [[nodiscard]] std::optional<Server> server() const;
     /// The server of that file runs.
@@ -52,7 +52,7 @@ public:
     /// With which its server begins to replay a copy, by its backup_label: the name of a file of
     /// pg_wal; empty: there is none.
     [[nodiscard]] QString firstWalFile() const;
-    /// Of each file of pg_wal, as the first one that is there.
+    /// The size of each file of pg_wal, as the first one that is there.
     [[nodiscard]] quint64 walFileSize() const;
     /// 15; 0: there is none
     [[nodiscard]] int version() const;

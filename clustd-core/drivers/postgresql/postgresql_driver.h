@@ -85,7 +85,7 @@ private:
     {
         WriteHistory history;
         quint64 end = 0;
-        bool isPaused = false; ///< Its replay
+        bool isPaused = false; ///< The replay
     };
 
     [[nodiscard]] const PostgresqlSettings &settings() const
@@ -105,8 +105,8 @@ private:
                 then(said...);
         };
     }
-    /// The same for what works on the process or its data, until the result is called: orders wait
-    /// for that, and an urgent one comes in the place of @p then.
+    /// A continuation for what works on the process or its data, until the result is called: orders
+    /// wait for that, and an urgent one comes in the place of @p then.
     template <typename Then> [[nodiscard]] auto whenDone(Then then)
     {
         m_isActing = true;
@@ -224,7 +224,7 @@ private:
     QStringList m_options; ///< Of its last start, beside those of the file
     QString m_slot; ///< At the master, by slotName() at its last start
     QString m_differenceTold;
-    Instant m_comparedAt{}; ///< Its settings with those of the primary
+    Instant m_comparedAt{}; ///< When the settings were compared with the primary's
     quint64 m_effort = 0; ///< That its processes have made, at the last look
     QFileSystemWatcher m_signal; ///< standby.signal: it goes when the server leaves recovery
     QDateTime m_admittedAt; ///< Time of the pg_hba.conf that was seen last

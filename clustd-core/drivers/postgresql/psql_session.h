@@ -16,7 +16,7 @@
 
 namespace clustd::drivers {
 
-/// As a literal of SQL.
+/// @p text as a literal of SQL.
 [[nodiscard]] inline QString sqlText(const QString &text)
 {
     return u'\'' + QString(text).replace(u'\'', QStringLiteral("''")) + u'\'';

@@ -43,18 +43,19 @@ public:
 
     /// How old what it shows is; nothing: it is no replica, or not known yet.
     [[nodiscard]] std::optional<qint64> lag() const { return m_lag; }
-    /// Of a primary: how far it has written.
+    /// How far a primary has written.
     [[nodiscard]] std::optional<qint64> written() const { return m_written; }
-    /// It lacks more than may be lost: by the last that was known, also when its master is gone.
+    /// The replica lacks more than may be lost: by the last that was known, also when its master is
+    /// gone.
     [[nodiscard]] bool isLate() const { return m_isLate; }
-    /// It shows what was written a while ago, on purpose.
+    /// The replica shows what was written a while ago, on purpose.
     [[nodiscard]] bool isDelayed() const { return m_isDelayed; }
     /// So long it has not got on, though it should.
     [[nodiscard]] Duration silence() const { return clusterNow() - m_receivedAt; }
 
 Q_SIGNALS:
     void lagChanged();
-    /// As Driver::alarmed()
+    /// An alarm of the replica, as in Driver::alarmed().
     void alarmed(const QString &code, const QString &what);
 
 private:

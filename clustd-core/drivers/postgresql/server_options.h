@@ -11,7 +11,7 @@ namespace clustd::drivers {
 /// What a server is started as.
 enum class StartAs {
     Replica, ///< Also of one that is promoted next
-    Primary, ///< It goes on where it was
+    Primary, ///< The server goes on where it was
     Restored ///< A backup that recovers to the moment that a person has named, and then opens
 };
 

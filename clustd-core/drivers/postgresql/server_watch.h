@@ -34,9 +34,9 @@ public:
     void noteRuleRestored();
 
 Q_SIGNALS:
-    /// As Driver::alarmed()
+    /// An alarm of the server, as in Driver::alarmed().
     void alarmed(const QString &code, const QString &what);
-    /// Of a replica, which harms nobody by that.
+    /// A replica is to be restarted, which harms nobody.
     void restartWanted(const QString &why);
 
 private:

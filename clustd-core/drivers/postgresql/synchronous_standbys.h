@@ -31,7 +31,7 @@ public:
     void setTopology(const Topology &topology);
     /// A new mastership: what the others have is not known yet.
     void begin();
-    /// The same one, after a restart of the server.
+    /// Goes on with the same mastership, after a restart of the server.
     void goOn();
     void end();
 
@@ -63,7 +63,8 @@ private:
     bool m_wasInForce = false; ///< Since its start: who changes it now is not us
     quint64 m_count = 0; ///< Of changes to it
     std::optional<quint64> m_wholeFrom; ///< Who has this, has all that was ever confirmed
-    /// As it was said last. Numbers of an earlier object of this kind do not come again.
+    /// The copies as they were told last. Numbers of an earlier object of this kind do not come
+    /// again.
     CopiesSeen m_copies{
         quint64(clusterNow().time_since_epoch() / std::chrono::milliseconds(1)), {}};
     bool m_hasBegun = false;

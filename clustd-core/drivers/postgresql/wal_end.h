@@ -23,7 +23,7 @@ struct WalFile
     [[nodiscard]] static std::optional<WalFile> last(const QString &folder, quint64 size);
     /// "000000020000000000000001"
     [[nodiscard]] QString name() const;
-    /// Of the file of that name; nothing: it is none. @param size of all of them
+    /// Where the WAL file @p name begins, or nothing if it is none. @param size of each such file
     [[nodiscard]] static std::optional<quint64> beginOf(const QString &name, quint64 size);
 
     /// Where the record ends that pg_waldump has described in @p line; nothing: that is none.

@@ -31,7 +31,7 @@ public:
 
     [[nodiscard]] quint64 lastFrom() const { return m_entries.empty() ? 0 : m_entries.back().from; }
 
-    /// Of data that reach up to @p end: without what began there or later.
+    /// The history of data that reach up to @p end: without what began there or later.
     [[nodiscard]] WriteHistory upTo(quint64 end) const;
     /// Whether it goes on from @p older, or is the same.
     [[nodiscard]] bool includes(const WriteHistory &older) const;

@@ -34,7 +34,7 @@ struct Account
 /// setgroups(2). In a process from forkAwaited() the function of the C library would look for the
 /// parent's threads, and so would those that change the user.
 [[nodiscard]] bool takeGroups(const Account &account);
-/// The same for setresgid(2) and setresuid(2).
+/// Takes the account's group and user: setresgid(2) and setresuid(2).
 [[nodiscard]] bool takeUser(const Account &account);
 
 /// @param user its name or number; empty: the user of this process

@@ -79,7 +79,7 @@ public:
     void signalGroup(int signal);
 
     [[nodiscard]] bool isRunning() const { return m_pid > 0; }
-    /// Of the process, its group and its session; 0 before start(), kept after the end.
+    /// The id of the process, its group and its session; 0 before start(), kept after the end.
     [[nodiscard]] pid_t sessionId() const { return m_session; }
 
     /// Read end of the output pipe, non-blocking, -1 if taken already. The caller closes it. It
@@ -103,7 +103,7 @@ private:
     int m_output = -1;
     int m_execErrno = 0;
     Command m_command;
-    QString m_program; ///< Its first word, as it was found
+    QString m_program; ///< The command's first word, as it was found
     QString m_folder;
     QString m_user; ///< Other than ours
     QString (*m_exitMeaning)(int code) = nullptr;

@@ -46,9 +46,9 @@ public:
     /// as someone can write. Null if it could not be started.
     [[nodiscard]] OutputReader *output() const { return m_reader; }
 
-    /// Of the session that the command leads, 0 if it could not be started.
+    /// The id of the session that the command leads, 0 if it could not be started.
     [[nodiscard]] pid_t sessionId() const { return m_child->sessionId(); }
-    /// It has ended before its program was executed, so it has done nothing.
+    /// The command has ended before its program was executed, so it has done nothing.
     [[nodiscard]] bool isStillborn() const { return m_isStillborn; }
     /// -1: it was not executed, was killed, or has not ended yet.
     [[nodiscard]] int exitCode() const { return m_exitCode; }

@@ -29,7 +29,7 @@ public:
 
     /// Makes it where it is missing. False: there is none, and a warning has been logged once.
     [[nodiscard]] bool create();
-    /// Of the live processes in it and below.
+    /// The ids of the live processes in it and below.
     [[nodiscard]] QList<pid_t> members() const;
     /// Whether a live process is in it or below. One that forks on and on may be missed by every
     /// list; this the kernel counts.

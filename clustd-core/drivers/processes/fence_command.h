@@ -9,7 +9,7 @@
 /// What the guard's plan holds of a driver that runs processes. Thread: any.
 namespace clustd::drivers {
 
-/// Its cgroup, where it can have one. False if it does not fit.
+/// Adds the driver's cgroup to the plan, where it can have one. False if it does not fit.
 [[nodiscard]] bool addCgroup(
     guard::FencePlan &plan, const DriverConfig &driver, const ProcessScope &scope);
 

@@ -25,7 +25,7 @@ public:
         DriverProcesses::Reach reach = DriverProcesses::Reach::Descendants;
         bool isExpected
             = false; ///< Something runs as a matter of course: SIGTERM needs no log line
-        bool isAsked = false; ///< It was told to end already: no SIGTERM
+        bool isAsked = false; ///< The process was told to end already: no SIGTERM
     };
 
     /// @param processes outlives the sweep; @param name of the driver, for the log

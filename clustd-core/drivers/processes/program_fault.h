@@ -16,7 +16,7 @@ struct Command;
 /// @param folder where a relative path starts
 [[nodiscard]] QString programFault(const QString &program, const QString &folder);
 
-/// The same of the first program that @p command runs and for which there is a reason; with its
+/// The fault of the first program that @p command runs and for which there is a reason; with its
 /// name.
 [[nodiscard]] QString programFaultIn(const Command &command, const QString &folder);
 

@@ -23,7 +23,7 @@ using FewWords = std::array<QStringView, 8>;
 /// Whether an argument of @p command is one of @p words.
 [[nodiscard]] bool hasArgument(const SimpleCommand &command, const FewWords &words);
 
-/// Of a list of words the one that it is; of a shell text all that it has, also those in `$(...)`
+/// The one command that a list of words is, or all that a shell text has, also those in `$(...)`
 /// and behind words such as `exec` and `nohup`. Builtins of the shell and functions of the text are
 /// left out.
 [[nodiscard]] std::vector<SimpleCommand> simpleCommands(const Command &command);

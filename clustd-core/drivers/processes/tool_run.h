@@ -12,7 +12,7 @@
 
 namespace clustd::drivers {
 
-/// Of what a tool has printed, the line with the reason: what comes after it tells
+/// The line with the reason in what a tool has printed: what comes after it tells
 /// how the tool cleans up. @param otherwise where it has printed nothing
 [[nodiscard]] QString reasonIn(const QStringList &said, const QString &otherwise);
 
@@ -30,7 +30,7 @@ public:
     /// @param what names it in the error; @param input what it reads, empty: nothing
     void start(ChildSpec spec, const QString &what, Duration within, Then then,
         const QByteArray &input = {});
-    /// Its answer, a failure, comes once it is gone.
+    /// The tool's answer, a failure, comes once it is gone.
     void cancel()
     {
         if (m_run)

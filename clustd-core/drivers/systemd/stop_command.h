@@ -12,8 +12,9 @@ namespace clustd::drivers {
 
 /// How a unit can be ended.
 enum class EndsBy {
-    Kill, ///< It has stopped when its processes are dead
-    ItsStop, ///< It has none: a mount, or what only its ExecStop= undoes (nfs-server, wg-quick@)
+    Kill, ///< The unit has stopped when its processes are dead
+    ItsStop, ///< The unit has none: a mount, or what only its ExecStop= undoes (nfs-server,
+             ///< wg-quick@)
     Either ///< Not known before it is up
 };
 

@@ -45,7 +45,7 @@ public:
     /// connection is lost meanwhile, which lost() says.
     void call(const QString &path, const QString &interface, const QString &method,
         const QVariantList &arguments, Duration within, const Then &then = {});
-    /// The same of systemd's manager.
+    /// Calls a method of systemd's manager.
     void callManager(const QString &method, const QVariantList &arguments, Duration within,
         const Then &then = {});
 

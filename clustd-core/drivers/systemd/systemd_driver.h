@@ -71,11 +71,11 @@ private:
         Unknown, ///< Nobody has asked for anything yet, or what was asked for has failed
         Examining, ///< Before its start
         Announcing, ///< The guard is told how to stop it
-        Starting, ///< Its job is under way
-        Probing, ///< It is active; its check has not succeeded yet
+        Starting, ///< The unit's job is under way
+        Probing, ///< The unit is active; its check has not succeeded yet
         Up,
         Restarting, ///< Somebody restarts it by hand
-        Explaining, ///< It did not start, or has ended; the reason is asked for
+        Explaining, ///< The unit did not start, or has ended; the reason is asked for
         Ended, ///< That was said; somebody may start it by hand
         Stopping,
         Down
@@ -146,13 +146,13 @@ private:
     UnitState m_last; ///< That of the file, when it was last looked at
     Duration m_killWithin{}; ///< From SIGKILL until the stop has failed
     bool m_isKilling = false;
-    bool m_areLeft = false; ///< It has stopped, and processes of it have not
+    bool m_areLeft = false; ///< The unit has stopped, and processes of it have not
     bool m_isIntruder = false; ///< What is being stopped was started by somebody else
-    bool m_isOfPackage = false; ///< It was stopped while packages were changing
+    bool m_isOfPackage = false; ///< The unit was stopped while packages were changing
     bool m_hadProcesses = false; ///< When it came up: then an empty control group is its end
     qulonglong m_restarts = 0; ///< NRestarts of systemd when it was last seen up
     QList<Instant> m_restartedAt; ///< By systemd, within restarts.within
-    bool m_isWorking = false; ///< Its last check has succeeded, or it has none
+    bool m_isWorking = false; ///< The last check has succeeded, or it has none
     bool m_isLeft = false;
 
     bool m_isLooking = false;

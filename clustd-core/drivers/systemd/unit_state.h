@@ -31,11 +31,11 @@ public:
     }
     [[nodiscard]] const QVariantMap &properties() const { return m_properties; }
 
-    /// It does what it is there for.
+    /// The unit does what it is there for.
     [[nodiscard]] bool isUp() const;
     /// Nothing of it runs, and nothing will before somebody starts it.
     [[nodiscard]] bool isDown() const;
-    /// Its process has ended and systemd is about to start another (Restart=).
+    /// The unit's process has ended and systemd is about to start another (Restart=).
     [[nodiscard]] bool isToBeRestarted() const;
     /// "activating (auto-restart)".
     [[nodiscard]] QString phase() const;
@@ -45,10 +45,10 @@ public:
     [[nodiscard]] QStringList names() const;
     /// The directory of its processes, also before there are any; empty: it can have none.
     [[nodiscard]] QByteArray controlGroup(bool isOfUser) const;
-    /// It is up with or without a process (RemainAfterExit=yes).
+    /// The unit is up with or without a process (RemainAfterExit=yes).
     [[nodiscard]] bool remainsAfterExit() const;
-    /// It was up, and has failed. Where it had no process then, its ExecStop= has failed or was
-    /// killed, and what it had set up may still be there.
+    /// The unit was up, and has failed. Where it had no process then, its ExecStop= has failed or
+    /// was killed, and what it had set up may still be there.
     [[nodiscard]] bool hasFailedToStop() const;
     /// How long its own file lets it take ("TimeoutStartUSec"), kEndless at most; nothing: not
     /// told.

@@ -31,7 +31,7 @@ using Packet = std::vector<std::byte>;
 /// Somebody says that @p address is at @p mac.
 struct Claim
 {
-    IpPrefix address; ///< Its length means nothing
+    IpPrefix address; ///< The prefix length means nothing
     MacAddress mac{};
 };
 

@@ -23,7 +23,7 @@ public:
 
     /// Why nobody can be served over it: it is missing, down or without a cable.
     [[nodiscard]] QString trouble();
-    /// As trouble() found it.
+    /// The interface as trouble() found it.
     [[nodiscard]] const NetworkInterface &found() const { return m_found; }
 
     /// What it does not have as add() has left it, for people: "10.0.0.100/24", or where it has all

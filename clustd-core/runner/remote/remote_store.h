@@ -43,7 +43,7 @@ private:
     storage::StateOwner m_owner;
 };
 
-/// The same for the journal's lines.
+/// The journal's lines, written by the runner.
 class RemoteSink final : public storage::LineSink
 {
 public:

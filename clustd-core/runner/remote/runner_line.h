@@ -47,7 +47,7 @@ Q_SIGNALS:
     void lost();
 
 private:
-    /// It reads a file; a lease bears more than that.
+    /// The runner reads a file; a lease bears more than that.
     static constexpr int kAnswerWithinMs = 2000;
 
     PacketSocket m_socket;
