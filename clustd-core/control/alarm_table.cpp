@@ -25,8 +25,8 @@ const QList<AlarmText> &alarmTable()
             u"as the text says; clustd looks again within 10 s. If the text is wrong, `clustd "
             u"driver test NAME start` shows it"_s},
         {u"replica-not-whole"_s,
-            u"the copy of the data on this machine is being rewound or fetched anew; it does not "
-            u"become master until that is done"_s,
+            u"the copy of the data on this machine is being rewound or fetched anew, or is another "
+            u"database; it does not become master until that is over"_s,
             u"wait; if it does not end, as the text says"_s},
         {u"replica-not-streaming"_s,
             u"the replica on this machine has received nothing from the master's database for "
@@ -124,6 +124,12 @@ const QList<AlarmText> &alarmTable()
             u"`clustd check`, correct the file, `clustd reload`"_s},
         {u"restart-required"_s, u"keys were changed that only a restart applies"_s,
             u"restart clustd there, on one machine after the other, the master last"_s},
+        {u"reload-waits"_s,
+            u"a reload has brought a database, another `data_dir` or another `run_on`, which wait "
+            u"for the other machines; the former drivers go on meanwhile"_s,
+            u"copy the file to those named, and reload there"_s},
+        {u"drivers-mismatch"_s, u"a driver's `run_on` differs between machines"_s,
+            u"make the files agree, and reload"_s},
         {u"unknown-preference"_s,
             u"`cluster.prefer` names a machine that this cluster does not have"_s,
             u"correct it in every file, and reload"_s},
@@ -135,8 +141,7 @@ const QList<AlarmText> &alarmTable()
             u"make them alike, and restart clustd where they were changed, the master last"_s},
         {u"unlisted-master"_s,
             u"the master is missing in `machines` here, so a replica on this machine does not "
-            u"follow "
-            u"it"_s,
+            u"follow it"_s,
             u"add it, and reload"_s},
         {u"access-mismatch"_s,
             u"`access.revoked` differs, so a revoked token still works somewhere"_s,

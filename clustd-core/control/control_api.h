@@ -59,6 +59,7 @@ struct DriverRow
     bool isLate = false;
     bool isDelayed = false; ///< Behind on purpose, and so the last to take over
     std::map<QString, QString> alarms = {}; ///< What people are to put right, by code
+    std::map<QString, QString> keys = {}; ///< See drivers::DriverConfig::written
 
     [[nodiscard]] bool isUp() const { return state == u"started" || state == u"promoted"; }
 
@@ -72,7 +73,8 @@ struct DriverRow
             Field("copy", &DriverRow::copy, Shown::IfSet),
             Field("late", &DriverRow::isLate, Shown::Here),
             Field("delayed", &DriverRow::isDelayed, Shown::Here),
-            Field("alarms", &DriverRow::alarms, Shown::Here));
+            Field("alarms", &DriverRow::alarms, Shown::Here),
+            Field("keys", &DriverRow::keys, Shown::ToMachines));
     }
     friend bool operator==(const DriverRow &, const DriverRow &) = default;
 };

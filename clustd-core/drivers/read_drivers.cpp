@@ -141,6 +141,32 @@ void takeAdvice(const Section &section, const yaml::LineMap &lines, DriverConfig
         driver.onFailure = advice.onFailure;
 }
 
+/// The same for all ways to write one value: the order of keys, quotation marks, units of time.
+QString plainText(const YamlNode &node)
+{
+    if (node.kind == YamlNode::Kind::Scalar) {
+        const Result<Duration> span = parseDuration(node.text);
+        return span ? durationText(*span) : node.text;
+    }
+    QStringList parts;
+    for (const YamlNode &child : node.children)
+        parts += child.key + u'=' + plainText(child);
+    if (node.kind == YamlNode::Kind::Map)
+        parts.sort();
+    return u'(' + parts.join(u'\n') + u')';
+}
+
+std::map<QString, QString> writtenKeys(const YamlNode &entry, RunOn runOn)
+{
+    std::map<QString, QString> keys;
+    for (const YamlNode &value : entry.children)
+        keys[value.key] = QString::number(qChecksum(plainText(value).toUtf8()), 16);
+    keys.erase(u"name"_s);
+    keys.erase(u"type"_s);
+    keys[u"run_on"_s] = toText(runOn); // By this the others know what runs here.
+    return keys;
+}
+
 std::optional<DriverConfig> readDriver(
     const YamlNode &element, const QString &path, DriverTypes types, Reading &reading)
 {
@@ -164,6 +190,7 @@ std::optional<DriverConfig> readDriver(
     if (driver.type->isPromotable(driver.own))
         driver.runOn = RunOn::Promotable;
     takeAdvice(section, reading.lines, driver);
+    driver.written = writtenKeys(element, driver.runOn);
     return driver;
 }
 

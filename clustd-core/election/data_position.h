@@ -28,6 +28,7 @@ struct DataRules
     /// must have it too (D3).
     bool isSynchronous = false;
     std::uint64_t maxLag = 0; ///< Else: how much may be lost (D6)
+    std::uint64_t place = 0; ///< D9: differs when they are kept elsewhere than before
 
     friend bool operator==(const DataRules &, const DataRules &) = default;
 };

@@ -135,14 +135,21 @@ enum class HandOverReason {
     Failback,
     SetChange,
     Unguarded, ///< The guard does not answer
-    Storage ///< The state folder takes no writes
+    Storage, ///< The state folder takes no writes
+    NewData ///< D9: other data come in, with an election
 };
 [[nodiscard]] const char *toText(HandOverReason reason);
+/// M5: the mandate ends whether another machine can take over or not.
+[[nodiscard]] constexpr bool needsSuccessor(HandOverReason reason)
+{
+    return reason != HandOverReason::Shutdown && reason != HandOverReason::NewData;
+}
+
 /// M5: what works here is given up only for a machine that can run it. Where it ends here anyway,
 /// any other may try.
 [[nodiscard]] constexpr bool needsAbleSuccessor(HandOverReason reason)
 {
-    return reason != HandOverReason::Shutdown && reason != HandOverReason::Unhealthy;
+    return needsSuccessor(reason) && reason != HandOverReason::Unhealthy;
 }
 
 /// M5: the role is to move. Answered in Effects::answers under the same number.

@@ -22,6 +22,7 @@ struct Situation
     std::uint64_t aloneSince = 0;
     /// The token of the master's mandate, where its service has data; 0: not known yet.
     Term masterToken = {};
+    bool hasRivals = false; ///< D8: machines hold different databases, and a person must decide
 };
 
 /// A machine that could take over at this moment.

@@ -365,7 +365,10 @@ void ElectionEngine::on(const Persisted &event)
 void ElectionEngine::on(const SelfChanged &event)
 {
     SelfChanged fresh = event;
-    if (fresh.data) {
+    if (fresh.data != m_machine.data) { // D9: what was read says nothing of other data.
+        m_freeSince = kNever;
+        m_dataRead.reset();
+    } else if (fresh.data) {
         fresh.service.data = m_machine.service.data;
         fresh.service.origin = m_machine.service.origin;
     }

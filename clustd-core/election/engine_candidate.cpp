@@ -52,8 +52,7 @@ std::string ElectionEngine::standingRefusal() const
             + " voters";
     if (!isLeaseKept())
         return "most voters run an earlier release with a shorter failover_within, and would not "
-               "wait "
-               "for it";
+               "wait for it";
     return firstStartRefusal();
 }
 

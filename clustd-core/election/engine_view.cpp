@@ -153,7 +153,8 @@ Situation ElectionEngine::situation() const
 {
     return {role(), m_mandate ? m_mandate->phase : Phase::None, m_term, m_lastToken,
         m_master ? std::optional(m_master->machine) : std::nullopt, m_gate.isWriting(),
-        m_mandate ? m_mandate->lease.until() : kNever, aloneSince(), masterToken()};
+        m_mandate ? m_mandate->lease.until() : kNever, aloneSince(), masterToken(),
+        !m_master && m_set && m_machine.service.origin != 0 && !rivalsText().empty()};
 }
 
 Term ElectionEngine::masterToken() const

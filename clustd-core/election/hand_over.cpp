@@ -33,9 +33,8 @@ std::string successorRefusal(
         if (needsAbleSuccessor(asked.reason) && !peer->canServe())
             return asked.to->value() + " cannot run the service";
     }
-    // A machine that shuts down goes in any case.
     const Peer *first = peers.firstEligible(reach, now);
-    if (asked.reason != HandOverReason::Shutdown && !first)
+    if (needsSuccessor(asked.reason) && !first)
         return "no other eligible machine is reachable";
     if (needsAbleSuccessor(asked.reason) && !first->canServe())
         return "no other reachable machine can run the service";

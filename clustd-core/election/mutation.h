@@ -53,6 +53,7 @@ enum class Mutation {
     AloneBeforeHeld, ///< D4: the master writes alone before a majority knows
     TouchedCopyForgets, ///< D5
     ReplayedTokenCounts, ///< D1: the token is that of what was replayed, not of what was received
+    DataUnderMandate, ///< D9: a master promotes data that came in after its election
     EmptyCopyWins, ///< D8: nobody looks at what the others have before the first master
     // A register decides, E1-E10
     PatienceFromTakeOver, ///< E3: the others count from the holder's first write, not its last

@@ -54,6 +54,8 @@ const char *toText(HandOverReason reason)
         return "unguarded";
     case HandOverReason::Storage:
         return "storage";
+    case HandOverReason::NewData:
+        return "new-data";
     }
     return "";
 }

@@ -52,6 +52,7 @@ Actions MastershipPolicy::step(const PolicyEvent &event, const Outlook &outlook,
     considerService();
     considerGuardAndStorage();
     considerFailback();
+    considerData();
     if (election::SelfChanged self = this->self(); self != m_told) {
         m_told = self;
         m_actions.self = std::move(self);
@@ -84,6 +85,8 @@ election::SelfChanged MastershipPolicy::self() const
         self.barred = "its state directory is not writable";
     else if (m_settings.isDataLate)
         self.barred = "its data are further behind than max_lag";
+    else if (m_settings.isDataDue)
+        self.barred = "it is changing over to other data";
     return self;
 }
 
@@ -327,6 +330,19 @@ void MastershipPolicy::considerGuardAndStorage()
         handOver(m_isGuardSilent ? HandOverReason::Unguarded : HandOverReason::Storage);
 }
 
+/// D9: a mandate covers the data with which it was won, so others come in while there is none.
+void MastershipPolicy::considerData()
+{
+    if (!m_settings.isDataDue || m_isLeaving)
+        return;
+    m_actions.takesData
+        = !m_outlook->situation.master || mutated(election::Mutation::DataUnderMandate);
+    if (m_actions.takesData || !isLeading() || m_settings.isPaused || m_now < m_askAgainAt)
+        return;
+    m_askAgainAt = m_now + kAskAgainAfter;
+    handOver(HandOverReason::NewData);
+}
+
 // ---- stalls and failback
 
 void MastershipPolicy::on(const Stalled &)
@@ -392,8 +408,8 @@ Instant MastershipPolicy::nextDeadline() const
         next = std::min(next, m_service.wakeAt());
     else if (isWatched && !m_settings.isPaused)
         next = std::min(next, m_restartFrom);
-    if ((m_isGuardSilent || !m_storageTrouble.empty()) && isLeading() && !m_isLeaving
-        && !m_settings.isPaused)
+    if ((m_isGuardSilent || !m_storageTrouble.empty() || m_settings.isDataDue) && isLeading()
+        && !m_isLeaving && !m_settings.isPaused)
         next = std::min(next, m_askAgainAt);
     if (m_settings.failback && m_outlook->situation.phase == Phase::Active)
         next = std::min(next, m_now + kFailbackLook);

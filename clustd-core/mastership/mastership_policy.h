@@ -66,6 +66,7 @@ private:
     void considerGuardAndStorage();
     void considerService();
     void considerFailback();
+    void considerData();
     void restartOrMove();
     void tellServiceAlarms();
     /// Empty: it is over.
@@ -99,7 +100,7 @@ private:
     Instant m_unconfirmedSince = kNever;
     bool m_isLeaving = false;
     std::string m_refusal; ///< Why the role could not be handed over, the last time
-    Instant m_askAgainAt = Instant::min(); ///< For guard and storage
+    Instant m_askAgainAt = Instant::min(); ///< For guard, storage and new data
     std::map<PolicyAlarm, std::string> m_raised;
 
     std::optional<election::SelfChanged> m_told;

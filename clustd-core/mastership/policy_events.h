@@ -76,6 +76,7 @@ struct RoleSettings
         = {}; ///< Nothing: no copy of the service's data is here
 
     bool isDataLate = false; ///< D6: the copy here is further behind than may be lost
+    bool isDataDue = false; ///< D9: the files of all machines name other data than are in force
 
     friend bool operator==(const RoleSettings &, const RoleSettings &) = default;
 };
@@ -144,6 +145,7 @@ struct Actions
     std::optional<election::FenceNow> fence; ///< Tell the election
     std::vector<AlarmChange> alarms;
     bool isUnhealthy = false; ///< Remember that this machine was unhealthy lately
+    bool takesData = false; ///< D9: put the drivers in force that RoleSettings::isDataDue is about
     std::vector<ServiceOrder> orders;
     std::vector<HandOverWanted> handOvers; ///< Ask the election
     Instant wakeAt = kNever; ///< Step with TimePassed no later than this

@@ -103,6 +103,8 @@ void PolicyLoop::carryOut(const Actions &actions)
             codeOf(change.alarm), change.isRaised, QString::fromStdString(change.text));
     if (actions.isUnhealthy)
         Q_EMIT unhealthy();
+    if (actions.takesData)
+        Q_EMIT dataDue();
     for (const ServiceOrder &order : actions.orders) {
         switch (order.kind) {
         case ServiceOrder::Kind::CleanUp:

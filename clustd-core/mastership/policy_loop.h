@@ -44,6 +44,8 @@ Q_SIGNALS:
     void movingRole(clustd::election::HandOverReason reason, const clustd::NodeId &to);
     /// What is told to others has changed.
     void selfChanged();
+    /// See Actions::takesData.
+    void dataDue();
 
 private:
     void onStepped();

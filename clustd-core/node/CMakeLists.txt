@@ -3,6 +3,7 @@ add_library(clustd_node STATIC
     alarms.cpp
     cluster_plan.cpp
     disk_health.cpp
+    driver_rollout.cpp
     etcd_fleet.cpp
     event_log.cpp
     failure_memory.cpp

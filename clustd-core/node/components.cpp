@@ -67,6 +67,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , election(electionOf(*this, setup, std::move(stored)), clock, self.config.timing.heartbeat)
     , policy(policyOf(self, suitability), election, *services, clock)
     , peers(self, mesh, election, alarms)
+    , rollout(self, peers, election, alarms)
     , history(self)
     , change(self.nodeId(), clock)
     , failures(self, settings, history)
@@ -78,7 +79,12 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
           notifications, events.journal(), fleet}
     , explanations(facts)
     , clusterView(facts, explanations)
-    , sender(self, mesh, [this] { return clusterView.ownDetail(); })
+    , sender(self, mesh,
+          [this] {
+              PeerDetail detail = clusterView.ownDetail();
+              detail.hasNewData = rollout.hasNewData();
+              return detail;
+          })
     , topology(self, mesh, peers, election, *services)
     , disk(*store, alarms, self.id(), self.config.timing, clock)
     , pause(self, settings, peers, election, policy, events)

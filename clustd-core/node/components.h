@@ -3,6 +3,7 @@
 #include "link/refusal_reports.h"
 #include "mastership/policy_loop.h"
 #include "node/disk_health.h"
+#include "node/driver_rollout.h"
 #include "node/http_front.h"
 #include "node/replication_topology.h"
 #include "node/requests.h"
@@ -34,6 +35,7 @@ struct Components
     mastership::ElectionLoop election;
     mastership::PolicyLoop policy;
     Peers peers;
+    DriverRollout rollout;
     RoleHistory history;
     RoleChange change;
     FailureMemory failures;

@@ -103,6 +103,7 @@ void Node::tick()
     Components &p = *m_parts;
     p.role.look();
     p.pause.look();
+    rollOut(p.rollout.look());
     p.policy.tell(p.suitability.now());
     p.topology.tell();
     p.disk.look();
@@ -124,8 +125,10 @@ void Node::onStep()
         p.failures.noteLoss();
     p.change.note(situation);
     const bool isOtherMaster = p.history.note(situation);
-    if (isOtherMaster || p.topology.isNews(situation))
+    if (p.topology.note(situation) || isOtherMaster)
         p.topology.tell();
+    if (isOtherMaster && p.rollout.isDataDue())
+        p.policy.tell(mastership::TimePassed{});
     p.role.note(situation);
     if (isOtherMaster || situation.phase != before)
         Q_EMIT changed();
@@ -160,14 +163,18 @@ bool Node::takeFile(const config::Config &fresh, QStringList &lines)
     config::takeKeys(config::KeyRow::Live, c, fresh);
     if (!p.fleet || !p.fleet->renew(fresh.cluster.etcd))
         c.cluster.etcd = before.cluster.etcd;
-    if (fresh.drivers != before.drivers) {
-        if (const Result<void> taken = p.services->reconfigure(fresh.drivers); !taken) {
-            c.drivers = before.drivers;
-            needsRestart = true;
-            lines << u"drivers: %1 (the new ones take effect when the daemon is restarted)"_s.arg(
-                taken.error().what);
-        }
+    c.drivers = before.drivers;
+    p.rollout.want(fresh.drivers);
+    if (const auto due = p.rollout.look(); !due) {
+        if (const QString why = p.rollout.waitText(); !why.isEmpty())
+            lines << u"drivers: "_s + why;
+    } else if (const Result<void> taken = takeDrivers(*due); !taken) {
+        needsRestart = true;
+        lines << u"drivers: %1 (the new ones take effect when the daemon is restarted)"_s.arg(
+            taken.error().what);
     }
+    p.suitability.setDataDue(p.rollout.isDataDue());
+    renewDetail();
     p.notifications.reconfigure(c);
     p.mesh.reconfigure(meshConfig(p.self));
     p.election.feed(wantedMachines(p.self, p.mesh.roster()));
@@ -177,6 +184,27 @@ bool Node::takeFile(const config::Config &fresh, QStringList &lines)
         p.http.serve();
     p.peers.compareAccess();
     return needsRestart;
+}
+
+Result<void> Node::takeDrivers(const std::vector<drivers::DriverConfig> &fresh)
+{
+    Components &p = *m_parts;
+    if (p.rollout.hasNewData())
+        p.topology.forget();
+    Result<void> taken = p.services->reconfigure(fresh);
+    if (taken)
+        p.self.config.drivers = fresh;
+    return taken;
+}
+
+void Node::rollOut(const std::optional<std::vector<drivers::DriverConfig>> &due)
+{
+    Components &p = *m_parts;
+    if (const Result<void> taken = due ? takeDrivers(*due) : Result<void>(); !taken)
+        p.alarms.set(true, u"restart-required"_s, p.self.id(),
+            taken.error().what + u": restart clustd on this machine for the new drivers"_s);
+    if (p.suitability.setDataDue(p.rollout.isDataDue()) || due)
+        p.policy.tell(p.suitability.now());
 }
 
 void Node::takeRenewedFiles(const config::Config &fresh)

@@ -79,6 +79,9 @@ private:
     /// What this machine says of itself has changed: the others are told with the next status.
     void renewDetail();
     [[nodiscard]] bool takeFile(const config::Config &fresh, QStringList &lines);
+    [[nodiscard]] Result<void> takeDrivers(const std::vector<drivers::DriverConfig> &fresh);
+    /// Drivers that have waited come into force.
+    void rollOut(const std::optional<std::vector<drivers::DriverConfig>> &due);
     void tick();
     void notifyPeople();
     void continueLeaving();

@@ -60,7 +60,9 @@ void Node::connectMesh()
     });
     p.mesh.setInvitations([&p](const std::string &name) { return p.joining.isInvited(name); });
     p.mesh.setMembership([&p](const NodeId &machine) { return p.peers.counts({machine, {}}); });
-    connect(&p.peers, &Peers::detailHeard, this, [&p](const NodeId &machine) {
+    connect(&p.peers, &Peers::detailHeard, this, [this, &p](const NodeId &machine) {
+        if (!p.fleet) // A fleet says too much for that; the tick does it.
+            rollOut(p.rollout.look());
         // It may have changed since the link began.
         if (const QString &role = p.peers.find(machine)->detail.role; !role.isEmpty())
             p.mesh.noteRole(machine, role);
@@ -243,6 +245,7 @@ void Node::connectServices()
             p.alarms.set(isRaised, code, p.self.id(), what);
         });
     connect(&p.policy, &PolicyLoop::selfChanged, this, tell);
+    connect(&p.policy, &PolicyLoop::dataDue, this, [this, &p] { rollOut(p.rollout.take()); });
     connect(&p.policy, &PolicyLoop::unhealthy, this, [&p] { p.failures.noteUnhealthy(); });
     connect(&p.policy, &PolicyLoop::movingRole, this,
         [&p](election::HandOverReason reason, const NodeId &to) {

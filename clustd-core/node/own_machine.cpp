@@ -6,11 +6,22 @@
 
 namespace clustd::node {
 
-const drivers::DriverConfig *OwnMachine::dataDriver() const
+const drivers::DriverConfig *dataDriverOf(const std::vector<drivers::DriverConfig> &drivers)
 {
-    const auto found = std::find_if(config.drivers.begin(), config.drivers.end(),
+    const auto found = std::find_if(drivers.begin(), drivers.end(),
         [](const drivers::DriverConfig &one) { return one.type->data(one.own).has_value(); });
-    return found == config.drivers.end() ? nullptr : &*found;
+    return found == drivers.end() ? nullptr : &*found;
+}
+
+/// Where a type knows no folder of its data, the name has to do.
+std::uint64_t dataPlaceOf(const drivers::DriverConfig &driver)
+{
+    QString place = driver.name;
+    for (const drivers::ExclusiveResource &one : driver.type->owned(driver.own)) {
+        if (one.kind == drivers::ExclusiveResource::Kind::Path)
+            place = one.name;
+    }
+    return qHash(driver.type->name() + place);
 }
 
 } // namespace clustd::node

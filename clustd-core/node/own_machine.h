@@ -8,6 +8,12 @@
 
 namespace clustd::node {
 
+/// The driver whose service replicates its data itself; null: there is none.
+[[nodiscard]] const drivers::DriverConfig *dataDriverOf(
+    const std::vector<drivers::DriverConfig> &drivers);
+/// See election::DataRules::place.
+[[nodiscard]] std::uint64_t dataPlaceOf(const drivers::DriverConfig &driver);
+
 /// What all parts know of their own machine. Owner: Node, which alone changes it.
 struct OwnMachine
 {
@@ -27,8 +33,10 @@ struct OwnMachine
     {
         return config.cluster.role == election::MachineRole::Witness;
     }
-    /// The driver whose service replicates its data itself; null: there is none.
-    [[nodiscard]] const drivers::DriverConfig *dataDriver() const;
+    [[nodiscard]] const drivers::DriverConfig *dataDriver() const
+    {
+        return dataDriverOf(config.drivers);
+    }
 };
 
 } // namespace clustd::node

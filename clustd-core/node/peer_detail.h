@@ -30,6 +30,7 @@ struct PeerDetail
     std::vector<control::AlarmRow> alarms;
     bool isLeaving = false; ///< On purpose: nobody need miss it
     bool usesOldKey = false;
+    bool hasNewData = false; ///< D9: its file names data that have not been elected with yet
     QByteArray accessHash; ///< First 8 bytes of SHA-256 over the sorted revoked list
     storage::Pause pause;
     notify::Readiness notify = notify::Readiness::None;
@@ -47,7 +48,8 @@ struct PeerDetail
             Field("version", &PeerDetail::version), Field("uptime_s", &PeerDetail::uptimeSeconds),
             Field("drivers", &PeerDetail::drivers), Field("alarms", &PeerDetail::alarms),
             Field("leaving", &PeerDetail::isLeaving, Shown::IfSet),
-            Field("old_key", &PeerDetail::usesOldKey));
+            Field("old_key", &PeerDetail::usesOldKey),
+            Field("new_data", &PeerDetail::hasNewData, Shown::IfSet));
     }
 };
 

@@ -8,8 +8,16 @@
 
 namespace clustd::node {
 
-bool ReplicationTopology::isNews(const election::Situation &situation) const
+void ReplicationTopology::forget()
 {
+    m_told = {};
+    m_hasSeenRivals = false;
+    m_services.tell(m_told);
+}
+
+bool ReplicationTopology::note(const election::Situation &situation)
+{
+    m_hasSeenRivals = m_hasSeenRivals || situation.hasRivals;
     const bool isTokenNews
         = situation.masterToken != Term{} && situation.masterToken != m_told.token;
     return isTokenNews || situation.aloneSince != m_told.aloneSince;
@@ -35,10 +43,18 @@ void ReplicationTopology::tell()
     const election::Situation situation = m_election.situation();
     topology.token = situation.masterToken;
     topology.aloneSince = situation.aloneSince;
+    topology.isChosen = m_hasSeenRivals;
+    bool hasData = master == m_self.nodeId() || topology.token != Term{};
     if (const HeardPeer *known = m_peers.find(master)) {
-        for (const control::DriverRow &driver : known->detail.drivers)
+        for (const control::DriverRow &driver : known->detail.drivers) {
             topology.written = std::max(topology.written, driver.writtenBytes.value_or(0));
+            hasData = hasData || driver.name == m_self.dataDriver()->name;
+        }
+        // D9: it still leads the former data.
+        hasData = hasData && !(known->detail.hasNewData && m_told.master.isEmpty());
     }
+    if (!hasData)
+        return;
     const election::WantedMembers members = wantedMachines(m_self, m_mesh.roster()).wanted;
     if (!members)
         return;

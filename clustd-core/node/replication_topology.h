@@ -21,7 +21,9 @@ public:
     }
 
     /// With each step of the election. True: tell() has news.
-    [[nodiscard]] bool isNews(const election::Situation &situation) const;
+    [[nodiscard]] bool note(const election::Situation &situation);
+    /// D9: whoever led the former data is nobody to follow for those that come.
+    void forget();
     /// To be called every second or so, too.
     void tell();
 
@@ -32,6 +34,7 @@ private:
     const mastership::ElectionLoop &m_election;
     mastership::Services &m_services;
     drivers::Topology m_told;
+    bool m_hasSeenRivals = false;
 };
 
 } // namespace clustd::node

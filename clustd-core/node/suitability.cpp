@@ -13,11 +13,12 @@ mastership::RoleSettings Suitability::now() const
     const QDateTime now = QDateTime::currentDateTimeUtc();
     mastership::RoleSettings result{said.maintenance.holds(now), priority(),
         m_self.config.cluster.failback, said.failures.isLate(now), said.pause.holds(now)};
+    result.isDataDue = m_isDataDue;
     const drivers::DriverConfig *driver = m_self.isWitness() ? nullptr : m_self.dataDriver();
     if (driver == nullptr)
         return result;
     const auto data = driver->type->data(driver->own);
-    result.data = election::DataRules{data->isSynchronous, data->maxLag};
+    result.data = election::DataRules{data->isSynchronous, data->maxLag, dataPlaceOf(*driver)};
     const std::vector<control::DriverRow> drivers = m_services.drivers();
     result.isDataLate = !data->isSynchronous && m_self.clock.now() >= m_lossAcceptedUntil
         && std::any_of(drivers.begin(), drivers.end(),
@@ -36,6 +37,11 @@ std::int64_t Suitability::priority() const
 bool Suitability::setLast(bool comesLast)
 {
     return std::exchange(m_comesLast, comesLast) != comesLast;
+}
+
+bool Suitability::setDataDue(bool isDue)
+{
+    return std::exchange(m_isDataDue, isDue) != isDue;
 }
 
 } // namespace clustd::node

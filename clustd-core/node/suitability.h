@@ -26,6 +26,8 @@ public:
     [[nodiscard]] std::int64_t priority() const;
     /// Whatever the file says of it (`cluster.avoid`). True: that is news.
     bool setLast(bool comesLast);
+    /// D9. True: that is news.
+    bool setDataDue(bool isDue);
     /// D6, by a person's word.
     void acceptLoss(Instant until) { m_lossAcceptedUntil = until; }
 
@@ -34,6 +36,7 @@ private:
     const KeptSettings &m_settings;
     const mastership::Services &m_services;
     bool m_comesLast = false;
+    bool m_isDataDue = false;
     Instant m_lossAcceptedUntil = Instant::min();
 };
 

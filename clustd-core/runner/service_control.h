@@ -47,6 +47,8 @@ public:
     [[nodiscard]] std::vector<control::DriverRow> drivers() const override { return m_rows; }
     [[nodiscard]] bool isActive() const override { return m_token.has_value(); }
 
+    [[nodiscard]] const drivers::ProcessScope &scope() const { return m_scope; }
+
 private:
     void givePlan(Term token, const guard::FencePlan &plan);
     void start(const drivers::Activation &activation);

@@ -178,8 +178,7 @@ void ServicesHost::take(const drivers::Topology &said)
         qCCritical(lcDaemon, "the daemon names machines that cannot be -> it is ignored");
         return;
     }
-    const QString stranger
-        = known->master == said.master ? QString() : said.master;
+    const QString stranger = known->master == said.master ? QString() : said.master;
     const QString what = stranger.isEmpty()
         ? QString()
         : u"%1 is master, but cluster.machines does not list it here, so its data are not copied "
@@ -205,6 +204,8 @@ void ServicesHost::take(const TakeDrivers &)
     const auto drivers = m_latestDrivers();
     const Result<void> taken = drivers ? m_services.reconfigure(*drivers)
                                        : fail(ErrorCode::Config, {}, u"there is none"_s);
+    if (taken)
+        Q_EMIT driversTaken();
     m_line.say(DriversTaken{taken ? QString() : taken.error().what});
 }
 

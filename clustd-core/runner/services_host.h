@@ -53,6 +53,10 @@ public:
     /// The exit was announced, with this code.
     [[nodiscard]] std::optional<int> leaving() const { return m_leaving; }
 
+Q_SIGNALS:
+    /// Those of the latest configuration are in force.
+    void driversTaken();
+
 private:
     void listenToServices();
     void tellWhatIsKnown();

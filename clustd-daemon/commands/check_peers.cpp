@@ -28,7 +28,10 @@ constexpr auto kAnswerWithin = 5s;
 const QStringList kAlarms{u"voter-set-mismatch"_s, u"timing-mismatch"_s, u"id-mismatch"_s,
     u"duplicate-entry"_s, u"role-mismatch"_s, u"own-id"_s, u"duplicate-id"_s, u"wrong-cluster"_s,
     u"unknown-key"_s, u"version"_s, u"old-secret"_s, u"access-mismatch"_s, u"restart-required"_s,
-    u"config-invalid"_s};
+    u"config-invalid"_s, u"reload-waits"_s, u"drivers-mismatch"_s};
+
+/// Keys of drivers that name something of their own machine.
+const QStringList kKeysOfMachine{u"interface"_s, u"target"_s};
 
 /// One machine of the file.
 struct Listed
@@ -130,6 +133,33 @@ private:
         for (const drivers::DriverConfig &driver : m_file.drivers)
             here += u"%1 (%2)"_s.arg(driver.name, driver.type->name());
         compare(u"drivers"_s, listText(there), listText(here));
+        for (const drivers::DriverConfig &driver : m_file.drivers) {
+            for (const control::DriverRow &row : own.drivers) {
+                // An older release tells no keys.
+                if (row.name == driver.name && row.type == driver.type->name() && !row.keys.empty())
+                    compareKeys(driver, row.keys);
+            }
+        }
+    }
+
+    void compareKeys(const drivers::DriverConfig &driver, std::map<QString, QString> there)
+    {
+        std::map<QString, QString> here = driver.written;
+        std::set<QString> keys;
+        for (const auto *side : {&here, &there}) {
+            for (const auto &[key, value] : *side)
+                keys.insert(key);
+        }
+        for (const QString &key : keys) {
+            const QString path = u"drivers.%1.%2"_s.arg(driver.name, key);
+            if (key == u"run_on")
+                compare(path, there[key], here[key]);
+            else if (there[key] != here[key] && !kKeysOfMachine.contains(key))
+                m_found.push_back({path, there[key].isEmpty() ? u"not set"_s : u"one value"_s,
+                    here[key].isEmpty()        ? u"not set"_s
+                        : there[key].isEmpty() ? u"set"_s
+                                               : u"another one"_s});
+        }
     }
 
     void compareMachines()

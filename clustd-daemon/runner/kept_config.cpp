@@ -24,6 +24,7 @@ struct Content
     QString file;
     QByteArray begunWith; ///< YAML
     QByteArray latest; ///< YAML
+    QByteArray running; ///< YAML whose drivers are in force
     QList<QByteArray> secrets; ///< Of the latest; the present one first
     QByteArray httpToken; ///< The same
     QList<QByteArray> etcd; ///< Authority, certificate, key, password; the same
@@ -33,13 +34,13 @@ struct Content
     {
         return out << content.file << content.begunWith << content.latest << content.secrets
                    << content.httpToken << content.etcd << content.host.id << content.host.name
-                   << content.host.addresses;
+                   << content.host.addresses << content.running;
     }
     friend QDataStream &operator>>(QDataStream &in, Content &content)
     {
         return in >> content.file >> content.begunWith >> content.latest >> content.secrets
             >> content.httpToken >> content.etcd >> content.host.id >> content.host.name
-            >> content.host.addresses;
+            >> content.host.addresses >> content.running;
     }
 };
 
@@ -99,8 +100,8 @@ Content gather(const config::Loaded &loaded, const QByteArray &begunWith)
     const config::Cluster &cluster = loaded.config->cluster;
     QList<QByteArray> secrets{cluster.secret};
     secrets.append({cluster.previousSecrets.begin(), cluster.previousSecrets.end()});
-    return {loaded.config->file, begunWith, loaded.yaml, secrets, loaded.config->http.token,
-        filesOf(cluster.etcd), loaded.host};
+    return {loaded.config->file, begunWith, loaded.yaml, loaded.yaml, secrets,
+        loaded.config->http.token, filesOf(cluster.etcd), loaded.host};
 }
 
 config::Loaded readFor(const config::Host &host, const QByteArray &yaml, const QString &file)
@@ -129,6 +130,8 @@ config::Config configInForce(const Content &content)
     takeKeys(config::KeyRow::AtStart, result, begun);
     if (isOtherEtcd)
         result.cluster.etcd = begun.cluster.etcd;
+    if (content.running != content.latest)
+        result.drivers = readFor(content.host, content.running, content.file).asFarAsRead.drivers;
     // A secret_file may be gone by now.
     result.cluster.secret = content.secrets.value(0);
     const QList<QByteArray> previous = content.secrets.mid(1);
@@ -167,7 +170,17 @@ void KeptConfig::reread(const config::Loaded &loaded) const
         && !isSameEtcd(
             readFor(before->host, before->begunWith, before->file).asFarAsRead, *loaded.config))
         now.etcd = before->etcd;
+    if (before)
+        now.running = before->running;
     write(m_file, now);
+}
+
+void KeptConfig::noteDriversTaken() const
+{
+    if (std::optional<Content> content = read(m_file)) {
+        content->running = content->latest;
+        write(m_file, *content);
+    }
 }
 
 Result<bool> KeptConfig::rereadFiles() const

@@ -23,6 +23,8 @@ public:
     void begin(const config::Loaded &loaded) const;
     /// The daemon has read its file again.
     void reread(const config::Loaded &loaded) const;
+    /// The drivers of latest() are in force from now on. They may have waited for other machines.
+    void noteDriversTaken() const;
 
     /// Certificates, passwords and tokens were renewed in their place. False: they are as before.
     /// Errors: Config; then nothing has changed.

@@ -142,8 +142,11 @@ void runChaos(SimCluster &cluster)
         faults.provoke(machine, notice);
     };
     cluster.onSetIssued = [&faults](std::size_t) { faults.provokeSetChange(); };
-    for (std::size_t i = 0; i < cluster.size(); ++i)
+    for (std::size_t i = 0; i < cluster.size(); ++i) {
         cluster.after(random.upTo(within), [&cluster, i] { cluster.machine(i).powerOn(); });
+        if (const std::optional<int> from = cluster.machine(i).plan().dataFrom)
+            cluster.after(within * *from, [&cluster, i] { cluster.machine(i).addData(); });
+    }
     if (random.chance(1, 2))
         cluster.runFor(within * 2);
     const TrueTime end = cluster.now() + within * 20;

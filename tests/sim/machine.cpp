@@ -25,8 +25,9 @@ Machine::Machine(SimCluster &cluster, std::size_t index, const MachinePlan &plan
     , m_timing(plan.timing)
 {
     m_settings.priority = plan.priority;
-    if (cluster.plan().family == Family::Data && plan.role == election::MachineRole::Voter)
-        m_settings.data = election::DataRules{true, 0};
+    if (cluster.plan().family == Family::Data && plan.role == election::MachineRole::Voter
+        && !plan.dataFrom)
+        takeData();
 }
 
 std::string Machine::describe() const
@@ -119,6 +120,8 @@ void Machine::startDaemon(bool goesOn)
     Random &random = m_cluster.random();
     ++m_process;
     if (!goesOn) {
+        if (m_hasDataInFile)
+            takeData();
         m_node = {m_plan.id, Incarnation((random.next() >> 1U) | 1U)};
         m_memory.reset();
         m_twin.reset();
@@ -159,7 +162,7 @@ void Machine::startDaemon(bool goesOn)
         m_leftToRenew = m_deadline - m_timing.fence / 2 - localNow();
         callDaemon(random.upTo(kPipeMax), [this] {
             findService();
-            if (m_service && m_cluster.data())
+            if (m_service && keepsData())
                 step(m_replication);
         });
         return;
@@ -501,6 +504,8 @@ void Machine::carryOut(election::Effects &effects)
         order(command);
     if (effects.isDataWanted)
         readData();
+    if (m_settings.isDataDue && !m_daemon->situation().master)
+        tellPolicy(mastership::TimePassed{});
     if (m_cluster.data())
         m_cluster.data()->allow(m_index, m_daemon->situation().aloneSince);
     for (const election::Answer &answer : effects.answers) {

@@ -63,6 +63,8 @@ public:
     /// Its file says so from now on; it counts after the next start.
     void setTiming(const election::Timing &timing) { m_timingOfFile = timing; }
     void setMaintenance(bool isOn);
+    /// D9: its file has the database from now on, and is reloaded.
+    void addData();
     /// One that runs and no longer can is found out in a moment.
     void setFitness(Fitness fitness);
     /// What its examination says, right or wrong.
@@ -113,6 +115,7 @@ public:
     [[nodiscard]] const std::optional<election::DurableState> &file() const { return m_file; }
     [[nodiscard]] const MachineFile &configuration() const { return m_configuration; }
     [[nodiscard]] bool isInMaintenance() const { return m_settings.maintenance; }
+    [[nodiscard]] bool keepsData() const { return m_settings.data.has_value(); }
     [[nodiscard]] bool isAble() const { return m_fitness == Fitness::Works; }
     /// What the others know of its service.
     [[nodiscard]] const election::ServiceRecord &serviceRecord() const
@@ -163,6 +166,7 @@ private:
     void restartService();
     void restartHelper();
     void readData();
+    void takeData();
     election::ReplicationSeen m_replication; ///< D4: as the service said it last
     void endStart(Term token, bool isRestart);
     void dieSoonIfUnfit();
@@ -204,6 +208,7 @@ private:
     election::Timing m_timing; ///< In force
     mastership::RoleSettings m_settings;
     Fitness m_fitness = Fitness::Works;
+    bool m_hasDataInFile = false;
     bool m_isHelperAble = true;
     unsigned m_timesUnhealthy = 0;
     bool m_isPaused = false;

@@ -148,7 +148,7 @@ void Machine::order(const election::ServiceCommand &command)
         callDaemon(m_service ? span : random.upTo(1ms), [this, action, token, isInOrder] {
             if (action != m_serviceAction)
                 return;
-            if (isInOrder && isServing() && m_cluster.data())
+            if (isInOrder && isServing() && keepsData())
                 m_cluster.data()->shutDown(m_index);
             endService();
             m_cluster.judge().unleased(m_index);
@@ -175,7 +175,7 @@ void Machine::startService(Term token)
     m_cluster.say(m_index, "drivers are told to start, token " + std::to_string(token.value()));
     m_service = token;
     m_cluster.judge().activated(m_index, token, m_cluster.now());
-    if (m_cluster.data())
+    if (keepsData())
         m_cluster.data()->promote(m_index, token);
     const std::uint64_t action = ++m_serviceAction;
     callDaemon(m_cluster.random().upTo(m_cluster.plan().serviceStartMax), [this, action, token] {

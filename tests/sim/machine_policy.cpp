@@ -52,6 +52,12 @@ void Machine::carryOut(const mastership::Actions &actions)
         m_cluster.say(m_index, (change.isRaised ? "alarm: " : "alarm cleared ") + change.text);
     if (actions.isUnhealthy)
         noteUnhealthy();
+    if (actions.takesData && !keepsData()) {
+        takeData();
+        if (m_service)
+            m_cluster.data()->promote(m_index, *m_service);
+        tellPolicy(m_settings);
+    }
     for (const mastership::ServiceOrder &order : actions.orders) {
         switch (order.kind) {
         case mastership::ServiceOrder::Kind::CleanUp:
@@ -125,6 +131,32 @@ void Machine::prefer(std::int64_t priority, std::optional<Duration> failback)
 }
 
 // ---- the service
+
+void Machine::addData()
+{
+    m_hasDataInFile = true;
+    m_cluster.say(m_index, "its file has the database");
+    for (std::size_t other = 0; other < m_cluster.size(); ++other) {
+        const Machine &machine = m_cluster.machine(other);
+        if (machine.plan().dataFrom && !machine.m_hasDataInFile)
+            return;
+    }
+    // Each hears of the last one at another moment.
+    for (std::size_t other = 0; other < m_cluster.size(); ++other) {
+        Machine &machine = m_cluster.machine(other);
+        m_cluster.after(m_cluster.random().upTo(m_timing.heartbeat), [&machine] {
+            machine.m_settings.isDataDue = machine.m_hasDataInFile && !machine.keepsData();
+            if (machine.m_daemon)
+                machine.callDaemon(0ns, [&machine] { machine.tellPolicy(machine.m_settings); });
+        });
+    }
+}
+
+void Machine::takeData()
+{
+    m_settings.data = election::DataRules{true, 0};
+    m_settings.isDataDue = false;
+}
 
 /// D2: what the copy holds is found out a little later than it is asked for.
 void Machine::readData()

@@ -114,6 +114,8 @@ constexpr std::array kMutations = {
         Family::Data, 18},
     MutationCase{Mutation::EmptyCopyWins, "empty-copy-wins",
         "before the first master nobody looks at what the others have (D8)", 6, Family::Data},
+    MutationCase{Mutation::DataUnderMandate, "data-under-mandate",
+        "a master promotes a database that a reload has brought (D9)", 6, Family::Data},
     MutationCase{Mutation::NoRestartInPlace, "no-restart-in-place",
         "the role moves at the first failure (R1)", 5, Family::Failing},
     MutationCase{Mutation::RestartsNotCounted, "restarts-not-counted",

@@ -93,11 +93,14 @@ void giveData(Plan &plan, Random &random)
     const std::size_t length = 1 + random.below(kLengthMax);
     // A former cluster had a majority for all that it confirmed; nobody knows what others had.
     const Term token{plan.isFirstStart && random.chance(1, 2) ? 1 + random.below(100) : 0};
+    Random late(plan.seed);
     for (std::size_t i = 0; i < plan.machines.size(); ++i) {
         if (plan.machines[i].role != MachineRole::Voter)
             continue;
         FirstData &data = plan.machines[i].data;
         data.length = random.below(kLengthMax);
+        if (plan.seed % 4 == 3 && token == Term{})
+            plan.machines[i].dataFrom = int(late.below(8));
         if (!isUsed || (i != holder && random.chance(1, 2)))
             continue;
         const bool isPart = i != holder && token == Term{};

@@ -5,6 +5,7 @@
 #include "util/random.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -62,6 +63,8 @@ struct MachinePlan
     std::int64_t priority = 100;
     std::int64_t driftPpm = 0;
     FirstData data;
+    /// D9: when its file gets the database, in failover_within; nothing: it has it from the start.
+    std::optional<int> dataFrom = {};
     election::Timing timing; ///< Of its file; not shorter than Plan::timing
 };
 

@@ -116,7 +116,7 @@ bool ReplicatedData::hasCopy(std::size_t machine) const
 bool ReplicatedData::isReached(std::size_t master, std::size_t other) const
 {
     const Machine &copy = m_cluster.machine(other);
-    return other != master && hasCopy(other) && copy.isPowered() && !copy.isFrozen()
+    return other != master && copy.keepsData() && copy.isPowered() && !copy.isFrozen()
         && !copy.isServing() && !m_cluster.network().isCut(master, other)
         && !m_cluster.network().isCut(other, master);
 }
@@ -166,7 +166,8 @@ void ReplicatedData::tick()
 {
     for (std::size_t master = 0; master < m_cluster.size(); ++master) {
         const Machine &machine = m_cluster.machine(master);
-        if (!machine.isServing() || machine.isFrozen() || m_replicas[master].log.empty())
+        if (!machine.isServing() || !machine.keepsData() || machine.isFrozen()
+            || m_replicas[master].log.empty())
             continue;
         Log &log = m_replicas[master].log;
         log.push_back({log.back().token, ++m_count});

@@ -294,6 +294,8 @@ void MachineDrivers::tell(const DriverOrder &order)
         Driver &driver = managed->driver();
         if (pause)
             driver.setPaused(pause->isOn);
+        else if (managed->isLeaving() && std::holds_alternative<ReadData>(order))
+            continue; // D9: those of its successor count.
         else if (const auto *read = std::get_if<ReadData>(&order))
             driver.readData([this, askedAt = read->askedAt](const DataCopy &copy) {
                 say(DataReported{{{copy.token, copy.offset}, copy.isWhole, askedAt, copy.origin}});

@@ -101,6 +101,7 @@ control::DriverRow ManagedDriver::row() const
     control::DriverRow row{name(), m_driver->typeName(),
         toText(isUpPromoted ? Phase::Promoted : m_phase), m_isHealthy, m_detail, m_output};
     row.alarms = m_alarms;
+    row.keys = config().written;
     m_driver->describe(row);
     return row;
 }
@@ -255,6 +256,7 @@ void ManagedDriver::checkNow()
 void ManagedDriver::adjust(const DriverConfig &config)
 {
     m_driver->adjust(config);
+    Q_EMIT changed();
     watchHealth();
     if (m_health && m_phase == Phase::Started && m_isTried && !m_health->isOn())
         m_health->begin(m_orders);

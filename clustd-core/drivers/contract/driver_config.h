@@ -6,8 +6,10 @@
 
 #include <QString>
 
+#include <array>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <vector>
 
 namespace clustd::drivers {
@@ -53,6 +55,13 @@ enum class RunOn {
     Promotable
 };
 
+/// As `run_on` has it; "promotable" for what no key says.
+[[nodiscard]] inline QString toText(RunOn runOn)
+{
+    constexpr std::array kNames{"master", "others", "all", "promotable"};
+    return QString::fromLatin1(kNames.at(static_cast<std::size_t>(runOn)));
+}
+
 /// One entry of `drivers:`: the keys that every type has, and those of its own.
 struct DriverConfig
 {
@@ -66,6 +75,9 @@ struct DriverConfig
     OnFailure onFailure = OnFailure::Handover;
     RestartLimit restarts;
     Settings own; ///< Of its type
+    /// For comparing files: each key of the entry with a checksum of its value, too short to tell
+    /// a password by.
+    std::map<QString, QString> written = {};
 
     friend bool operator==(const DriverConfig &, const DriverConfig &) = default;
 };

@@ -25,11 +25,13 @@ struct Topology
     quint64 aloneSince = 0;
     QByteArray password; ///< By which their servers know each other; letters and digits
     qint64 written = 0; ///< control::DriverRow::writtenBytes of the master, as heard last
+    /// D8: a person has chosen the master's database, knowing of the one on this machine.
+    bool isChosen = false;
 
     /// Without the password, which is known where drivers run.
     [[nodiscard]] auto fields()
     {
-        return std::tie(master, host, token, machines, aloneSince, written);
+        return std::tie(master, host, token, machines, aloneSince, written, isChosen);
     }
     friend bool operator==(const Topology &, const Topology &) = default;
 };

@@ -1,0 +1,178 @@
+#include "node/driver_rollout.h"
+
+#include "node/node_text.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+using drivers::RunOn;
+
+namespace {
+
+const control::DriverRow *rowOf(const PeerDetail &detail, const QString &driver)
+{
+    const auto found = std::find_if(detail.drivers.begin(), detail.drivers.end(),
+        [&driver](const control::DriverRow &row) { return row.name == driver; });
+    return found == detail.drivers.end() ? nullptr : &*found;
+}
+
+} // namespace
+
+DriverRollout::DriverRollout(const OwnMachine &self, const Peers &peers,
+    const mastership::ElectionLoop &election, Alarms &alarms)
+    : m_self(self)
+    , m_peers(peers)
+    , m_election(election)
+    , m_alarms(alarms)
+{
+}
+
+void DriverRollout::want(const Drivers &fresh)
+{
+    m_waiting = fresh == m_self.config.drivers ? std::nullopt : std::optional(fresh);
+    m_hasNewData = bringsData();
+    m_agreedAt = kNever;
+}
+
+std::optional<DriverRollout::Drivers> DriverRollout::look()
+{
+    const std::optional<NodeId> master = m_election.situation().master;
+    const HeardPeer *leader = master ? m_peers.find(*master) : nullptr;
+    compareRunOn();
+    if (!m_waiting) {
+        m_alarms.set(false, u"reload-waits"_s, m_self.id(), {});
+        m_hasNewData = m_hasNewData && !master;
+        return std::nullopt;
+    }
+    if (!bringsData() && inTheWay().isEmpty())
+        return take();
+    if (bringsData()) {
+        // They have come in without this machine, which only follows.
+        if (leader != nullptr && !leader->detail.hasNewData && runsNewData(leader->detail))
+            return take();
+        const bool isAgreed = machinesWithoutData().isEmpty();
+        m_agreedAt = isAgreed ? std::min(m_agreedAt, m_self.clock.now()) : kNever;
+    }
+    m_alarms.set(true, u"reload-waits"_s, m_self.id(), waitText());
+    return std::nullopt;
+}
+
+std::optional<DriverRollout::Drivers> DriverRollout::take()
+{
+    m_agreedAt = kNever;
+    m_alarms.set(false, u"reload-waits"_s, m_self.id(), {});
+    return std::exchange(m_waiting, std::nullopt);
+}
+
+bool DriverRollout::isDataDue() const
+{
+    if (m_agreedAt == kNever)
+        return false;
+    // The master steps down last: whoever has not heard all yet would stand with the former data.
+    const bool isMaster = m_election.situation().phase == election::Phase::Active;
+    return !isMaster || m_self.clock.now() >= m_agreedAt + 3 * m_self.config.timing.heartbeat;
+}
+
+QString DriverRollout::waitText() const
+{
+    if (!m_waiting)
+        return {};
+    if (!bringsData())
+        return inTheWay();
+    const QString driver = dataDriverOf(*m_waiting)->name;
+    const QStringList missing = machinesWithoutData();
+    if (missing.isEmpty())
+        return u"%1 comes in with an election, so that the machine with the data leads%2"_s.arg(
+            driver, m_election.view().isPaused ? u": that waits for 'clustd resume'"_s : QString());
+    return u"%1 waits until all machines have it, so that the one with the data leads: copy the "
+           u"file to %2 and run 'clustd reload' there%3"_s.arg(driver, missing.join(u", "_s),
+               m_self.dataDriver() == nullptr
+                   ? QString()
+                   : u"; if only this machine's copy has moved, restart clustd here"_s);
+}
+
+bool DriverRollout::bringsData() const
+{
+    const drivers::DriverConfig *fresh = m_waiting ? dataDriverOf(*m_waiting) : nullptr;
+    const drivers::DriverConfig *present = m_self.dataDriver();
+    return fresh != nullptr && !m_self.isWitness()
+        && (present == nullptr || dataPlaceOf(*present) != dataPlaceOf(*fresh));
+}
+
+/// As a machine does that was restarted with the file.
+bool DriverRollout::runsNewData(const PeerDetail &detail) const
+{
+    const drivers::DriverConfig &fresh = *dataDriverOf(*m_waiting);
+    const control::DriverRow *row = rowOf(detail, fresh.name);
+    return row != nullptr && (m_self.dataDriver() == nullptr || row->keys == fresh.written);
+}
+
+QStringList DriverRollout::machinesWithoutData() const
+{
+    QStringList missing;
+    for (const mesh::PeerView &peer : m_peers.machines()) {
+        const auto &listed = m_self.config.cluster.machines;
+        const bool isWitness = std::any_of(listed.begin(), listed.end(), [&peer](const auto &one) {
+            return one.uri == peer.uri && one.role == election::MachineRole::Witness;
+        });
+        const HeardPeer *heard = m_peers.isUp(peer.id) ? m_peers.find(peer.id) : nullptr;
+        const bool hasIt = heard != nullptr
+            && (heard->detail.hasNewData || heard->detail.role == u"witness"
+                || runsNewData(heard->detail));
+        if (!isWitness && !hasIt)
+            missing += peer.id == NodeId{} ? peer.uri.toString() : text(peer.id);
+    }
+    return missing;
+}
+
+/// What is for the master alone, by either file, stops elsewhere before it starts here.
+QString DriverRollout::inTheWay() const
+{
+    const std::optional<NodeId> master = m_election.situation().master;
+    const bool isMaster = master == m_self.nodeId();
+    for (const drivers::DriverConfig &fresh : *m_waiting) {
+        const auto &present = m_self.config.drivers;
+        const auto old = std::find_if(present.begin(), present.end(),
+            [&fresh](const drivers::DriverConfig &one) { return one.name == fresh.name; });
+        const bool startsHere = old != present.end()
+            && (isMaster ? old->runOn == RunOn::Others && fresh.runOn == RunOn::Master
+                         : old->runOn == RunOn::Master && fresh.runOn == RunOn::Others);
+        if (!startsHere)
+            continue;
+        for (const auto &[id, heard] : m_peers.all()) {
+            const control::DriverRow *row = rowOf(heard.detail, fresh.name);
+            if (row != nullptr && row->state != u"stopped" && m_peers.isUp(id)
+                && (isMaster || master == id))
+                return u"%1 waits until it has stopped on %2, whose file has another run_on: copy "
+                       u"the file there and run 'clustd reload'"_s.arg(fresh.name, text(id));
+        }
+    }
+    return {};
+}
+
+/// Restarts wait for nobody, so the master says where files have been left like that.
+void DriverRollout::compareRunOn()
+{
+    const QString code = u"drivers-mismatch"_s;
+    QString differs;
+    for (const auto &[id, heard] : m_peers.all()) {
+        for (const drivers::DriverConfig &driver : m_self.config.drivers) {
+            const control::DriverRow *row = rowOf(heard.detail, driver.name);
+            if (row == nullptr || !m_peers.isUp(id))
+                continue;
+            const auto there = row->keys.find(u"run_on"_s);
+            if (there != row->keys.end() && there->second != toText(driver.runOn))
+                differs = u"%1 has run_on: %2 on %3, and %4 on %5, so it may run on more machines "
+                          u"than either file means: copy one file to all, and run 'clustd reload' "
+                          u"on each"_s.arg(driver.name, there->second, text(id),
+                              toText(driver.runOn), m_self.id());
+        }
+    }
+    const bool isMaster = m_election.situation().role == election::Role::Master;
+    m_alarms.set(isMaster && !m_waiting && !differs.isEmpty(), code, m_self.id(), differs);
+}
+
+} // namespace clustd::node

@@ -1,0 +1,60 @@
+#pragma once
+
+#include "mastership/services.h"
+#include "node/alarms.h"
+#include "node/peers.h"
+
+#include <optional>
+#include <vector>
+
+namespace clustd::node {
+
+/// When the drivers of a file that was reloaded come into force. Files are reloaded one machine
+/// after the other, and most changes are this machine's own business. Two kinds wait for the
+/// others:
+///
+/// - other data than before (D9), until all machines have such a file and nobody is master;
+/// - another `run_on`, until the service has stopped where it must not run beside this machine's.
+///
+/// Thread: the cluster thread.
+class DriverRollout
+{
+public:
+    using Drivers = std::vector<drivers::DriverConfig>;
+
+    /// All outlive this.
+    DriverRollout(const OwnMachine &self, const Peers &peers,
+        const mastership::ElectionLoop &election, Alarms &alarms);
+
+    /// The file has @p fresh from now on; those that waited are forgotten.
+    void want(const Drivers &fresh);
+    /// What they wait for, for people; empty: nothing waits.
+    [[nodiscard]] QString waitText() const;
+    /// The drivers that need not wait any more, once. To be called when a machine was heard, and
+    /// every second or so.
+    [[nodiscard]] std::optional<Drivers> look();
+    /// The same, whatever they wait for.
+    [[nodiscard]] std::optional<Drivers> take();
+
+    /// See mastership::RoleSettings::isDataDue.
+    [[nodiscard]] bool isDataDue() const;
+    /// See PeerDetail::hasNewData.
+    [[nodiscard]] bool hasNewData() const { return m_hasNewData; }
+
+private:
+    [[nodiscard]] bool bringsData() const;
+    [[nodiscard]] bool runsNewData(const PeerDetail &detail) const;
+    [[nodiscard]] QStringList machinesWithoutData() const;
+    [[nodiscard]] QString inTheWay() const;
+    void compareRunOn();
+
+    const OwnMachine &m_self;
+    const Peers &m_peers;
+    const mastership::ElectionLoop &m_election;
+    Alarms &m_alarms;
+    std::optional<Drivers> m_waiting;
+    Instant m_agreedAt = kNever; ///< Since when all machines have the new data in their files
+    bool m_hasNewData = false;
+};
+
+} // namespace clustd::node
