@@ -60,7 +60,8 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     : ExecDriver(std::move(config), std::move(scope), parent)
     , m_folder(settings().dataFolder, settings().owner)
     , m_memory(this->scope(), this->config().name)
-    , m_pace(this)
+    , m_inStep(this)
+    , m_action(this)
     , m_signal(this)
     , m_local(this)
     , m_chores(this)
@@ -73,6 +74,7 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
           },
           settings().dataFolder, settings().isSynchronous, this)
     , m_master(this)
+    , m_question(this)
     , m_look(this)
     , m_watch(this->scope(), this->config().name, settings().maxLag, this)
     , m_rule(m_local, m_chores, this->config().name, this)
@@ -81,7 +83,7 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
           [this](const QStringList &argv) { return tool(argv); }, this->scope(),
           this->config().name, this)
 {
-    m_pace.setSingleShot(true);
+    setStep(Step::Down);
     m_look.setSingleShot(true);
     connect(&m_look, &QTimer::timeout, this, &PostgresqlDriver::considerMaster);
     connect(this, &Driver::ended, this, &PostgresqlDriver::onServerEnded);
@@ -162,22 +164,23 @@ bool PostgresqlDriver::isGettingOn()
 void PostgresqlDriver::setStep(Step step)
 {
     m_step = step;
-    ++m_stepNumber;
-    m_pace.stop();
+    m_inStep.forget();
 }
 
 void PostgresqlDriver::pace(std::chrono::milliseconds after, const Next &next)
 {
-    m_pace.disconnect(this);
-    connect(&m_pace, &QTimer::timeout, this, next);
-    m_pace.start(after);
+    m_inStep.limit(after, next);
 }
 
 void PostgresqlDriver::begin(Done done, bool isStop, const Next &next)
 {
     m_look.stop();
+    const auto answer = [this, done = std::move(done)](const Outcome &outcome) {
+        QMetaObject::invokeMethod(
+            this, [done, outcome] { done(outcome); }, Qt::QueuedConnection);
+    };
     // A copy may take hours, a start of the server ends soon.
-    m_order = Order{std::move(done), next, isStop || m_repair.isAtWork()};
+    m_order = Order{answer, next, isStop || m_repair.isAtWork()};
     if (!isBusy())
         takeOrder();
     else if (m_order->isUrgent)
@@ -189,7 +192,7 @@ void PostgresqlDriver::takeOrder()
     if (!m_order || isBusy())
         return;
     const Order order = *std::exchange(m_order, std::nullopt);
-    m_answer = order.done;
+    m_action.begin(order.done);
     order.next();
 }
 
@@ -206,9 +209,8 @@ void PostgresqlDriver::interrupt()
 /// What nobody waits for, and has failed, is as if the server had ended.
 void PostgresqlDriver::finish(const Outcome &outcome)
 {
-    if (const Done done = std::exchange(m_answer, {}))
-        QMetaObject::invokeMethod(
-            this, [done, outcome] { done(outcome); }, Qt::QueuedConnection);
+    if (m_action.isOn())
+        m_action.answer(outcome);
     else if (!outcome.isOk)
         Q_EMIT ended(outcome.why, outcome.output);
 }
@@ -222,9 +224,9 @@ void PostgresqlDriver::fail(const QString &why, const QString &output)
 void PostgresqlDriver::cutShort()
 {
     if (m_order) {
-        m_answer = std::exchange(m_order, std::nullopt)->done;
+        m_action.begin(std::exchange(m_order, std::nullopt)->done);
         finish(Outcome::failed(u"was cut short"_s));
-    } else if (m_answer) {
+    } else if (m_action.isOn()) {
         if (isBusy())
             interrupt();
         fail(u"was cut short"_s);
@@ -259,7 +261,7 @@ void PostgresqlDriver::onServerEnded()
         return;
     closeServer();
     setStep(Step::Down);
-    if (m_answer)
+    if (m_action.isOn())
         finish(Outcome::failed(u"the server has ended"_s, lastWords()));
 }
 
@@ -331,9 +333,14 @@ void PostgresqlDriver::endForeign(Instant until, const Next &then)
         << u"%1: a server that clustd has not started runs in %2 -> shut it down"_s.arg(
                config().name, m_folder.path());
     ::kill(server->pid, SIGINT);
+    awaitForeign(until, then);
+}
+
+void PostgresqlDriver::awaitForeign(Instant until, const Next &then)
+{
     pace(kServerLook, [this, until, then] {
         if (isServedByOther() && clusterNow() < until)
-            m_pace.start(kServerLook);
+            awaitForeign(until, then);
         else
             then();
     });

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "drivers/contract/pending_action.h"
 #include "drivers/exec/exec_driver.h"
 #include "drivers/postgresql/control_data.h"
 #include "drivers/postgresql/copy_memory.h"
@@ -10,6 +11,7 @@
 #include "drivers/postgresql/replica_watch.h"
 #include "drivers/postgresql/server_options.h"
 #include "drivers/postgresql/server_watch.h"
+#include "drivers/postgresql/start_step.h"
 #include "drivers/postgresql/synchronous_standbys.h"
 #include "drivers/postgresql/wal_end.h"
 #include "drivers/processes/tool_run.h"
@@ -98,13 +100,7 @@ private:
     // One thing at a time: postgresql_driver.cpp
     void setStep(Step step);
     /// @return @p then, which does nothing once another step has begun
-    template <typename Then> [[nodiscard]] auto inStep(Then then)
-    {
-        return [this, number = m_stepNumber, then](const auto &...said) {
-            if (number == m_stepNumber)
-                then(said...);
-        };
-    }
+    template <typename Then> [[nodiscard]] auto inStep(Then then) { return m_inStep.whileOn(then); }
     /// A continuation for what works on the process or its data, until the result is called: orders
     /// wait for that, and an urgent one comes in the place of @p then.
     template <typename Then> [[nodiscard]] auto whenDone(Then then)
@@ -128,6 +124,7 @@ private:
     void closeServer();
     [[nodiscard]] Done whenStopped();
     void endForeign(Instant until, const Next &then);
+    void awaitForeign(Instant until, const Next &then);
     [[nodiscard]] bool isServedByOther() const;
     void onProgress(const QStringList &row);
     void admitReplicasAgain();
@@ -138,8 +135,8 @@ private:
     void survey(const QString &database);
     void onSurveyed(const QStringList &lines);
     void findParting();
-    [[nodiscard]] bool isWhereItWas() const;
-    [[nodiscard]] bool mayRest() const;
+    [[nodiscard]] bool isUnknown() const;
+    [[nodiscard]] StartFacts startFacts() const;
     void rest();
     void launch(StartAs as);
     [[nodiscard]] Result<void> writeFiles(StartAs as);
@@ -204,9 +201,8 @@ private:
     Topology m_topology;
 
     Step m_step = Step::Down;
-    quint64 m_stepNumber = 0;
-    QTimer m_pace; ///< Of the step
-    Done m_answer; ///< Of the action that the chain waits for
+    PendingAction m_inStep; ///< Nobody waits for its answer
+    PendingAction m_action; ///< What the chain waits for
     bool m_isActing = false; ///< The process or a tool, on the data
     struct Order
     {
@@ -246,7 +242,7 @@ private:
     QString m_masterSystem;
     bool m_wasRewound = false; ///< In vain, if it must be mended again
     bool m_isRebuildAsked = false;
-    quint64 m_lookCount = 0;
+    PendingAction m_question; ///< To the master; only the last one counts
     QTimer m_look;
     ReplicaWatch m_watch;
     SynchronousStandbys m_rule;

@@ -92,10 +92,9 @@ void PostgresqlDriver::considerMaster()
         lookAgain(kAgain);
         return;
     }
+    m_question.forget();
     m_master.ask(masterQuery(), 5s,
-        inStep([this, isFollowing, look = ++m_lookCount](const Result<QStringList> &lines) {
-            if (look != m_lookCount)
-                return;
+        inStep(m_question.whileOn([this, isFollowing](const Result<QStringList> &lines) {
             const QStringList state = lines ? lines->value(0).split(u'|') : QStringList();
             if (!lines)
                 m_watch.setReason(lines.error().text());
@@ -105,7 +104,7 @@ void PostgresqlDriver::considerMaster()
                 findReason();
             else
                 compareWithMaster(state);
-        }));
+        })));
 }
 
 void PostgresqlDriver::compareWithMaster(const QStringList &master)
@@ -129,6 +128,12 @@ void PostgresqlDriver::compareWithMaster(const QStringList &master)
     }
     if (m_control && m_control->system != m_masterSystem) {
         const bool isUnused = m_surveyed && m_origin == 0;
+        if (m_surveyed && !isUnused && !m_topology.isChosen) { // D8: a person decides.
+            tellTrouble(u"%1 holds a database in use, and not that of %2 -> it is left alone. Save "
+                        u"what you need of it; 'clustd rebuild' here sets it aside and fetches the "
+                        u"master's"_s.arg(m_folder.path(), m_topology.master));
+            return;
+        }
         fetchCopy(u"it holds another database than the master"_s,
             isUnused ? Former::Parted : Former::Other);
         return;

@@ -91,23 +91,48 @@ void PostgresqlDriver::onControlRead(const ControlData &control)
 {
     m_control = control;
     m_walEnd.reset();
-    const bool isKnown = m_memory.isOf(control.system); // Not so after pg_upgrade
-    if (m_folder.isRestored()) {
-        if (m_activation.isOfMaster())
-            launch(StartAs::Restored);
-        else
-            rest();
-    } else if (!isKnown && !m_surveyed && !m_folder.isStandby()) {
-        survey(u"postgres"_s);
-    } else {
+    if (!m_folder.isRestored() && !isUnknown())
         findParting();
-        if (m_activation.isOfMaster() && isWhereItWas())
-            launch(StartAs::Primary);
-        else if (mayRest())
-            rest();
-        else
-            launch(StartAs::Replica);
+    switch (startStep(startFacts())) {
+    case StartStep::Survey:
+        return survey(u"postgres"_s);
+    case StartStep::Rest:
+        return rest();
+    case StartStep::Replica:
+        return launch(StartAs::Replica);
+    case StartStep::Primary:
+        return launch(StartAs::Primary);
+    case StartStep::Recover:
+        return launch(StartAs::Restored);
     }
+}
+
+/// So it is after pg_upgrade, too.
+bool PostgresqlDriver::isUnknown() const
+{
+    return !m_memory.isOf(m_control->system) && !m_surveyed && !m_folder.isStandby();
+}
+
+StartFacts PostgresqlDriver::startFacts() const
+{
+    using Copy = StartFacts::Copy;
+    using Master = StartFacts::Master;
+    const Term written = m_memory.historyOf(m_control->system).last();
+    const bool isUntouched = !m_folder.isStandby() && !m_memory.before();
+    Copy copy = Copy::Replica;
+    if (m_folder.isRestored())
+        copy = Copy::Restored;
+    else if (isUnknown())
+        copy = Copy::Unknown;
+    else if (isUntouched && m_memory.role() == CopyMemory::Role::Primary && written != Term{})
+        copy = written == m_activation.token ? Copy::Resumed : Copy::Primary;
+    else if (isUntouched && m_surveyed)
+        copy = m_origin == 0 ? Copy::Empty : Copy::Used;
+    const bool isElsewhere = !m_topology.master.isEmpty() && m_topology.master != scope().node;
+    const Master master = m_activation.isOfMaster() ? Master::Here
+        : isElsewhere                               ? Master::Elsewhere
+                                                    : Master::Unknown;
+    return {copy, master, m_control->isShutDownAsPrimary(), m_hasServed};
 }
 
 /// Of data that were never clustd's nobody knows anything, and started as a replica they would lose
@@ -174,24 +199,6 @@ void PostgresqlDriver::findParting()
     m_memory.noteBefore({history.upTo(parting > 0 ? parting : m_control->checkpoint).last(),
         parting > 0 ? parting : m_control->checkpoint, false});
     m_memory.setParting(parting);
-}
-
-/// Nobody else has been the primary since, or whoever was has left no trace that counts.
-bool PostgresqlDriver::isWhereItWas() const
-{
-    const WriteHistory history = m_memory.historyOf(m_control->system);
-    const bool isOwn = m_memory.role() == CopyMemory::Role::Primary && history.last() != Term{};
-    const bool isSameMastership = isOwn && history.last() == m_activation.token;
-    return !m_folder.isStandby() && !m_memory.before()
-        && (isSameMastership || ((isOwn || m_surveyed) && m_control->isShutDownAsPrimary()));
-}
-
-/// Only at first: whoever has handed the role over is a replica next.
-bool PostgresqlDriver::mayRest() const
-{
-    const bool isMasterElsewhere
-        = !m_topology.master.isEmpty() && m_topology.master != scope().node;
-    return !m_hasServed && !m_activation.isOfMaster() && !isMasterElsewhere && isWhereItWas();
 }
 
 void PostgresqlDriver::rest()
