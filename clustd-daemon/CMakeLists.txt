@@ -25,6 +25,7 @@ add_library(clustd_daemon STATIC
     demo/service_runs.cpp
     demo/service_probe.cpp
     output.cpp
+    former_state.cpp
     plan_directory.cpp
     process_context.cpp
     process_tree.cpp

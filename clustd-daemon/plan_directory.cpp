@@ -1,6 +1,7 @@
 #include "plan_directory.h"
 
 #include "config/instance.h"
+#include "former_state.h"
 #include "guard/plan_file.h"
 
 #include <QDir>
@@ -31,8 +32,24 @@ QString planDirectory(const config::Config &config)
 {
     const QString runtime = runtimeDirectory();
     return runtime.isEmpty()
-        ? config.stateDir + u"/guard-"_s + bootId()
+        ? planDirectoryIn(config.stateDir)
         : runtime + u"/guard-"_s + QString::fromStdString(config.cluster.id.value());
+}
+
+QString planDirectoryIn(const QString &state)
+{
+    return state + u"/guard-"_s + bootId();
+}
+
+QStringList plansOfUnit()
+{
+    const QString runtime = runtimeDirectory();
+    QStringList directories;
+    if (!runtime.isEmpty()) {
+        for (const QString &name : QDir(runtime).entryList({u"guard-*"_s}, QDir::Dirs))
+            directories += runtime + u'/' + name;
+    }
+    return directories;
 }
 
 QStringList planDirectories(const config::Config &config)
@@ -41,6 +58,8 @@ QStringList planDirectories(const config::Config &config)
     if (id.isEmpty())
         return {};
     QStringList all{planDirectory(config), unitsRuntimeDirectory(config.file) + u"/guard-"_s + id};
+    if (const QString former = formerStateFolder(config); !former.isEmpty())
+        all += planDirectoryIn(former);
     all.removeDuplicates();
     return all;
 }

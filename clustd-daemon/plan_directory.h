@@ -20,6 +20,11 @@ namespace clustd::daemon {
 /// empties, else beside the state under the number of this boot.
 [[nodiscard]] QString planDirectory(const config::Config &config);
 
+/// The same where there is no service manager, for the state folder @p state.
+[[nodiscard]] QString planDirectoryIn(const QString &state);
+/// All in the service manager's runtime folder, under whichever ids.
+[[nodiscard]] QStringList plansOfUnit();
+
 /// Where a command looks for it: there, and where the packaged unit keeps it. None for a
 /// configuration that does not tell its machine.
 [[nodiscard]] QStringList planDirectories(const config::Config &config);

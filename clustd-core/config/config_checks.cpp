@@ -5,6 +5,7 @@
 #include "drivers/contract/driver_type.h"
 #include "drivers/read_drivers.h"
 #include "util/duration_text.h"
+#include "util/trusted_file.h"
 #include "util/words.h"
 #include "yaml/key_report.h"
 
@@ -437,6 +438,7 @@ void checkConfig(const Config &config, const yaml::LineMap &lines, yaml::Finding
 
 drivers::ProcessScope scopeOf(const Config &config)
 {
+    constexpr qsizetype kSaltMax = 64;
     struct stat state = {};
     const bool isThere = ::stat(QFile::encodeName(config.stateDir).constData(), &state) == 0;
     return {.cluster = config.cluster.name,
@@ -446,7 +448,10 @@ drivers::ProcessScope scopeOf(const Config &config)
         .placeId = isThere ? QByteArray::number(qulonglong{state.st_dev}) + ':'
                 + QByteArray::number(qulonglong{state.st_ino})
                            : QByteArray(),
-        .sharesNetwork = isOnLoopback(config.server.remoteAddress)};
+        .sharesNetwork = isOnLoopback(config.server.remoteAddress),
+        .salt = readTrustedFile(
+            config.stateDir + u'/' + QLatin1StringView(drivers::ProcessScope::kSaltName), kSaltMax)
+                    .value_or(QByteArray())};
 }
 
 Duration watchdogTimeout(const election::Timing &timing)

@@ -21,18 +21,6 @@ bool hasFolderOfId(const Config &config)
     return config.stateDir == QFileInfo(config.file).absoluteDir().filePath(usual);
 }
 
-/// Those that may be this machine's.
-QStringList stateFoldersOf(const Config &config)
-{
-    const QDir folder = QFileInfo(config.file).absoluteDir();
-    if (!hasFolderOfId(config))
-        return {config.stateDir};
-    QStringList paths;
-    for (const QString &name : folder.entryList({u"state-*"_s}, QDir::Dirs, QDir::Name))
-        paths += folder.filePath(name);
-    return paths;
-}
-
 /// Id and address that were written there; empty: none.
 QList<QByteArray> keptIn(const QString &folder)
 {
@@ -56,23 +44,27 @@ QString keptName(const Config &config)
         return {};
     const QString present = QString::fromStdString(config.cluster.id.value());
     QStringList names;
-    for (const QString &folder : stateFoldersOf(config)) {
+    for (const QString &folder :
+        hasFolderOfId(config) ? usualStateFolders(config) : QStringList{config.stateDir}) {
         if (const QList<QByteArray> words = keptIn(folder); words.value(1) == address)
             names += QString::fromUtf8(words[0]);
     }
     return names.isEmpty() || names.contains(present) ? QString() : names.first();
 }
 
-QString formerStateFolder(const Config &config)
+QStringList usualStateFolders(const Config &config)
+{
+    const QDir folder = QFileInfo(config.file).absoluteDir();
+    QStringList paths;
+    for (const QString &name : folder.entryList({u"state-*"_s}, QDir::Dirs, QDir::Name))
+        paths += folder.filePath(name);
+    return paths;
+}
+
+bool isStateFolderOf(const Config &config, const QString &folder)
 {
     const QByteArray address = config.server.remoteAddress.toEncoded();
-    if (address.isEmpty() || !hasFolderOfId(config) || QFileInfo::exists(config.stateDir))
-        return {};
-    for (const QString &folder : stateFoldersOf(config)) {
-        if (keptIn(folder).value(1) == address)
-            return folder;
-    }
-    return {};
+    return !address.isEmpty() && keptIn(folder).value(1) == address;
 }
 
 } // namespace clustd::config

@@ -16,8 +16,10 @@ inline constexpr auto kKeptName = "machine"; ///< In the state folder: its id an
 /// or its present one.
 [[nodiscard]] QString keptName(const Config &config);
 
-/// The state folder of this machine, by its address, from when it had another id; empty: it has one
-/// under its present id, or the file names one for all ids.
-[[nodiscard]] QString formerStateFolder(const Config &config);
+/// The folders `state-<id>` beside the file, of whichever machines.
+[[nodiscard]] QStringList usualStateFolders(const Config &config);
+
+/// Whether the machine of @p config, by its address, has kept its state in @p folder.
+[[nodiscard]] bool isStateFolderOf(const Config &config, const QString &folder);
 
 } // namespace clustd::config

@@ -5,7 +5,6 @@
 #include "output.h"
 #include "plan_directory.h"
 
-#include <QDir>
 #include <QFile>
 
 namespace clustd::daemon {
@@ -22,13 +21,8 @@ std::optional<QStringList> planDirectories(const Arguments &arguments)
 {
     if (arguments.isSet(u"plan-directory"_s))
         return QStringList{arguments.value(u"plan-directory"_s)};
-    const QString runtime = runtimeDirectory();
-    if (!runtime.isEmpty()) {
-        QStringList directories;
-        for (const QString &name : QDir(runtime).entryList({u"guard-*"_s}, QDir::Dirs))
-            directories.append(runtime + u'/' + name);
-        return directories;
-    }
+    if (!runtimeDirectory().isEmpty())
+        return plansOfUnit();
     return ownPlanDirectories(arguments);
 }
 

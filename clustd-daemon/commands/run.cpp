@@ -2,8 +2,9 @@
 #include "commands/instance_conflicts.h"
 #include "commands/load_config.h"
 #include "config/config_text.h"
-#include "config/stored_machine_id.h"
 #include "daemon.h"
+#include "drivers/chain/former_run.h"
+#include "former_state.h"
 #include "guard/guard_process.h"
 #include "logging.h"
 #include "output.h"
@@ -21,6 +22,7 @@
 #include <QCoreApplication>
 #include <QDir>
 #include <QFile>
+#include <QRandomGenerator>
 
 #include <thread>
 
@@ -71,6 +73,14 @@ void setUpApplication()
     QCoreApplication::setApplicationVersion(QStringLiteral(CLUSTD_VERSION));
 }
 
+/// Once for a state folder. Where that fails, marks of processes are only easier to guess.
+void makeSalt(const config::Config &config)
+{
+    QFile file(config.stateDir + u'/' + QLatin1StringView(drivers::ProcessScope::kSaltName));
+    if (file.open(QIODevice::WriteOnly | QIODevice::NewOnly, QFile::ReadOwner | QFile::WriteOwner))
+        file.write(QByteArray::number(QRandomGenerator::system()->generate64(), 16));
+}
+
 /// The guard's child.
 int runServices(const Arguments &arguments, Runner::Setup setup)
 {
@@ -79,6 +89,9 @@ int runServices(const Arguments &arguments, Runner::Setup setup)
     if (setup.start.restarts > 0 && !readAgain(setup))
         return static_cast<int>(ExitCode::Failed);
     setLogLevel(setup.config.log.level);
+    makeSalt(setup.config);
+    if (!setup.advise)
+        drivers::takeOverFormerRun(setup.config.drivers, config::scopeOf(setup.config));
 
     Runner runner(std::move(setup));
     if (const Result<void> started = runner.start(); !started)
@@ -148,19 +161,6 @@ config::Loaded loadAtStart(const QString &file, bool isService)
     return loaded;
 }
 
-/// T5: a machine with a new id goes on with the vote, the plans and the journal that it had.
-void takeStateAlong(const config::Config &config)
-{
-    const QString former = config::formerStateFolder(config);
-    if (former.isEmpty())
-        return;
-    const bool isDone = QDir().rename(former, config.stateDir);
-    qCWarning(lcDaemon).noquote()
-        << u"the state of this machine is in %1, under the id that it had "
-           u"-> %2 %3"_s.arg(
-               former, isDone ? u"now in"_s : u"it cannot be moved to"_s, config.stateDir);
-}
-
 ExitCode executeRun(const Arguments &arguments)
 {
     // The plain poll loop: a little faster than glib's, and one library less under what decides.
@@ -186,7 +186,6 @@ ExitCode executeRun(const Arguments &arguments)
     kept.begin(loaded);
     setLogLevel(config->log.level);
     logWarnings(loaded);
-    takeStateAlong(*config);
     if (const auto state = TrustedFolder::open(QFile::encodeName(config->stateDir).toStdString(),
             TrustedFolder::Missing::MadeWithParents);
         !state) {
@@ -195,6 +194,8 @@ ExitCode executeRun(const Arguments &arguments)
                 + toError(state.error(), config->stateDir, ErrorCode::Storage).what,
             u"create it, or set state_dir to a directory that this user can write to"_s});
     }
+    if (!takeFormerState(*config))
+        return ExitCode::Failed;
     removeOldPlans(*config);
 
     guard::GuardOptions options;

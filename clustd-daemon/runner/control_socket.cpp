@@ -1,6 +1,7 @@
 #include "runner/control_socket.h"
 
 #include "drivers/processes/account.h"
+#include "former_state.h"
 #include "guard/guard_process.h"
 #include "guard/process_scan.h"
 #include "link/local_channel.h"
@@ -139,7 +140,7 @@ std::optional<ControlSocket::Running> ControlSocket::find(const config::Config &
     // A user who may not even see the file means the packaged unit's.
     const QString begin = config.file.isEmpty() ? u"control-"_s : nameBegin(config.file);
     const QString ofUnit = unitsRuntimeDirectory(config.file);
-    QStringList folders{runtimeDirectory(), ofUnit, config.stateDir};
+    QStringList folders{runtimeDirectory(), ofUnit, config.stateDir, formerStateFolder(config)};
     if (!config.file.isEmpty()) { // The usual ones, if it does not say where any more
         const QDir beside = QFileInfo(config.file).absoluteDir();
         for (const QString &state : beside.entryList({u"state-*"_s}, QDir::Dirs))

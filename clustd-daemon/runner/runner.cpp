@@ -5,6 +5,7 @@
 #include "commands/load_config.h"
 #include "config/config_loader.h"
 #include "config/stored_machine_id.h"
+#include "drivers/chain/former_run.h"
 #include "drivers/processes/command_environment.h"
 #include "drivers/processes/command_run.h"
 #include "drivers/processes/driver_processes.h"
@@ -161,6 +162,11 @@ Runner::Runner(Setup setup)
     m_leave.setInterval(kLeaveMost);
     connect(&m_leave, &QTimer::timeout, this, &Runner::onNotLeaving);
     connect(&m_line, &runner::DaemonLine::said, this, &Runner::onSaid);
+    connect(&m_host, &runner::ServicesHost::driversTaken, this, [this] {
+        m_setup.kept->noteDriversTaken();
+        m_storage.keepFile(QLatin1StringView(drivers::kRunRecordName),
+            drivers::runRecordOf(configInForce().drivers, m_services.scope()));
+    });
     connect(&m_services, &mastership::Services::said, &m_others, [this](const drivers::News &news) {
         if (drivers::newsOf<mastership::ServiceReport>(news))
             m_others.weigh();
@@ -267,6 +273,8 @@ Result<void> Runner::start()
         return opened;
     }
     m_storage.keepFile(QLatin1StringView(config::kKeptName), config::keptNameText(m_setup.config));
+    m_storage.keepFile(QLatin1StringView(drivers::kRunRecordName),
+        drivers::runRecordOf(m_setup.config.drivers, m_services.scope()));
     m_host.follow(configInForce());
     if (Result<void> alone = openSocket(); !alone) {
         if (m_isFirst)

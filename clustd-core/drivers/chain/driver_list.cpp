@@ -2,6 +2,7 @@
 
 #include "drivers/chain/driver_changes.h"
 #include "drivers/chain/fence_plan_of.h"
+#include "drivers/chain/former_run.h"
 #include "drivers/contract/driver_type.h"
 
 #include <algorithm>
@@ -104,8 +105,11 @@ bool DriverList::change(RunOn place)
         return driver->isLeaving() && placeOf(driver->config()) == place;
     };
     for (const std::unique_ptr<ManagedDriver> &driver : m_all) {
-        if (isGone(driver))
-            driver->retire();
+        if (!isGone(driver))
+            continue;
+        driver->retire();
+        for (const DriverConfig &fresh : added)
+            passOnNotes(driver->config(), fresh, m_scope);
     }
     std::erase_if(m_all, isGone);
     for (std::size_t i = 0; i < added.size(); ++i) {

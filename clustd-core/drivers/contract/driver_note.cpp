@@ -3,6 +3,7 @@
 #include "util/descriptor.h"
 #include "util/log_categories.h"
 
+#include <QDir>
 #include <QFileInfo>
 #include <QSaveFile>
 
@@ -46,6 +47,22 @@ void DriverNote::write(const QByteArray &text) const
 void DriverNote::remove() const
 {
     QFile::remove(m_path);
+}
+
+void DriverNote::moveAll(const ProcessScope &scope, const QString &from, const QString &to)
+{
+    if (scope.place.isEmpty())
+        return;
+    // The state folder has other files too, and a driver may be called as they begin.
+    static const QStringList others{u"json"_s, u"jsonl"_s, u"foreign"_s};
+    QDir folder(scope.place);
+    for (const QString &name : folder.entryList({from + u".*"_s}, QDir::Files)) {
+        const QString what = name.mid(from.size() + 1);
+        if (what.contains(u'.') || others.contains(what))
+            continue;
+        folder.remove(to + u'.' + what);
+        folder.rename(name, to + u'.' + what);
+    }
 }
 
 } // namespace clustd::drivers

@@ -23,6 +23,9 @@ public:
     void write(const QByteArray &text = {}) const;
     void remove() const;
 
+    /// The driver @p from is called @p to from now on.
+    static void moveAll(const ProcessScope &scope, const QString &from, const QString &to);
+
 private:
     QString m_path;
 };

@@ -24,7 +24,8 @@ QByteArray machine(const ProcessScope &scope, const QByteArray &place)
 
 QByteArray ProcessScope::mark(const QString &driver) const
 {
-    return cluster.toUtf8() + '/' + machine(*this, place.toUtf8()) + '/' + driver.toUtf8() + '/';
+    return cluster.toUtf8() + '/' + machine(*this, place.toUtf8() + salt) + '/' + driver.toUtf8()
+        + '/';
 }
 
 QByteArray ProcessScope::cgroupName(const QString &driver) const

@@ -11,6 +11,7 @@ struct ProcessScope
 {
     /// What the names of all cgroups of drivers begin with.
     static constexpr const char *kCgroupPrefix = "clustd:";
+    static constexpr const char *kSaltName = "salt"; ///< The file in `place`
 
     QString cluster;
     QString node;
@@ -27,6 +28,9 @@ struct ProcessScope
     /// The others reach this machine over a loopback, as in tests and demos: what is on the
     /// interfaces of the host may be theirs.
     bool sharesNetwork = false;
+    /// Kept in `place`, so that no other user can guess a mark and pose as a leftover. May be
+    /// empty.
+    QByteArray salt = {};
 
     /// "cluster/node@1f2e3d4c/driver/": what the mark of each process of @p driver begins with.
     [[nodiscard]] QByteArray mark(const QString &driver) const;

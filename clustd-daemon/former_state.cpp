@@ -1,0 +1,121 @@
+#include "former_state.h"
+
+#include "config/stored_machine_id.h"
+#include "guard/guard_process.h"
+#include "guard/plan_file.h"
+#include "plan_directory.h"
+#include "util/descriptor.h"
+#include "util/log_categories.h"
+#include "util/trusted_file.h"
+
+#include <QDir>
+#include <QSaveFile>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace clustd::daemon {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr std::chrono::seconds kPlanWithin{30};
+constexpr qsizetype kPathMax = 4096;
+const QString kVote = u"vote"_s;
+
+/// The service manager's folder for this unit, whatever the file says; empty: there is none.
+QString unitsStateFolder()
+{
+    return qEnvironmentVariable("STATE_DIRECTORY").section(u':', 0, 0);
+}
+
+/// The file that names a `state_dir` which would not be found otherwise.
+QString signpostOf(const config::Config &config)
+{
+    const QString unit = unitsStateFolder();
+    const QUrl &address = config.server.remoteAddress;
+    return u"%1/.state-of-%2-%3"_s
+        .arg(unit.isEmpty() ? QFileInfo(config.file).absolutePath() : unit, address.host())
+        .arg(address.port());
+}
+
+void noteStateFolder(const config::Config &config)
+{
+    if (config.stateDir == unitsStateFolder()
+        || config::usualStateFolders(config).contains(config.stateDir)) {
+        QFile::remove(signpostOf(config));
+        return;
+    }
+    // Where the folder is read-only, a changed state_dir counts as a lost one (V4).
+    QSaveFile file(signpostOf(config));
+    if (!QFileInfo(file.fileName()).isSymLink() && file.open(QIODevice::WriteOnly)
+        && file.setPermissions(QFile::ReadOwner | QFile::WriteOwner)
+        && file.write(QFile::encodeName(config.stateDir)) > 0)
+        file.commit();
+}
+
+bool isInUse(const QString &planFolder)
+{
+    const auto guard = guard::runningGuard(QFile::encodeName(planFolder).toStdString());
+    return guard && guard->has_value();
+}
+
+/// The vote comes last: until then the next start does it again. The rest stays where it was as
+/// well, since a configuration may lie in the same folder.
+bool moveState(const QDir &from, const QDir &to)
+{
+    QStringList names = from.entryList(QDir::Files | QDir::NoSymLinks);
+    names.removeAll(kVote);
+    for (const QString &name : names + QStringList{kVote}) {
+        if (!to.exists(name) && !QFile::copy(from.filePath(name), to.filePath(name)))
+            return false;
+    }
+    const Descriptor folder(::open(QFile::encodeName(to.path()).constData(), O_RDONLY | O_CLOEXEC));
+    ::syncfs(folder.get());
+    // A2: nobody must ever go on with the old vote.
+    QFile::remove(from.filePath(QLatin1StringView(config::kKeptName)));
+    return QFile::remove(from.filePath(kVote));
+}
+
+} // namespace
+
+QString formerStateFolder(const config::Config &config)
+{
+    if (QFileInfo::exists(config.stateDir + u'/' + kVote))
+        return {};
+    const QByteArray noted = readTrustedFile(signpostOf(config), kPathMax).value_or(QByteArray());
+    for (const QString &folder : QStringList{QFile::decodeName(noted), unitsStateFolder()}
+            + config::usualStateFolders(config)) {
+        if (!folder.isEmpty() && config::isStateFolderOf(config, folder)
+            && QFileInfo::exists(folder + u'/' + kVote))
+            return folder;
+    }
+    return {};
+}
+
+bool takeFormerState(const config::Config &config)
+{
+    const QString former = formerStateFolder(config);
+    QStringList plans = plansOfUnit();
+    if (!former.isEmpty())
+        plans += planDirectoryIn(former);
+    plans.removeAll(planDirectory(config));
+    for (const QString &folder : std::as_const(plans)) {
+        // Where one runs, it is another machine's, or it has the port and this start fails.
+        if (isInUse(folder))
+            return true;
+        if (QFileInfo(folder).isDir()
+            && !guard::carryOutLeftOverPlan(QFile::encodeName(folder).toStdString(), kPlanWithin))
+            return false;
+    }
+    if (!former.isEmpty()) {
+        const bool isDone = moveState(former, config.stateDir);
+        qCWarning(lcDaemon).noquote() << u"the state of this machine was in %1 -> %2 %3"_s.arg(
+            former, isDone ? u"now in"_s : u"it cannot be moved to"_s, config.stateDir);
+    }
+    noteStateFolder(config);
+    return true;
+}
+
+} // namespace clustd::daemon
