@@ -22,7 +22,9 @@ std::string toText(const control::EventEntry &entry)
 {
     QJsonObject object = control::toJson(control::withholdOutput(entry));
     object.insert(u"group"_s, u"main"_s);
-    return "id: " + std::to_string(entry.seq) + "\nevent: " + entry.event.toStdString()
+    // Other machines name events too, and a line break in a name would begin a field.
+    const QByteArray name = entry.event.toUtf8().toPercentEncoding();
+    return "id: " + std::to_string(entry.seq) + "\nevent: " + name.toStdString()
         + "\ndata: " + QJsonDocument(object).toJson(QJsonDocument::Compact).toStdString() + "\n\n";
 }
 

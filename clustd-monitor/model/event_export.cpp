@@ -27,8 +27,13 @@ QByteArray jsonLine(const EventStore &store, const Event &event, std::size_t num
 QByteArray csvLine(const QStringList &cells)
 {
     QStringList quoted;
-    for (QString cell : cells)
+    for (QString cell : cells) {
+        // A spreadsheet takes such a cell for a formula, quoted or not.
+        if (const QString bare = cell.trimmed();
+            !bare.isEmpty() && u"=+-@"_s.contains(bare.front()))
+            cell.prepend(u'\'');
         quoted << u'"' + cell.replace(u'"', u"\"\""_s) + u'"';
+    }
     return quoted.join(u',').toUtf8() + "\r\n";
 }
 

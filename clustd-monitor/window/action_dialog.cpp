@@ -85,6 +85,7 @@ void ActionDialog::build()
         form->addRow(tr("&Reason"), m_reason);
     }
     m_forecast = new QLabel;
+    m_forecast->setTextFormat(Qt::PlainText);
     m_forecast->setWordWrap(true);
     m_forecast->setTextInteractionFlags(Qt::TextSelectableByMouse);
     m_forecast->setMinimumHeight(fontMetrics().height() * 3);

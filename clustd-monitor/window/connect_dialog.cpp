@@ -23,6 +23,7 @@ namespace {
 QLabel *faultLabel()
 {
     auto *label = new QLabel;
+    label->setTextFormat(Qt::PlainText);
     label->setWordWrap(true);
     label->setTextInteractionFlags(Qt::TextSelectableByMouse);
     label->setObjectName(u"fault"_s);

@@ -36,14 +36,17 @@ void DesktopNotices::show(const QString &title, const QString &text, bool isUrge
     call << u"clustd-monitor"_s << quint32{0} << u"clustd-monitor"_s << title
          << text.toHtmlEscaped() << QStringList{kOpen, tr("Open the monitor")} << hints << -1;
     auto *answer = new QDBusPendingCallWatcher(QDBusConnection::sessionBus().asyncCall(call), this);
-    connect(answer, &QDBusPendingCallWatcher::finished, this, [this, answer] {
-        const QDBusPendingReply<quint32> id = *answer;
-        if (id.isValid())
-            m_shown.append(id.value());
-        if (m_shown.size() > kRemembered)
-            m_shown.removeFirst();
-        answer->deleteLater();
-    });
+    connect(
+        answer, &QDBusPendingCallWatcher::finished, this, [this, answer, title, text, isUrgent] {
+            const QDBusPendingReply<quint32> id = *answer;
+            if (id.isValid())
+                m_shown.append(id.value());
+            else
+                Q_EMIT undelivered(title, text, isUrgent);
+            if (m_shown.size() > kRemembered)
+                m_shown.removeFirst();
+            answer->deleteLater();
+        });
 }
 
 void DesktopNotices::onAction(quint32 id, const QString &action)

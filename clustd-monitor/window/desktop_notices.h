@@ -5,8 +5,7 @@
 
 namespace clustd::monitor {
 
-/// Notifications on a desktop that has no tray, by D-Bus (Desktop Notifications Specification 1.2).
-/// Where nobody listens, nothing happens.
+/// Notifications by D-Bus (Desktop Notifications Specification 1.2).
 /// Thread: the GUI's.
 class DesktopNotices : public QObject
 {
@@ -20,6 +19,8 @@ public:
 Q_SIGNALS:
     /// One of ours was clicked.
     void clicked();
+    /// No service of the desktop took it.
+    void undelivered(const QString &title, const QString &text, bool isUrgent);
 
 private Q_SLOTS:
     void onAction(quint32 id, const QString &action);

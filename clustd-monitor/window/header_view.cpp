@@ -143,6 +143,7 @@ HeaderView::HeaderView(QWidget *parent)
     m_bannerSign = new QLabel;
     bannerRow->addWidget(m_bannerSign);
     m_bannerText = new QLabel;
+    m_bannerText->setTextFormat(Qt::PlainText);
     m_bannerText->setWordWrap(true);
     m_bannerText->setTextInteractionFlags(Qt::TextSelectableByMouse);
     bannerRow->addWidget(m_bannerText, 1);

@@ -1,5 +1,6 @@
 #include "window/known_clusters.h"
 
+#include "common/theme.h"
 #include "model/journal_file.h"
 #include "window/connect_dialog.h"
 
@@ -195,7 +196,8 @@ void KnownClusters::openJournal(const QString &path)
 {
     const Result<JournalFile> journal = readJournal(path);
     if (!journal) {
-        QMessageBox::warning(m_window, tr("Open a journal"), journal.error().text());
+        QMessageBox::warning(
+            m_window, tr("Open a journal"), plainTip(printable(journal.error().text())));
         return;
     }
     m_book.setCurrent(m_book.addJournal(QFileInfo(path).fileName(), journal->entries));

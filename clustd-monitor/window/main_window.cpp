@@ -95,8 +95,10 @@ MainWindow::MainWindow(QSettings *settings, QWidget *parent)
     m_footLeft = new QLabel;
     m_footRight = new QLabel;
     const int side = fontMetrics().averageCharWidth();
-    for (QLabel *label : {m_footLeft, m_footRight})
+    for (QLabel *label : {m_footLeft, m_footRight}) {
+        label->setTextFormat(Qt::PlainText);
         label->setContentsMargins(side, 0, side, 0);
+    }
     statusBar()->addWidget(m_footLeft, 1);
     statusBar()->addPermanentWidget(m_footRight);
     statusBar()->setSizeGripEnabled(false);

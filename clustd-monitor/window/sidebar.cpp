@@ -163,7 +163,7 @@ void Sidebar::setOverview(const OverviewWords &words)
     m_overview->setData(SignRole, u"cluster"_s);
     m_overview->setData(
         Qt::AccessibleTextRole, u"%1, %2"_s.arg(m_overview->text(), words.headline));
-    m_overview->setToolTip(words.subline);
+    m_overview->setToolTip(plainTip(words.subline));
     const bool isAlone = m_book.count() + int(m_book.waiting().size()) < 2;
     if (isAlone != m_overview->isHidden()) {
         m_overview->setHidden(isAlone);

@@ -107,6 +107,13 @@ Tray::Tray(ClusterBook &book, QObject *parent)
         });
     connect(&m_icon, &QSystemTrayIcon::messageClicked, this, &Tray::openAsked);
     connect(&m_notices, &DesktopNotices::clicked, this, &Tray::openAsked);
+    // Without that service Qt draws a balloon of its own, in plain text.
+    connect(&m_notices, &DesktopNotices::undelivered, this,
+        [this](const QString &title, const QString &text, bool isUrgent) {
+            if (m_icon.isVisible())
+                m_icon.showMessage(title, text,
+                    isUrgent ? QSystemTrayIcon::Warning : QSystemTrayIcon::Information);
+        });
     connect(&m_book, &ClusterBook::added, this, &Tray::watch);
     connect(&m_book, &ClusterBook::removed, this, [this](Cluster *cluster) {
         cluster->disconnect(this);
@@ -215,11 +222,8 @@ void Tray::notice(Cluster *cluster, const Event &event)
 
 void Tray::give(const QString &title, const QString &text, bool isWarning)
 {
-    if (m_icon.isVisible() && QSystemTrayIcon::supportsMessages())
-        m_icon.showMessage(
-            title, text, isWarning ? QSystemTrayIcon::Warning : QSystemTrayIcon::Information);
-    else
-        m_notices.show(title, text, isWarning);
+    // QSystemTrayIcon would pass the text on to the same service unescaped, as markup.
+    m_notices.show(title, text, isWarning);
     Q_EMIT noticed(title, text, isWarning);
 }
 

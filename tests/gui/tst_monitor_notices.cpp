@@ -48,7 +48,9 @@ private Q_SLOTS:
     void theDesktopShowsThem()
     {
         DesktopNotices notices;
+        QSignalSpy undelivered(&notices, &DesktopNotices::undelivered);
         notices.show(u"web: no master"_s, u"nobody listens yet"_s, true);
+        QTRY_COMPARE(undelivered.size(), 1);
         QDBusConnection other = QDBusConnection::connectToBus(
             qEnvironmentVariable("DBUS_SESSION_BUS_ADDRESS"), u"desktop"_s);
         Desktop desktop;
@@ -68,6 +70,7 @@ private Q_SLOTS:
             return !clicked.isEmpty();
         };
         QVERIFY(QTest::qWaitFor(isClicked));
+        QCOMPARE(undelivered.size(), 1);
     }
 };
 

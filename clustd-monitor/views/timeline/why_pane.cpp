@@ -33,6 +33,7 @@ WhyPane::WhyPane(QWidget *parent)
     rows->setSpacing(0);
     auto *bar = new QHBoxLayout;
     m_title = new QLabel;
+    m_title->setTextFormat(Qt::PlainText);
     QFont bold = font();
     bold.setBold(true);
     m_title->setFont(bold);

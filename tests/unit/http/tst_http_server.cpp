@@ -1,6 +1,7 @@
 // Does whoever asks over HTTP get the truth, only what is for them, and in time, whatever others do
 // to the same port?
 
+#include "http/event_stream.h"
 #include "http/server.h"
 #include "support/patience.h"
 #include "unit/control/sample_status.h"
@@ -319,6 +320,14 @@ private Q_SLOTS:
             QCOMPARE(parsed(client->all()).status, 200);
         const auto most = 2 + timer.elapsed() / (Duration(100ms) / 1ms);
         QVERIFY2(m_machine->timesAsked <= most, qPrintable(QString::number(m_machine->timesAsked)));
+    }
+
+    void nameOfAnEventIsOneField()
+    {
+        control::EventEntry entry;
+        entry.event = u"odd\r\nretry: 9"_s;
+        const QByteArray text = QByteArray::fromStdString(toText(entry));
+        QVERIFY2(text.startsWith("id: 0\nevent: odd%0D%0Aretry%3A%209\ndata: {"), text.constData());
     }
 
     void eventsFollowEachOther()
