@@ -30,8 +30,9 @@ const QStringList kAlarms{u"voter-set-mismatch"_s, u"timing-mismatch"_s, u"id-mi
     u"unknown-key"_s, u"version"_s, u"old-secret"_s, u"access-mismatch"_s, u"restart-required"_s,
     u"config-invalid"_s, u"reload-waits"_s, u"drivers-mismatch"_s};
 
-/// Keys of drivers that name something of their own machine.
-const QStringList kKeysOfMachine{u"interface"_s, u"target"_s};
+/// Keys of drivers in which people name something of one machine.
+const QStringList kKeysOfMachine{
+    u"interface"_s, u"target"_s, u"run"_s, u"start"_s, u"stop"_s, u"check"_s, u"env"_s};
 
 /// One machine of the file.
 struct Listed
@@ -154,11 +155,12 @@ private:
             const QString path = u"drivers.%1.%2"_s.arg(driver.name, key);
             if (key == u"run_on")
                 compare(path, there[key], here[key]);
-            else if (there[key] != here[key] && !kKeysOfMachine.contains(key))
+            else if (there[key] != here[key])
                 m_found.push_back({path, there[key].isEmpty() ? u"not set"_s : u"one value"_s,
                     here[key].isEmpty()        ? u"not set"_s
                         : there[key].isEmpty() ? u"set"_s
-                                               : u"another one"_s});
+                                               : u"another one"_s,
+                    kKeysOfMachine.contains(key)});
         }
     }
 
@@ -272,7 +274,9 @@ std::vector<PeerReport> askPeers(const Config &file)
         if (!answers[i])
             continue;
         for (const PeerDifference &one : differencesOf(file, reports[i].uri, *answers[i], ids)) {
-            if (one.key != u"alarm" || told.insert(one.there).second)
+            if (one.mayBeMeant)
+                reports[i].ownKeys += one.key;
+            else if (one.key != u"alarm" || told.insert(one.there).second)
                 reports[i].differences.push_back(one);
         }
     }
@@ -290,6 +294,8 @@ QString peersText(const std::vector<PeerReport> &reports)
             lines += one.key == u"alarm"
                 ? u"alarm %1"_s.arg(one.there)
                 : u"%1: %2 there, %3 in this file"_s.arg(one.key, one.there, one.here);
+        if (!report.ownKeys.isEmpty())
+            lines += u"%1 differs, which may be meant"_s.arg(report.ownKeys.join(u", "_s));
         if (lines.isEmpty())
             lines += u"the same"_s;
         QString name = report.id.isEmpty() ? u"(id not yet known)"_s : report.id;
@@ -314,6 +320,8 @@ QJsonArray peersJson(const std::vector<PeerReport> &reports)
             {u"id"_s, report.id.isEmpty() ? QJsonValue() : QJsonValue(report.id)},
             {u"self"_s, report.isSelf}, {u"compared"_s, !report.failure},
             {u"differences"_s, differences}};
+        if (!report.ownKeys.isEmpty())
+            object.insert(u"own_keys"_s, QJsonArray::fromStringList(report.ownKeys));
         if (report.failure) {
             object.insert(u"code"_s, report.failure->code);
             object.insert(u"error"_s, report.failure->message);

@@ -17,6 +17,7 @@ struct PeerDifference
     QString key; ///< "cluster.failover_within"; "alarm": a machine says itself that files differ
     QString there;
     QString here; ///< Empty for an alarm
+    bool mayBeMeant = false; ///< Such as a command that names its machine
 
     friend bool operator==(const PeerDifference &, const PeerDifference &) = default;
 };
@@ -29,6 +30,7 @@ struct PeerReport
     bool isSelf = false;
     std::optional<wire::ResponseError> failure; ///< Why it gave no answer
     std::vector<PeerDifference> differences;
+    QStringList ownKeys = {}; ///< Those that differ too, which may be meant
 };
 
 /// The differences of the machine at @p uri, which says @p status of itself and the cluster.
