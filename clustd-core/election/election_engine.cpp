@@ -264,6 +264,10 @@ void ElectionEngine::on(const Received &event)
     hear(event.from, status && m_master && status->term < m_term);
     // T4: in naive mode there is no set.
     if (!m_transition.isOver() && setOf(event.message)) {
+        for (const Peer &peer : m_peers.all()) {
+            if (!hears(peer.id))
+                m_transition.noteGone(peer.id);
+        }
         m_transition.noteHere(event.from.machine);
         considerTransition();
     }

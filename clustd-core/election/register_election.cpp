@@ -108,6 +108,8 @@ void RegisterElection::on(const PeerExpired &event)
 {
     if (Peer *peer = m_peers.find(event.machine))
         peer->incarnation = {};
+    if (m_transition)
+        m_transition->noteGone(event.machine);
 }
 
 void RegisterElection::on(const RegisterSeen &event)

@@ -26,7 +26,8 @@ Transition::Transition(
 
 bool Transition::isHere(const NodeId &id) const
 {
-    return std::find(m_here.begin(), m_here.end(), id) != m_here.end();
+    return std::find(m_here.begin(), m_here.end(), id) != m_here.end()
+        || std::find(m_givenUp.begin(), m_givenUp.end(), id) != m_givenUp.end();
 }
 
 void Transition::noteHere(const NodeId &id)
@@ -37,10 +38,15 @@ void Transition::noteHere(const NodeId &id)
     consider();
 }
 
+void Transition::noteGone(const NodeId &id)
+{
+    std::erase(m_here, id);
+}
+
 void Transition::giveUp(const std::vector<NodeId> &gone)
 {
-    for (const NodeId &id : gone)
-        noteHere(id);
+    m_givenUp.insert(m_givenUp.end(), gone.begin(), gone.end());
+    consider();
 }
 
 void Transition::consider()

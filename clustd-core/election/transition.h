@@ -22,6 +22,8 @@ public:
     [[nodiscard]] bool isOver() const { return m_former.empty(); }
     /// @p id takes part in the present way.
     void noteHere(const NodeId &id);
+    /// @p id may have gone back to the former way.
+    void noteGone(const NodeId &id);
     /// Who was elected in the present way was so by machines that had waited themselves.
     void end() { m_former.clear(); }
     /// A person says that these will never hold the role again.
@@ -40,6 +42,7 @@ private:
     SharedVoterSet m_voters; ///< Null unless votes decided
     std::vector<NodeId> m_machines;
     std::vector<NodeId> m_here;
+    std::vector<NodeId> m_givenUp;
 };
 
 /// Commitment::elector where the machines vote, and where there are two and no quorum.

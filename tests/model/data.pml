@@ -1,4 +1,4 @@
-/* Who may lead with which data: D1-D3, D5 and D8 of docs/ELECTION.md for three machines that all have a copy.
+/* Who may lead with which data: D1-D3, D5, D8 and D9 of docs/ELECTION.md for three machines that all have a copy.
 
    The election itself is one step here, since election.pml shows that there is one master at a time: whoever was master has
    ended when the next one is chosen (D2). A log is the token of each write in it. By the rule of Raft's logs (Ongaro 2014,
@@ -23,6 +23,7 @@ byte master = NONE;
 byte term = BEFORE;
 byte confirmed; /* So many writes, the last of them under ... */
 byte confirmedIn;
+byte elder = NONE; /* D9: it was elected before the database came in */
 
 #define LAST(m, n) (n == 0 -> 0 : copy[m].log[n - 1])
 
@@ -68,6 +69,12 @@ byte noted[3];
 
 #define MAY_LEAD(m) (!copy[m].isTouched && ALL_HAVE_SAID(m) && (VOTES(FIRST(m), m) || VOTES(SECOND(m), m)))
 
+#ifdef DATA_UNDER_MANDATE /* D9 */
+#define MAY_PROMOTE(m) (elder == m || (elder == NONE && MAY_LEAD(m)))
+#else
+#define MAY_PROMOTE(m) (elder == NONE && MAY_LEAD(m))
+#endif
+
 /* What this copy has is a beginning of what the master has. */
 #define FOLLOWS(m) (copy[m].received != 0 && copy[m].received <= copy[master].received \
     && copy[m].log[copy[m].received - 1] == copy[master].log[copy[m].received - 1])
@@ -95,7 +102,9 @@ proctype machine(byte m)
     byte i;
 end: /* The bounds end every run. */
     do
-    :: atomic { master == NONE && term < TERMS + BEFORE && copy[m].received < WRITES && MAY_LEAD(m) ->
+    :: atomic { elder == m -> elder = NONE; printf("%d steps down for the database\n", m) }
+    :: atomic { master == NONE && term < TERMS + BEFORE && copy[m].received < WRITES && MAY_PROMOTE(m) ->
+        elder = NONE;
         assert(confirmed == 0 || (copy[m].received >= confirmed && copy[m].log[confirmed - 1] == confirmedIn));
         master = m;
         term++;
@@ -161,6 +170,7 @@ init
            confirmed = 1;
            confirmedIn = BEFORE
         fi;
+        if :: true :: elder = 0 :: elder = 1 fi;
         run machine(0);
         run machine(1);
         run machine(2)

@@ -185,6 +185,24 @@ private:
     bool m_isCalm = false;
 };
 
+/// T4: `election` is changed in one file after the other, each with a restart.
+void runChangeToRegister(SimCluster &cluster)
+{
+    const Duration within = cluster.plan().longestWithin();
+    Random &random = cluster.random();
+    for (std::size_t i = 0; i < cluster.size(); ++i) {
+        cluster.machine(i).powerOn();
+        const Duration at = within * 2 + random.upTo(within * 12);
+        cluster.after(at, [&cluster, i] {
+            cluster.machine(i).nameRegister();
+            cluster.machine(i).powerOff();
+        });
+        cluster.after(at + random.upTo(within), [&cluster, i] { cluster.machine(i).powerOn(); });
+    }
+    cluster.runFor(within * 20);
+    expectMaster(cluster, within * 3, "the last restart");
+}
+
 void runRegisterChaos(SimCluster &cluster)
 {
     const Duration within = cluster.plan().timing.failoverWithin;
@@ -442,6 +460,8 @@ private:
 
 void runRegister(SimCluster &cluster)
 {
+    if (cluster.plan().beginsWithVotes)
+        return runChangeToRegister(cluster);
     if (cluster.random().chance(2, 3) || cluster.plan().hasMixedTimes) {
         runRegisterChaos(cluster);
         return;

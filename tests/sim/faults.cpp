@@ -205,11 +205,15 @@ void Faults::loseFile(std::size_t machine)
     end(aMoment(), [this, machine] { m_cluster.machine(machine).powerOn(); });
 }
 
-/// Like a lost file, and worse. Before a cluster has settled its number it cannot know.
+/// Like a lost file, and worse. Before a cluster has settled its number it cannot know; and before
+/// a master has written, such a stranger may have the only data, so a person must decide (D8).
 void Faults::moveStateHere(std::size_t machine)
 {
     for (std::size_t i = 0; i < m_cluster.size(); ++i) {
         if (m_cluster.machine(i).hasFile() && !m_cluster.machine(i).hasSettledFile())
+            return;
+        if (m_cluster.machine(i).plan().dataFrom
+            && m_cluster.data()->read(i).position.token == Term{})
             return;
     }
     if (!mayLoseFile())

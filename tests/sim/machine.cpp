@@ -25,6 +25,8 @@ Machine::Machine(SimCluster &cluster, std::size_t index, const MachinePlan &plan
     , m_timing(plan.timing)
 {
     m_settings.priority = plan.priority;
+    m_fileNamesRegister
+        = cluster.plan().family == Family::Register && !cluster.plan().beginsWithVotes;
     if (cluster.plan().family == Family::Data && plan.role == election::MachineRole::Voter
         && !plan.dataFrom)
         takeData();
@@ -112,6 +114,7 @@ void Machine::startGuard()
     m_lookAt = kNoTime;
     m_fenceEndsAt = kNoTime;
     m_timing = m_timingOfFile;
+    m_usesRegister = m_fileNamesRegister;
     m_guard.emplace(m_timing.fence);
 }
 
@@ -153,8 +156,8 @@ void Machine::startDaemon(bool goesOn)
         !m_file ? "daemon starts without a state file"
                 : (goesOn ? "another process goes on, term " : "daemon starts, term ")
                 + std::to_string(m_file->term.value()));
-    m_daemon = m_cluster.sharedRegister() ? makeRegisterElection(std::move(options), localNow())
-                                          : makeElectionEngine(std::move(options), localNow());
+    m_daemon = m_usesRegister ? makeRegisterElection(std::move(options), localNow())
+                              : makeElectionEngine(std::move(options), localNow());
     m_cluster.network().incarnationBegan(m_index, m_node.incarnation);
     step(election::Timeout{});
     tellPolicy(mastership::TimePassed{});

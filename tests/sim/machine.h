@@ -65,6 +65,8 @@ public:
     void setMaintenance(bool isOn);
     /// D9: its file has the database from now on, and is reloaded.
     void addData();
+    /// T4: its file says so from now on; it counts after the next start.
+    void nameRegister() { m_fileNamesRegister = true; }
     /// One that runs and no longer can is found out in a moment.
     void setFitness(Fitness fitness);
     /// What its examination says, right or wrong.
@@ -94,7 +96,7 @@ public:
     /// D4: what its service says.
     void tellReplication(election::ReplicationSeen seen);
     /// From the register.
-    void hear(const election::Event &event) { step(event); }
+    void hear(const election::Event &event);
     void begin(election::DurableState state) { m_file = std::move(state); }
 
     // ---- how it is
@@ -209,6 +211,8 @@ private:
     mastership::RoleSettings m_settings;
     Fitness m_fitness = Fitness::Works;
     bool m_hasDataInFile = false;
+    bool m_fileNamesRegister = false;
+    bool m_usesRegister = false; ///< In force
     bool m_isHelperAble = true;
     unsigned m_timesUnhealthy = 0;
     bool m_isPaused = false;

@@ -132,6 +132,17 @@ void Machine::prefer(std::int64_t priority, std::optional<Duration> failback)
 
 // ---- the service
 
+void Machine::hear(const election::Event &event)
+{
+    if (!m_usesRegister)
+        return;
+    election::Event named = event;
+    if (auto *seen = std::get_if<election::RegisterSeen>(&named);
+        seen && m_cluster.plan().beginsWithVotes)
+        seen->store = "the only one";
+    step(named);
+}
+
 void Machine::addData()
 {
     m_hasDataInFile = true;

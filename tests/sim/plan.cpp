@@ -166,6 +166,7 @@ Plan makePlan(Family family, std::uint64_t seed, Random &random)
     plan.serviceStartMax = plan.timing.heartbeat * 2;
     plan.serviceStopMax = plan.timing.heartbeat * 3;
     plan.isFirstStart = random.chance(1, 5);
+    plan.beginsWithVotes = family == Family::Register && seed % 8 == 5 && !plan.isFirstStart;
     if (family == Family::Data)
         giveData(plan, random);
     return plan;

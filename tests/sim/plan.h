@@ -74,6 +74,7 @@ struct Plan
     Family family = Family::Chaos;
     election::Timing timing; ///< The shortest that a machine has
     bool hasMixedTimes = false; ///< Each file says its own, and they change
+    bool beginsWithVotes = false; ///< T4: the files name the register one after the other
     std::vector<MachinePlan> machines;
     Weather weather;
     Duration serviceStartMax{}; ///< Longest ordinary start

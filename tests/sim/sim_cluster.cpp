@@ -1,5 +1,7 @@
 #include "sim/sim_cluster.h"
 
+#include "election/transition.h"
+
 #include <cstdio>
 
 namespace clustd::sim {
@@ -33,8 +35,11 @@ SimCluster::SimCluster(Plan plan)
     }
     const Term term{1 + m_random.below(20)};
     const auto set = std::make_shared<const election::VoterSet>(election::Epoch{term, 1}, voters);
+    election::Commitment commitment;
+    if (m_plan.beginsWithVotes)
+        commitment.elector = election::kByVotes;
     for (auto &machine : m_machines)
-        machine->begin({term, std::nullopt, set});
+        machine->begin({term, std::nullopt, set, commitment});
 }
 
 void SimCluster::runUntil(TrueTime time)

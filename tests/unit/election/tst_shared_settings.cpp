@@ -102,6 +102,15 @@ private Q_SLOTS:
         QVERIFY(moved.waitingFor().empty());
     }
 
+    void t4WhoHasGoneBackDoesNotCount()
+    {
+        Transition transition = from(kNaively, {"n2", "n3"});
+        transition.noteHere(NodeId{"n2"});
+        transition.noteGone(NodeId{"n2"});
+        transition.noteHere(NodeId{"n3"});
+        QCOMPARE(transition.waitingFor(), std::vector{NodeId{"n2"}});
+    }
+
     void t4WhereNobodyVotedAllHaveToMove()
     {
         Transition moved = from(kNaively, {"n2", "n3"});
