@@ -206,6 +206,15 @@ class Deed:
     def end_terminate(self):
         self.run.when_ended(self.machine, self.machine.release)
 
+    def begin_new_file(self):
+        """Never longer than what the judge reckons with."""
+        shares = (1, 0.5, 0.35)
+        self.machine.change_file(int(self.run.options.failover_within * shares[int(self.fault.draws[0] * len(shares))]))
+        self.begin_terminate()
+
+    def end_new_file(self):
+        self.end_terminate()
+
     def begin_full_disk(self):
         self.machine.fill_disk()
 

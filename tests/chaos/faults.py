@@ -52,7 +52,9 @@ KINDS = [
 ]
 # Only without a guard: guard, fencer and daemon stand still, and nobody stops the service.
 UNGUARDED = Kind("unguarded", judge.PROCESS, 30, 4.0, 7.0, 1.0)
-BY_NAME = {kind.name: kind for kind in [*KINDS, UNGUARDED]}
+# Only with --files: the machine's file gets another failover_within, and it is restarted.
+NEW_FILE = Kind("new-file", judge.PROCESS, 25, 0.1, 2.0, 0.4)
+BY_NAME = {kind.name: kind for kind in [*KINDS, UNGUARDED, NEW_FILE]}
 
 # One fault at a time on a machine's processes and disk: guard, daemon and fencer that all stand still beside a service
 # that goes on, say, are what only a watchdog device bears (G5). Likewise one on its cable; cuts between machines overlap

@@ -7,6 +7,7 @@ daemon that it leaves behind is gone as well. Faults hold the machine down with 
 import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 
@@ -351,6 +352,14 @@ class Machine:
                 self.troubles.append((boot_ns(), f"{self.id}: the guard bears SIGKILL"))
         self._child = None
         self._to_wake = []
+
+    def change_file(self, failover_within):
+        """Its driver gets another name too, so that what a killed run has left is not found by the file."""
+        text = re.sub(r"failover_within: \d+ms", f"failover_within: {failover_within}ms", self.config.read_text())
+        fresh = self.config.with_suffix(".new")
+        fresh.touch(0o600)
+        fresh.write_text(re.sub(r"- name: stamp\S*", f"- name: stamp-{self.starts}", text))
+        fresh.replace(self.config)
 
     def fill_disk(self):
         with open(self.state / "ballast", "wb", buffering=0) as file:

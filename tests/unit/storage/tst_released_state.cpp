@@ -42,7 +42,9 @@ private Q_SLOTS:
         QTest::addColumn<bool>("hasIdentity");
         QTest::newRow("adfbf28") << false;
         QTest::newRow("630c58b") << true;
-        QCOMPARE(QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 2);
+        QTest::newRow("f3ffb2d") << true;
+        QTest::newRow("55baaf5") << true;
+        QCOMPARE(QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 4);
     }
 
     void opens()
