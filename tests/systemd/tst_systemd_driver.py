@@ -209,8 +209,8 @@ def runs_only_on_the_master(box):
     """Here nobody is: another machine is missing. What runs is stopped, and so is what somebody starts."""
     check("the unit does not start by hand", box.systemctl("start", "web.service").returncode == 0)
     until("the unit runs", box.serving)
-    box.write("programs/clustd.yml", CONFIG.replace("machines: []", 'machines: ["ws://127.0.0.1:3002"]')
-        .replace("/var/lib/clustd", "/var/lib/clustd/other"))
+    box.write("programs/clustd.yml", CONFIG.replace("machines: []", 'machines: ["ws://127.0.0.1:3002"]'))
+    check("the state stays", box.enter("rm", "/var/lib/clustd/vote").returncode == 0)
     box.systemctl("start", "--no-block", "clustd.service")
     until("what ran was stopped", lambda: state(box) in ("inactive", "failed"))
 

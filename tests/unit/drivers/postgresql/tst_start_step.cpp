@@ -1,0 +1,49 @@
+// What is a database started as, in every state that its copy and its machine can be in?
+
+#include "drivers/postgresql/start_step.h"
+
+#include <QTest>
+
+using namespace clustd::drivers;
+
+class TestStartStep : public QObject
+{
+    Q_OBJECT
+
+private Q_SLOTS:
+    /// A letter for each step: Survey, rest (-), Replica, Primary, recover a Backup. Three groups:
+    /// master here, elsewhere, not known. In each: crashed, shut down; and both after it has
+    /// served.
+    void allStates_data()
+    {
+        using Copy = StartFacts::Copy;
+        QTest::addColumn<Copy>("copy");
+        QTest::addColumn<QByteArray>("steps");
+        QTest::newRow("unknown") << Copy::Unknown << QByteArray("SSSS SSSS SSSS");
+        QTest::newRow("empty") << Copy::Empty << QByteArray("RPRP RRRR R-RR");
+        QTest::newRow("used") << Copy::Used << QByteArray("RPRP R-RR R-RR");
+        QTest::newRow("restored") << Copy::Restored << QByteArray("BBBB ---- ----");
+        QTest::newRow("replica") << Copy::Replica << QByteArray("RRRR RRRR RRRR");
+        QTest::newRow("primary") << Copy::Primary << QByteArray("RPRP RRRR R-RR");
+        QTest::newRow("resumed") << Copy::Resumed << QByteArray("PPPP RRRR --RR");
+    }
+
+    void allStates()
+    {
+        QFETCH(StartFacts::Copy, copy);
+        QFETCH(QByteArray, steps);
+        using Master = StartFacts::Master;
+        QByteArray found;
+        for (const Master master : {Master::Here, Master::Elsewhere, Master::Unknown}) {
+            for (const bool hasServed : {false, true}) {
+                for (const bool isShutDown : {false, true})
+                    found += "S-RPB"[int(startStep({copy, master, isShutDown, hasServed}))];
+            }
+            found += ' ';
+        }
+        QCOMPARE(found.trimmed(), steps);
+    }
+};
+
+QTEST_GUILESS_MAIN(TestStartStep)
+#include "tst_start_step.moc"
