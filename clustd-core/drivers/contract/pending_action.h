@@ -35,10 +35,12 @@ public:
     void answerLater(const Outcome &outcome);
     void forget() { begin({}); }
 
+    /// Expires once this one is over.
+    [[nodiscard]] std::weak_ptr<int> life() const { return m_life; }
     /// @return @p then, which does nothing once this one is over
     template <typename Then> [[nodiscard]] auto whileOn(Then then) const
     {
-        return [then, life = std::weak_ptr(m_life)](const auto &...values) {
+        return [then, life = life()](const auto &...values) {
             if (!life.expired())
                 then(values...);
         };

@@ -79,7 +79,6 @@ void SystemdBus::connectNow()
     static std::atomic<quint64> count = 0;
     m_name = u"clustd-systemd-%1"_s.arg(++count);
     m_connection = QDBusConnection::connectToPeer(address(), m_name);
-    ++m_round;
     if (!m_connection.isConnected()) {
         close(m_connection.lastError().message());
         return;
@@ -180,7 +179,6 @@ void SystemdBus::close(const QString &why)
     if (m_trouble.isEmpty())
         qCWarning(lcDrivers).noquote() << u"no connection to systemd: %1 -> retrying"_s.arg(why);
     m_trouble = why;
-    ++m_round;
     dropConnection();
     m_pause = std::clamp(m_pause * 2, kAgainMin, kAgainMax);
     m_again.start(m_pause);
@@ -213,9 +211,9 @@ void SystemdBus::send(const QString &service, const QString &path, const QString
     auto *watcher
         = new QDBusPendingCallWatcher(m_connection.asyncCall(message, milliseconds), this);
     connect(
-        watcher, &QDBusPendingCallWatcher::finished, this, [this, watcher, then, round = m_round] {
+        watcher, &QDBusPendingCallWatcher::finished, this, [this, watcher, then, name = m_name] {
             watcher->deleteLater();
-            if (then && round == m_round)
+            if (then && name == m_name) // Else it came over an earlier connection.
                 then(watcher->reply());
         });
 }

@@ -90,7 +90,6 @@ private:
     QStringList m_units; ///< Whose signals are wanted
     QString m_name; ///< Of the connection in Qt's table; empty: there is none
     QDBusConnection m_connection;
-    quint64 m_round = 0; ///< Answers over an earlier connection are dropped
     bool m_isReady = false;
     QString m_trouble;
     std::chrono::milliseconds m_pause{};

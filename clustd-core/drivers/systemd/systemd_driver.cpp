@@ -45,15 +45,13 @@ SystemdDriver::SystemdDriver(DriverConfig config, ProcessScope scope, QObject *p
     : Driver(std::move(config), std::move(scope), parent)
     , m_units(unitsToStop(own().unit, own().isOfUser))
     , m_bus(own().isOfUser, this)
+    , m_action(this)
+    , m_inStep(this)
     , m_probe(this)
-    , m_timer(this)
     , m_pulse(this)
 {
     connect(&m_probe, &ServiceProbe::output, this, &Driver::checkOutput);
     m_bus.follow(m_units.units);
-    m_timer.setSingleShot(true);
-    m_timer.setTimerType(Qt::PreciseTimer);
-    connect(&m_timer, &QTimer::timeout, this, &SystemdDriver::onTimeout);
     connect(&m_pulse, &QTimer::timeout, this, &SystemdDriver::onPulse);
     connect(&m_bus, &SystemdBus::ready, this, &SystemdDriver::onReady);
     connect(&m_bus, &SystemdBus::lost, this, [this] { m_isLooking = m_looksAgain = false; });
@@ -68,7 +66,6 @@ SystemdDriver::SystemdDriver(DriverConfig config, ProcessScope scope, QObject *p
 
 SystemdDriver::~SystemdDriver()
 {
-    m_done = {};
     const bool isRunning = m_step != Step::Unknown && m_step != Step::Down;
     if (isRunning && !m_isLeft)
         killProcesses();
@@ -79,8 +76,7 @@ SystemdDriver::~SystemdDriver()
 void SystemdDriver::setStep(Step step)
 {
     m_step = step;
-    ++m_turn;
-    m_timer.stop();
+    m_inStep.forget();
     const bool isInAction = step != Step::Up && step != Step::Down && step != Step::Ended;
     if (step == Step::Unknown)
         m_pulse.stop();
@@ -96,15 +92,17 @@ void SystemdDriver::finish(const Outcome &outcome)
     else
         setStep(m_isIntruder ? Step::Down : Step::Unknown);
     m_isIntruder = false;
-    if (const Done done = std::exchange(m_done, {}))
-        done(outcome);
+    m_action.answer(outcome);
 }
 
 void SystemdDriver::finishLater(const Outcome &outcome)
 {
-    QMetaObject::invokeMethod(
-        this, [finish = whileInStep([this, outcome] { finish(outcome); })] { finish(); },
-        Qt::QueuedConnection);
+    m_inStep.later([this, outcome] { finish(outcome); });
+}
+
+void SystemdDriver::limitStep(Duration within)
+{
+    m_inStep.limit(within, [this] { onTimeout(); });
 }
 
 void SystemdDriver::onReady()
@@ -145,7 +143,7 @@ void SystemdDriver::onTimeout()
             own().unit, spanText(startWithin())));
         return;
     case Step::Explaining:
-        if (m_done)
+        if (m_action.isOn())
             finish(Outcome::failed(u"start: "_s + m_trouble, m_output));
         else
             sayEnded(m_trouble);
@@ -155,7 +153,7 @@ void SystemdDriver::onTimeout()
             if (m_units.endsBy != EndsBy::ItsStop)
                 Q_EMIT output(u"%1 has not stopped yet -> SIGKILL"_s.arg(own().unit));
             killNow();
-            m_timer.start(timerSpan(m_killWithin));
+            limitStep(m_killWithin);
             return;
         }
         finish(Outcome::failed(m_areLeft
@@ -191,7 +189,7 @@ void SystemdDriver::onPulse()
 
 void SystemdDriver::start(const Activation &activation, Done done)
 {
-    m_done = std::move(done);
+    m_action.begin(std::move(done));
     m_isIntruder = false;
     m_activation = activation;
     m_jobResult.clear();
@@ -203,7 +201,7 @@ void SystemdDriver::start(const Activation &activation, Done done)
             u"once that is done"_s.arg(own().unit)));
         return;
     }
-    m_timer.start(timerSpan(std::min(config().timeouts.start, kBusWithin + kAnswerWithin)));
+    limitStep(std::min(config().timeouts.start, kBusWithin + kAnswerWithin));
     m_bus.open();
     if (m_bus.isReady())
         examine();
@@ -212,7 +210,7 @@ void SystemdDriver::start(const Activation &activation, Done done)
 void SystemdDriver::examine()
 {
     examineUnits(m_bus, {own().unit, own().isOfUser, config().runOn}, kAnswerWithin,
-        whileInStep([this](const UnitsExamined &examined) { onExamined(examined); }));
+        m_inStep.whileOn([this](const UnitsExamined &examined) { onExamined(examined); }));
 }
 
 void SystemdDriver::onExamined(const UnitsExamined &examined)
@@ -233,7 +231,7 @@ void SystemdDriver::onExamined(const UnitsExamined &examined)
     if (m_planned == m_units)
         return startUnit();
     setStep(Step::Announcing);
-    m_timer.start(timerSpan(kAnswerWithin));
+    limitStep(kAnswerWithin);
     // One that is tried by hand has no guard.
     if (isSignalConnected(QMetaMethod::fromSignal(&Driver::runningChanged)))
         Q_EMIT runningChanged();
@@ -272,7 +270,7 @@ void SystemdDriver::startUnit()
 {
     setStep(Step::Examining);
     m_startUntil = clusterNow() + m_startWithin;
-    m_timer.start(timerSpan(m_startWithin));
+    limitStep(m_startWithin);
     if (!own().isOfUser)
         findShutdownOrder(
             m_bus, m_units.orderingSlice, m_units.units, [this](const QStringList &command) {
@@ -285,13 +283,13 @@ void SystemdDriver::startUnit()
     m_jobResult.clear();
     m_output.clear();
     m_bus.callManager(u"StartUnit"_s, {unit, u"replace"_s}, m_startWithin + kAnswerWithin,
-        whileInStep([this](const QDBusMessage &reply) {
+        m_inStep.whileOn([this](const QDBusMessage &reply) {
             if (reply.type() == QDBusMessage::ErrorMessage) {
                 finish(Outcome::failed(u"start: "_s + refusal(reply)));
                 return;
             }
             setStep(Step::Starting);
-            m_timer.start(timerSpan(m_startUntil - clusterNow()));
+            limitStep(m_startUntil - clusterNow());
             look();
         }));
 }
@@ -328,20 +326,20 @@ void SystemdDriver::onUp()
         return;
     }
     setStep(Step::Probing);
-    m_timer.start(timerSpan(m_startUntil - clusterNow()));
+    limitStep(m_startUntil - clusterNow());
     probe();
 }
 
 void SystemdDriver::probe()
 {
-    check(m_activation, whileInStep([this](const Outcome &outcome) {
+    check(m_activation, m_inStep.whileOn([this](const Outcome &outcome) {
         if (outcome.isOk) {
             finish(Outcome::ok());
             return;
         }
         m_trouble = outcome.why;
         m_output = outcome.output;
-        QTimer::singleShot(kProbeAgainAfter, this, whileInStep([this] { probe(); }));
+        QTimer::singleShot(kProbeAgainAfter, this, m_inStep.whileOn([this] { probe(); }));
     }));
 }
 
@@ -349,8 +347,8 @@ void SystemdDriver::failStart(const QString &why)
 {
     m_trouble = why;
     setStep(Step::Explaining);
-    m_timer.start(timerSpan(kExplainWithin));
-    askLastWords(whileInStep([this](const QString &words) {
+    limitStep(kExplainWithin);
+    askLastWords(m_inStep.whileOn([this](const QString &words) {
         finish(Outcome::failed(u"start: "_s + m_trouble, words.isEmpty() ? m_output : words));
     }));
 }
@@ -381,7 +379,7 @@ void SystemdDriver::sweep(Duration killWithin, Done done)
 
 void SystemdDriver::beginStop(Duration killAfter, Duration killWithin, Done done)
 {
-    m_done = std::move(done);
+    m_action.begin(std::move(done));
     m_killWithin = killWithin;
     m_isKilling = false;
     m_areLeft = false;
@@ -389,13 +387,13 @@ void SystemdDriver::beginStop(Duration killAfter, Duration killWithin, Done done
     if (m_command)
         m_command->cutShort(u"was interrupted"_s);
     setStep(Step::Stopping);
-    m_timer.start(timerSpan(killAfter));
+    limitStep(killAfter);
     m_bus.open();
     if (m_bus.isReady())
         askToStop();
     else
         QTimer::singleShot(
-            timerSpan(std::min<Duration>(killAfter / 4, 1s)), this, whileInStep([this] {
+            timerSpan(std::min<Duration>(killAfter / 4, 1s)), this, m_inStep.whileOn([this] {
                 if (!m_bus.isReady())
                     stopByCommand();
             }));
@@ -406,7 +404,7 @@ void SystemdDriver::askToStop()
     releaseShutdownOrder(m_bus, m_units.orderingSlice);
     for (const QString &unit : std::as_const(m_units.units))
         m_bus.callManager(u"StopUnit"_s, {unit, u"replace"_s}, kAnswerWithin,
-            whileInStep([this](const QDBusMessage &reply) {
+            m_inStep.whileOn([this](const QDBusMessage &reply) {
                 const QString error = reply.errorName();
                 // One that is not loaded does not run. One that gave no answer is asked again.
                 if (error.endsWith(u"NoReply"))
@@ -423,7 +421,7 @@ void SystemdDriver::stopByCommand()
     UnitsToStop awaited = m_units;
     awaited.groups.clear();
     m_command = run(stopCommand(awaited).argv, "stop", config().timeouts.stop + m_killWithin,
-        whileInStep([this](const Outcome &outcome) {
+        m_inStep.whileOn([this](const Outcome &outcome) {
             if (outcome.isOk)
                 onDown();
             else
@@ -444,7 +442,7 @@ void SystemdDriver::onDown()
         for (const QByteArray &group : std::as_const(m_units.groups))
             signalControlGroup(group, SIGTERM);
     }
-    QTimer::singleShot(kLookAgainAfter, this, whileInStep([this] { onDown(); }));
+    QTimer::singleShot(kLookAgainAfter, this, m_inStep.whileOn([this] { onDown(); }));
 }
 
 void SystemdDriver::interruptCheck()
@@ -458,7 +456,7 @@ void SystemdDriver::cutShort()
 {
     const QString why = u"was interrupted"_s;
     interruptCheck();
-    if (!m_done || m_isIntruder)
+    if (!m_action.isOn() || m_isIntruder)
         return;
     if (m_command)
         m_command->cutShort(why);

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "drivers/checks/service_probe.h"
-#include "drivers/contract/driver.h"
+#include "drivers/contract/pending_action.h"
 #include "drivers/processes/command_run.h"
 #include "drivers/systemd/stop_command.h"
 #include "drivers/systemd/systemd_bus.h"
@@ -85,6 +85,7 @@ private:
     void setStep(Step step);
     void finish(const Outcome &outcome);
     void finishLater(const Outcome &outcome);
+    void limitStep(Duration within);
     void onReady();
     void onTimeout();
     void onPulse();
@@ -121,22 +122,14 @@ private:
         const QStringList &argv, const char *action, Duration within) const;
     /// Hands on the last line that the unit has written; empty where it is not to be had.
     void askLastWords(const std::function<void(const QString &)> &then);
-    /// @return @p then, which does nothing once another step has begun
-    template <typename Then> auto whileInStep(Then then)
-    {
-        return [this, then, turn = m_turn](const auto &...values) {
-            if (turn == m_turn)
-                then(values...);
-        };
-    }
 
     UnitsToStop m_units; ///< As far as systemd has said more than the file
     mutable std::optional<UnitsToStop> m_planned; ///< As the guard's last plan has them
     SystemdBus m_bus;
 
     Step m_step = Step::Unknown;
-    quint64 m_turn = 0; ///< Counts the steps
-    Done m_done; ///< Of the running action
+    PendingAction m_action; ///< The start or stop
+    PendingAction m_inStep; ///< What m_step waits for, and its time limit
     Activation m_activation;
     Duration m_startWithin{};
     Instant m_startUntil{};
@@ -160,7 +153,6 @@ private:
     Instant m_lookedAt{}; ///< When the last look began
     QPointer<CommandRun> m_command; ///< systemctl; our child
     ServiceProbe m_probe;
-    QTimer m_timer; ///< Of the step
     QTimer m_pulse; ///< Looks where no signal has come
 };
 

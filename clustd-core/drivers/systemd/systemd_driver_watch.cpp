@@ -32,11 +32,11 @@ void SystemdDriver::look()
         return;
     m_isLooking = true;
     m_lookedAt = clusterNow();
+    // What was asked before a step began says nothing about it.
     askUnits(m_bus, m_units.units, true, kAnswerWithin,
-        [this, turn = m_turn](const std::optional<QList<UnitState>> &units) {
+        [this, step = m_inStep.life()](const std::optional<QList<UnitState>> &units) {
             m_isLooking = false;
-            // What was asked before a step began says nothing about it.
-            const bool isOld = turn != m_turn;
+            const bool isOld = step.expired();
             if (units && !isOld)
                 onLooked(*units);
             if (std::exchange(m_looksAgain, false) || isOld)
@@ -137,7 +137,7 @@ void SystemdDriver::onNotUp(const UnitState &unit)
     }
     m_bus.call(unit.job(), u"org.freedesktop.DBus.Properties"_s, u"Get"_s,
         {u"org.freedesktop.systemd1.Job"_s, u"JobType"_s}, kAnswerWithin,
-        whileInStep([this, inShort](const QDBusMessage &reply) {
+        m_inStep.whileOn([this, inShort](const QDBusMessage &reply) {
             if (reply.type() == QDBusMessage::ErrorMessage) {
                 look();
                 return;
@@ -149,7 +149,7 @@ void SystemdDriver::onNotUp(const UnitState &unit)
                 return;
             }
             setStep(Step::Restarting);
-            m_timer.start(timerSpan(startWithin()));
+            limitStep(startWithin());
             look();
         }));
 }
@@ -187,14 +187,14 @@ void SystemdDriver::explain(const QString &inShort)
     m_trouble = inShort;
     m_output.clear();
     setStep(Step::Explaining);
-    m_timer.start(timerSpan(kExplainWithin));
+    limitStep(kExplainWithin);
     if (!m_bus.isReady()) {
-        m_timer.start(0);
+        limitStep(Duration::zero());
         return;
     }
     askUnits(m_bus, {m_units.units.first()}, true, kExplainWithin,
-        whileInStep([this](const std::optional<QList<UnitState>> &units) {
-            const bool isStart = m_done != nullptr;
+        m_inStep.whileOn([this](const std::optional<QList<UnitState>> &units) {
+            const bool isStart = m_action.isOn();
             if (units && units->first().isUp()) {
                 // The restart of systemd was quicker (Restart= without a pause).
                 if (isStart) {
