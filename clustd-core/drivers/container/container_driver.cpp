@@ -37,14 +37,13 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
     , m_docker(own(), this)
     , m_events(this)
     , m_policies(this->scope(), this->config().name)
+    , m_action(this)
+    , m_asked(this)
+    , m_check(this)
     , m_probe(this)
     , m_bus(false, this)
-    , m_timer(this)
     , m_pulse(this)
 {
-    m_timer.setSingleShot(true);
-    m_timer.setTimerType(Qt::PreciseTimer);
-    connect(&m_timer, &QTimer::timeout, this, &ContainerDriver::onTimeout);
     connect(&m_pulse, &QTimer::timeout, this, &ContainerDriver::onPulse);
     connect(&m_probe, &ServiceProbe::output, this, &Driver::checkOutput);
     connect(&m_docker, &Docker::unsure, this, &ContainerDriver::look);
@@ -67,8 +66,6 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
 
 ContainerDriver::~ContainerDriver()
 {
-    m_done = {};
-    m_checkDone = {};
     if (!m_isLeft)
         m_processes.kill();
 }
@@ -78,12 +75,12 @@ void ContainerDriver::begin(Step step, Done done)
     forgetAnswers();
     m_docker.cancel();
     m_step = step;
-    m_done = std::move(done);
+    m_action.begin(std::move(done));
 }
 
 void ContainerDriver::forgetAnswers()
 {
-    ++m_turn;
+    m_asked.forget();
     dropCheck();
     m_isLooking = m_looksAgain = false;
     m_isStartUnderWay = isStartUnderWay();
@@ -95,22 +92,18 @@ void ContainerDriver::finish(const Outcome &outcome)
     const bool wasStop = m_step == Step::Stopping;
     if (wasStop || !outcome.isOk)
         forgetAnswers();
-    m_timer.stop();
     m_pulse.start(kLookEach);
     if (outcome.isOk)
         m_step = wasStop ? Step::Down : Step::Up;
     else
         m_step = std::exchange(m_isIntruder, false) ? Step::Down : Step::Unknown;
     m_isIntruder = false;
-    if (const Done done = std::exchange(m_done, {}))
-        done(outcome);
+    m_action.answer(outcome);
 }
 
-void ContainerDriver::finishLater(const Outcome &outcome)
+void ContainerDriver::limitAction(Duration within)
 {
-    QMetaObject::invokeMethod(
-        this, [finish = whileAtIt([this, outcome] { finish(outcome); })] { finish(); },
-        Qt::QueuedConnection);
+    m_action.limit(within, [this] { onTimeout(); });
 }
 
 void ContainerDriver::onTimeout()
@@ -128,7 +121,7 @@ void ContainerDriver::onTimeout()
         if (m_processes.isAnyLeft())
             Q_EMIT output(u"%1 not stopped yet -> SIGKILL"_s.arg(namesOf(runningOf(m_containers))));
         m_processes.kill();
-        m_timer.start(timerSpan(m_killWithin));
+        limitAction(m_killWithin);
         return;
     }
     finish(Outcome::failed(m_processes.isAnyLeft()
@@ -150,7 +143,7 @@ void ContainerDriver::start(const Activation &activation, Done done)
     m_output.clear();
     m_startedAt = QDateTime::currentDateTimeUtc();
     m_startUntil = clusterNow() + config().timeouts.start;
-    m_timer.start(timerSpan(config().timeouts.start));
+    limitAction(config().timeouts.start);
     m_events.open();
     // systemd gives one to each of its services.
     if (qEnvironmentVariableIsSet("INVOCATION_ID"))
@@ -175,7 +168,7 @@ void ContainerDriver::stopAfterUs()
 
 void ContainerDriver::list(const Docker::Listed &then)
 {
-    m_docker.list(m_policies.ids(), whileAtIt(then));
+    m_docker.list(m_policies.ids(), m_asked.whileOn(then));
 }
 
 void ContainerDriver::prepare()
@@ -183,7 +176,7 @@ void ContainerDriver::prepare()
     list([this](const Result<Containers> &found) {
         if (!found) {
             if (clusterNow() < m_startUntil - config().timeouts.start + kEngineWithin)
-                QTimer::singleShot(kAskAgainAfter, this, whileAtIt([this] { prepare(); }));
+                QTimer::singleShot(kAskAgainAfter, this, m_asked.whileOn([this] { prepare(); }));
             else
                 finish(Outcome::failed(
                     u"start: Docker does not respond; remedy: 'systemctl start docker'"_s,
@@ -194,7 +187,7 @@ void ContainerDriver::prepare()
         if (std::exchange(m_isEndingIntruder, false) && !runningOf(*found).isEmpty()) {
             // Docker goes on with it, although nobody waits for that any more.
             m_docker.stop(runningOf(*found), m_startUntil - clusterNow(),
-                whileAtIt([this](const Result<void> &) { prepare(); }));
+                m_asked.whileOn([this](const Result<void> &) { prepare(); }));
             return;
         }
         const bool isProject = own().isProject();
@@ -226,7 +219,7 @@ void ContainerDriver::prepare()
 
 void ContainerDriver::create()
 {
-    m_docker.create(config().timeouts.start, whileAtIt([this](const Result<void> &made) {
+    m_docker.create(config().timeouts.start, m_asked.whileOn([this](const Result<void> &made) {
         if (made)
             prepare();
         else
@@ -245,7 +238,7 @@ void ContainerDriver::takePoliciesOff(
         then();
         return;
     }
-    m_docker.takePolicyOff(those, whileAtIt([this, those, then](const Result<void> &taken) {
+    m_docker.takePolicyOff(those, m_asked.whileOn([this, those, then](const Result<void> &taken) {
         if (taken)
             Q_EMIT output(
                 u"restart policy of %1 taken off -> clustd restarts them"_s.arg(namesOf(those)));
@@ -268,11 +261,12 @@ void ContainerDriver::startAll()
     m_step = Step::Starting;
     m_isStartUnderWay = true;
     const Duration left = m_startUntil - clusterNow();
-    m_docker.start(servicesOf(m_containers), left, whileAtIt([this](const Result<void> &started) {
-        list([this, started](const Result<Containers> &found) {
-            startOthers(started, found ? *found : m_containers);
-        });
-    }));
+    m_docker.start(
+        servicesOf(m_containers), left, m_asked.whileOn([this](const Result<void> &started) {
+            list([this, started](const Result<Containers> &found) {
+                startOthers(started, found ? *found : m_containers);
+            });
+        }));
 }
 
 /// Those that somebody has brought up with another profile or file. Docker would start them by
@@ -292,7 +286,7 @@ void ContainerDriver::startOthers(const Result<void> &started, const Containers 
     // Compose 1 calls it a failure if it has nothing to start itself.
     const bool areAll = others.size() == left.size();
     m_docker.startAlso(others, m_startUntil - clusterNow(),
-        whileAtIt([this, started, areAll](const Result<void> &also) {
+        m_asked.whileOn([this, started, areAll](const Result<void> &also) {
             list([this, all = also && !areAll ? started : also](
                      const Result<Containers> &now) { onStarted(all, now ? *now : m_containers); });
         }));
@@ -321,14 +315,14 @@ void ContainerDriver::probe()
         return;
     }
     const Duration within = config().timeouts.check;
-    m_probe.start(own().check, checkSpec(), within, whileAtIt([this](const Outcome &outcome) {
+    m_probe.start(own().check, checkSpec(), within, m_asked.whileOn([this](const Outcome &outcome) {
         if (outcome.isOk) {
             finish(Outcome::ok());
             return;
         }
         m_trouble = outcome.why;
         m_output = outcome.output;
-        QTimer::singleShot(kAskServiceAfter, this, whileAtIt([this] { probe(); }));
+        QTimer::singleShot(kAskServiceAfter, this, m_asked.whileOn([this] { probe(); }));
     }));
 }
 
@@ -390,7 +384,7 @@ void ContainerDriver::beginStop(Duration killAfter, Duration killWithin, Done do
     m_isForced = false;
     m_isAsking = false;
     m_hasBegun = false;
-    m_timer.start(timerSpan(killAfter));
+    limitAction(killAfter);
     m_pulse.start(kLookInStop);
 }
 
@@ -403,7 +397,7 @@ void ContainerDriver::askWhatRuns()
             m_containers = *found;
             m_processes.take(*found);
             if (!m_isForced && !m_isKilling)
-                m_timer.start(timerSpan(stopWithin()));
+                limitAction(stopWithin());
             takePoliciesOff(*found, [this] {
                 if (m_isKilling)
                     m_processes.kill();
@@ -414,7 +408,7 @@ void ContainerDriver::askWhatRuns()
                     stopThose(those);
             });
         } else if (m_isStartUnderWay) {
-            QTimer::singleShot(kAskAgainAfter, this, whileAtIt([this] { askWhatRuns(); }));
+            QTimer::singleShot(kAskAgainAfter, this, m_asked.whileOn([this] { askWhatRuns(); }));
         } else {
             // Without an engine nothing is started, and what runs is known from before.
             m_processes.find(m_policies.ids());
@@ -426,12 +420,13 @@ void ContainerDriver::askWhatRuns()
 
 void ContainerDriver::stopThose(const Containers &containers)
 {
-    m_docker.stop(
-        containers, stopWithin() + kKillWithin, whileAtIt([this](const Result<void> &stopped) {
+    m_docker.stop(containers, stopWithin() + kKillWithin,
+        m_asked.whileOn([this](const Result<void> &stopped) {
             if (stopped)
                 m_isStartUnderWay = m_isAsking = false;
             else
-                QTimer::singleShot(kAskAgainAfter, this, whileAtIt([this] { askWhatRuns(); }));
+                QTimer::singleShot(
+                    kAskAgainAfter, this, m_asked.whileOn([this] { askWhatRuns(); }));
         }));
 }
 
@@ -470,21 +465,18 @@ void ContainerDriver::onPulse()
 
 void ContainerDriver::dropCheck()
 {
-    if (const Done done = std::exchange(m_checkDone, {}))
-        QMetaObject::invokeMethod(
-            this, [done] { done(Outcome::failed(u"check was interrupted"_s)); },
-            Qt::QueuedConnection);
+    m_check.answerLater(Outcome::failed(u"check was interrupted"_s));
 }
 
 void ContainerDriver::cutShort()
 {
-    const QString why = u"was interrupted"_s;
     dropCheck();
     m_probe.cutShort();
-    if (!m_done || m_isIntruder)
+    if (!m_action.isOn() || m_isIntruder)
         return;
     m_docker.cancel();
-    finishLater(Outcome::failed((m_step == Step::Stopping ? u"stop "_s : u"start "_s) + why));
+    const QString what = m_step == Step::Stopping ? u"stop"_s : u"start"_s;
+    m_asked.later([this, what] { finish(Outcome::failed(what + u" was interrupted"_s)); });
 }
 
 bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*activation*/) const

@@ -6,7 +6,7 @@
 #include "drivers/container/docker.h"
 #include "drivers/container/docker_events.h"
 #include "drivers/container/restart_policies.h"
-#include "drivers/contract/driver.h"
+#include "drivers/contract/pending_action.h"
 #include "drivers/systemd/systemd_bus.h"
 
 #include <QHash>
@@ -71,7 +71,7 @@ private:
     void begin(Step step, Done done);
     void forgetAnswers();
     void finish(const Outcome &outcome);
-    void finishLater(const Outcome &outcome);
+    void limitAction(Duration within);
     void onTimeout();
 
     /// @param then not called once another action has begun
@@ -109,17 +109,7 @@ private:
     [[nodiscard]] bool isServing() const { return m_step == Step::Probing || m_step == Step::Up; }
     void stopAfterUs();
     [[nodiscard]] ChildSpec checkSpec() const;
-    void finishCheck(const Outcome &outcome);
     void dropCheck();
-
-    /// @return @p then, which does nothing once another action has begun
-    template <typename Then> auto whileAtIt(Then then)
-    {
-        return [this, then, turn = m_turn](const auto &...values) {
-            if (turn == m_turn)
-                then(values...);
-        };
-    }
 
     Docker m_docker;
     DockerEvents m_events;
@@ -128,8 +118,8 @@ private:
     Containers m_containers; ///< As Docker described them last
 
     Step m_step = Step::Unknown;
-    quint64 m_turn = 0; ///< Counts the actions
-    Done m_done; ///< Of the running action
+    PendingAction m_action; ///< The start or stop
+    PendingAction m_asked; ///< Answers that count: those of a start outlast it
     Activation m_activation;
     bool m_isStartUnderWay = false; ///< Docker may still start what it was told to
     QDateTime m_startedAt; ///< What was started before that is not ours: of another profile, say
@@ -154,10 +144,9 @@ private:
     bool m_isLooking = false;
     bool m_looksAgain = false;
 
-    Done m_checkDone;
+    PendingAction m_check;
     ServiceProbe m_probe;
     SystemdBus m_bus; ///< For the order in which the machine stops its services
-    QTimer m_timer; ///< Of the action
     QTimer m_pulse; ///< Asks the kernel
 };
 

@@ -89,7 +89,7 @@ void ContainerDriver::mend()
     const bool isAnyRunning = !runningOf(m_containers).isEmpty();
     const Duration byHand = m_byHandUntil - clusterNow();
     if (byHand > Duration::zero() && (!ended.isEmpty() || !isAnyRunning)) {
-        QTimer::singleShot(timerSpan(byHand), this, whileAtIt([this] { look(); }));
+        QTimer::singleShot(timerSpan(byHand), this, m_asked.whileOn([this] { look(); }));
         return;
     }
     for (const Container &one : ended) {
@@ -140,9 +140,10 @@ bool ContainerDriver::restart(const Container &container, const QString &what)
         = kFirstRestartPause * (1 << std::min(tries++, kDoublingsMost));
     m_restarting += container.id;
     Q_EMIT runningChanged(); // Before the pause is over, the guard knows of the start.
-    QTimer::singleShot(pause, this, whileAtIt([this, container] {
+    QTimer::singleShot(pause, this, m_asked.whileOn([this, container] {
         m_docker.startAgain(container, config().timeouts.start,
-            whileAtIt([this, id = container.id](const Result<void> &) { onRestarted({id}); }));
+            m_asked.whileOn(
+                [this, id = container.id](const Result<void> &) { onRestarted({id}); }));
     }));
     return true;
 }
@@ -158,7 +159,7 @@ void ContainerDriver::restartStranded(const Containers &stranded)
     m_restarting += QSet<QString>(ids.begin(), ids.end());
     Q_EMIT runningChanged();
     m_docker.restart(stranded, stopWithin() + config().timeouts.start,
-        whileAtIt([this, ids](const Result<void> &) { onRestarted(ids); }));
+        m_asked.whileOn([this, ids](const Result<void> &) { onRestarted(ids); }));
 }
 
 void ContainerDriver::onRestarted(const QStringList &ids)
@@ -177,7 +178,7 @@ void ContainerDriver::onRestarted(const QStringList &ids)
 
 void ContainerDriver::sayEnded(const QString &why)
 {
-    if (m_done) {
+    if (m_action.isOn()) {
         finish(Outcome::failed(u"start: "_s + why));
         return;
     }
@@ -202,27 +203,20 @@ void ContainerDriver::stopIntruder(const Containers &running)
 void ContainerDriver::check(const Activation &activation, Done done)
 {
     m_activation = activation;
-    m_checkDone = std::move(done);
+    m_check.begin(std::move(done));
     list([this](const Result<Containers> &found) {
         // Whether they live the kernel tells.
         const Containers known = found ? *found : m_containers;
         const auto unhealthy = std::find_if(known.begin(), known.end(),
             [](const Container &one) { return one.isRunning() && one.health == u"unhealthy"; });
         if (unhealthy != known.end())
-            finishCheck(
+            m_check.answer(
                 Outcome::failed(unhealthy->name + u" is unhealthy"_s, unhealthy->healthOutput));
         else if (own().check.isEmpty())
-            finishCheck(Outcome::ok());
+            m_check.answer(Outcome::ok());
         else
-            m_probe.start(own().check, checkSpec(), config().timeouts.check,
-                [this](const Outcome &outcome) { finishCheck(outcome); });
+            m_probe.start(own().check, checkSpec(), config().timeouts.check, m_check.answerer());
     });
-}
-
-void ContainerDriver::finishCheck(const Outcome &outcome)
-{
-    if (const Done done = std::exchange(m_checkDone, {}))
-        done(outcome);
 }
 
 ChildSpec ContainerDriver::checkSpec() const

@@ -193,14 +193,16 @@ Docker::Docker(const ContainerSettings &settings, QObject *parent)
     : QObject(parent)
     , m_settings(settings)
     , m_unsure(this)
+    , m_calls(this)
 {
+    m_calls.forget();
     m_unsure.setSingleShot(true);
     connect(&m_unsure, &QTimer::timeout, this, &Docker::unsure);
 }
 
 void Docker::cancel()
 {
-    ++m_turn;
+    m_calls.forget();
     for (ToolRun *tool : findChildren<ToolRun *>(Qt::FindDirectChildrenOnly))
         tool->cancel();
 }
@@ -211,10 +213,9 @@ void Docker::run(
     const QString name = spec.argv.first();
     auto *tool = new ToolRun(this);
     tool->start(std::move(spec), name, within,
-        [this, tool, then, turn = m_turn](const Result<QStringList> &lines) {
+        [tool, then = m_calls.whileOn(then)](const Result<QStringList> &lines) {
             tool->deleteLater();
-            if (turn == m_turn)
-                then(lines);
+            then(lines);
         });
 }
 

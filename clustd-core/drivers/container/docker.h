@@ -2,6 +2,7 @@
 
 #include "drivers/container/container.h"
 #include "drivers/container/container_settings.h"
+#include "drivers/contract/pending_action.h"
 #include "drivers/processes/child_process.h"
 #include "util/instant.h"
 #include "util/result.h"
@@ -76,7 +77,7 @@ private:
     QSet<QString> m_declared; ///< Those of the services that its files have
     QString m_project; ///< The name; empty: not known, or it has no container
     QTimer m_unsure;
-    quint64 m_turn = 0; ///< Answers of an earlier one are dropped
+    PendingAction m_calls; ///< Since the last cancel()
 };
 
 /// Whether the files of the project in @p folder have changed since the last one of @p containers
