@@ -37,11 +37,10 @@ NetworkTask::NetworkTask(QObject &owner, QByteArray mark, QString what,
     , m_activation(activation)
     , m_since(clusterNow())
     , m_end(m_since + within)
-    , m_done(std::move(done))
+    , m_action(this)
     , m_pause(kFirstPause)
-    , m_next(this)
 {
-    m_next.setSingleShot(true);
+    m_action.begin(std::move(done));
 }
 
 Duration NetworkTask::left() const
@@ -104,26 +103,20 @@ void NetworkTask::retry(
     }
     ++m_tries;
     m_pause = std::min(m_pause * 2, Duration(kLongestPause));
-    m_next.disconnect(this);
-    connect(&m_next, &QTimer::timeout, this, std::move(again));
-    m_next.start(timerSpan(next));
+    m_action.limit(next, std::move(again));
 }
 
 void NetworkTask::finish(const Outcome &outcome)
 {
     if (std::exchange(m_isOver, true))
         return;
-    m_next.stop();
-    QMetaObject::invokeMethod(
-        this,
-        [this, outcome] {
-            deleteLater();
-            if (const Driver::Done done = std::exchange(m_done, {}))
-                done(outcome.isOk
-                        ? outcome
-                        : Outcome::failed(m_what + u": "_s + outcome.why, outcome.output));
-        },
-        Qt::QueuedConnection);
+    m_action.lift();
+    m_action.later([this, outcome] {
+        deleteLater();
+        m_action.answer(outcome.isOk
+                ? outcome
+                : Outcome::failed(m_what + u": "_s + outcome.why, outcome.output));
+    });
 }
 
 void NetworkTask::cutShort()

@@ -1,12 +1,11 @@
 #pragma once
 
-#include "drivers/contract/driver.h"
+#include "drivers/contract/pending_action.h"
 #include "drivers/network/server_wait.h"
 #include "drivers/processes/command_run.h"
 
 #include <QObject>
 #include <QPointer>
-#include <QTimer>
 
 #include <functional>
 
@@ -68,14 +67,13 @@ private:
     const Activation m_activation;
     const Instant m_since;
     const Instant m_end;
-    Driver::Done m_done;
+    PendingAction m_action;
     QPointer<CommandRun> m_run;
     Duration m_pause;
     int m_tries = 1;
     QString m_why; ///< Of the last try that had time to fail
     QString m_output; ///< The same
     bool m_isOver = false;
-    QTimer m_next;
 };
 
 } // namespace clustd::drivers
