@@ -1,6 +1,5 @@
 #include "drivers/processes/command_run.h"
 
-#include <algorithm>
 #include <csignal>
 
 namespace clustd::drivers {
@@ -17,11 +16,8 @@ constexpr Duration kCutWait = 100ms;
 CommandRun::CommandRun(QObject *parent)
     : QObject(parent)
     , m_child(new ChildProcess(this))
-    , m_timer(this)
+    , m_action(this)
 {
-    m_timer.setSingleShot(true);
-    m_timer.setTimerType(Qt::PreciseTimer);
-    connect(&m_timer, &QTimer::timeout, this, &CommandRun::onTimeout);
     connect(m_child, &ChildProcess::ended, this, &CommandRun::onEnded);
 }
 
@@ -32,27 +28,25 @@ void CommandRun::start(
 {
     m_what = what;
     m_limits = limits;
-    m_done = std::move(done);
+    m_action.begin(std::move(done));
     const Result<void> started = m_child->start(spec);
     if (!started) {
         m_isStillborn = true;
-        const Outcome outcome = Outcome::failed(u"%1: %2"_s.arg(what, started.error().text()));
-        QMetaObject::invokeMethod(
-            this, [this, outcome] { finish(outcome); }, Qt::QueuedConnection);
+        m_action.answerLater(Outcome::failed(u"%1: %2"_s.arg(what, started.error().text())));
         return;
     }
     m_reader = new OutputReader(m_child->takeOutput(), parent());
     connect(
         m_reader, &OutputReader::line, this, [this](const QString &text) { m_lastLine = text; });
-    m_timer.start(timerSpan(limits.within));
+    m_action.limit(limits.within, [this] { onTimeout(); });
 }
 
 void CommandRun::cutShort(const QString &why)
 {
-    if (!m_done)
+    if (!m_action.isOn())
         return;
-    if (m_step == Step::Killing) {
-        m_timer.start(std::min(m_timer.remainingTimeAsDuration(), timerSpan(kCutWait)));
+    if (m_isKilling) {
+        QTimer::singleShot(timerSpan(kCutWait), this, m_action.whileOn([this] { giveUp(); }));
         return;
     }
     m_failure = u"%1 %2"_s.arg(m_what, why);
@@ -69,52 +63,36 @@ void CommandRun::onEnded(const ChildEnd &end)
         m_exitCode = end.exitCode;
     if (m_failure.isEmpty() && !end.isOk())
         m_failure = u"%1 %2"_s.arg(m_what, end.text());
-    if (m_failure.isEmpty()) {
-        finish(Outcome::ok());
-        return;
-    }
-    finish(Outcome::failed(m_failure, m_lastLine));
+    m_action.answer(m_failure.isEmpty() ? Outcome::ok() : Outcome::failed(m_failure, m_lastLine));
 }
 
 void CommandRun::onTimeout()
 {
-    switch (m_step) {
-    case Step::Running:
-        m_failure = u"%1 took longer than %2"_s.arg(m_what, spanText(m_limits.within));
-        if (m_limits.grace <= Duration::zero()) {
-            kill();
-            return;
-        }
-        m_step = Step::Terminating;
-        m_child->signalGroup(SIGTERM);
-        m_child->signalGroup(SIGCONT);
-        m_timer.start(timerSpan(m_limits.grace));
-        return;
-    case Step::Terminating:
+    m_failure = u"%1 took longer than %2"_s.arg(m_what, spanText(m_limits.within));
+    if (m_limits.grace <= Duration::zero()) {
         kill();
         return;
-    case Step::Killing:
-        // Beyond reach: it stays a child of the driver, which goes on without it.
-        m_child->disconnect(this);
-        m_child->setParent(parent());
-        connect(m_child, &ChildProcess::ended, m_child, &QObject::deleteLater);
-        finish(Outcome::failed(u"%1; pid %2 survived SIGKILL"_s.arg(m_failure).arg(sessionId())));
-        return;
     }
+    m_child->signalGroup(SIGTERM);
+    m_child->signalGroup(SIGCONT);
+    m_action.limit(m_limits.grace, [this] { kill(); });
 }
 
 void CommandRun::kill()
 {
-    m_step = Step::Killing;
+    m_isKilling = true;
     m_child->signalGroup(SIGKILL);
-    m_timer.start(timerSpan(m_limits.killWithin));
+    m_action.limit(m_limits.killWithin, [this] { giveUp(); });
 }
 
-void CommandRun::finish(const Outcome &outcome)
+/// The process is beyond reach: it stays a child of the driver, which goes on without it.
+void CommandRun::giveUp()
 {
-    m_timer.stop();
-    if (const Driver::Done done = std::exchange(m_done, {}))
-        done(outcome);
+    m_child->disconnect(this);
+    m_child->setParent(parent());
+    connect(m_child, &ChildProcess::ended, m_child, &QObject::deleteLater);
+    m_action.answer(
+        Outcome::failed(u"%1; pid %2 survived SIGKILL"_s.arg(m_failure).arg(sessionId())));
 }
 
 } // namespace clustd::drivers

@@ -1,13 +1,12 @@
 #pragma once
 
-#include "drivers/contract/driver.h"
+#include "drivers/contract/pending_action.h"
 #include "drivers/contract/timer_limits.h"
 #include "drivers/processes/child_process.h"
 #include "drivers/processes/output_reader.h"
 
 #include <QObject>
 #include <QPointer>
-#include <QTimer>
 
 #include <memory>
 
@@ -57,7 +56,7 @@ private:
     void onEnded(const ChildEnd &end);
     void onTimeout();
     void kill();
-    void finish(const Outcome &outcome);
+    void giveUp();
 
     ChildProcess *m_child;
     QPointer<OutputReader> m_reader; ///< Child of our parent: it outlives us while someone writes
@@ -67,10 +66,8 @@ private:
     QString m_lastLine;
     int m_exitCode = -1;
     bool m_isStillborn = false;
-    Driver::Done m_done;
-    enum class Step { Running, Terminating, Killing };
-    Step m_step = Step::Running;
-    QTimer m_timer;
+    bool m_isKilling = false;
+    PendingAction m_action;
 };
 
 } // namespace clustd::drivers

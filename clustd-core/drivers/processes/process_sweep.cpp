@@ -23,34 +23,28 @@ ProcessSweep::ProcessSweep(DriverProcesses &processes, QString name, QObject *pa
     : QObject(parent)
     , m_processes(processes)
     , m_name(std::move(name))
-    , m_timer(this)
+    , m_action(this)
 {
-    m_timer.setSingleShot(true);
-    m_timer.setTimerType(Qt::PreciseTimer);
-    connect(&m_timer, &QTimer::timeout, this, &ProcessSweep::look);
 }
 
 void ProcessSweep::start(const Limits &limits, Driver::Done done)
 {
     m_limits = limits;
-    m_done = std::move(done);
+    m_action.begin(std::move(done));
     m_startedAt = clusterNow();
-    m_timer.start(0ms);
+    lookAfter(0ms);
 }
 
 void ProcessSweep::lookNow()
 {
-    if (m_done)
-        m_timer.start(0ms);
+    if (m_action.isOn())
+        lookAfter(0ms);
 }
 
 void ProcessSweep::cutShort(const QString &why)
 {
-    if (!m_done)
-        return;
-    m_timer.stop();
-    QMetaObject::invokeMethod(
-        this, [this, why] { finish(Outcome::failed(why)); }, Qt::QueuedConnection);
+    m_action.lift();
+    m_action.answerLater(Outcome::failed(why));
 }
 
 void ProcessSweep::look()
@@ -58,7 +52,7 @@ void ProcessSweep::look()
     const Instant now = clusterNow();
     const QList<FoundProcess> found = m_processes.find(m_limits.reach);
     if (found.isEmpty() && !m_processes.cgroup().isPopulated()) {
-        finish(Outcome::ok());
+        m_action.answer(Outcome::ok());
         return;
     }
     if (!m_isKilling && now - m_startedAt < m_limits.terminateFor) {
@@ -77,7 +71,7 @@ void ProcessSweep::look()
         const auto left = timerSpan(m_limits.terminateFor - (now - m_startedAt));
         // By this its end is noticed after a quarter of the time that it took, at the latest.
         const auto pause = std::clamp(timerSpan((now - m_startedAt) / 4), kPauseMin, kPauseMax);
-        m_timer.start(std::min(pause, left));
+        lookAfter(std::min(pause, left));
         return;
     }
     if (!std::exchange(m_isKilling, true)) {
@@ -86,20 +80,18 @@ void ProcessSweep::look()
         qCWarning(lcDrivers).noquote() << u"%1: still up %2 after stop: %3 -> SIGKILL"_s.arg(
             m_name, spanText(now - m_startedAt), toText(found));
     } else if (now - m_killingSince >= m_limits.killWithin) {
-        finish(Outcome::failed(u"%1 survived SIGKILL"_s.arg(toText(found))));
+        m_action.answer(Outcome::failed(u"%1 survived SIGKILL"_s.arg(toText(found))));
         return;
     }
     m_processes.cgroup().kill();
     DriverProcesses::signal(found, SIGKILL);
     m_pause = std::min(m_pause * 2, kKillPauseMax);
-    m_timer.start(m_pause);
+    lookAfter(m_pause);
 }
 
-void ProcessSweep::finish(const Outcome &outcome)
+void ProcessSweep::lookAfter(Duration pause)
 {
-    m_timer.stop();
-    if (const Driver::Done done = std::exchange(m_done, {}))
-        done(outcome);
+    m_action.limit(pause, [this] { look(); });
 }
 
 } // namespace clustd::drivers

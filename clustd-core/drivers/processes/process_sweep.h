@@ -1,12 +1,11 @@
 #pragma once
 
-#include "drivers/contract/driver.h"
+#include "drivers/contract/pending_action.h"
 #include "drivers/processes/driver_processes.h"
 #include "util/clock.h"
 
 #include <QObject>
 #include <QSet>
-#include <QTimer>
 
 namespace clustd::drivers {
 
@@ -40,19 +39,18 @@ public:
 
 private:
     void look();
-    void finish(const Outcome &outcome);
+    void lookAfter(Duration pause);
 
     DriverProcesses &m_processes;
     const QString m_name;
     Limits m_limits;
-    Driver::Done m_done;
     Instant m_startedAt{};
     Instant m_killingSince{};
     bool m_isKilling = false;
     bool m_isTold = false;
     QSet<pid_t> m_terminated;
     std::chrono::milliseconds m_pause{};
-    QTimer m_timer;
+    PendingAction m_action;
 };
 
 } // namespace clustd::drivers
