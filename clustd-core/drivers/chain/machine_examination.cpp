@@ -58,6 +58,7 @@ MachineExamination::MachineExamination(std::vector<DriverConfig> drivers, Proces
     , m_drivers(std::move(drivers))
     , m_scope(std::move(scope))
     , m_others(std::move(others))
+    , m_look(this)
     , m_next(this)
 {
     m_thread.setMaxThreadCount(1);
@@ -104,14 +105,14 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
 
 void MachineExamination::look()
 {
-    const Instant since = clusterNow();
-    run(m_drivers, [this, since, round = ++m_round](const Lacking &found) {
-        if (round != m_round || m_isServing)
+    m_look.forget();
+    run(m_drivers, m_look.whileOn([this, since = clusterNow()](const Lacking &found) {
+        if (m_isServing)
             return;
         const QString other = m_others ? m_others() : QString();
         const Lacking also{found.what.isEmpty() ? other : found.what + u"; "_s + other, false};
         take(other.isEmpty() ? found : also, clusterNow() - since);
-    });
+    }));
 }
 
 void MachineExamination::take(const Lacking &lacks, Duration took)

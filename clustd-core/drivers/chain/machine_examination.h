@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/contract/driver_config.h"
+#include "drivers/contract/pending_action.h"
 #include "drivers/contract/process_scope.h"
 
 #include <QObject>
@@ -64,7 +65,7 @@ private:
     std::vector<DriverConfig> m_drivers;
     const ProcessScope m_scope;
     const std::function<QString()> m_others;
-    quint64 m_round = 0; ///< Answers to an earlier one are dropped
+    PendingAction m_look; ///< Only the latest is answered
     bool m_isServing = false;
     bool m_isDoubted = false; ///< The last look found a new fault
     int m_silences = 0; ///< In a row
