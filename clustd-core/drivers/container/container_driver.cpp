@@ -208,8 +208,9 @@ void ContainerDriver::prepare()
         }
         takePoliciesOff(m_containers, [this] {
             m_step = Step::Announcing;
+            const bool isPlanned = std::exchange(m_planned, {}) == idsOf(m_containers);
             // One that is tried by hand has no guard.
-            if (isSignalConnected(QMetaMethod::fromSignal(&Driver::runningChanged)))
+            if (!isPlanned && isSignalConnected(QMetaMethod::fromSignal(&Driver::runningChanged)))
                 Q_EMIT runningChanged();
             else
                 startAll();
@@ -297,6 +298,8 @@ void ContainerDriver::onStarted(const Result<void> &started, const Containers &f
     if (started) {
         m_step = Step::Probing;
         m_isStartUnderWay = false;
+        m_processes.take(found);
+        Q_EMIT runningChanged();
         onLooked(found);
         if (m_step == Step::Probing)
             probe();
@@ -483,8 +486,10 @@ bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*acti
 {
     if (!m_processes.addFence(plan))
         return false;
+    // Whoever asks before the driver is awaited makes the plan with which the role begins.
+    m_planned = m_step == Step::Down && !isAwaited() ? idsOf(m_containers) : QStringList();
     // Docker finishes a start that it has accepted, whoever dies meanwhile.
-    if (m_step != Step::Announcing && !isStartUnderWay())
+    if (m_planned.isEmpty() && m_step != Step::Announcing && !isStartUnderWay())
         return true;
     std::vector<std::string> argv{"docker", "stop", "-t", "0"};
     for (const Container &one : m_containers)

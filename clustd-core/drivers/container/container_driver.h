@@ -20,8 +20,8 @@ namespace clustd::drivers {
 /// Docker starts and stops them; whether they live the kernel tells, and it ends them where Docker
 /// does not answer. Their restart policies are taken off before they start, so that neither a kill
 /// nor a reboot nor a new engine brings one back; what they said is done here instead, on the
-/// master alone. The guard hears of the containers before Docker starts them, and of their
-/// processes once they run.
+/// master alone. The guard hears of the containers before Docker starts them, mostly with its first
+/// plan, and of their processes once they run.
 ///
 /// Started: all run that have not done their work, and where there is a check, that has succeeded
 /// once. Whoever starts one where it must not run sees it stopped, and that is intruderStopped().
@@ -116,6 +116,7 @@ private:
     RestartPolicies m_policies;
     ContainerProcesses m_processes;
     Containers m_containers; ///< As Docker described them last
+    mutable QStringList m_planned; ///< Ids that the guard was told when the role came
 
     Step m_step = Step::Unknown;
     PendingAction m_action; ///< The start or stop

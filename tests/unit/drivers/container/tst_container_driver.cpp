@@ -148,6 +148,7 @@ private Q_SLOTS:
     void aMistakeIsNotForEverybody()
     {
         QVERIFY(QDir().mkpath(path(u"project"_s)));
+        write(u"project/name"_s, "web");
         const QByteArray folder = path(u"project"_s).toUtf8();
         const config::Loaded loaded
             = m_hand->read("{name: web, type: container, compose: " + folder + "}");
@@ -404,6 +405,35 @@ private Q_SLOTS:
         write(u"refuses"_s);
         QVERIFY(m_hand->start().startsWith(
             u"start: Docker does not respond; remedy: 'systemctl start docker'"));
+    }
+
+    /// The containers are known since this machine followed.
+    void aStartWaitsForNoSecondPlan_data()
+    {
+        QTest::addColumn<bool>("isReplaced");
+        QTest::newRow("as they were") << false;
+        QTest::newRow("one more since the first plan") << true;
+    }
+
+    void aStartWaitsForNoSecondPlan()
+    {
+        QFETCH(bool, isReplaced);
+        makeProject("web");
+        create(u"web-app-1"_s, "no", "web");
+        QCOMPARE(m_hand->stop(), u"ok"_s);
+        guard::FencePlan plan;
+        QVERIFY(m_hand->driver->addFence(plan, m_hand->activation));
+        if (isReplaced)
+            create(u"web-db-1"_s, "no", "web");
+        bool wasTold = false;
+        connect(m_hand->driver.get(), &Driver::runningChanged, this, [&] {
+            wasTold = wasTold || !isRunning(u"web-app-1"_s);
+            QMetaObject::invokeMethod(
+                m_hand->driver.get(), [this] { m_hand->driver->onPlanHeld(); },
+                Qt::QueuedConnection);
+        });
+        QCOMPARE(m_hand->start(), u"ok"_s);
+        QCOMPARE(wasTold, isReplaced);
     }
 
     void theGuardKnowsItsProcess()
