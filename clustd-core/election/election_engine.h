@@ -133,6 +133,7 @@ private:
     [[nodiscard]] std::string rivalsText() const;
     [[nodiscard]] Term highestToken() const;
     [[nodiscard]] std::vector<Member> aimedMembers() const;
+    [[nodiscard]] bool staysSingleVoter(const std::vector<Member> &aim) const;
     [[nodiscard]] bool isAlone() const;
     [[nodiscard]] std::uint64_t aloneSince() const;
 

@@ -34,7 +34,10 @@ std::string ElectionEngine::standingRefusal() const
         const std::string rivals = rivalsText();
         return rivals.empty() ? "witness" : rivals;
     }
-    if (!member && m_wanted.role != MachineRole::Standby)
+    // S7: who waits for a third voter serves like a standby, once the first has been master.
+    const bool isSecond
+        = m_set->size() == 1 && m_set->identity().isSettled && m_wanted.role == MachineRole::Voter;
+    if (!member && m_wanted.role != MachineRole::Standby && !isSecond)
         return "not in the voter set";
     if (m_machine.maintenance)
         return "maintenance";

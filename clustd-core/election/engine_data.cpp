@@ -139,6 +139,10 @@ std::string ElectionEngine::firstStartRefusal() const
                 + m_self.machine.value() + " --accept-loss' starts without it";
         }
     }
+    // S7: a person has begun the cluster here, with this database.
+    if (m_set->size() == 1 && m_set->contains(m_self.machine) && !own.isEmpty()
+        && m_set->epoch().term != Term{})
+        missing.clear();
     const std::string rivals = missing.empty() ? rivalsText() : std::string();
     return !rivals.empty() ? rivals : !newer.empty() ? newer : missing;
 }

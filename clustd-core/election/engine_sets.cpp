@@ -77,6 +77,18 @@ bool ElectionEngine::hasLeaseIn(const VoterSet &set) const
     return m_now < q + m_timing.lease - m_timing.fence;
 }
 
+/// S7: of two voters each is needed, so a single one stays alone until two more answer.
+bool ElectionEngine::staysSingleVoter(const std::vector<Member> &aim) const
+{
+    if (m_set->size() != 1 || mutated(Mutation::TwoVotersFromOne)
+        || std::find(aim.begin(), aim.end(), m_set->members().front()) == aim.end())
+        return false;
+    return std::count_if(aim.begin(), aim.end(), [this](const Member &member) {
+        return member.id == m_self.machine
+            || m_now <= m_mandate->lease.countedAt(member.id) + 3 * m_timing.heartbeat;
+    }) < 3;
+}
+
 /// S2: the master's part; called with every heartbeat, and with every acknowledgement while a
 /// change is under way.
 void ElectionEngine::considerSetChange()
@@ -106,7 +118,9 @@ void ElectionEngine::considerSetChange()
     if (m_oldSet || !m_wanted.complete || !m_wanted.wanted || m_mandate->phase == Phase::Stopping
         || mutated(Mutation::SetFromFiles) || mutated(Mutation::SetFromFilesWithHash))
         return;
-    const std::vector<Member> aim = aimedMembers();
+    std::vector<Member> aim = aimedMembers();
+    if (staysSingleVoter(aim))
+        aim = m_set->members();
     const bool isMarkOld = isAlone() && m_set->epoch().term < m_mandate->token; // D4
     if (aim == m_set->members() && !isMarkOld)
         return;

@@ -8,6 +8,7 @@ namespace clustd::election {
 enum class Mutation {
     None,
     NoStartUpPromise, ///< V3 dropped
+    TwoVotersFromOne, ///< S7: a single voter takes a second one without a third
     NoTransition, ///< T4: who elects in another way than before waits for nobody
     PromiseShorterThanLease, ///< P < L
     PromiseOfOwnFile, ///< T3: a promise lasts as long as the voter's file says

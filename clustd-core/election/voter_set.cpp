@@ -24,4 +24,10 @@ const Member *VoterSet::find(const NodeId &id) const
     return it == m_members.end() ? nullptr : &*it;
 }
 
+DurableState firstState(const NodeId &machine)
+{
+    return {Term{1}, std::nullopt,
+        std::make_shared<const VoterSet>(Epoch{Term{1}, 1}, std::vector<Member>{{machine}})};
+}
+
 } // namespace clustd::election

@@ -136,4 +136,8 @@ struct DurableState
     Commitment commitment = {};
 };
 
+/// S7: with which a person begins a cluster on @p machine. Its term is not 0, so that those who
+/// join do not take their arrival for a first start (V4 c).
+[[nodiscard]] DurableState firstState(const NodeId &machine);
+
 } // namespace clustd::election

@@ -179,6 +179,39 @@ void returnAlone(SimCluster &cluster)
     expectMaster(cluster, cluster.plan().longestWithin() * 3, "the return of a lost machine");
 }
 
+/// S7: all but the master become standbys, and then voters again, one after the other.
+void growFromOne(SimCluster &cluster, const MachineFile &goal)
+{
+    const auto master = cluster.master();
+    if (!master || cluster.size() < 3)
+        return;
+    const Duration longest = cluster.plan().longestWithin();
+    const std::size_t second = (*master + 1) % cluster.size();
+    const std::size_t third = (*master + 2) % cluster.size();
+    MachineFile file = goal;
+    const auto voters = [&] { return cluster.machine(*master).file()->set->size(); };
+    const auto addVoter = [&](std::size_t added) {
+        file[added].second = MachineRole::Voter;
+        for (std::size_t machine = 0; machine < cluster.size(); ++machine)
+            cluster.machine(machine).setFile(file);
+    };
+    for (auto &entry : file)
+        entry.second = MachineRole::Standby;
+    addVoter(*master);
+    if (!cluster.runUntil([&] { return voters() == 1; }, longest * 12))
+        return cluster.judge().report(3, cluster.now(), "the voter set does not shrink to one");
+    addVoter(second);
+    cluster.runFor(longest * 2);
+    cluster.machine(second).powerOff();
+    addVoter(third);
+    cluster.runFor(longest * 2);
+    if (voters() != 1)
+        return cluster.judge().report(3, cluster.now(), "a second voter came without a third");
+    cluster.machine(second).powerOn();
+    if (!cluster.runUntil([&] { return voters() == 3; }, longest * 12))
+        cluster.judge().report(3, cluster.now(), "one voter does not become three");
+}
+
 } // namespace
 
 void runSets(SimCluster &cluster)
@@ -244,7 +277,9 @@ void runSets(SimCluster &cluster)
     const auto isDone = [&] {
         for (std::size_t machine = 0; machine < cluster.size(); ++machine) {
             const auto &file = cluster.machine(machine).file();
-            if (!file || !file->set || file->set->members() != wanted)
+            const bool waitsForThird = file && file->set && file->set->size() == 1
+                && wanted.size() == 2 && std::ranges::count(wanted, file->set->members().front());
+            if (!file || !file->set || (file->set->members() != wanted && !waitsForThird))
                 return false;
         }
         return true;
@@ -257,6 +292,8 @@ void runSets(SimCluster &cluster)
     expectMaster(cluster, longest * 2, "the last change of the set");
     if (cluster.plan().hasMixedTimes && !cluster.isBroken())
         returnAlone(cluster);
+    else if (!cluster.isBroken())
+        growFromOne(cluster, editor.goal());
 }
 
 } // namespace clustd::sim

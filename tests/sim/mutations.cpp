@@ -117,6 +117,8 @@ constexpr std::array kMutations = {
         Family::Data, 18},
     MutationCase{Mutation::EmptyCopyWins, "empty-copy-wins",
         "before the first master nobody looks at what the others have (D8)", 6, Family::Data},
+    MutationCase{Mutation::TwoVotersFromOne, "two-voters-from-one",
+        "a single voter takes a second one without a third (S7)", 3, Family::Sets},
     MutationCase{Mutation::DataUnderMandate, "data-under-mandate",
         "a master promotes a database that a reload has brought (D9)", 6, Family::Data},
     MutationCase{Mutation::NoRestartInPlace, "no-restart-in-place",
