@@ -34,6 +34,7 @@ add_library(clustd_daemon STATIC
     runner/daemon_process.cpp
     runner/http_ports.cpp
     runner/kept_config.cpp
+    runner/machine_list.cpp
     runner/other_instances.cpp
     runner/renewal.cpp
     runner/renewed_files.cpp

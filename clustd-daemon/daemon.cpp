@@ -74,7 +74,8 @@ Result<void> Daemon::start()
             QByteArray(reinterpret_cast<const char *>(bytes.data()), qsizetype(bytes.size()))});
     };
     node.reread = [this](bool isDryRun) { return readConfig(isDryRun); };
-    node.configFor = [this](const config::Host &host) { return readConfigFor(host); };
+    node.handout = [this](const config::Host &host) { return handoutFor(host); };
+    node.admit = [this](const QString &line) { m_runner.say(runner::Admit{line}); };
     m_node = std::make_unique<node::Node>(std::move(node), m_clock);
 
     connect(m_node.get(), &node::Node::left, this, [this] {
@@ -94,6 +95,8 @@ Result<void> Daemon::start()
     connect(&m_runner, &runner::RunnerLine::heard, this, [this](const runner::FromRunner &news) {
         if (const auto *others = std::get_if<runner::Instances>(&news))
             m_node->setInstances(others->addresses, others->comesLast);
+        if (const auto *known = std::get_if<runner::AdmissionsKnown>(&news))
+            m_node->setAdmissions(known->lines, known->hasKey);
         const auto *renewed = std::get_if<runner::FilesRenewed>(&news);
         const auto config = renewed ? KeptConfig::inForce(renewed->config) : std::nullopt;
         if (config)
@@ -164,14 +167,14 @@ Result<config::Config> Daemon::readConfig(bool isDryRun)
     return std::move(*config);
 }
 
-config::Loaded Daemon::readConfigFor(const config::Host &host)
+node::Handout Daemon::handoutFor(const config::Host &host)
 {
     const auto answer = m_runner.ask<runner::ConfigReadFor>(
         runner::ReadConfigFor{host.id, host.name, host.addresses});
     config::Loaded loaded;
     loaded.host = host;
     if (!answer)
-        return loaded;
+        return {loaded};
     loaded.yaml = answer->yaml;
     loaded.file = m_setup.config.file;
     loaded.asFarAsRead.cluster.isUnlisted = answer->isUnlisted;
@@ -179,7 +182,7 @@ config::Loaded Daemon::readConfigFor(const config::Host &host)
         loaded.findings.faults.push_back({answer->line, answer->key, answer->what, answer->remedy});
     else
         loaded.config.emplace().cluster.id = NodeId(answer->id.toStdString());
-    return loaded;
+    return {loaded, answer->admissions, answer->seal};
 }
 
 void Daemon::onWorked()

@@ -44,7 +44,7 @@ private:
     void leave();
     void tellManager(runner::TellManager::What what, const QString &status = {});
     [[nodiscard]] Result<config::Config> readConfig(bool isDryRun);
-    [[nodiscard]] config::Loaded readConfigFor(const config::Host &host);
+    [[nodiscard]] node::Handout handoutFor(const config::Host &host);
     [[nodiscard]] std::unique_ptr<storage::Journal> makeJournal();
 
     Setup m_setup;

@@ -129,6 +129,10 @@ private:
             if (m_config.cluster.election != ElectionMode::Quorum)
                 fault(path + u".type"_s, u"needs cluster.election: quorum"_s,
                     u"let the machines elect one themselves, with a witness if there are two"_s);
+            if (copies + witnesses < 3 && m_lines.contains(path + u".synchronous"_s))
+                warn(path + u".synchronous"_s,
+                    u"is in force from the third vote on; until then commits wait for no replica"_s,
+                    u"add machines; the third may be a witness"_s);
             if (kept->isSynchronous && !isSafe)
                 fault(path + u".synchronous"_s,
                     u"needs three or more voters, or two and one witness; there are %1 and %2"_s
@@ -223,7 +227,8 @@ private:
         if (!canServe)
             fault(u"cluster.role"_s, u"every machine is a witness, so none can become master"_s,
                 u"make machines voters"_s);
-        if (cluster.role == MachineRole::Witness && !m_config.drivers.empty())
+        if (cluster.role == MachineRole::Witness && !m_config.drivers.empty()
+            && m_lines.contains(u"cluster.role"_s))
             warn(u"drivers"_s, u"a witness never becomes master, so its drivers never start"_s,
                 u"remove them or change cluster.role"_s);
     }

@@ -62,6 +62,9 @@ Config readAll(const YamlNode &root, const QString &file, const LoadOptions &opt
     readServer(top, options, config, reading);
     readCluster(top, host, config, reading);
     readTiming(top, config, reading);
+    reading.lacksThirdVote = toleranceOf(config.cluster).voters < 3;
+    if (config.cluster.role != election::MachineRole::Witness && reading.findings.faults.isEmpty())
+        reading.servingMachine = QString::fromStdString(config.cluster.id.value());
     config.drivers = drivers::readDrivers(
         top, options.driverTypes.empty() ? drivers::driverTypes() : options.driverTypes, reading);
     readOperation(top, config, reading);

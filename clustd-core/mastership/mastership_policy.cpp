@@ -87,6 +87,8 @@ election::SelfChanged MastershipPolicy::self() const
         self.barred = "its data are further behind than max_lag";
     else if (m_settings.isDataDue)
         self.barred = "it is changing over to other data";
+    else if (m_settings.lacksDrivers)
+        self.barred = "witness";
     return self;
 }
 

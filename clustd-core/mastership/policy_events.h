@@ -77,6 +77,7 @@ struct RoleSettings
 
     bool isDataLate = false; ///< D6: the copy here is further behind than may be lost
     bool isDataDue = false; ///< D9: the files of all machines name other data than are in force
+    bool lacksDrivers = false; ///< It began as a witness, without those of its file
 
     friend bool operator==(const RoleSettings &, const RoleSettings &) = default;
 };

@@ -83,6 +83,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
           [this] {
               PeerDetail detail = clusterView.ownDetail();
               detail.hasNewData = rollout.hasNewData();
+              detail.admissions = joining.admissions();
               return detail;
           })
     , topology(self, mesh, peers, election, *services)
@@ -91,7 +92,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , file(self, *services, events, alarms, setup.reread, std::move(takeFile))
     , role({self, peers, explanations, settings, suitability, failures, change, events, election,
           policy})
-    , joining(self, mesh, events, setup.configFor)
+    , joining(self, mesh, events, setup)
     , requests({facts, clusterView, explanations, events, role, pause, file, joining, notifications,
           *services})
     , localClients(setup.localSocket.isOpen()

@@ -4,7 +4,10 @@
 #include "util/log_categories.h"
 
 #include <QCborArray>
+#include <QTcpSocket>
+#include <QTimer>
 
+#include <algorithm>
 #include <utility>
 
 namespace clustd::node {
@@ -15,84 +18,169 @@ namespace {
 
 /// Far below what a client takes in one message.
 constexpr qsizetype kConfigBytesMax = 256 * 1024;
+constexpr qsizetype kAdmissionLengthMax = 512;
+constexpr qsizetype kPassedOnMax = 1024;
+constexpr std::chrono::milliseconds kProbeWithin{1500};
 
-} // namespace
-
-Joining::Joining(
-    const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events, ConfigFor configFor)
-    : m_self(self)
-    , m_mesh(mesh)
-    , m_events(events)
-    , m_configFor(std::move(configFor))
+/// Hosts that were cloned have the same name. Empty: nobody runs under @p id.
+QString namesakeOf(const QString &id, const control::ClusterStatus &cluster)
 {
-}
-
-bool Joining::isInvited(const std::string &name) const
-{
-    return m_invitations.isOpen(name, m_self.clock.now());
-}
-
-void Joining::invite(const QStringList &names, std::int64_t forMs, const serving::Asker &asker,
-    const serving::Reply &reply)
-{
-    std::vector<std::string> invited;
-    for (const QString &name : names)
-        invited.push_back(name.toStdString());
-    const Instant now = m_self.clock.now();
-    if (!m_invitations.add(invited, now + std::chrono::milliseconds(forMs), now))
-        return refuse(reply, u"busy"_s,
-            u"more than %1 join tokens would be valid at the same time"_s.arg(
-                serving::Invitations::kOpenMax));
-    reply(QCborMap{{u"by"_s, asker}, {u"names"_s, QCborArray::fromStringList(names)}});
-}
-
-void Joining::join(const QString &invitation, const serving::Joiner &joiner,
-    const std::vector<control::NodeRow> &machines, const serving::Reply &reply)
-{
-    const std::string name = invitation.toStdString();
-    if (!isInvited(name))
-        return refuse(reply, u"forbidden"_s, u"this join token was already used or has expired"_s);
-    const config::Loaded loaded
-        = m_configFor ? m_configFor({joiner.id, joiner.host, joiner.addresses}) : config::Loaded();
-    if (const QString why = refusal(loaded, machines); !why.isEmpty())
-        return refuse(reply, u"refused"_s, why);
-    // From here on nobody else gets it by this name, whether the answer arrives or not.
-    static_cast<void>(m_invitations.take(name, m_self.clock.now()));
-    QString address;
-    for (const mesh::ClientInfo &client : m_mesh.clients()) {
-        if (client.role == crypto::PeerRole::Joiner && client.name == invitation)
-            address = client.address;
-    }
-    const QString id = text(loaded.config->cluster.id);
-    qCInfo(lcCluster).noquote() << id << "joins from" << address
-                                << "with an invitation -> it gets the configuration";
-    m_events.record(EventKind::Joined, {{u"peer"_s, id}, {u"address"_s, address}});
-    reply(QCborMap{{u"config"_s, QString::fromUtf8(loaded.yaml)}});
-}
-
-QString Joining::refusal(
-    const config::Loaded &loaded, const std::vector<control::NodeRow> &machines) const
-{
-    if (loaded.yaml.isEmpty() || loaded.yaml.size() > kConfigBytesMax)
-        return loaded.yaml.isEmpty()
-            ? u"%1 has no configuration to hand out; copy its file"_s.arg(m_self.id())
-            : u"the configuration of %1 is too large to hand out; copy its file"_s.arg(m_self.id());
-    if (loaded.asFarAsRead.cluster.isUnlisted)
-        return u"cluster.machines does not list the machine that joins (%1); add it there, copy "
-               u"the "
-               "file to the others, run 'clustd reload' on each, then join again"_s.arg(
-                   loaded.host.text());
-    if (!loaded.config)
-        return loaded.findings.faults.first().text(loaded.file);
-    // Hosts that were cloned have the same name.
-    const QString id = text(loaded.config->cluster.id);
-    for (const control::NodeRow &row : machines) {
-        if (row.id == id && (row.link == u"self" || row.link == u"up"))
+    for (const control::NodeRow &row : cluster.nodes) {
+        if (row.id.compare(id, Qt::CaseInsensitive) == 0
+            && (row.link == u"self" || row.link == u"up"))
             return u"%1 is already running at %2; if this is another host, give it its own name "
                    "(hostnamectl set-hostname NAME), else stop clustd there; then join again"_s.arg(
                        id, row.uri);
     }
     return {};
+}
+
+} // namespace
+
+Joining::Joining(
+    const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events, const Setup &setup)
+    : m_self(self)
+    , m_mesh(mesh)
+    , m_events(events)
+    , m_handout(setup.handout)
+    , m_admit(setup.admit)
+{
+}
+
+bool Joining::isInvited(const std::string &name) const
+{
+    return m_invitations.find(name, m_self.clock.now()) != nullptr;
+}
+
+void Joining::invite(
+    const serving::Invited &invited, const serving::Asker &asker, const serving::Reply &reply)
+{
+    std::vector<std::string> names;
+    for (const QString &name : invited.names)
+        names.push_back(name.toStdString());
+    const Instant now = m_self.clock.now();
+    if (!m_invitations.add(
+            names, {now + std::chrono::milliseconds(invited.forMs), invited.isOpen}, now))
+        return refuse(reply, u"busy"_s,
+            u"more than %1 join tokens would be valid at the same time"_s.arg(
+                serving::Invitations::kOpenMax));
+    reply(QCborMap{{u"by"_s, asker}, {u"names"_s, QCborArray::fromStringList(invited.names)}});
+}
+
+void Joining::join(const QString &invitation, const serving::Joiner &joiner,
+    const control::ClusterStatus &cluster, const serving::Reply &reply)
+{
+    const std::string name = invitation.toStdString();
+    const auto *invited = m_invitations.find(name, m_self.clock.now());
+    const bool isFirst = invited != nullptr && invited->user.empty();
+    if (invited == nullptr || (!isFirst && invited->user != joiner.nonce.toStdString()))
+        return refuse(reply, u"forbidden"_s, u"this join token was already used or has expired"_s);
+    const bool isOpen = invited->isForUnlisted && !joiner.name.isEmpty();
+    const Handout handout
+        = m_handout ? m_handout({joiner.id, joiner.host, joiner.addresses}) : Handout();
+    QString why = refusal(handout.loaded, isOpen);
+    const QString id
+        = isOpen || !why.isEmpty() ? joiner.name : text(handout.loaded.config->cluster.id);
+    if (why.isEmpty())
+        why = namesakeOf(id, cluster);
+    if (!why.isEmpty())
+        return refuse(reply, u"refused"_s, why);
+    // From here on nobody else gets it by this name, whether the answer arrives or not.
+    m_invitations.bind(name, joiner.nonce.toStdString());
+    QString address;
+    for (const mesh::ClientInfo &client : m_mesh.clients()) {
+        if (client.role == crypto::PeerRole::Joiner && client.name == invitation)
+            address = client.address;
+    }
+    if (isFirst) {
+        qCInfo(lcCluster).noquote()
+            << id << "joins from" << address << "with an invitation -> it gets the configuration";
+        m_events.record(EventKind::Joined, {{u"peer"_s, id}, {u"address"_s, address}});
+    }
+    probe(QUrl(u"//"_s + address).host(), joiner.ports,
+        {{u"config"_s, QString::fromUtf8(handout.loaded.yaml)}, {u"open"_s, isOpen},
+            {u"admissions"_s, QCborArray::fromStringList(handout.admissions)},
+            {u"seal"_s, QString::fromLatin1(handout.seal)},
+            {u"has_master"_s, cluster.master.has_value()}},
+        reply);
+}
+
+void Joining::probe(const QString &host, const QList<quint16> &ports, const QCborMap &data,
+    const serving::Reply &reply)
+{
+    if (ports.isEmpty())
+        return reply(data);
+    auto *timer = new QTimer(&m_probes);
+    const auto closed = std::make_shared<QList<quint16>>(ports);
+    for (const quint16 port : ports) {
+        auto *socket = new QTcpSocket(timer);
+        QObject::connect(socket, &QTcpSocket::connected, timer, [timer, closed, port] {
+            closed->removeAll(port);
+            if (closed->isEmpty())
+                timer->start(0);
+        });
+        socket->connectToHost(QHostAddress(host), port);
+    }
+    QObject::connect(timer, &QTimer::timeout, timer, [timer, closed, data = data, reply]() mutable {
+        timer->deleteLater();
+        QCborArray numbers;
+        for (const quint16 port : std::as_const(*closed))
+            numbers += port;
+        data[u"closed"_s] = numbers;
+        reply(data);
+    });
+    timer->setSingleShot(true);
+    timer->start(kProbeWithin);
+}
+
+QString Joining::refusal(const config::Loaded &loaded, bool mayBeUnlisted) const
+{
+    if (loaded.yaml.isEmpty() || loaded.yaml.size() > kConfigBytesMax)
+        return loaded.yaml.isEmpty()
+            ? u"%1 has no configuration to hand out; copy its file"_s.arg(m_self.id())
+            : u"the configuration of %1 is too large to hand out; copy its file"_s.arg(m_self.id());
+    if (mayBeUnlisted)
+        return {};
+    if (loaded.asFarAsRead.cluster.isUnlisted)
+        return u"cluster.machines does not list the machine that joins (%1), and this line is for "
+               u"one that it does; 'clustd invite --new' prints a line for any machine"_s.arg(
+                   loaded.host.text());
+    return loaded.config ? QString() : loaded.findings.faults.first().text(loaded.file);
+}
+
+bool Joining::setAdmissions(const QStringList &lines, bool hasKey)
+{
+    if (std::exchange(m_hasKey, hasKey) != hasKey)
+        m_passedOn.clear();
+    return std::exchange(m_admissions, lines) != lines;
+}
+
+void Joining::hear(const QCborMap &detail)
+{
+    const QCborArray lines = m_admit ? detail.value(u"admissions"_s).toArray() : QCborArray();
+    for (const QCborValue &value : lines) {
+        const QString line = value.toString();
+        if (line.size() > kAdmissionLengthMax || m_admissions.contains(line)
+            || m_passedOn.contains(line) || m_passedOn.size() >= kPassedOnMax)
+            continue;
+        m_passedOn += line;
+        m_admit(line);
+    }
+}
+
+void Joining::tell(const election::View &view, Alarms &alarms) const
+{
+    const bool isSingle = m_hasKey && view.set && view.set->size() == 1
+        && view.set->contains(m_self.nodeId())
+        && m_self.config.cluster.election == config::ElectionMode::Quorum;
+    const std::size_t others = m_self.config.cluster.machines.size();
+    const QString remedy = others > 1
+        ? u"start the other machines; 'clustd invite' prints lines for those that have not joined"_s
+        : others == 1
+        ? u"add a third with 'clustd invite'; a small host will do, with 'join --witness'"_s
+        : u"add two with 'clustd invite'; one may be a small host, with 'join --witness'"_s;
+    alarms.set(isSingle, u"single-voter"_s, m_self.id(),
+        u"if this machine fails, no other can take over yet: "_s + remedy);
 }
 
 } // namespace clustd::node

@@ -1,45 +1,61 @@
 #pragma once
 
-#include "config/config_loader.h"
 #include "mesh/mesh.h"
+#include "node/alarms.h"
 #include "node/event_log.h"
 #include "node/own_machine.h"
+#include "node/setup.h"
 #include "serving/control_backend.h"
 #include "serving/invitations.h"
+
+#include <QObject>
+#include <QSet>
 
 #include <functional>
 
 namespace clustd::node {
 
-/// How another machine gets the configuration: docs/PROTOCOL.md, Joining. Thread: the cluster
-/// thread.
+/// How another machine gets the configuration, and how all hear that it has joined or left:
+/// docs/PROTOCOL.md, Joining. Thread: the cluster thread.
 class Joining
 {
 public:
-    /// The configuration that was last read, as another host would read it. Null: none can join.
-    using ConfigFor = std::function<config::Loaded(const config::Host &)>;
-
-    /// All outlive this.
-    Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events, ConfigFor configFor);
+    /// All outlive this, but for @p setup.
+    Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events, const Setup &setup);
 
     /// Whether a machine may come under @p name.
     [[nodiscard]] bool isInvited(const std::string &name) const;
-    void invite(const QStringList &names, std::int64_t forMs, const serving::Asker &asker,
-        const serving::Reply &reply);
-    /// @param machines of the cluster, by now
+    void invite(
+        const serving::Invited &invited, const serving::Asker &asker, const serving::Reply &reply);
     void join(const QString &invitation, const serving::Joiner &joiner,
-        const std::vector<control::NodeRow> &machines, const serving::Reply &reply);
+        const control::ClusterStatus &cluster, const serving::Reply &reply);
+
+    /// What this machine tells the others.
+    [[nodiscard]] const QStringList &admissions() const { return m_admissions; }
+    /// False: they are the same as before.
+    bool setAdmissions(const QStringList &lines, bool hasKey);
+    /// From any machine with the secret, strangers too: the runner believes only what is signed.
+    void hear(const QCborMap &detail);
+    /// S7: says that nobody can take over yet, where the cluster is meant to grow.
+    void tell(const election::View &view, Alarms &alarms) const;
 
 private:
     /// Empty: it can join.
-    [[nodiscard]] QString refusal(
-        const config::Loaded &loaded, const std::vector<control::NodeRow> &machines) const;
+    [[nodiscard]] QString refusal(const config::Loaded &loaded, bool mayBeUnlisted) const;
+    /// Answers with @p data and `closed`: those of @p ports to which no connection can be made.
+    void probe(const QString &host, const QList<quint16> &ports, const QCborMap &data,
+        const serving::Reply &reply);
 
     const OwnMachine &m_self;
     const mesh::Mesh &m_mesh;
     EventLog &m_events;
-    const ConfigFor m_configFor;
+    const std::function<Handout(const config::Host &)> m_handout;
+    const std::function<void(const QString &)> m_admit;
     serving::Invitations m_invitations;
+    QStringList m_admissions;
+    QSet<QString> m_passedOn;
+    bool m_hasKey = false;
+    QObject m_probes; ///< Their parent
 };
 
 } // namespace clustd::node

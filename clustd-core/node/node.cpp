@@ -84,6 +84,8 @@ Result<void> Node::start()
         detail[u"reason"_s] = m_setup.lastEnd;
     p.events.record(m_setup.resumed ? EventKind::DaemonReplaced : EventKind::Started, detail);
     p.services->tell(drivers::Pause{p.pause.isOn()});
+    m_awaitsElection = !m_setup.resumed;
+    p.services->tell(drivers::AwaitElection{m_awaitsElection});
     p.policy.tell(mastership::TimePassed{});
     for (const Incarnation &dead : m_setup.deadIncarnations)
         p.election.feed(election::FormerIncarnationDead{dead});
@@ -113,6 +115,7 @@ void Node::tick()
     if (p.fleet)
         p.fleet->look();
     p.file.look();
+    p.joining.tell(p.election.view(), p.alarms);
     notifyPeople();
 }
 
@@ -130,6 +133,14 @@ void Node::onStep()
     if (isOtherMaster && p.rollout.isDataDue())
         p.policy.tell(mastership::TimePassed{});
     p.role.note(situation);
+    // Without a master in time, this machine is one of the others too.
+    if (m_awaitsElection
+        && (situation.phase == Phase::Active
+            || (situation.master && situation.master != p.self.nodeId())
+            || m_clock.now() >= p.self.startedAt + 2 * p.self.config.timing.failoverWithin)) {
+        m_awaitsElection = false;
+        p.services->tell(drivers::AwaitElection{false});
+    }
     if (isOtherMaster || situation.phase != before)
         Q_EMIT changed();
     p.http.publish();
@@ -164,6 +175,9 @@ bool Node::takeFile(const config::Config &fresh, QStringList &lines)
     if (!p.fleet || !p.fleet->renew(fresh.cluster.etcd))
         c.cluster.etcd = before.cluster.etcd;
     c.drivers = before.drivers;
+    if (before.cluster.role == election::MachineRole::Witness && !p.self.isWitness())
+        needsRestart
+            = c.cluster.role != election::MachineRole::Voter || !takeDrivers(before.drivers);
     p.rollout.want(fresh.drivers);
     if (const auto due = p.rollout.look(); !due) {
         if (const QString why = p.rollout.waitText(); !why.isEmpty())
@@ -228,6 +242,14 @@ void Node::setInstances(const QMap<QString, QString> &addresses, bool comesLast)
                 p.self.config.cluster.avoid.join(u" or "_s))
             : u"cluster.avoid: this machine is no longer the last choice here"_s);
     p.policy.tell(p.suitability.now());
+}
+
+void Node::setAdmissions(const QStringList &lines, bool hasKey)
+{
+    Components &p = *m_parts;
+    if (p.joining.setAdmissions(lines, hasKey))
+        renewDetail();
+    p.joining.tell(p.election.view(), p.alarms);
 }
 
 void Node::notifyPeople()

@@ -44,6 +44,8 @@ public:
     /// Other clustd of this machine.
     /// @param comesLast for it is master of one that `cluster.avoid` names
     void setInstances(const QMap<QString, QString> &addresses, bool comesLast);
+    /// Who has joined or left, for the other machines: see runner/admissions.h.
+    void setAdmissions(const QStringList &lines, bool hasKey);
 
     /// "master cm-1 (term 7) ...": for the service manager.
     [[nodiscard]] QString statusLine() const;
@@ -96,6 +98,7 @@ private:
     std::string m_lacks; ///< As mastership::MachineExamined has it
     Instant m_stallSaidAt{};
     Instant m_inactiveSince = kNever; ///< While leaving
+    bool m_awaitsElection = false; ///< See drivers::AwaitElection
     bool m_isLeaving = false;
     bool m_hasLeft = false;
 };

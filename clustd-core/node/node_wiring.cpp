@@ -95,6 +95,8 @@ void Node::onContent(const election::NodeIncarnation &peer, const wire::Content 
             } else if constexpr (std::is_same_v<T, wire::NodeStatusMessage>) {
                 feed(message.status);
                 p.peers.take(peer, message);
+                if (message.detail)
+                    p.joining.hear(*message.detail);
             }
             // Requests, responses and events of machines go to the control server, which listens to
             // the mesh itself.

@@ -31,6 +31,7 @@ struct PeerDetail
     bool isLeaving = false; ///< On purpose: nobody need miss it
     bool usesOldKey = false;
     bool hasNewData = false; ///< D9: its file names data that have not been elected with yet
+    QStringList admissions; ///< See Joining
     QByteArray accessHash; ///< First 8 bytes of SHA-256 over the sorted revoked list
     storage::Pause pause;
     notify::Readiness notify = notify::Readiness::None;
@@ -49,7 +50,8 @@ struct PeerDetail
             Field("drivers", &PeerDetail::drivers), Field("alarms", &PeerDetail::alarms),
             Field("leaving", &PeerDetail::isLeaving, Shown::IfSet),
             Field("old_key", &PeerDetail::usesOldKey),
-            Field("new_data", &PeerDetail::hasNewData, Shown::IfSet));
+            Field("new_data", &PeerDetail::hasNewData, Shown::IfSet),
+            Field("admissions", &PeerDetail::admissions, Shown::IfSet));
     }
 };
 

@@ -34,10 +34,22 @@ void rebuild(const Collaborators &parts, const std::optional<QString> &master,
     reply(QCborMap{{u"id"_s, self.id()}, {u"from"_s, *master}, {u"by"_s, asker}});
 }
 
+void letGo(const Collaborators &parts, const std::optional<QString> & /*master*/,
+    const serving::Asker &asker, const serving::Reply &reply)
+{
+    const config::Cluster &cluster = parts.facts.self.config.cluster;
+    if (!cluster.machines.empty() || cluster.election == config::ElectionMode::Etcd)
+        return refuse(reply, u"refused"_s,
+            u"other machines would start the service beside it; let them leave first"_s);
+    parts.services.tell(drivers::LetGo{});
+    reply(QCborMap{{u"id"_s, parts.facts.self.id()}, {u"by"_s, asker}});
+}
+
 /// What one machine does by itself, by the names that clients use (docs/PROTOCOL.md).
 const QHash<QString, decltype(&rebuild)> &machineOrders()
 {
-    static const QHash<QString, decltype(&rebuild)> orders{{u"rebuild"_s, &rebuild}};
+    static const QHash<QString, decltype(&rebuild)> orders{
+        {u"rebuild"_s, &rebuild}, {u"let_go"_s, &letGo}};
     return orders;
 }
 

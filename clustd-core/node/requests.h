@@ -90,15 +90,15 @@ public:
         const QString &name, const serving::Asker &asker, const serving::Reply &reply) override;
     void reload(bool dryRun, const serving::Asker &asker, serving::Reply reply) override;
     void testNotify(serving::Reply reply) override;
-    void invite(const QStringList &names, std::int64_t forMs, const serving::Asker &asker,
-        serving::Reply reply) override
+    void invite(
+        const serving::Invited &invited, const serving::Asker &asker, serving::Reply reply) override
     {
-        m_parts.joining.invite(names, forMs, asker, reply);
+        m_parts.joining.invite(invited, asker, reply);
     }
     void join(
         const QString &invitation, const serving::Joiner &joiner, serving::Reply reply) override
     {
-        m_parts.joining.join(invitation, joiner, status().nodes, reply);
+        m_parts.joining.join(invitation, joiner, status(), reply);
     }
 
 private:

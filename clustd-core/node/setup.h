@@ -16,6 +16,14 @@
 
 namespace clustd::node {
 
+/// What a machine that joins is given.
+struct Handout
+{
+    config::Loaded loaded; ///< The configuration that was last read, as that host would read it
+    QStringList admissions = {}; ///< See runner/admissions.h, as for the next
+    QByteArray seal = {};
+};
+
 /// What a Node is made from.
 struct Setup
 {
@@ -42,9 +50,10 @@ struct Setup
     QString version;
     /// Reads the configuration again; with true only to look at it. Null: there is no file.
     std::function<Result<config::Config>(bool isDryRun)> reread;
-    /// The configuration that was last read, as another host would read it: for machines that
-    /// join. Null: none can.
-    std::function<config::Loaded(const config::Host &)> configFor;
+    /// Null: no machine can join.
+    std::function<Handout(const config::Host &)> handout;
+    /// Passes on an admission that another machine has told. Null: nobody could verify it.
+    std::function<void(const QString &)> admit;
 };
 
 } // namespace clustd::node

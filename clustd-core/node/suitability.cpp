@@ -14,6 +14,8 @@ mastership::RoleSettings Suitability::now() const
     mastership::RoleSettings result{said.maintenance.holds(now), priority(),
         m_self.config.cluster.failback, said.failures.isLate(now), said.pause.holds(now)};
     result.isDataDue = m_isDataDue;
+    result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter
+        && !m_self.config.drivers.empty() && m_services.drivers().empty();
     const drivers::DriverConfig *driver = m_self.isWitness() ? nullptr : m_self.dataDriver();
     if (driver == nullptr)
         return result;

@@ -17,6 +17,7 @@ target_include_directories(clustd_runner_line PUBLIC ${CMAKE_CURRENT_BINARY_DIR}
 clustd_qt_target(clustd_runner_line)
 
 add_library(clustd_runner STATIC
+    admissions.cpp
     daemon_line.cpp
     guard_port.cpp
     known_machines.cpp
@@ -24,7 +25,7 @@ add_library(clustd_runner STATIC
     service_control.cpp
     services_host.cpp
     storage_host.cpp)
-target_link_libraries(clustd_runner PUBLIC clustd_runner_line clustd_config clustd_drivers clustd_guard clustd_storage)
+target_link_libraries(clustd_runner PUBLIC clustd_runner_line clustd_config clustd_drivers clustd_guard clustd_storage PRIVATE OpenSSL::Crypto)
 clustd_qt_target(clustd_runner)
 
 # The daemon's end, which has no rights.

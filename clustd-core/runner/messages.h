@@ -131,6 +131,12 @@ struct ReadConfigFor
     QStringList addresses;
     [[nodiscard]] auto fields() { return std::tie(id, name, addresses); }
 };
+/// Another machine has told an admission (admissions.h) that is not known here.
+struct Admit
+{
+    QString line;
+    [[nodiscard]] auto fields() { return std::tie(line); }
+};
 /// To people, by the ways of the configuration. Answered by Delivered.
 struct Notify
 {
@@ -151,7 +157,7 @@ struct Here
 using ToServices = std::variant<Remember, Order, MoveDeadline, CleanUp, Restart, StopAgain,
     TakeDrivers, drivers::DriverOrder, ExamineFresh, Up, Leaving>;
 using ToStorage = std::variant<StoreVote, SetVoteAside, StoreFile, ProbeStorage, JournalLine>;
-using ToRunner = std::variant<TellManager, ReadConfig, ReadConfigFor, Here>;
+using ToRunner = std::variant<TellManager, ReadConfig, ReadConfigFor, Admit, Here>;
 using FromDaemon = std::variant<ToServices, ToStorage, ToRunner, Notify>;
 
 // ---- runner -> daemon
@@ -221,7 +227,19 @@ struct ConfigReadFor
     QString key;
     QString what;
     QString remedy;
-    [[nodiscard]] auto fields() { return std::tie(yaml, isUnlisted, id, line, key, what, remedy); }
+    QStringList admissions; ///< Those that `yaml` has had
+    QByteArray seal; ///< See JoinKey::seal(); empty: there is no key
+    [[nodiscard]] auto fields()
+    {
+        return std::tie(yaml, isUnlisted, id, line, key, what, remedy, admissions, seal);
+    }
+};
+/// What the other machines are to hear.
+struct AdmissionsKnown
+{
+    QStringList lines;
+    bool hasKey = false; ///< The cluster is meant to grow by them
+    [[nodiscard]] auto fields() { return std::tie(lines, hasKey); }
 };
 /// Certificates, passwords or tokens were renewed in their place.
 struct FilesRenewed
@@ -268,6 +286,6 @@ using FromServices = std::variant<drivers::News, AreYouThere, Leave, Reload>;
 using FromStorage = std::variant<VoteStored, FileNotStored, FileStored, StorageProbed>;
 /// The last ones are answers, and what concerns one part alone.
 using FromRunner = std::variant<Begin, FromServices, FromStorage, JournalFailed, ConfigRead,
-    ConfigReadFor, FilesRenewed, Instances, DriversTaken, Delivered>;
+    ConfigReadFor, AdmissionsKnown, FilesRenewed, Instances, DriversTaken, Delivered>;
 
 } // namespace clustd::runner

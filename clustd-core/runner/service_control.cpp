@@ -32,14 +32,11 @@ QByteArray passwordFor(const config::Cluster &cluster)
         .toHex();
 }
 
-/// Of those of the file, what this machine has a part in: a witness keeps no data.
+/// Of those of the file, what this machine has a part in.
 std::vector<drivers::DriverConfig> driversHere(
-    std::vector<drivers::DriverConfig> drivers, election::MachineRole role)
+    const std::vector<drivers::DriverConfig> &drivers, bool isWitness)
 {
-    if (role == election::MachineRole::Witness)
-        std::erase_if(drivers,
-            [](const drivers::DriverConfig &one) { return one.type->data(one.own).has_value(); });
-    return drivers;
+    return isWitness ? std::vector<drivers::DriverConfig>() : drivers;
 }
 
 QString doingOf(ServiceCommand::Kind kind)
@@ -63,18 +60,19 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
     const Clock &clock, QObject *parent)
     : Services(parent)
     , m_config(config)
+    , m_isWitness(config.cluster.role == election::MachineRole::Witness)
     , m_scope(config::scopeOf(config))
     , m_guard(guard)
     , m_advise(advise)
     , m_clock(clock)
     , m_chain(new drivers::MachineDrivers(
-          drivers::makeDrivers(driversHere(config.drivers, config.cluster.role), m_scope), clock))
-    , m_examination(driversHere(config.drivers, config.cluster.role), m_scope,
+          drivers::makeDrivers(driversHere(config.drivers, m_isWitness), m_scope), clock))
+    , m_examination(driversHere(config.drivers, m_isWitness), m_scope,
           [device = config.watchdog.toStdString()] {
               return QString::fromStdString(guard::watchdogTrouble({.device = device}));
           })
 {
-    m_config.drivers = driversHere(config.drivers, config.cluster.role);
+    m_config.drivers = driversHere(config.drivers, m_isWitness);
     using drivers::MachineDrivers;
     m_thread.setObjectName(u"drivers"_s);
     m_chain->moveToThread(&m_thread);
@@ -148,6 +146,16 @@ void ServiceControl::onStopped(Term token)
         m_guard.sayStopped(token);
     }
     say(ServiceEnded{token});
+}
+
+void ServiceControl::noteRole(election::MachineRole role)
+{
+    m_isWitness = m_isWitness && role != election::MachineRole::Voter;
+}
+
+void ServiceControl::takeOver()
+{
+    QMetaObject::invokeMethod(m_chain, &drivers::MachineDrivers::takeOver, Qt::QueuedConnection);
 }
 
 void ServiceControl::cleanUp()
@@ -317,7 +325,7 @@ Result<void> canReplace(
 
 Result<void> ServiceControl::reconfigure(const std::vector<drivers::DriverConfig> &all)
 {
-    const std::vector<drivers::DriverConfig> drivers = driversHere(all, m_config.cluster.role);
+    const std::vector<drivers::DriverConfig> drivers = driversHere(all, m_isWitness);
     if (const Result<void> possible = canReplace(m_config, drivers); !possible)
         return possible;
     m_config.drivers = drivers;

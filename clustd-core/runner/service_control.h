@@ -33,6 +33,11 @@ public:
         QObject *parent = nullptr);
     ~ServiceControl() override;
 
+    /// A witness that becomes a voter has its drivers from the next reconfigure() on.
+    void noteRole(election::MachineRole role);
+    /// See drivers::MachineDrivers::takeOver(). Before any order.
+    void takeOver();
+
     void cleanUp() override;
     void carryOut(
         const election::ServiceCommand &command, const mastership::Masters &masters) override;
@@ -65,6 +70,7 @@ private:
         const election::ServiceCommand &command, const mastership::Masters &masters) const;
 
     config::Config m_config;
+    bool m_isWitness; ///< Ever since its start, so it has no drivers
     /// Made once: the state folder may be deleted and made anew while services run.
     const drivers::ProcessScope m_scope;
     GuardPort &m_guard;

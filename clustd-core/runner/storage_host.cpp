@@ -80,6 +80,8 @@ Result<void> StorageHost::open(const storage::MachineNames &names)
     if (*stored) {
         m_vote = storage::formatState(m_owner, **stored);
         m_commitment = storage::formatCommitment((*stored)->commitment);
+        m_isBeginning
+            = m_vote == storage::formatState(m_owner, election::firstState(m_owner.machine));
     }
     m_settings = m_store.loadFile(QLatin1StringView(storage::kSettingsName));
     const QLatin1StringView kept(storage::kNamesName);

@@ -29,6 +29,8 @@ public:
     void keepFile(const QString &name, const QByteArray &bytes);
     /// Adds what is stored.
     void complete(Begin &begin) const;
+    /// S7: open() has found the state that `clustd init` writes, so nobody was master yet.
+    [[nodiscard]] bool isBeginning() const { return m_isBeginning; }
     /// The last lines of the journal, in a file of memory. Not open: there is none.
     [[nodiscard]] Descriptor past() const;
 
@@ -54,6 +56,7 @@ private:
     QByteArray m_vote; ///< As stored
     QByteArray m_commitment; ///< The same
     QByteArray m_settings; ///< As last ordered
+    bool m_isBeginning = false;
 };
 
 } // namespace clustd::runner

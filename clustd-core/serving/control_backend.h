@@ -58,6 +58,17 @@ struct Joiner
     QString id;
     QString host;
     QStringList addresses;
+    QString name = {}; ///< The id that it would take where the file does not list it
+    QString nonce = {}; ///< By which it is known when it asks again; empty: it will not
+    QList<quint16> ports = {}; ///< It wants to know whether they can be reached from here
+};
+
+/// Under which names machines may join. Only who has the secret can make their tokens.
+struct Invited
+{
+    QStringList names;
+    std::int64_t forMs = 0;
+    bool isOpen = false; ///< Also for machines that the file does not list
 };
 
 /// What the control server asks of the machine that it speaks for. The role of the asker and the
@@ -109,11 +120,7 @@ public:
     virtual void adopt(const QStringList &ids, const Asker &asker, Reply reply) = 0;
     /// Sends a notification by all ways that this machine's file names.
     virtual void testNotify(Reply reply) = 0;
-    /// Machines may join under @p names, each once and within @p forMs. Only who has the secret can
-    /// make the tokens that go with these names.
-    virtual void invite(
-        const QStringList &names, std::int64_t forMs, const Asker &asker, Reply reply)
-        = 0;
+    virtual void invite(const Invited &invited, const Asker &asker, Reply reply) = 0;
     /// A machine that was invited under the name @p invitation asks for the configuration, with the
     /// secret in it. What does not suit @p joiner is refused, and the invitation stays good.
     virtual void join(const QString &invitation, const Joiner &joiner, Reply reply) = 0;

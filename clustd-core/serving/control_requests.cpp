@@ -418,23 +418,29 @@ void ControlServer::invite(
     const std::shared_ptr<Requester> &requester, const wire::Request &request)
 {
     MapReader reader(request.params);
-    reader.allowOnly({u"names"_s, u"for_ms"_s});
+    reader.allowOnly({u"names"_s, u"for_ms"_s, u"open"_s});
     const QStringList names = readNames(reader, u"names"_s);
     if (names.isEmpty())
         reader.fail(u"names"_s, u"names nobody"_s);
     const qint64 most = control::kInvitationMax / std::chrono::milliseconds(1);
     const qint64 forMs = reader.integer(u"for_ms"_s, most, 1, most);
+    const bool isOpen = reader.boolean(u"open"_s);
     if (isWellFormed(requester, request, reader))
-        m_backend.invite(names, forMs, askerOf(requester->text(), request),
+        m_backend.invite({names, forMs, isOpen}, askerOf(requester->text(), request),
             replyTo(requester, request, kUsualWaitMs));
 }
 
 void ControlServer::join(const std::shared_ptr<Requester> &requester, const wire::Request &request)
 {
+    constexpr qsizetype kPortsMost = 4;
     MapReader reader(request.params);
-    reader.allowOnly({u"id"_s, u"host"_s, u"addresses"_s});
-    const Joiner joiner{reader.textOrNull(u"id"_s).value_or(QString()),
-        reader.textOrNull(u"host"_s).value_or(QString()), reader.texts(u"addresses"_s)};
+    reader.allowOnly({u"id"_s, u"host"_s, u"addresses"_s, u"name"_s, u"nonce"_s, u"ports"_s});
+    const auto text
+        = [&reader](const QString &key) { return reader.textOrNull(key).value_or(QString()); };
+    Joiner joiner{text(u"id"_s), text(u"host"_s), reader.texts(u"addresses"_s),
+        readName(reader, u"name"_s), readName(reader, u"nonce"_s)};
+    for (const QString &port : reader.texts(u"ports"_s).mid(0, kPortsMost))
+        joiner.ports += port.toUShort();
     if (isWellFormed(requester, request, reader))
         m_backend.join(requester->name, joiner, replyTo(requester, request, kUsualWaitMs));
 }

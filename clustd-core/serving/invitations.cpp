@@ -2,27 +2,29 @@
 
 namespace clustd::serving {
 
-bool Invitations::add(const std::vector<std::string> &names, Instant until, Instant now)
+bool Invitations::add(
+    const std::vector<std::string> &names, const Invitation &invitation, Instant now)
 {
-    std::erase_if(m_until, [now](const auto &entry) { return entry.second <= now; });
-    if (m_until.size() + names.size() > kOpenMax)
+    std::erase_if(m_all, [now](const auto &entry) { return entry.second.until <= now; });
+    if (m_all.size() + names.size() > kOpenMax)
         return false;
     for (const std::string &name : names)
-        m_until[name] = until;
+        m_all[name] = invitation;
     return true;
 }
 
-bool Invitations::isOpen(const std::string &name, Instant now) const
+const Invitations::Invitation *Invitations::find(const std::string &name, Instant now) const
 {
-    const auto known = m_until.find(name);
-    return known != m_until.end() && now < known->second;
+    const auto known = m_all.find(name);
+    return known != m_all.end() && now < known->second.until ? &known->second : nullptr;
 }
 
-bool Invitations::take(const std::string &name, Instant now)
+void Invitations::bind(const std::string &name, const std::string &user)
 {
-    const bool wasOpen = isOpen(name, now);
-    m_until.erase(name);
-    return wasOpen;
+    if (user.empty())
+        m_all.erase(name);
+    else if (const auto known = m_all.find(name); known != m_all.end())
+        known->second.user = user;
 }
 
 } // namespace clustd::serving

@@ -6,6 +6,10 @@
 #include <algorithm>
 #include <cerrno>
 
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 namespace clustd {
 
 Error toError(const PathFault &fault, const QString &asked, ErrorCode code)
@@ -42,6 +46,31 @@ tl::expected<QByteArray, PathFault> readAll(
                 PathFault{.path = QFile::encodeName(path).toStdString(), .error = error});
     }
     return bytes;
+}
+
+Result<void> replaceTrustedFile(const QString &path, const QByteArray &bytes)
+{
+    const QString target = QFileInfo(path).canonicalFilePath();
+    const QFileInfo info(target.isEmpty() ? path : target);
+    const auto folder = TrustedFolder::open(QFile::encodeName(info.absolutePath()).toStdString());
+    if (!folder)
+        return fail(toError(folder.error(), path, ErrorCode::System));
+    const QByteArray name = QFile::encodeName(info.fileName());
+    const QByteArray fresh = '.' + name + ".new";
+    const Descriptor file = folder->createFile(fresh.constData());
+    struct stat old = {};
+    const bool wasThere = ::fstatat(folder->descriptor(), name.constData(), &old, 0) == 0;
+    // A group that cannot be kept gets no rights.
+    const bool isKept = wasThere && ::fchown(file.get(), old.st_uid, old.st_gid) == 0;
+    QFile writer;
+    if (file.isOpen() && (!isKept || ::fchmod(file.get(), old.st_mode & 0777U) == 0)
+        && writer.open(file.get(), QIODevice::WriteOnly | QIODevice::Unbuffered)
+        && writer.write(bytes) == bytes.size() && ::fsync(file.get()) == 0
+        && folder->rename(fresh.constData(), name.constData()) && folder->sync())
+        return {};
+    const int number = errno;
+    folder->remove(fresh.constData());
+    return fail(ErrorCode::System, path, errnoText(QStringLiteral("cannot be written"), number));
 }
 
 } // namespace clustd

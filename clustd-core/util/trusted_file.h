@@ -15,6 +15,10 @@ namespace clustd {
 [[nodiscard]] tl::expected<QByteArray, PathFault> readTrustedFile(
     const QString &path, qsizetype bytesMax);
 
+/// Puts a file with @p bytes in the place of the one that @p path leads to, with its owner and
+/// mode; a new one is for its owner alone. All of it or nothing, and on disk. Errors: System.
+[[nodiscard]] Result<void> replaceTrustedFile(const QString &path, const QByteArray &bytes);
+
 /// All bytes from an open file.
 [[nodiscard]] tl::expected<QByteArray, PathFault> readAll(
     const Descriptor &file, const QString &path, qsizetype bytesMax);

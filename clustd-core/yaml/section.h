@@ -41,6 +41,9 @@ struct Reading
     /// Keys that people write elsewhere than they belong -> their section; empty: the top level.
     QHash<QString, QString> homes;
     QList<RenewedFile> renewed; ///< Of every key that names one
+    // What `cluster:` has said, for the drivers:
+    bool lacksThirdVote = false;
+    QString servingMachine; ///< This one's id; empty for a witness, and where it is not known
 };
 
 /// One map of the file: its keys are read by name, each at most once, and whatever is wrong with

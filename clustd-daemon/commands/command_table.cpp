@@ -7,6 +7,8 @@ Command runCommand();
 Command initCommand();
 Command inviteCommand();
 Command joinCommand();
+Command leaveCommand();
+Command applyCommand();
 Command checkCommand();
 Command statusCommand();
 Command isMasterCommand();
@@ -42,6 +44,8 @@ const std::vector<Command> &commandTable()
         initCommand(),
         inviteCommand(),
         joinCommand(),
+        leaveCommand(),
+        applyCommand(),
         checkCommand(),
         statusCommand(),
         isMasterCommand(),

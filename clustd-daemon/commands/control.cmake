@@ -2,6 +2,7 @@
 target_sources(clustd_daemon PRIVATE
     commands/adopt.cpp
     commands/all_instances.cpp
+    commands/apply.cpp
     commands/check_peers.cpp
     commands/control_session.cpp
     commands/doctor.cpp
@@ -16,24 +17,36 @@ target_sources(clustd_daemon PRIVATE
     commands/event_stories.cpp
     commands/events.cpp
     commands/explain.cpp
+    commands/file_change.cpp
     commands/first_start.cpp
+    commands/give_back.cpp
     commands/init.cpp
+    commands/init_answers.cpp
     commands/instance_conflicts.cpp
     commands/invitations.cpp
     commands/invite.cpp
-    commands/join.cpp
     commands/is_master.cpp
+    commands/join.cpp
+    commands/join_request.cpp
+    commands/keepalived.cpp
+    commands/leave.cpp
     commands/links.cpp
+    commands/local_database.cpp
     commands/maintenance.cpp
     commands/measured_switchover.cpp
+    commands/membership.cpp
+    commands/neighbours.cpp
     commands/new_cluster.cpp
     commands/new_config_file.cpp
     commands/notify.cpp
     commands/pause.cpp
+    commands/programs.cpp
+    commands/questions.cpp
     commands/rebuild.cpp
     commands/reload.cpp
     commands/report.cpp
     commands/resume.cpp
+    commands/ssh_command.cpp
     commands/status.cpp
     commands/status_board.cpp
     commands/switchover.cpp

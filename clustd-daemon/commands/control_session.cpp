@@ -79,6 +79,14 @@ Result<std::unique_ptr<ControlSession>> ControlSession::toOwn(const config::Conf
     return running ? to(running->uri, {}) : makeFor(config, ownUri(config.server));
 }
 
+Result<control::ClusterStatus> ControlSession::status()
+{
+    const Answer answer = request(u"get_cluster"_s);
+    if (!answer)
+        return fail(control::toError(answer.error(), where()));
+    return control::statusFromCbor(*answer);
+}
+
 Result<std::unique_ptr<ControlSession>> ControlSession::makeFor(
     const config::Config &config, const QUrl &uri)
 {

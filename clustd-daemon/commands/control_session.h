@@ -44,6 +44,9 @@ public:
     [[nodiscard]] Answer request(const QString &method, const QCborMap &params = {},
         std::chrono::milliseconds timeout = kUsual);
 
+    /// Asks for `get_cluster`.
+    [[nodiscard]] Result<control::ClusterStatus> status();
+
     /// What another machine sees: one that hears a master and a majority, where the machine that
     /// was asked (@p own) does not, or does not answer (nullptr). Waits up to kElsewhere for it.
     struct View

@@ -1,6 +1,11 @@
 #include "commands/first_start.h"
 
 #include "commands/doctor_checks.h"
+#include "commands/instance_conflicts.h"
+#include "commands/keepalived.h"
+#include "commands/load_config.h"
+#include "commands/programs.h"
+#include "commands/questions.h"
 #include "commands/system_unit.h"
 #include "output.h"
 #include "runner/control_socket.h"
@@ -11,48 +16,152 @@ namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
 
-bool isReadyToStart(const config::Config &config)
+namespace {
+
+QList<Finding> findingsOfDrivers(const config::Config &config)
+{
+    return config.cluster.role == election::MachineRole::Witness ? QList<Finding>()
+                                                                 : examineDrivers(config);
+}
+
+void print(const Finding &one)
+{
+    printNote(one.remedy.isEmpty() ? factOf(one) : factOf(one) + u"; "_s + one.remedy);
+}
+
+} // namespace
+
+FirstStart::FirstStart(const Arguments &arguments, const NewConfigFile &file)
+    : m_arguments(arguments)
+    , m_file(file)
+    , m_instance(file.instance().value_or(config::Instance()))
+    , m_startsClustd(
+          !arguments.isSet(u"no-start"_s) && file.instance() && hasSystemUnit(m_instance))
+{
+}
+
+QList<QCommandLineOption> FirstStart::options()
+{
+    return {{u"replace-keepalived"_s,
+                u"End a keepalived that moves the same address here, and leave the address up."_s},
+        {u"force"_s, u"Replace an existing configuration; it is kept as FILE.old."_s},
+        {u"no-start"_s, u"Only write the configuration."_s}, Questions::yesOption()};
+}
+
+bool FirstStart::accept(config::Loaded &loaded, const Arguments &arguments)
+{
+    if (const auto conflict = harmfulConflict(loaded, Against::All)) {
+        loaded.findings.fault(*conflict);
+        loaded.config.reset();
+    }
+    if (!loaded.config) {
+        refuse(loaded, arguments);
+        return false;
+    }
+    loaded.findings.warnings += conflictsWithOtherInstances(loaded);
+    // How many machines there are is about to change, and is said in the end.
+    loaded.findings.warnings.removeIf(
+        [](const yaml::Finding &one) { return one.key == u"cluster.machines"; });
+    printWarnings(loaded);
+    return true;
+}
+
+QString FirstStart::startCommand() const
+{
+    return m_file.instance() ? u"clustd%1 run"_s.arg(m_instance.option())
+                             : u"clustd run --config "_s + m_file.path();
+}
+
+bool FirstStart::look(const config::Config &config, bool mayAsk)
 {
     const bool isRunning = ControlSocket::find(config).has_value();
-    bool isReady = true;
-    for (const Finding &one : QList{examinePort(config, isRunning)} + examineDrivers(config)) {
-        if (one.health == Health::Ok)
-            continue;
-        isReady = isReady && one.health != Health::Fault;
-        printNote(one.remedy.isEmpty() ? factOf(one) : factOf(one) + u"; "_s + one.remedy);
+    bool isReady = lookAtKeepalived(config, mayAsk);
+    m_enabledUnits.clear();
+    for (const Finding &one : QList{examinePort(config, isRunning)} + findingsOfDrivers(config)) {
+        if (m_startsClustd && !one.enabledUnit.isEmpty()) {
+            m_enabledUnits += one.enabledUnit;
+        } else if (one.health != Health::Ok) {
+            isReady = isReady && one.health != Health::Fault;
+            print(one);
+        }
     }
     return isReady;
 }
 
-Result<bool> startClustd(
-    const Arguments &arguments, const NewConfigFile &file, const config::Config &config)
+bool FirstStart::lookAtKeepalived(const config::Config &config, bool mayAsk)
 {
-    const std::optional<config::Instance> instance = file.instance();
-    if (arguments.isSet(u"no-start"_s) || !instance || !hasSystemUnit(*instance))
-        return false;
+    m_addressOfKeepalived = addressOfKeepalived(config);
+    if (m_addressOfKeepalived.isEmpty() || !isKeepalivedOn()) {
+        m_addressOfKeepalived.clear();
+        return true;
+    }
+    if (m_startsClustd && (mayAsk || m_arguments.isSet(u"replace-keepalived"_s)))
+        return true;
+    printNote(
+        u"keepalived moves %1 here, and would fight with clustd for it. Run 'systemctl "
+        u"disable --now keepalived' on its backups first, then add --replace-keepalived on "
+        u"the machine that has the address (docs/KEEPALIVED.md)"_s.arg(m_addressOfKeepalived));
+    return false;
+}
+
+QStringList FirstStart::changes() const
+{
+    QStringList changes;
+    if (!m_enabledUnits.isEmpty())
+        changes += u"%1 will be started by clustd, no longer at boot ('systemctl disable')"_s.arg(
+            m_enabledUnits.join(u", "_s));
+    if (!m_addressOfKeepalived.isEmpty())
+        changes += u"keepalived, which moves %1, is ended and disabled here; its backups must be "
+                   u"off already, or they take the address"_s.arg(m_addressOfKeepalived);
+    return changes;
+}
+
+Result<void> FirstStart::clearTheWay(const config::Config &config) const
+{
+    if (!m_enabledUnits.isEmpty()) {
+        const auto disabled = systemctl(QStringList{u"disable"_s} + m_enabledUnits);
+        if (!disabled)
+            return fail(disabled.error());
+        // What else starts them shows only now.
+        for (const Finding &one : findingsOfDrivers(config)) {
+            if (one.health != Health::Fault)
+                continue;
+            static_cast<void>(systemctl(QStringList{u"enable"_s} + m_enabledUnits));
+            return fail(ErrorCode::Refused, {}, factOf(one), one.remedy);
+        }
+    }
+    return m_addressOfKeepalived.isEmpty() ? Result<void>() : replaceKeepalived();
+}
+
+Result<void> FirstStart::stopClustd(const config::Config &config) const
+{
+    if (!ControlSocket::find(config))
+        return {};
+    if (m_startsClustd) {
+        if (Result<void> stopped = stopSystemUnit(m_instance); !stopped)
+            return stopped;
+    }
+    if (ControlSocket::find(config))
+        return fail(ErrorCode::Refused, m_file.path(), u"is in use by a clustd that runs here"_s,
+            u"run 'clustd%1 stop' first"_s.arg(m_instance.option()));
+    return {};
+}
+
+Result<void> FirstStart::startClustd(const config::Config &config) const
+{
     const auto has = [&config](const QString &type) {
-        return std::any_of(config.drivers.begin(), config.drivers.end(),
-            [&type](const auto &driver) { return driver.type->name() == type; });
+        return config.cluster.role != election::MachineRole::Witness
+            && std::any_of(config.drivers.begin(), config.drivers.end(),
+                [&type](const auto &driver) { return driver.type->name() == type; });
     };
     Result<void> permitted;
     if (has(u"vip"_s))
-        permitted = permitAddresses(*instance);
+        permitted = permitAddresses(m_instance);
     if (permitted && has(u"postgresql"_s))
-        permitted = permitDatabases(*instance);
+        permitted = permitDatabases(m_instance);
     if (permitted && has(u"container"_s))
-        permitted = permitContainers(*instance);
-    if (!permitted)
-        return fail(permitted.error());
-    if (const Result<void> started = startSystemUnit(*instance); !started)
-        return fail(started.error());
-    return true;
-}
-
-QString startCommand(const NewConfigFile &file)
-{
-    const std::optional<config::Instance> instance = file.instance();
-    return instance ? u"clustd%1 run"_s.arg(instance->option())
-                    : u"clustd run --config "_s + file.path();
+        permitted = permitContainers(m_instance);
+    return permitted ? startSystemUnit(m_instance) : permitted;
 }
 
 } // namespace clustd::daemon

@@ -5,19 +5,56 @@
 #include "config/config_loader.h"
 #include "util/result.h"
 
-/// What `init` and `join` do beside writing the configuration. Thread: main; both block.
+#include <QStringList>
+
 namespace clustd::daemon {
 
-/// Prints what would keep this machine's port or its drivers from working, as `clustd doctor` finds
-/// it. False: there is an error among it.
-[[nodiscard]] bool isReadyToStart(const config::Config &config);
+/// What `init` and `join` do to this machine beside writing its configuration: they look, say what
+/// they would change, and change it only then. Thread: main; all block.
+class FirstStart
+{
+public:
+    /// Both outlive this.
+    FirstStart(const Arguments &arguments, const NewConfigFile &file);
 
-/// Starts clustd by its systemd unit. False: that is left to the user, by --no-start or because
-/// there is no unit for @p file. Errors: System.
-[[nodiscard]] Result<bool> startClustd(
-    const Arguments &arguments, const NewConfigFile &file, const config::Config &config);
+    /// --replace-keepalived, --force, --no-start and --yes.
+    [[nodiscard]] static QList<QCommandLineOption> options();
+    /// Prints the errors and warnings of @p loaded, also beside the other instances of this
+    /// machine. False: there are errors.
+    [[nodiscard]] static bool accept(config::Loaded &loaded, const Arguments &arguments);
 
-/// "clustd run --config FILE", for where startClustd() leaves it to the user.
-[[nodiscard]] QString startCommand(const NewConfigFile &file);
+    /// False: that is left to the user, by --no-start or as there is no unit for the file.
+    [[nodiscard]] bool startsClustd() const { return m_startsClustd; }
+    /// "clustd run --config FILE", for where it is left to the user.
+    [[nodiscard]] QString startCommand() const;
+    /// " -i db"
+    [[nodiscard]] QString instanceOption() const { return m_instance.option(); }
+
+    /// Prints all that would keep the port or the drivers from working. False: there is an error
+    /// among it. Changes nothing.
+    /// @param mayAsk somebody can be asked whether keepalived is to go
+    [[nodiscard]] bool look(const config::Config &config, bool mayAsk);
+    /// What clearTheWay() will do, for people.
+    [[nodiscard]] QStringList changes() const;
+
+    /// Nobody but clustd starts what its drivers name from now on. Errors: System; Refused, after
+    /// which all is as before.
+    [[nodiscard]] Result<void> clearTheWay(const config::Config &config) const;
+    /// A clustd that runs for the file that is to be replaced. Errors: System; Refused, where only
+    /// the user can.
+    [[nodiscard]] Result<void> stopClustd(const config::Config &config) const;
+    /// Only where startsClustd(). Returns when the daemon is ready. Errors: System.
+    [[nodiscard]] Result<void> startClustd(const config::Config &config) const;
+
+private:
+    [[nodiscard]] bool lookAtKeepalived(const config::Config &config, bool mayAsk);
+
+    const Arguments &m_arguments;
+    const NewConfigFile &m_file;
+    const config::Instance m_instance;
+    const bool m_startsClustd;
+    QStringList m_enabledUnits;
+    QString m_addressOfKeepalived; ///< Empty: none is in the way
+};
 
 } // namespace clustd::daemon

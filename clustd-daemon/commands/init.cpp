@@ -1,63 +1,27 @@
 #include "commands/command_table.h"
+#include "commands/control_session.h"
 #include "commands/first_start.h"
-#include "commands/instance_conflicts.h"
+#include "commands/init_answers.h"
 #include "commands/invitations.h"
-#include "commands/load_config.h"
-#include "commands/new_cluster.h"
+#include "commands/local_database.h"
+#include "commands/membership.h"
+#include "commands/neighbours.h"
+#include "commands/programs.h"
 #include "control/control_api.h"
 #include "crypto/cluster_secret.h"
 #include "output.h"
-#include "util/words.h"
 
-#include <QFileInfo>
-#include <QNetworkInterface>
 #include <QSet>
 #include <QTcpServer>
-#include <QTextStream>
-#include <QUdpSocket>
 
-#include <cstdio>
-
-#include <unistd.h>
+#include <thread>
 
 namespace clustd::daemon {
-namespace {
 
 using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
 
-constexpr int kLookupMs = 5000;
-
-/// The address from which this machine connects to @p other. Sends nothing there; a name is looked
-/// up.
-Result<QString> addressTowards(const QUrl &other)
-{
-    QUdpSocket socket;
-    socket.connectToHost(other.host(), static_cast<quint16>(other.port()));
-    if (!socket.waitForConnected(kLookupMs) || socket.localAddress().isNull())
-        return fail(ErrorCode::Usage, u"--machine"_s,
-            u"there is no way to %1: %2"_s.arg(other.host(), socket.errorString()),
-            u"correct it, or give this machine's own address with --address"_s);
-    QHostAddress address = socket.localAddress();
-    address.setScopeId({});
-    return address.toString();
-}
-
-QString interfaceOf(const QString &host)
-{
-    const QHostAddress own(host);
-    for (const QNetworkInterface &interface : QNetworkInterface::allInterfaces()) {
-        for (const QNetworkAddressEntry &entry : interface.addressEntries()) {
-            if (entry.ip() == own)
-                return interface.name();
-        }
-    }
-    return {};
-}
-
-Error missing(const QString &option, const QString &remedy)
-{
-    return {ErrorCode::Usage, u"init"_s, u"--%1 is missing"_s.arg(option), remedy};
-}
+namespace {
 
 /// The first from 3001 on that no other instance has; beside others, no program either.
 int portFor(const config::Instance &instance)
@@ -79,183 +43,172 @@ int portFor(const config::Instance &instance)
     return port;
 }
 
-/// What the command line says, and on a terminal questions for the rest.
-class Answers
+/// Where a clustd answers, of the machines that the new file or the one before it names; empty:
+/// nowhere.
+QString clustdElsewhere(const config::Config &config)
 {
-public:
-    Answers(const Arguments &arguments, int port)
-        : m_arguments(arguments)
-        , m_port(port)
-        , m_asks(arguments.values(u"machine"_s).isEmpty() && !arguments.isJson()
-              && isatty(STDIN_FILENO) != 0)
-    {
+    std::vector<config::Machine> others = config.cluster.machines;
+    for (config::Machine &former : config::loadConfig(config.file).asFarAsRead.cluster.machines)
+        others.push_back(std::move(former));
+    if (others.empty())
+        return {};
+    // So that two who are typed at the same moment find each other.
+    QTcpServer here;
+    here.listen(QHostAddress::Any, config.server.bindPort);
+    std::this_thread::sleep_for(300ms);
+    for (const config::Machine &machine : others) {
+        if (machine.uri != config.server.remoteAddress
+            && isListening(machine.uri.host(), machine.uri.port()))
+            return machine.uri.toString();
     }
+    return {};
+}
 
-    Result<NewCluster> read()
-    {
-        NewCluster cluster;
-        QStringList others = m_arguments.values(u"machine"_s);
-        if (m_asks)
-            others = ask(u"Addresses of the other machines, separated by spaces:"_s)
-                         .split(u' ', Qt::SkipEmptyParts);
-        if (others.isEmpty())
-            return fail(missing(u"machine"_s, u"give the address of each of the other machines"_s));
-        for (const QString &text : others) {
-            const Result<Member> member = readMember(text, m_port);
-            if (!member)
-                return at(u"--machine"_s, member.error());
-            cluster.others += *member;
+/// Whether this machine begins alone (S7). Else all that are named begin together (V4 c): that is
+/// safe without looking around, and lets the one with the data lead (D8).
+Result<bool> beginsAlone(const NewCluster &cluster, const config::Config &config,
+    const FirstStart &start, const Arguments &arguments)
+{
+    const bool namesOthers = !cluster.others.isEmpty();
+    const std::optional<LocalDatabase> database = LocalDatabase::of(config);
+    if (namesOthers
+        && (!start.startsClustd() || (database && !database->isUsed())
+            || cluster.preferred.value(0, cluster.self.id) != cluster.self.id))
+        return false;
+    if (const QString other = clustdElsewhere(config); !other.isEmpty()) {
+        if (namesOthers && arguments.isSet(u"force"_s))
+            return false;
+        return fail(ErrorCode::Refused, u"init"_s,
+            u"a clustd answers at %1, and a second cluster would run the service twice"_s.arg(
+                other),
+            u"init is for ONE machine: run 'clustd invite' there, and its line here"_s);
+    }
+    if (start.startsClustd() && isTakenElsewhere(cluster.address, config.server.bindPort))
+        return fail(ErrorCode::Refused, u"--vip"_s,
+            u"another machine has %1"_s.arg(cluster.address.section(u'/', 0, 0)),
+            u"run init on that ONE machine, and here the line that it prints; or choose a free "
+            u"address"_s);
+    return true;
+}
+
+/// "nginx at 10.0.0.100"; empty: nothing is to run yet.
+QString serviceText(const NewCluster &cluster)
+{
+    QStringList names = QStringList{cluster.postgresql} + cluster.services << cluster.compose;
+    names.removeAll(QString());
+    const QString address = cluster.address.section(u'/', 0, 0);
+    return names.join(u", "_s) + (names.isEmpty() || address.isEmpty() ? QString() : u" at "_s)
+        + address;
+}
+
+QStringList changesFor(const NewCluster &cluster, bool isAlone)
+{
+    QStringList changes;
+    const QString address = cluster.address.section(u'/', 0, 0);
+    if (!interfaceOf(address).isEmpty())
+        changes += u"%1 is here already, and clustd takes it over; whatever adds it at boot must "
+                   u"no longer do so"_s.arg(address);
+    if (!isAlone && !serviceText(cluster).isEmpty())
+        changes += u"%1 is DOWN until all machines have joined; without --machine it would be "
+                   u"served at once"_s.arg(serviceText(cluster));
+    else if (!cluster.postgresql.isEmpty())
+        changes += u"%1 restarts once, for about 2 s"_s.arg(cluster.postgresql);
+    return changes;
+}
+
+/// Empty: this machine serves. Else why not.
+QString awaitService(const config::Config &config)
+{
+    const auto session = ControlSession::toOwn(config);
+    QString trouble = session ? QString() : session.error().text();
+    const auto isDecided = [&] {
+        const Result<control::ClusterStatus> status = (*session)->status();
+        trouble = !status ? status.error().text() : status->active ? QString() : status->why;
+        if (!status)
+            return true;
+        for (const control::AlarmRow &alarm : status->alarms) {
+            if (alarm.code == u"service-unhealthy") {
+                trouble = alarm.text;
+                return true;
+            }
         }
-        const Result<Member> self = readSelf(cluster.others.first().uri);
-        if (!self)
-            return at(u"--address"_s, self.error());
-        cluster.self = *self;
-        if (std::optional<Error> conflict = conflictIn(cluster))
-            return fail(std::move(*conflict));
-        readService(cluster);
-        cluster.preferred = m_arguments.values(u"prefer"_s);
-        for (const QString &name : std::as_const(cluster.preferred)) {
-            if (!isName(name))
-                return fail(ErrorCode::Usage, u"--prefer"_s,
-                    quoted(name) + u" is not the name of a machine"_s,
-                    u"use its host name, such as cm-2; repeat --prefer for the next best"_s);
-        }
-        if (m_isCancelled)
-            return fail(ErrorCode::Refused, u"init"_s, u"the input ended"_s, u"run it again"_s);
-        if (!cluster.address.isEmpty() && cluster.interface.isEmpty())
-            return fail(missing(u"interface"_s,
-                u"give the interface for the floating address, as 'ip link' shows it"_s));
-        return cluster;
-    }
+        return status->active;
+    };
+    if (session)
+        static_cast<void>(waitUntil(isDecided, 60s));
+    return trouble;
+}
 
-private:
-    static tl::unexpected<Error> at(const QString &where, const Error &error)
-    {
-        return fail(
-            error.code, error.where.isEmpty() ? where : error.where, error.what, error.remedy);
-    }
-
-    QString ask(const QString &question)
-    {
-        printOut(question + u' ');
-        const QString line = m_input.readLine();
-        m_isCancelled = m_isCancelled || line.isNull();
-        return line.trimmed();
-    }
-
-    [[nodiscard]] Result<Member> readSelf(const QUrl &other)
-    {
-        QString text = m_arguments.value(u"address"_s);
-        if (text.isEmpty()) {
-            const Result<QString> found = addressTowards(other);
-            if (!found && !m_asks)
-                return fail(found.error());
-            if (m_asks)
-                text = ask(found
-                        ? u"Address of this machine, as the others reach it [%1]:"_s.arg(*found)
-                        : u"Address of this machine, as the others reach it:"_s);
-            if (text.isEmpty() && !found)
-                return fail(found.error());
-            if (text.isEmpty())
-                text = *found;
-        }
-        Result<Member> self = readMember(text, m_port);
-        if (!self)
-            return self;
-        const config::Host host = config::Host::ofThisMachine();
-        const QHostAddress address(self->uri.host());
-        if (!address.isNull() && !address.isLoopback() && !host.hasAddress(self->uri.host()))
-            return fail(ErrorCode::Usage, u"--address"_s,
-                u"%1 is not an address of this machine (%2)"_s.arg(self->uri.host(), host.text()),
-                u"use one that is; behind NAT, use a host name that leads here"_s);
-        if (!self->id.isEmpty())
-            return self;
-        // Its name is written down, so that hosts that were cloned from it are told apart.
-        self->id = host.shortName();
-        if (!isName(self->id))
-            return fail(ErrorCode::Refused, u"init"_s, u"this host has no name of its own"_s,
-                u"give it one with 'hostnamectl set-hostname NAME', and likewise on the others"_s);
-        return self;
-    }
-
-    void readService(NewCluster &cluster)
-    {
-        cluster.address = m_arguments.value(u"vip"_s);
-        cluster.service = m_arguments.value(u"service"_s);
-        cluster.postgresql = m_arguments.value(u"postgresql"_s);
-        cluster.compose = m_arguments.value(u"compose"_s);
-        if (m_asks && cluster.address.isEmpty() && cluster.service.isEmpty()
-            && cluster.postgresql.isEmpty() && cluster.compose.isEmpty()) {
-            const QStringList words
-                = ask(u"Floating address, and systemd unit, PostgreSQL cluster or folder of a "
-                      u"Compose project, e.g. '10.0.0.100/24 nginx', '10.0.0.100/24 15/main' or "
-                      u"'10.0.0.100/24 /srv/web' [none]:"_s)
-                      .split(u' ', Qt::SkipEmptyParts);
-            cluster.address = words.value(0);
-            const QString behind = words.value(1);
-            const bool isFolder = behind.startsWith(u'/');
-            const bool isDatabase
-                = isFolder ? QFileInfo::exists(behind + u"/PG_VERSION"_s) : behind.contains(u'/');
-            (isDatabase        ? cluster.postgresql
-                    : isFolder ? cluster.compose
-                               : cluster.service)
-                = behind;
-        }
-        cluster.interface = m_arguments.value(u"interface"_s);
-        if (cluster.interface.isEmpty())
-            cluster.interface = interfaceOf(cluster.self.uri.host());
-    }
-
-    const Arguments &m_arguments;
-    const int m_port; ///< Where an address has none
-    const bool m_asks;
-    QTextStream m_input{stdin}; ///< One for all, since it reads ahead
-    bool m_isCancelled = false;
-};
-
-/// Starts clustd and prints the line for each of the others.
+/// Starts clustd and prints a line for each of the others.
 ExitCode startFirst(const NewCluster &cluster, const config::Loaded &loaded,
-    const NewConfigFile &file, const Arguments &arguments)
+    const FirstStart &start, bool isAlone, const Arguments &arguments)
 {
-    const Result<bool> isStarted = startClustd(arguments, file, *loaded.config);
-    if (!isStarted)
-        return report(isStarted.error(), arguments);
+    QString trouble;
     Result<QList<Invitation>> invitations = QList<Invitation>();
-    if (*isStarted) {
-        QList<QUrl> uris;
+    if (start.startsClustd()) {
+        if (const Result<void> started = start.startClustd(*loaded.config); !started)
+            return report(started.error(), arguments);
+        trouble = isAlone ? awaitService(*loaded.config) : QString();
+        QList<QUrl> uris(cluster.others.isEmpty() ? 2 : 0);
         for (const Member &member : cluster.others)
             uris += member.uri;
         invitations = invite(loaded, uris);
     }
     if (!invitations)
         return report(invitations.error(), arguments);
+    if (!trouble.isEmpty())
+        printNote(u"the service does NOT run: %1; see 'clustd%2 status'"_s.arg(
+            trouble, start.instanceOption()));
     if (arguments.isJson()) {
         QJsonObject object = invitationsJson(*invitations);
         object.insert(u"schema"_s, control::kSchema);
-        object.insert(u"ok"_s, true);
-        object.insert(u"file"_s, file.path());
-        object.insert(u"started"_s, *isStarted);
+        object.insert(u"ok"_s, trouble.isEmpty());
+        object.insert(u"file"_s, loaded.file);
+        object.insert(u"started"_s, start.startsClustd());
         printJson(object);
-    } else if (*isStarted) {
-        printOut(u"clustd is running here. Run these lines on the other machines within an hour; "
-                 u"each works once.\n\n"_s
-            + invitationsText(*invitations));
-    } else {
+    } else if (!start.startsClustd()) {
         printOut(u"Now start clustd here: %1\n"
                  "Then 'clustd%2 invite' prints the line to run on each of the others.\n"_s.arg(
-                     startCommand(file), file.instance().value_or(config::Instance()).option()));
+                     start.startCommand(), start.instanceOption()));
+    } else {
+        const QString service = serviceText(cluster);
+        printOut(!isAlone || !trouble.isEmpty() ? u"clustd is running here."_s
+                : service.isEmpty()             ? u"%1 is master."_s.arg(cluster.self.id)
+                                                : u"%1 serves %2."_s.arg(cluster.self.id, service));
+        printOut(
+            u" No other machine can take over yet. Within an hour, run one line on each of the "
+            u"others (with --witness on a small host that only votes):\n\n"_s
+            + invitationsText(*invitations));
     }
-    return ExitCode::Done;
+    return trouble.isEmpty() ? ExitCode::Done : ExitCode::Failed;
+}
+
+Result<void> setUp(
+    const config::Loaded &loaded, const NewConfigFile &file, const FirstStart &start, bool isAlone)
+{
+    const config::Config &config = *loaded.config;
+    Result<void> done = start.clearTheWay(config);
+    // With the vote of a cluster of one, it would not wait for the others.
+    if (done && (isAlone || isOnlyVoter(config))) {
+        done = start.stopClustd(config);
+        if (done)
+            done = forgetCluster(config);
+    }
+    if (done)
+        done = file.write(loaded.yaml);
+    return done && isAlone ? beginCluster(config) : done;
 }
 
 ExitCode executeInit(const Arguments &arguments)
 {
-    const Result<NewConfigFile> file = NewConfigFile::prepare(arguments);
+    const Result<NewConfigFile> file
+        = NewConfigFile::prepare(arguments, arguments.isSet(u"force"_s));
     if (!file)
         return report(file.error(), arguments);
     const std::optional<config::Instance> instance = file->instance();
     const int port = instance ? portFor(*instance) : control::kUsualPort;
-    Result<NewCluster> cluster = Answers(arguments, port).read();
+    Questions questions(arguments);
+    Result<NewCluster> cluster = readNewCluster(arguments, questions, port);
     if (!cluster)
         return report(cluster.error(), arguments);
     const std::optional<QByteArray> secret = crypto::generateSecret();
@@ -269,29 +222,29 @@ ExitCode executeInit(const Arguments &arguments)
     if (instance && !instance->isUsual())
         cluster->name = instance->name();
 
+    const auto giveUp = [](ExitCode code) {
+        printNote(u"nothing was written"_s);
+        return code;
+    };
     config::Loaded loaded = config::parseConfig(configTextOf(*cluster), file->path());
-    if (const auto conflict = harmfulConflict(loaded, Against::All)) {
-        loaded.findings.fault(*conflict);
-        loaded.config.reset();
-    }
-    if (!loaded.config) {
-        refuse(loaded, arguments);
-        printNote(u"nothing was written"_s);
-        return ExitCode::Config;
-    }
-    loaded.findings.warnings += conflictsWithOtherInstances(loaded);
-    printWarnings(loaded);
-    if (!isReadyToStart(*loaded.config)) {
-        printNote(u"nothing was written"_s);
-        return ExitCode::Failed;
-    }
-    if (const Result<void> written = file->write(loaded.yaml); !written)
-        return report(written.error(), arguments);
+    if (!FirstStart::accept(loaded, arguments))
+        return giveUp(ExitCode::Config);
+    FirstStart start(arguments, *file);
+    if (!start.look(*loaded.config, questions.isAnybodyThere()))
+        return giveUp(ExitCode::Failed);
+    const Result<bool> isAlone = beginsAlone(*cluster, *loaded.config, start, arguments);
+    if (!isAlone)
+        return giveUp(report(isAlone.error(), arguments));
+    if (start.startsClustd()
+        && !questions.confirm(start.changes() + changesFor(*cluster, *isAlone)))
+        return giveUp(ExitCode::Failed);
+    if (const Result<void> done = setUp(loaded, *file, start, *isAlone); !done)
+        return report(done.error(), arguments);
     printNote(u"wrote "_s + file->path());
     if (port != control::kUsualPort)
         printNote(u"this instance uses port %1, which the other machines must reach"_s.arg(
             loaded.config->server.bindPort));
-    return startFirst(*cluster, loaded, *file, arguments);
+    return startFirst(*cluster, loaded, start, *isAlone, arguments);
 }
 
 } // namespace
@@ -300,36 +253,47 @@ Command initCommand()
 {
     Command command;
     command.name = u"init"_s;
-    command.summary = u"Set up a new cluster, starting with this machine"_s;
+    command.summary = u"Begin a cluster on this machine, with what runs here"_s;
     command.details
-        = u"Run it on one machine. It creates the secret and the configuration "
+        = u"Run it on ONE machine. It creates the secret and the configuration "
           u"(/etc/clustd/config.yml, or --config FILE), starts clustd if systemd has its unit, and "
-          u"prints a line to run on each of the other machines. On a terminal, it asks for what "
-          u"the options do not say. An ADDRESS is 10.0.0.2, 10.0.0.2:3001 or NAME=10.0.0.2. "
-          u"With --instance NAME it sets up one more clustd beside those that are here, on the "
-          u"next free port."_s;
-    command.options = {{u"machine"_s, u"Another machine; repeat it for each."_s, u"ADDRESS"_s},
-        {u"address"_s,
-            u"This machine, as the others reach it (default: its address towards the first)."_s,
-            u"ADDRESS"_s},
-        {u"vip"_s, u"A floating address for the master, e.g. 10.0.0.100/24."_s, u"ADDRESS"_s},
-        {u"interface"_s,
-            u"The interface for the floating address (default: that of this machine's address)."_s,
-            u"NAME"_s},
-        {u"service"_s, u"The systemd unit to run, e.g. nginx."_s, u"UNIT"_s},
-        {u"postgresql"_s,
-            u"The PostgreSQL cluster to run, as pg_lsclusters shows it, e.g. 15/main, or its data "
-            u"directory; the other machines become replicas."_s,
-            u"CLUSTER"_s},
-        {u"compose"_s,
-            u"The folder of the Docker Compose project to run, e.g. /srv/web. Its data stay where "
-            u"they are."_s,
-            u"FOLDER"_s},
-        {u"prefer"_s,
-            u"The machine that should be master, by its host name; repeat it for the next best."_s,
-            u"NAME"_s},
-        {u"force"_s, u"Replace an existing configuration; it is kept as FILE.old."_s},
-        {u"no-start"_s, u"Only write the configuration."_s}};
+          u"prints the lines with which others join. Units and containers go on running; a "
+          u"database restarts once. On a terminal, it asks for what the options do not say. An "
+          u"ADDRESS is 10.0.0.2, 10.0.0.2:3001 or NAME=10.0.0.2. With --instance NAME it sets up "
+          u"one more clustd beside those that are here, on the next free port."_s;
+    command.options
+        = QList<QCommandLineOption>{{u"vip"_s,
+                                        u"A floating address for the master, e.g. 10.0.0.100/24."_s,
+                                        u"ADDRESS"_s},
+              {u"service"_s,
+                  u"A systemd unit to run, e.g. nginx or backup.timer; repeat it for each."_s,
+                  u"UNIT"_s},
+              {u"once"_s, u"The units run on the master alone (default)."_s},
+              {u"everywhere"_s,
+                  u"The units run on all machines, and only the address moves: for a web server or proxy."_s},
+              {u"postgresql"_s,
+                  u"The PostgreSQL cluster to run, as pg_lsclusters shows it, e.g. 15/main, or its "
+                  u"data "
+                  u"directory; the other machines become replicas."_s,
+                  u"CLUSTER"_s},
+              {u"compose"_s,
+                  u"The folder of the Docker Compose project to run, e.g. /srv/web. Its data stay "
+                  u"where "
+                  u"they are."_s,
+                  u"FOLDER"_s},
+              {u"address"_s,
+                  u"This machine, as the others reach it (default: its address beside the floating one, or its only one)."_s,
+                  u"ADDRESS"_s},
+              {u"interface"_s,
+                  u"The interface for the floating address (default: the one in its network)."_s,
+                  u"NAME"_s},
+              {u"machine"_s,
+                  u"Another machine; repeat it for each. The lines are then for these alone."_s,
+                  u"ADDRESS"_s},
+              {u"prefer"_s,
+                  u"The machine that should be master, by its host name; repeat it for the next best."_s,
+                  u"NAME"_s}}
+        + FirstStart::options();
     command.isLocal = true;
     command.run = executeInit;
     return command;

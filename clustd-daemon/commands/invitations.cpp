@@ -1,6 +1,7 @@
 #include "commands/invitations.h"
 
 #include "commands/control_session.h"
+#include "commands/membership.h"
 #include "control/request_limits.h"
 #include "crypto/client_name.h"
 #include "crypto/cluster_secret.h"
@@ -65,7 +66,8 @@ std::optional<Error> whyNotFor(const config::Machine &machine, const config::Loa
     const config::Loaded there = config::parseConfig(loaded.yaml, loaded.file, options);
     if (!there.config)
         return refuse(u"does not suit %1: %2"_s.arg(
-            machine.uri.toString(), there.faultText().section(u'\n', 0, 0)));
+            machine.id == NodeId("one-more") ? u"one more machine"_s : machine.uri.toString(),
+            there.faultText().section(u'\n', 0, 0)));
     const config::Server &server = there.config->server;
     const QHostAddress bind(server.bindAddress);
     if (server.remoteAddress != machine.uri)
@@ -75,6 +77,20 @@ std::optional<Error> whyNotFor(const config::Machine &machine, const config::Loa
         return refuse(
             u"is for a single machine: server.bind_address is %1"_s.arg(server.bindAddress));
     return std::nullopt;
+}
+
+std::optional<Error> whyNotForMore(const config::Loaded &loaded)
+{
+    const config::Machine more{QUrl(u"ws://192.0.2.1:3001"_s), NodeId("one-more"), {}, {}};
+    config::Loaded grown = loaded;
+    if (loaded.config->cluster.election == config::ElectionMode::Etcd)
+        return std::nullopt;
+    const Result<QByteArray> yaml
+        = config::withEntry(loaded.yaml, {u"one-more"_s, more.uri, more.role});
+    if (!yaml)
+        return yaml.error();
+    grown.yaml = *yaml;
+    return whyNotFor(more, grown);
 }
 
 Result<QList<Invitation>> invite(const config::Loaded &loaded, const QList<QUrl> &machines)
@@ -88,6 +104,12 @@ Result<QList<Invitation>> invite(const config::Loaded &loaded, const QList<QUrl>
         if (std::optional<Error> why = whyNotFor(machine, loaded))
             return fail(std::move(*why));
     }
+    const bool isOpen = machines.first().isEmpty();
+    if (std::optional<Error> why = isOpen ? whyNotForMore(loaded) : std::nullopt)
+        return fail(std::move(*why));
+    const Result<runner::JoinKey> joinKey = joinKeyOf(config);
+    if (!joinKey)
+        return fail(joinKey.error());
     const Result<std::unique_ptr<ControlSession>> session = ControlSession::toOwn(config);
     if (!session)
         return fail(session.error());
@@ -110,11 +132,12 @@ Result<QList<Invitation>> invite(const config::Loaded &loaded, const QList<QUrl>
         if (!credentials)
             return fail(credentials.error());
         names.append(QString::fromStdString(*name));
-        invitations += {machine, config.server.remoteAddress, crypto::makeToken(*credentials),
+        invitations += {machine, config.server.remoteAddress,
+            crypto::makeToken(*credentials) + ',' + joinKey->text(),
             config::Instance::ofFile(config.file).value_or(config::Instance())};
     }
     const ControlSession::Answer answer = (*session)->request(u"invite"_s,
-        {{u"names"_s, names},
+        {{u"names"_s, names}, {u"open"_s, isOpen},
             {u"for_ms"_s, qint64(control::kInvitationMax / std::chrono::milliseconds(1))}});
     if (!answer)
         return fail(control::toError(answer.error(), (*session)->where()));
@@ -125,7 +148,8 @@ QString invitationsText(const QList<Invitation> &invitations)
 {
     QString text;
     for (const Invitation &one : invitations)
-        text += u"On %1:\n    %2\n"_s.arg(one.machine.host(), one.command());
+        text += (one.machine.isEmpty() ? QString() : u"On %1:\n"_s.arg(one.machine.host()))
+            + u"    %1\n"_s.arg(one.command());
     return text;
 }
 

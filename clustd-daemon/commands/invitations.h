@@ -14,16 +14,17 @@ namespace clustd::daemon {
 /// What lets one machine join: docs/PROTOCOL.md, Joining.
 struct Invitation
 {
-    QUrl machine; ///< For which it is meant; whoever has the token can use it
+    QUrl machine; ///< For which it is meant; empty: any, also one that the file does not list
     QUrl at; ///< The machine to ask
-    QByteArray token;
+    QByteArray token; ///< With the runner::JoinKey, behind a comma
     config::Instance instance = {}; ///< Of that machine, and of the one that joins
 
     /// The line to run there.
     [[nodiscard]] QString command() const;
 };
 
-/// Lets each of @p machines join once, within an hour, through the daemon of this machine.
+/// Lets each of @p machines join within an hour, through the daemon of this machine. Either all or
+/// none of them are empty, as in Invitation.
 ///
 /// @param loaded the daemon's file, which the others will get. Refused if it does not suit them, or
 ///               if the daemon has not read it as it is now.
@@ -34,6 +35,9 @@ struct Invitation
 /// Why @p machine, one of those in the file, cannot use the same file; nothing: it can.
 [[nodiscard]] std::optional<Error> whyNotFor(
     const config::Machine &machine, const config::Loaded &loaded);
+
+/// The same of a machine that the file does not list yet.
+[[nodiscard]] std::optional<Error> whyNotForMore(const config::Loaded &loaded);
 
 /// For a person, who copies the lines.
 [[nodiscard]] QString invitationsText(const QList<Invitation> &invitations);

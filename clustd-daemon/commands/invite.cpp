@@ -27,10 +27,7 @@ Result<std::vector<Other>> othersOf(const config::Config &config)
     const auto session = ControlSession::toOwn(config);
     if (!session)
         return fail(session.error());
-    const ControlSession::Answer answer = (*session)->request(u"get_cluster"_s);
-    if (!answer)
-        return fail(control::toError(answer.error(), (*session)->where()));
-    const Result<control::ClusterStatus> status = control::statusFromCbor(*answer);
+    const Result<control::ClusterStatus> status = (*session)->status();
     if (!status)
         return fail(status.error());
     std::vector<Other> others;
@@ -65,7 +62,7 @@ Result<QList<QUrl>> choose(
         if (found == others.end())
             return fail(ErrorCode::Refused, file,
                 u"cluster.machines has no other machine %1"_s.arg(quoted(word)),
-                u"add it there, copy the file to all machines and run 'clustd reload' on each"_s);
+                u"'clustd invite --new' prints a line for any machine"_s);
         uris += found->uri;
     }
     return uris;
@@ -79,9 +76,13 @@ ExitCode executeInvite(const Arguments &arguments)
     const Result<std::vector<Other>> others = othersOf(*loaded->config);
     if (!others)
         return report(others.error(), arguments);
-    const Result<QList<QUrl>> uris = choose(*others, arguments.positional(), loaded->file);
+    Result<QList<QUrl>> uris = choose(*others, arguments.positional(), loaded->file);
     if (!uris)
         return report(uris.error(), arguments);
+    const qsizetype lacking = 2 - qsizetype(others->size());
+    const bool isSmall = lacking > 0 && !whyNotForMore(*loaded);
+    if (arguments.isSet(u"new"_s) || (uris->isEmpty() && isSmall))
+        uris = QList<QUrl>(std::max<qsizetype>(lacking, 1));
     Result<QList<Invitation>> invitations = QList<Invitation>();
     if (!uris->isEmpty())
         invitations = invite(*loaded, *uris);
@@ -94,10 +95,11 @@ ExitCode executeInvite(const Arguments &arguments)
         printJson(object);
     } else if (invitations->isEmpty()) {
         printNote(
-            u"all machines in %1 are connected; name one to invite it anyway"_s.arg(loaded->file));
+            u"all machines in %1 are connected; name one to invite it anyway, or use --new for one more"_s
+                .arg(loaded->file));
     } else {
         printOut(invitationsText(*invitations));
-        printNote(u"each line works once and for an hour"_s);
+        printNote(u"each line is for one machine, and works for an hour"_s);
     }
     return ExitCode::Done;
 }
@@ -110,10 +112,13 @@ Command inviteCommand()
         .summary = u"Print the lines with which other machines join this cluster"_s,
         .details
         = u"For each MACHINE (its id, host or address), or for all that are in the configuration "
-          u"but not connected. Whoever runs such a line gets the configuration, with the secret: "
-          u"once, within an hour, and only until clustd is restarted here."_s,
+          u"but not connected, or else for as many new ones as make three. Whoever runs such a "
+          u"line first gets the configuration, with the secret: within an hour, and only until "
+          u"clustd is restarted here."_s,
         .argumentsSyntax = u"[MACHINE...]"_s,
         .argumentsMax = 64,
+        .options = {{u"new"_s,
+            u"For a machine that the configuration does not list, or that has another address now."_s}},
         .isLocal = true,
         .run = executeInvite};
 }

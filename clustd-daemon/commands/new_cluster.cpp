@@ -13,9 +13,8 @@ namespace {
 
 const QString kHead
     = u"# Created by 'clustd%1 init', and the same on every machine: each finds its own entry in\n"
-      "# 'machines', by its address or its host name. After a change, copy this file to all "
-      "machines\n"
-      "# and run 'clustd%1 reload' on each; 'clustd%1 check --peers' shows whether they agree.\n"_s;
+      "# 'machines', which clustd keeps as they join and leave. After a change, 'clustd%1 apply'\n"
+      "# brings this file to all of them.\n"_s;
 
 const QString kPreferred
     = u"  prefer: [%1]\n"
@@ -23,9 +22,9 @@ const QString kPreferred
       "this\n"
       "                  # line to move only when the master fails\n"_s;
 
-const QString kService = u"  - name: service\n"
+const QString kService = u"  - name: %1\n"
                          "    type: systemd\n"
-                         "    unit: %1\n"_s;
+                         "    unit: %2\n"_s;
 
 const QString kPostgresql = u"  - name: db\n"
                             "    type: postgresql\n"
@@ -35,7 +34,6 @@ const QString kCompose = u"  - name: containers\n"
                          "    type: container\n"
                          "    compose: %1\n"_s;
 
-/// Beside a floating address the service may run everywhere, so a failover only moves the address.
 const QString kRunsEverywhere
     = u"    run_on: all    # on every machine; delete this line if it must only run on the "
       u"master,\n"
@@ -131,16 +129,17 @@ QByteArray configTextOf(const NewCluster &cluster)
         text += kPreferred.arg(cluster.preferred.join(u", "_s));
     if (!cluster.stateDir.isEmpty())
         text += u"state_dir: %1\n"_s.arg(cluster.stateDir);
-    const bool hasDriver = !cluster.address.isEmpty() || !cluster.service.isEmpty()
+    const bool hasDriver = !cluster.address.isEmpty() || !cluster.services.isEmpty()
         || !cluster.postgresql.isEmpty() || !cluster.compose.isEmpty();
     if (hasDriver)
         text += u"drivers:\n"_s;
     if (!cluster.postgresql.isEmpty())
         text += kPostgresql.arg(cluster.postgresql.startsWith(u'/') ? u"data_dir"_s : u"cluster"_s,
             single(cluster.postgresql));
-    if (!cluster.service.isEmpty()) {
-        text += kService.arg(single(cluster.service));
-        if (!cluster.address.isEmpty())
+    for (qsizetype i = 0; i < cluster.services.size(); ++i) {
+        text += kService.arg(
+            i == 0 ? u"service"_s : u"service-%1"_s.arg(i + 1), single(cluster.services[i]));
+        if (cluster.areServicesEverywhere)
             text += kRunsEverywhere;
     }
     if (!cluster.address.isEmpty())

@@ -32,7 +32,8 @@ struct NewCluster
     QList<Member> others;
     QString address; ///< "10.0.0.100/24", which moves with the master; empty: none
     QString interface; ///< Where it is added
-    QString service; ///< The systemd unit behind it; empty: none
+    QStringList services; ///< The systemd units behind it
+    bool areServicesEverywhere = false; ///< Else on the master alone
     QString compose; ///< Folder of the Docker Compose project behind it; empty: none
     /// The database behind it, by Debian's name ("15/main") or its data directory; empty: none
     QString postgresql;

@@ -21,8 +21,10 @@ const QString kFormerFile = u"/etc/clustd.yml"_s; ///< Where earlier builds had 
 
 Error existsError(const QString &path)
 {
-    return {ErrorCode::Refused, path, u"exists already and was not changed"_s,
-        u"use --force to replace it, which keeps the old one as %1.old"_s.arg(path)};
+    return {ErrorCode::Refused, path,
+        u"exists already, so this machine is in a cluster; nothing was changed"_s,
+        u"'clustd invite' here prints the line that adds another machine, and 'clustd leave' takes this one out. --force stops what clustd runs here and replaces the file, which is kept as %1.old"_s
+            .arg(path)};
 }
 
 bool writeAll(const Descriptor &file, const QByteArray &bytes)
@@ -40,14 +42,22 @@ bool writeAll(const Descriptor &file, const QByteArray &bytes)
 
 } // namespace
 
-Result<NewConfigFile> NewConfigFile::prepare(const Arguments &arguments)
+QString NewConfigFile::pathFor(const Arguments &arguments)
 {
-    const bool mayReplace = arguments.isSet(u"force"_s);
-    QString path = config::namedConfigFile(arguments.config());
-    if (path.isEmpty())
-        path = config::Instance().file();
+    const QString named = config::namedConfigFile(arguments.config());
+    return QFileInfo(named.isEmpty() ? config::Instance().file() : named).absoluteFilePath();
+}
+
+QString NewConfigFile::joinNoteOf(const QString &path)
+{
     const QFileInfo info(path);
-    path = info.absoluteFilePath();
+    return u"%1/.%2.join"_s.arg(info.path(), info.fileName());
+}
+
+Result<NewConfigFile> NewConfigFile::prepare(const Arguments &arguments, bool mayReplace)
+{
+    const QString path = pathFor(arguments);
+    const QFileInfo info(path);
     auto folder = TrustedFolder::open(QFile::encodeName(info.absolutePath()).toStdString(),
         TrustedFolder::Missing::MadeWithParents);
     if (!folder) {

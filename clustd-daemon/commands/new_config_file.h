@@ -15,10 +15,13 @@ namespace clustd::daemon {
 class NewConfigFile
 {
 public:
-    /// The one that was named (config::namedConfigFile()), else /etc/clustd/config.yml. Its folder
-    /// is made where it is missing. One that exists is an error, unless there is --force. Errors:
-    /// Refused, System.
-    [[nodiscard]] static Result<NewConfigFile> prepare(const Arguments &arguments);
+    /// The one that was named (config::namedConfigFile()), else /etc/clustd/config.yml.
+    [[nodiscard]] static QString pathFor(const Arguments &arguments);
+    /// Where `join` notes, beside the file @p path, which line it has used.
+    [[nodiscard]] static QString joinNoteOf(const QString &path);
+    /// Its folder is made where it is missing. A file that exists is an error, unless
+    /// @p mayReplace. Errors: Refused, System.
+    [[nodiscard]] static Result<NewConfigFile> prepare(const Arguments &arguments, bool mayReplace);
 
     /// All of it or nothing, for its owner alone, and on disk. What it replaces stays as FILE.old.
     /// Errors: System; Refused, where somebody else has just made one.

@@ -1,10 +1,10 @@
 #include "commands/system_unit.h"
 
+#include "commands/programs.h"
 #include "drop_ins.h"
 
 #include <QDir>
 #include <QFileInfo>
-#include <QProcess>
 #include <QSaveFile>
 
 #include <algorithm>
@@ -17,37 +17,12 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Longer than a stop and a start may take by the unit.
-constexpr int kWaitMs = 200'000;
-
-struct Outcome
-{
-    bool isDone = false;
-    QString output;
-};
-
-Outcome systemctl(const QStringList &words)
-{
-    QProcess process;
-    process.setProcessChannelMode(QProcess::MergedChannels);
-    process.start(u"systemctl"_s, words, QIODevice::ReadOnly);
-    if (!process.waitForFinished(kWaitMs)) {
-        const QString why = process.errorString();
-        process.kill();
-        process.waitForFinished(1000);
-        return {false, why};
-    }
-    const bool isDone = process.exitStatus() == QProcess::NormalExit && process.exitCode() == 0;
-    return {isDone, QString::fromLocal8Bit(process.readAll()).trimmed()};
-}
-
 Result<void> need(const QString &unit, const QStringList &words)
 {
-    const Outcome outcome = systemctl(words);
-    if (outcome.isDone)
+    const Result<QString> done = systemctl(words);
+    if (done)
         return {};
-    return fail(ErrorCode::System, unit,
-        u"'systemctl %1' failed: %2"_s.arg(words.join(u' '), outcome.output.section(u'\n', 0, 0)),
+    return fail(ErrorCode::System, unit, done.error().what,
         u"see 'journalctl -u %1 -n 20' for the reason"_s.arg(unit));
 }
 
@@ -55,9 +30,10 @@ Result<void> need(const QString &unit, const QStringList &words)
 Result<void> permit(
     const QString &unit, const QStringList &capabilities, const QString &name, const char *text)
 {
-    const Outcome has = systemctl({u"show"_s, u"-P"_s, u"CapabilityBoundingSet"_s, unit});
+    const QString has
+        = systemctl({u"show"_s, u"-P"_s, u"CapabilityBoundingSet"_s, unit}).value_or(QString());
     if (std::all_of(capabilities.begin(), capabilities.end(),
-            [&has](const QString &one) { return has.output.contains(one); }))
+            [&has](const QString &one) { return has.contains(one); }))
         return {};
     const QString folder = u"/etc/systemd/system/%1.d"_s.arg(unit);
     const QString path = folder + u'/' + name;
@@ -80,7 +56,7 @@ bool hasSystemUnit(const config::Instance &instance)
 {
     // sd_booted(3)
     return ::geteuid() == 0 && QFileInfo(u"/run/systemd/system"_s).isDir()
-        && systemctl({u"cat"_s, instance.unit()}).isDone;
+        && systemctl({u"cat"_s, instance.unit()}).has_value();
 }
 
 Result<void> permitAddresses(const config::Instance &instance)
@@ -97,6 +73,11 @@ Result<void> permitDatabases(const config::Instance &instance)
 Result<void> permitContainers(const config::Instance &instance)
 {
     return permit(instance.unit(), {u"cap_dac_read_search"_s}, u"container.conf"_s, kContainerConf);
+}
+
+Result<void> stopSystemUnit(const config::Instance &instance)
+{
+    return need(instance.unit(), {u"disable"_s, u"--quiet"_s, u"--now"_s, instance.unit()});
 }
 
 Result<void> startSystemUnit(const config::Instance &instance)

@@ -19,5 +19,7 @@ namespace clustd::daemon {
 /// Starts it now and at every boot; if it is running, restarts it. Returns when the daemon is
 /// ready. Errors: System.
 [[nodiscard]] Result<void> startSystemUnit(const config::Instance &instance);
+/// Stops it, which hands over first; it no longer starts at boot. Errors: System.
+[[nodiscard]] Result<void> stopSystemUnit(const config::Instance &instance);
 
 } // namespace clustd::daemon

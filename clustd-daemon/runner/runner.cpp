@@ -144,6 +144,7 @@ Runner::Runner(Setup setup)
           [kept = m_setup.kept] { return std::optional(kept->latest().asFarAsRead.notify); })
     , m_files(*m_setup.kept, m_line, m_host)
     , m_others(*m_setup.kept, m_line, m_host)
+    , m_machines(m_setup.config, *m_setup.kept, m_line, m_host)
     , m_renewal(m_setup.program)
     , m_isFirst(m_setup.start.restarts == 0)
 {
@@ -242,8 +243,11 @@ void Runner::answer(const runner::ReadConfig &question)
         m_others.follow();
         m_host.follow(configInForce());
         m_ports.follow(*loaded.config);
+        m_services.noteRole(loaded.config->cluster.role);
     }
     m_line.say(runner::ConfigRead{{}, KeptConfig::contentOf(loaded)});
+    if (!question.isDryRun)
+        m_machines.follow();
 }
 
 void Runner::answer(const runner::ReadConfigFor &question)
@@ -262,6 +266,7 @@ void Runner::answer(const runner::ReadConfigFor &question)
         answer.what = fault.what;
         answer.remedy = fault.remedy;
     }
+    m_machines.complete(answer);
     m_line.say(answer);
 }
 
@@ -276,6 +281,11 @@ Result<void> Runner::start()
     m_storage.keepFile(QLatin1StringView(drivers::kRunRecordName),
         drivers::runRecordOf(m_setup.config.drivers, m_services.scope()));
     m_host.follow(configInForce());
+    const std::vector<config::Machine> &others = m_setup.config.cluster.machines;
+    if (m_storage.isBeginning() && m_setup.config.cluster.election == config::ElectionMode::Quorum
+        && std::none_of(others.begin(), others.end(),
+            [](const auto &one) { return one.role == election::MachineRole::Standby; }))
+        m_services.takeOver();
     if (Result<void> alone = openSocket(); !alone) {
         if (m_isFirst)
             m_guard.sayLeaving();
@@ -337,6 +347,7 @@ Result<void> Runner::startDaemon(const QString &lastEnd)
     m_line.connectTo(std::move(ours));
     m_host.greet(std::move(begin));
     m_others.tell();
+    m_machines.follow();
     if (m_isAskedToEnd || m_isBeginningAnew) // While there was none to tell
         askToLeave();
     m_silentTurns = 0;

@@ -6,6 +6,7 @@
 #include "runner/guard_port.h"
 #include "runner/http_ports.h"
 #include "runner/kept_config.h"
+#include "runner/machine_list.h"
 #include "runner/notify_host.h"
 #include "runner/other_instances.h"
 #include "runner/renewal.h"
@@ -60,6 +61,7 @@ private:
     void answer(const runner::TellManager &order);
     void answer(const runner::ReadConfig &question);
     void answer(const runner::ReadConfigFor &question);
+    void answer(const runner::Admit &heard) { m_machines.admit(heard.line); }
     void onEnded(int status);
     [[nodiscard]] QString whyNotGoOn();
     void onUpgradeAsked();
@@ -86,6 +88,7 @@ private:
     runner::NotifyHost m_notify;
     RenewedFiles m_files;
     OtherInstances m_others;
+    MachineList m_machines;
     HttpPorts m_ports;
     ControlSocket m_socket;
     std::unique_ptr<DaemonProcess> m_daemon;

@@ -1,14 +1,12 @@
 # One copy of a Docker Compose project, behind a floating address. On every machine: copy /srv/web there, then 'docker compose up --no-start'.
 # Its data do not move with it, see docs/drivers/container.md.
-server:
-  remote_address: ws://10.0.0.1:3001
 cluster:
   name: web
-  id: web-1
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
   machines:
-    - {uri: ws://10.0.0.2:3001, id: web-2}
-    - {uri: ws://10.0.0.3:3001, id: web-3}
+    - {uri: 'ws://10.0.0.1:3001', id: web-1}
+    - {uri: 'ws://10.0.0.2:3001', id: web-2}
+    - {uri: 'ws://10.0.0.3:3001', id: web-3}
 state_dir: /var/lib/clustd
 drivers:
   - name: address

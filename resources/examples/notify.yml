@@ -1,13 +1,11 @@
 # Tells people when the role moved, no further machine may fail, or an alarm stays on: by mail and in a chat.
-server:
-  remote_address: ws://10.0.0.1:3001
 cluster:
   name: web
-  id: web-1
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
   machines:
-    - {uri: ws://10.0.0.2:3001, id: web-2}
-    - {uri: ws://10.0.0.3:3001, id: web-3}
+    - {uri: 'ws://10.0.0.1:3001', id: web-1}
+    - {uri: 'ws://10.0.0.2:3001', id: web-2}
+    - {uri: 'ws://10.0.0.3:3001', id: web-3}
 state_dir: /var/lib/clustd
 drivers:
   - name: web

@@ -1,14 +1,12 @@
 # Pacemaker's resource agents without Pacemaker: a disk, a web server that uses it, and an address.
-server:
-  remote_address: ws://10.0.0.1:3001
 cluster:
   name: web
-  id: web-1
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
   failover_within: 8s                    # agents need time to stop; see docs/drivers/ocf.md
   machines:
-    - {uri: ws://10.0.0.2:3001, id: web-2}
-    - {uri: ws://10.0.0.3:3001, id: web-3}
+    - {uri: 'ws://10.0.0.1:3001', id: web-1}
+    - {uri: 'ws://10.0.0.2:3001', id: web-2}
+    - {uri: 'ws://10.0.0.3:3001', id: web-3}
 state_dir: /var/lib/clustd
 drivers:
   - name: disk

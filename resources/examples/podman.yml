@@ -1,15 +1,13 @@
 # A container of Podman on the master only. With Quadlet it is a unit: /etc/containers/systemd/bot.container on every machine, without [Install], holds
 #   [Container]
 #   Image=docker.io/library/nginx:1.27
-server:
-  remote_address: ws://10.0.0.1:3001
 cluster:
   name: bot
-  id: bot-1
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
   machines:
-    - {uri: ws://10.0.0.2:3001, id: bot-2}
-    - {uri: ws://10.0.0.3:3001, id: bot-3}
+    - {uri: 'ws://10.0.0.1:3001', id: bot-1}
+    - {uri: 'ws://10.0.0.2:3001', id: bot-2}
+    - {uri: 'ws://10.0.0.3:3001', id: bot-3}
 state_dir: /var/lib/clustd
 drivers:
   - name: bot

@@ -1,11 +1,9 @@
 # A PostgreSQL database on three machines: the primary is on the master, the others follow it.
 # The same file everywhere; see docs/drivers/postgresql.md.
-server:
-  remote_address: ws://10.0.0.1:3001
 cluster:
-  id: cm-1
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
   machines:
+    - {uri: 'ws://10.0.0.1:3001', id: cm-1}
     - {uri: 'ws://10.0.0.2:3001', id: cm-2}
     - {uri: 'ws://10.0.0.3:3001', id: cm-3}
 state_dir: /var/lib/clustd

@@ -1,14 +1,11 @@
-# A floating address: only the master has it, so clients always find the service at 10.0.0.100. This is
-# the file of web-1; the other two have their own remote_address, id and machines.
-server:
-  remote_address: ws://10.0.0.1:3001       # the machine's own, fixed address
+# A floating address: only the master has it, so clients always find the service at 10.0.0.100.
 cluster:
   name: web
-  id: web-1
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
   machines:
-    - {uri: ws://10.0.0.2:3001, id: web-2}
-    - {uri: ws://10.0.0.3:3001, id: web-3}
+    - {uri: 'ws://10.0.0.1:3001', id: web-1}
+    - {uri: 'ws://10.0.0.2:3001', id: web-2}
+    - {uri: 'ws://10.0.0.3:3001', id: web-3}
 state_dir: /var/lib/clustd
 drivers:
   - name: address

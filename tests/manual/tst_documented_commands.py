@@ -34,15 +34,19 @@ ELSEWHERE = {
     "./dev demo --auto": "demo_auto",
     "clustd demo": "tst_demo",
     "./dev bench": "bench_link",
-    "clustd -i db init --machine 10.0.0.2 --machine 10.0.0.3 --prefer cm-1 --postgresql 15/main": "tst_systemd_instances",
-    "clustd -i web init --machine 10.0.0.2 --machine 10.0.0.3 --prefer cm-2 --service nginx --vip 10.0.0.100/24": "tst_systemd_instances",
+    "clustd -i db init --prefer cm-1 --postgresql 15/main": "tst_systemd_instances",
+    "clustd -i web init --prefer cm-2 --service nginx --vip 10.0.0.100/24": "tst_systemd_instances",
     "clustd -i db init": "tst_systemd_instances",
     "clustd -i db status": "tst_systemd_instances",
     "clustd status --all": "tst_systemd_instances",
-    "clustd init --machine ... --vip 10.0.0.100/24 --compose /srv/web": "tst_systemd_container",
+    "clustd init --vip 10.0.0.100/24 --compose /srv/web": "tst_systemd_container",
     "clustd switchover --to ID --accept-loss": "tst_postgresql",
     "clustd switchover --to cm-2 --accept-loss": "tst_postgresql",
     "clustd switchover --to cm-1 --accept-loss": "tst_postgresql_debian",
+    "clustd apply": "tst_daemon_growing",
+    "clustd invite --new": "tst_daemon_growing",
+    "clustd leave": "tst_systemd_growing",
+    "clustd leave --all": "tst_daemon_growing",
     "clustd pause --for 1h": "tst_postgresql_debian",
     "clustd rebuild cm-3": "tst_postgresql_debian",
     "clustd stop": "tst_postgresql_debian",
@@ -53,6 +57,10 @@ BY_HAND = {
     "./dev package": "builds everything a second time; './dev package --test' tries the result on clean machines",
     "./dev package --portable": "as above",
     "apt install ./clustd_*.deb": "as above",
+    "apt purge clustd": "as above",
+    "clustd init --vip 10.0.0.100/24 --service nginx --everywhere --replace-keepalived": "needs keepalived",
+    "systemctl disable --now keepalived": "as above",
+    "systemctl enable --now keepalived": "as above",
     "apt-get install curl": "belongs to Debian",
     "docs/pictures/make.py build/release": "takes minutes",
     "loginctl enable-linger": "needs a login manager",
@@ -196,7 +204,7 @@ def edits(box, command, text):
 
 def readme(first):
     """Install, three machines, the service."""
-    said = does(first, "clustd init --machine 10.0.0.2 --machine 10.0.0.3")
+    said = does(first, "clustd init")
     joins(first, said, "clustd join ws://10.0.0.1:3001 clustd2:clustd:joiner:...", "clustd2:clustd:joiner:...")
     text = run(first, f"cat {FILE}").stdout + example("README.md", "drivers:") + MORE
     for box in hosts:
@@ -323,8 +331,9 @@ def drivers(first):
 def another_cluster(first):
     """A floating address and a unit, with the questions and with the options."""
     for command, answers, placeholder in (
-            ("clustd init", "'10.0.0.2 10.0.0.3' '' '10.0.0.100/24 nginx'", "clustd2:clustd:joiner:..."),
-            ("clustd init --machine 10.0.0.2 --machine 10.0.0.3 --vip 10.0.0.100/24 --service nginx", None, "clustd2:clustd:joiner:k3f9x2a7:...")):
+            ("clustd init", "'10.0.0.100/24 nginx' n", "clustd2:clustd:joiner:..."),
+            ("clustd init --vip 10.0.0.100/24 --service nginx", None, "clustd2:clustd:joiner:..."),
+            ("clustd init --vip 10.0.0.100/24 --service nginx --everywhere", None, "clustd2:clustd:joiner:k3f9x2a7:...")):
         for box in hosts:
             does(box, "systemctl disable --now nginx")
             done = run(box, "systemctl disable --now clustd && rm -r /etc/clustd /var/lib/clustd/*")

@@ -122,7 +122,7 @@ def set_up(first):
         good(box, IMAGE)
         box.write("exchange/compose.yml", PROJECT)
         good(box, "cp /exchange/compose.yml /srv/web/docker-compose.yml; cd /srv/web && docker-compose up --no-start")
-    made = good(first, f"clustd init --machine {NET}.2 --machine {NET}.3 --vip {NET}.100/24 --compose /srv/web")
+    made = good(first, f"clustd init --vip {NET}.100/24 --compose /srv/web")
     for box, line in zip(hosts[1:], [line.strip() for line in made.splitlines() if "clustd join" in line], strict=True):
         good(box, line)
     await_master()

@@ -56,7 +56,6 @@ def says_what_is_wrong(first):
     refused(first, f"clustd init {others}", 1, "hostnamectl set-hostname")
     for index, box in enumerate(hosts):
         run(box, f"hostname web-{index + 1}.example.org")
-    refused(first, "clustd init </dev/null", 2, "--machine is missing")
     refused(first, f"clustd init --machine {address(0)}", 2, "is this machine")
     refused(first, "clustd init --machine 192.0.2.1", 2, "there is no way to 192.0.2.1")
     refused(first, f"clustd init {others} --address {NET}.99", 2, "is not an address of this machine")

@@ -285,8 +285,10 @@ ManagedDriver *DriverChain::nextDown() const
 {
     const std::vector<ManagedDriver *> all = drivers();
     const auto next = std::find_if(all.rbegin(), all.rend(), [this](const ManagedDriver *driver) {
+        const bool isCleanUp = m_descent->kind == DescentKind::CleanUp;
         return driver->part == Part::ToStop
-            && (driver->isActive() || driver->isNew() || m_descent->kind == DescentKind::CleanUp);
+            && (driver->isTakenOver() ? !isCleanUp
+                                      : driver->isActive() || driver->isNew() || isCleanUp);
     });
     return next == all.rend() ? nullptr : *next;
 }
@@ -417,7 +419,7 @@ bool DriverChain::isAnyToStop() const
 {
     const std::vector<ManagedDriver *> all = drivers();
     return isAnyActive() || std::any_of(all.begin(), all.end(), [](const ManagedDriver *driver) {
-        return driver->isNew();
+        return driver->isNew() || driver->isTakenOver();
     }) || !straysOfRole().isEmpty();
 }
 

@@ -246,7 +246,9 @@ void MachineDrivers::onStopped(Term token)
 void MachineDrivers::startOutsideRole(RunOn place)
 {
     // What runs everywhere may get its first driver when the role ends.
-    if (!m_isStanding || (place == RunOn::Others && (m_role || chain(place).drivers().empty())))
+    if (!m_isStanding
+        || (place == RunOn::Others
+            && (m_role || m_election.isOn || chain(place).drivers().empty())))
         return;
     m_outside.node = m_list.scope().node;
     m_outside.cluster = m_list.scope().cluster;
@@ -274,6 +276,14 @@ void MachineDrivers::restart(const QStringList &drivers, const QString &reason)
     }
 }
 
+void MachineDrivers::takeOver()
+{
+    for (const std::unique_ptr<ManagedDriver> &driver : m_list.all()) {
+        if (driver->config().runOn != RunOn::Others)
+            driver->takeOver();
+    }
+}
+
 void MachineDrivers::reassert()
 {
     for (const std::unique_ptr<ManagedDriver> &driver : m_list.all()) {
@@ -285,6 +295,10 @@ void MachineDrivers::reassert()
 
 void MachineDrivers::tell(const DriverOrder &order)
 {
+    if (const auto *election = std::get_if<AwaitElection>(&order)) {
+        m_election = *election;
+        return startOutsideRole(RunOn::Others);
+    }
     const auto *pause = std::get_if<Pause>(&order);
     if (pause && std::exchange(m_pause, *pause).isOn == pause->isOn)
         return;
@@ -294,6 +308,8 @@ void MachineDrivers::tell(const DriverOrder &order)
         Driver &driver = managed->driver();
         if (pause)
             driver.setPaused(pause->isOn);
+        else if (std::holds_alternative<LetGo>(order))
+            managed->letGo();
         else if (managed->isLeaving() && std::holds_alternative<ReadData>(order))
             continue; // D9: those of its successor count.
         else if (const auto *read = std::get_if<ReadData>(&order))

@@ -51,6 +51,10 @@ public Q_SLOTS:
     void cleanUp();
     void shutdown();
 
+    /// S7: nobody else can be the first master, so cleanUp() leaves alone what will be started
+    /// here anyway, and can be taken over as it runs.
+    void takeOver();
+
     /// The master stays master after a heal: drivers that others must hear of announce themselves
     /// again, and every check runs now. No answer but the usual DriverFailed and DriverRecovered.
     void reassert();
@@ -117,6 +121,7 @@ private:
     Duration m_outsideTook{}; ///< A start of what runs everywhere
     bool m_isStanding = false; ///< What runs outside of the role is wanted
     Pause m_pause;
+    AwaitElection m_election;
     Topology m_topology;
     quint64 m_planCount = 0;
     quint64 m_planWanted = 0; ///< The first with what is new in it

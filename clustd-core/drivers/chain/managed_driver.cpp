@@ -194,6 +194,12 @@ void ManagedDriver::carryOut(
     m_action = action;
     m_orders = orders;
     m_since = m_clock.now();
+    m_isTakenOver = false;
+    if (m_isLetGo) {
+        QMetaObject::invokeMethod(
+            this, [done = std::move(done)] { done(Outcome::ok()); }, Qt::QueuedConnection);
+        return;
+    }
     if (action != Action::Start && m_isActive)
         setPhase(Phase::Stopping, m_detail, m_output);
     switch (action) {
@@ -277,6 +283,18 @@ void ManagedDriver::changeSides(bool isOfRole)
     m_stopFailure.clear();
     m_brokenStop.clear();
     Q_EMIT changed();
+}
+
+void ManagedDriver::takeOver()
+{
+    m_isTakenOver = config().type->standsAlone();
+}
+
+void ManagedDriver::letGo()
+{
+    m_isLetGo = config().type->standsAlone();
+    if (m_isLetGo)
+        m_driver->leaveRunning();
 }
 
 void ManagedDriver::retire()

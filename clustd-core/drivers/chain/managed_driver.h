@@ -47,6 +47,8 @@ public:
     [[nodiscard]] bool isNew() const { return m_isNew; }
     /// Nobody knows yet what a former daemon left running.
     [[nodiscard]] bool isUnknown() const { return m_isUnknown; }
+    /// What may be running is to go on, until this driver's start finds it there.
+    [[nodiscard]] bool isTakenOver() const { return m_isTakenOver; }
     /// The driver's start was tried in this activation.
     [[nodiscard]] bool isTried() const { return m_isTried; }
     [[nodiscard]] bool isFailureTold() const { return m_isFailureTold; }
@@ -67,6 +69,10 @@ public:
     void setNew(bool isKnown) { m_isNew = m_isUnknown = !isKnown; }
     /// A promotable driver belongs to the role from now on, or no longer.
     void changeSides(bool isOfRole);
+    /// These two do nothing unless DriverType::standsAlone().
+    void takeOver();
+    /// From now on a stop succeeds at once, and changes nothing.
+    void letGo();
     /// Before it is deleted.
     void retire();
 
@@ -142,6 +148,8 @@ private:
     bool m_isActive = false;
     bool m_isNew = false;
     bool m_isUnknown = true;
+    bool m_isTakenOver = false;
+    bool m_isLetGo = false;
     bool m_isTried = false;
     bool m_isChecked = false; ///< The check, if it has one, has succeeded since its start
     bool m_isHealthy = true;

@@ -101,6 +101,8 @@ public:
     /// Others start it too, under a name of its own: a unit, a container. So one that a reload
     /// names instead may run already.
     [[nodiscard]] virtual bool isAlsoStartedByOthers() const { return false; }
+    /// What it starts needs no clustd: it can be taken over as it runs, and left running.
+    [[nodiscard]] virtual bool standsAlone() const { return isAlsoStartedByOthers(); }
 
     /// A few words on what this one starts, for people: "nginx.service", "10.0.0.100/24 on eth0".
     [[nodiscard]] virtual QString describe(const DriverConfig &driver) const = 0;

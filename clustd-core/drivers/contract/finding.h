@@ -20,6 +20,7 @@ struct Finding
     /// The fault is that somebody gave no answer in time, and may only be busy.
     bool isSilence = false;
     bool isForLastResort = false; ///< No matter where that resets the machine
+    QString enabledUnit = {}; ///< The fault is that systemd starts this one at boot
     QString output = {}; ///< What a program printed; may hold a password, so only `doctor` shows it
 };
 

@@ -35,7 +35,19 @@ struct RebuildCopy
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
+/// It is not known yet whether this machine will be master: what runs on the others waits.
+struct AwaitElection
+{
+    bool isOn = false;
+    [[nodiscard]] auto fields() { return std::tie(isOn); }
+};
+/// The last machine leaves: what can run without clustd is not stopped any more.
+struct LetGo
+{
+    [[nodiscard]] static auto fields() { return std::tuple(); }
+};
 
-using DriverOrder = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy>;
+using DriverOrder
+    = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection, LetGo>;
 
 } // namespace clustd::drivers

@@ -44,9 +44,8 @@ QString readName(const Section &driver, const QString &key)
     return name;
 }
 
-void readTargets(const Section &driver, DnsSettings &own)
+void readTargets(const Section &driver, const QString &key, DnsSettings &own)
 {
-    const QString key = u"target"_s;
     const YamlNode *node = driver.find(key);
     QStringList texts;
     if (node != nullptr && node->kind == YamlNode::Kind::List) {
@@ -118,7 +117,7 @@ void readRfc2136(const Section &driver, DnsSettings &own)
 
 } // namespace
 
-DnsSettings readDns(const Section &driver, Reading & /*reading*/)
+DnsSettings readDns(const Section &driver, Reading &reading)
 {
     using Provider = DnsSettings::Provider;
     DnsSettings own;
@@ -134,7 +133,14 @@ DnsSettings readDns(const Section &driver, Reading & /*reading*/)
         && !own.name.endsWith(u'.' + own.zone))
         driver.fault(
             u"zone"_s, u"%1 is not in %2"_s.arg(own.name, own.zone), u"correct one of them"_s);
-    readTargets(driver, own);
+    const QString target = u"target"_s;
+    if (const YamlNode *node = driver.find(target); node && node->kind == YamlNode::Kind::Map) {
+        if (!reading.servingMachine.isEmpty())
+            readTargets(Section::ofAnyKeys(node, driver.path(target), reading),
+                reading.servingMachine, own);
+    } else {
+        readTargets(driver, target, own);
+    }
     own.lookEvery = driver.duration(u"look_every"_s).value_or(own.lookEvery);
     const Duration ttl = driver.duration(u"ttl"_s, {1s, 1s}).value_or(1min);
     if (ttl < 1s || ttl > kTtlMax || ttl % 1s != Duration::zero())

@@ -27,7 +27,7 @@ public:
                 u"the name that points to the master"_s},
             {u"target"_s, u"address, list of addresses, or name"_s, u"needed"_s,
                 u"where it points while this machine is master; creates A, AAAA or CNAME "
-                u"records"_s},
+                u"records. In a file for all machines, one for each id: `{web-1: ..., web-2: ...}`"_s},
             {u"ttl"_s, u"time"_s, u"60s"_s,
                 u"how long resolvers may cache it; `cloudflare`: 60s to 24h, or 1s for its own "
                 u"choice"_s},

@@ -20,6 +20,7 @@ constexpr std::chrono::milliseconds kProbeInterval = 200ms;
 constexpr int kNamedMax = 16; ///< Processes in the guard's plan; of its 64 steps
 constexpr int kLastLooks = 50;
 constexpr unsigned kLastLookMicroseconds = 4000;
+const QString kJobAlarm = u"job-ended"_s;
 
 } // namespace
 
@@ -371,6 +372,12 @@ void ExecDriver::onServiceEnded(const ChildEnd &end)
     } else if (m_isStopping) {
         if (m_sweep)
             m_sweep->lookNow();
+    } else if (own().mayBeJob && end.isOk()
+        && m_processes.find(DriverProcesses::Reach::Descendants).isEmpty()) {
+        Q_EMIT alarmed(kJobAlarm,
+            u"its program has ended with 0, and is not run again here. For a job, use a timer: "
+            u"'type: systemd' with 'unit: NAME.timer'. For a service that ends with 0 and is to "
+            u"be started again, add 'restarts: 3 in 60s'"_s);
     } else {
         Q_EMIT ended(end.text(), m_lastLine);
     }
@@ -427,6 +434,8 @@ void ExecDriver::finishLater(const Outcome &outcome)
 void ExecDriver::beginAction(Done done)
 {
     m_action.begin(std::move(done));
+    if (isSupervisor())
+        Q_EMIT alarmed(kJobAlarm, {});
     m_watch.end();
     m_strays.end();
     m_added.clear();

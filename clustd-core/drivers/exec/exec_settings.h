@@ -25,6 +25,8 @@ struct ExecSettings
     std::optional<Account> account; ///< `user` and `group`; nothing: the daemon's
     /// The signal that asks a `run` program, and none of its children, to end. 0: SIGTERM to all.
     int stopSignal = 0;
+    /// `run` without `check` and `restarts`: a program that ends with 0 has done its work.
+    bool mayBeJob = false;
 
     friend bool operator==(const ExecSettings &, const ExecSettings &) = default;
 };

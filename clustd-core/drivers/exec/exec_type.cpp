@@ -78,8 +78,9 @@ public:
     [[nodiscard]] QList<KeyText> keys() const override
     {
         const QString command = u"command"_s;
-        return {{u"run"_s, command, u"none"_s,
-                    u"a long-running program, in the foreground; SIGTERM stops it"_s},
+        return {
+            {u"run"_s, command, u"none"_s,
+                u"a long-running program, in the foreground; SIGTERM stops it. For a job that ends, use a timer"_s},
             {u"start"_s, command, u"none"_s,
                 u"instead of `run`: starts the service and exits; what it leaves running belongs "
                 u"to it"_s},
@@ -120,6 +121,8 @@ public:
         own.env = readEnvironment(section, reading);
         own.account = readAccount(section);
         own.fenceAddresses = readInterfaceAddresses(section, u"fence_addresses"_s, reading);
+        own.mayBeJob = !own.run.isEmpty() && own.check.isEmpty() && own.promote.isEmpty()
+            && !reading.lines.contains(section.path(u"restarts"_s));
         checkCommands(section);
         checkReplication(section);
         return Settings(own);
@@ -160,6 +163,7 @@ public:
     {
         ExecSettings own = running.as<ExecSettings>();
         own.check = fresh.as<ExecSettings>().check;
+        own.mayBeJob = fresh.as<ExecSettings>().mayBeJob;
         return Settings(own) == fresh;
     }
 

@@ -280,6 +280,9 @@ void SystemdDriver::startUnit()
     const QString unit = m_units.units.first();
     // clustd counts restarts itself (`restarts`), so those of before must not make systemd refuse.
     m_bus.callManager(u"ResetFailedUnit"_s, {unit}, kAnswerWithin);
+    // Persistent=true would make up for the runs that were made on other machines meanwhile.
+    if (unit.endsWith(u".timer") && config().runOn != RunOn::All)
+        m_bus.callManager(u"CleanUnit"_s, {unit, QStringList{u"state"_s}}, kAnswerWithin);
     m_jobResult.clear();
     m_output.clear();
     m_bus.callManager(u"StartUnit"_s, {unit, u"replace"_s}, m_startWithin + kAnswerWithin,

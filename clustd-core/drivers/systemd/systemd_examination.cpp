@@ -58,8 +58,11 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
                 : u"install dbus, and see 'systemctl status dbus'"_s,
             .isSilence = true}};
     if (examined.fault)
-        return {{subject, Health::Fault, name + u": "_s + examined.fault->what,
-            examined.fault->remedy}};
+        return {{.subject = subject,
+            .health = Health::Fault,
+            .what = name + u": "_s + examined.fault->what,
+            .remedy = examined.fault->remedy,
+            .enabledUnit = examined.fault->enabledUnit}};
     QList<Finding> list;
     const UnitState &unit = examined.units.first();
     if (isMountUnit(unit.unit()) || unit.remainsAfterExit())

@@ -179,7 +179,8 @@ std::optional<UnitFault> unitFault(
             && unit.properties().value(u"Names"_s).toStringList().contains(use.unit);
         return UnitFault{name + u" is enabled: systemd starts it at boot, whoever is master"_s,
             u"run '%1 disable %2' on every machine"_s.arg(systemctl, name)
-                + (isAlias ? u", and write 'unit: %1'"_s.arg(name) : QString())};
+                + (isAlias ? u", and write 'unit: %1'"_s.arg(name) : QString()),
+            isAlias || use.isOfUser ? QString() : name};
     }
     for (const UnitState &puller : pullers) {
         // What nobody starts pulls nothing in: the unit of another driver may need this one.

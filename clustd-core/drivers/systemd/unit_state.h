@@ -72,6 +72,7 @@ struct UnitFault
 {
     QString what;
     QString remedy;
+    QString enabledUnit = {}; ///< To disable this one is all the remedy
 };
 
 struct UnitUse

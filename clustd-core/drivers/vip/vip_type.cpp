@@ -197,6 +197,8 @@ public:
                 u"remove it: the master has the address"_s);
     }
 
+    [[nodiscard]] bool standsAlone() const override { return true; }
+
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
         const auto &own = driver.own.as<VipSettings>();

@@ -6,6 +6,7 @@ clustd_test(NAME tst_config_loader LABEL unit SOURCES tst_config_loader.cpp LIBS
 clustd_test(NAME tst_one_file_for_all LABEL unit SOURCES tst_one_file_for_all.cpp LIBS clustd_config)
 clustd_test(NAME tst_config_faults LABEL unit SOURCES tst_config_faults.cpp LIBS clustd_config)
 clustd_test(NAME tst_stored_machine_id LABEL unit SOURCES tst_stored_machine_id.cpp LIBS clustd_config)
+clustd_test(NAME tst_machine_entry LABEL unit SOURCES tst_machine_entry.cpp LIBS clustd_config)
 clustd_test(NAME tst_one_fault LABEL unit SOURCES tst_one_fault.cpp LIBS clustd_config)
 clustd_test(NAME tst_syntax_faults LABEL unit SOURCES tst_syntax_faults.cpp LIBS clustd_yaml)
 clustd_test(NAME tst_config_differences LABEL unit SOURCES tst_config_differences.cpp LIBS clustd_config)

@@ -428,13 +428,36 @@ private Q_SLOTS:
     void shippedExamplesAreValid()
     {
         QFETCH(QString, path);
-        const Loaded loaded = loadConfig(path);
-        QVERIFY2(loaded.config.has_value(), qPrintable(loaded.faultText()));
-        QCOMPARE(toleranceOf(loaded.config->cluster).mayFail, 1U);
-        for (const yaml::Finding &warning : loaded.findings.warnings)
+        const QByteArray yaml = contents(path);
+        const auto readAs = [&path](const QString &id, const QByteArray &text) {
+            LoadOptions options;
+            options.host = Host{{}, id, {}};
+            return parseConfig(text, path, options);
+        };
+        // The original's file is for one machine, and that for etcd lists none.
+        const bool listsAll = !path.endsWith(u"original.yml") && !path.endsWith(u"etcd.yml");
+        const QStringList ids = QString::fromUtf8(yaml).split(u", id: "_s);
+        const auto idOf
+            = [&ids](int i) { return ids.value(i).section(u'}', 0, 0).section(u',', 0, 0); };
+        const Loaded second = readAs(listsAll ? idOf(2) : u"web-2"_s, yaml);
+        QVERIFY2(second.config.has_value(), qPrintable(second.faultText()));
+        QCOMPARE(toleranceOf(second.config->cluster).mayFail, 1U);
+        for (const yaml::Finding &warning : second.findings.warnings)
+            QCOMPARE(warning.key, u"cluster.secret"_s);
+        if (!listsAll)
+            return;
+        QCOMPARE(second.config->cluster.ownEntry, std::optional<std::size_t>(1));
+        const Result<QByteArray> withWitness = withEntry(
+            yaml, {idOf(3), second.config->cluster.machines.back().uri, MachineRole::Witness});
+        QVERIFY(withWitness);
+        const Loaded witness = readAs(idOf(3), *withWitness);
+        QVERIFY2(witness.config.has_value(), qPrintable(witness.faultText()));
+        QCOMPARE(witness.config->cluster.role, MachineRole::Witness);
+        for (const yaml::Finding &warning : witness.findings.warnings)
             QCOMPARE(warning.key, u"cluster.secret"_s);
     }
 };
 
 QTEST_GUILESS_MAIN(TestConfigLoader)
+#include "config/machine_entry.h"
 #include "tst_config_loader.moc"

@@ -16,7 +16,7 @@ namespace {
 Loaded parsed(const QString &yaml)
 {
     LoadOptions options;
-    options.host = Host{{}, u"web-1"_s, {u"10.0.0.1"_s}};
+    options.host = Host{{}, u"web-1"_s, {u"10.0.0.1"_s, u"203.0.113.11"_s}};
     return parseConfig(yaml.toUtf8(), u"/etc/clustd/config.yml"_s, options);
 }
 

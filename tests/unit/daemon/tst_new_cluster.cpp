@@ -120,7 +120,7 @@ private Q_SLOTS:
         cluster.stateDir = u"/var/lib/clustd"_s;
         cluster.address = u"10.0.0.100/24"_s;
         cluster.interface = u"eth0"_s;
-        cluster.service = u"nginx"_s;
+        cluster.services = {u"nginx"_s};
         const QByteArray yaml = configTextOf(cluster);
         for (const auto &[name, address, id] : {std::tuple(u"web-1"_s, u"10.0.0.1"_s, "web-1"),
                  std::tuple(u"db"_s, u"10.0.0.2"_s, "db"),
@@ -199,7 +199,7 @@ private Q_SLOTS:
     void quotesWhatItIsTold()
     {
         NewCluster cluster = sample();
-        cluster.service = u"it's: {a} #b"_s;
+        cluster.services = {u"it's: {a} #b"_s};
         const config::Loaded loaded = readOn(u"web-1"_s, u"10.0.0.1"_s, configTextOf(cluster));
         QVERIFY(!loaded.config);
         for (const yaml::Finding &fault : loaded.findings.faults)

@@ -140,10 +140,11 @@ public:
         calls << u"adopt %1 by %2"_s.arg(ids.join(u','), asker);
         finish(std::move(reply));
     }
-    void invite(
-        const QStringList &names, std::int64_t forMs, const Asker &asker, Reply reply) override
+    void invite(const Invited &invited, const Asker &asker, Reply reply) override
     {
-        calls << u"invite %1 for %2 by %3"_s.arg(names.join(u',')).arg(forMs).arg(asker);
+        calls << u"invite %1 for %2 by %3"_s.arg(invited.names.join(u','))
+                     .arg(invited.forMs)
+                     .arg(asker);
         finish(std::move(reply));
     }
     void join(const QString &invitation, const Joiner &joiner, Reply reply) override

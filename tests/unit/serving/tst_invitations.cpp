@@ -1,4 +1,4 @@
-// Does an invitation hold once, and for no longer than its time?
+// Does an invitation hold for one machine, and for no longer than its time?
 
 #include "serving/invitations.h"
 
@@ -15,26 +15,25 @@ class TestInvitations : public QObject
     static constexpr Instant kNow{1h};
 
 private Q_SLOTS:
-    void holdsOnce()
+    void holdsForOneMachine()
     {
         Invitations invitations;
-        QVERIFY(!invitations.isOpen("a", kNow));
-        QVERIFY(!invitations.take("a", kNow));
-        QVERIFY(invitations.add({"a", "b"}, kNow + 1min, kNow));
-        QVERIFY(invitations.isOpen("a", kNow));
-        QVERIFY(invitations.take("a", kNow));
-        QVERIFY(!invitations.isOpen("a", kNow));
-        QVERIFY(!invitations.take("a", kNow));
-        QVERIFY(invitations.isOpen("b", kNow));
+        QVERIFY(!invitations.find("a", kNow));
+        QVERIFY(invitations.add({"a", "b"}, {kNow + 1min}, kNow));
+        invitations.bind("a", "first");
+        QCOMPARE(invitations.find("a", kNow)->user, "first");
+        QCOMPARE(invitations.find("b", kNow)->user, "");
+        // An earlier release cannot be told from another machine.
+        invitations.bind("b", {});
+        QVERIFY(!invitations.find("b", kNow));
     }
 
     void endsWithItsTime()
     {
         Invitations invitations;
-        QVERIFY(invitations.add({"a"}, kNow + 1min, kNow));
-        QVERIFY(invitations.isOpen("a", kNow + 1min - 1ns));
-        QVERIFY(!invitations.isOpen("a", kNow + 1min));
-        QVERIFY(!invitations.take("a", kNow + 1min));
+        QVERIFY(invitations.add({"a"}, {kNow + 1min}, kNow));
+        QVERIFY(invitations.find("a", kNow + 1min - 1ns));
+        QVERIFY(!invitations.find("a", kNow + 1min));
     }
 
     void onlySoManyAreOpen()
@@ -43,11 +42,11 @@ private Q_SLOTS:
         std::vector<std::string> names;
         for (std::size_t i = 0; i < Invitations::kOpenMax; ++i)
             names.push_back(std::to_string(i));
-        QVERIFY(invitations.add(names, kNow + 1min, kNow));
-        QVERIFY(!invitations.add({"one more"}, kNow + 1min, kNow));
-        QVERIFY(!invitations.isOpen("one more", kNow));
+        QVERIFY(invitations.add(names, {kNow + 1min}, kNow));
+        QVERIFY(!invitations.add({"one more"}, {kNow + 1min}, kNow));
+        QVERIFY(!invitations.find("one more", kNow));
         // Those whose time is over leave their places.
-        QVERIFY(invitations.add({"one more"}, kNow + 2min, kNow + 1min));
+        QVERIFY(invitations.add({"one more"}, {kNow + 2min}, kNow + 1min));
     }
 };
 

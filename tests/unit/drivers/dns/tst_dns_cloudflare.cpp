@@ -266,8 +266,8 @@ private Q_SLOTS:
     {
         QFile example(QStringLiteral(CLUSTD_SOURCE_DIR "/resources/examples/dns.yml"));
         QVERIFY(example.open(QIODevice::ReadOnly));
-        const config::Loaded loaded
-            = config::parseConfig(example.readAll(), m_hand->folder.filePath(u"c.yml"_s));
+        const config::Loaded loaded = config::parseConfig(example.readAll(),
+            m_hand->folder.filePath(u"c.yml"_s), {.host = config::Host{{}, u"web-2"_s, {}}});
         QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
     }
 };

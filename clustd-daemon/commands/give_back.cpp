@@ -1,0 +1,111 @@
+#include "commands/give_back.h"
+
+#include "commands/keepalived.h"
+#include "commands/local_database.h"
+#include "commands/programs.h"
+#include "drivers/contract/driver_note.h"
+#include "drivers/contract/driver_type.h"
+#include "drivers/systemd/systemd_settings.h"
+#include "output.h"
+
+namespace clustd::daemon {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+/// Empty: @p driver has none of the system's.
+QString unitOf(const drivers::DriverConfig &driver)
+{
+    if (driver.type->name() != u"systemd")
+        return {};
+    const auto &own = driver.own.as<drivers::SystemdSettings>();
+    return own.isOfUser ? QString() : own.unit;
+}
+
+Result<QString> giveContainersBack(
+    const drivers::DriverConfig &driver, const config::Config &config)
+{
+    const drivers::DriverNote policies(config::scopeOf(config), driver.name, u"containers"_s);
+    for (const QString &line :
+        QString::fromUtf8(policies.text()).split(u'\n', Qt::SkipEmptyParts)) {
+        const QString id = line.section(u' ', 0, 0);
+        const QString policy = line.section(u' ', 1, 1);
+        if (policy == u"no")
+            continue;
+        Result<QString> done = runProgram({u"docker"_s, u"update"_s, u"--restart"_s, policy, id});
+        if (done && policy != u"on-failure")
+            done = runProgram({u"docker"_s, u"start"_s, id});
+        if (!done)
+            return done;
+    }
+    return u"runs on, and Docker restarts it as its file says"_s;
+}
+
+Result<QString> giveAddressBack(const config::Config &config)
+{
+    const QString ofKeepalived = addressOfKeepalived(config);
+    if (ofKeepalived.isEmpty() || !isKeepalivedOn())
+        return u"stays until the next boot: add it to this machine's network configuration"_s;
+    // With another prefix length it is there twice, and keepalived would take only its own away.
+    for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
+        const QString host = one.address.section(u'/', 0, 0);
+        const Result<QString> there = runProgram(
+            {u"ip"_s, u"-o"_s, u"address"_s, u"show"_s, u"dev"_s, one.interface, u"to"_s, host});
+        if (there && there->contains(u'\n'))
+            static_cast<void>(runProgram(
+                {u"ip"_s, u"address"_s, u"del"_s, one.address, u"dev"_s, one.interface}));
+    }
+    return u"is keepalived's again; on its backups, run 'systemctl enable --now keepalived'"_s;
+}
+
+/// What has become of it.
+Result<QString> giveBack(const drivers::DriverConfig &driver, const config::Config &config)
+{
+    const QString type = driver.type->name();
+    if (driver.runOn == drivers::RunOn::Others)
+        return u"stays stopped"_s;
+    if (const QString unit = unitOf(driver); !unit.isEmpty()) {
+        const Result<QString> done = systemctl({u"enable"_s, u"--now"_s, unit});
+        return done ? u"runs on, and is enabled"_s : done;
+    }
+    if (type == u"postgresql") {
+        const Result<void> done = LocalDatabase::of(config)->giveBack();
+        return done ? Result<QString>(u"runs as a primary, started by the system"_s)
+                    : fail(done.error());
+    }
+    if (type == u"container")
+        return giveContainersBack(driver, config);
+    if (type == u"vip")
+        return giveAddressBack(config);
+    return u"is stopped, since only clustd started it"_s;
+}
+
+} // namespace
+
+bool giveServicesBack(const config::Config &config)
+{
+    bool areAll = true;
+    for (const drivers::DriverConfig &driver : config.drivers) {
+        const Result<QString> fate = giveBack(driver, config);
+        areAll = areAll && fate;
+        printNote(driver.type->describe(driver)
+            + (fate ? u' ' + *fate : u" does NOT run: "_s + fate.error().text()));
+    }
+    return areAll;
+}
+
+void keepServicesStopped(const config::Config &config)
+{
+    if (config.cluster.role == election::MachineRole::Witness)
+        return;
+    for (const drivers::DriverConfig &driver : config.drivers) {
+        const QString unit = driver.runOn == drivers::RunOn::All ? unitOf(driver) : QString();
+        const bool runs = !unit.isEmpty() && systemctl({u"is-enabled"_s, unit})
+            && systemctl({u"start"_s, unit});
+        printNote(driver.type->describe(driver)
+            + (runs ? u" runs on"_s : u" stays stopped here, since another machine may have it"_s));
+    }
+}
+
+} // namespace clustd::daemon

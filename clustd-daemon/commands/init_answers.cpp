@@ -1,0 +1,154 @@
+#include "commands/init_answers.h"
+
+#include "commands/neighbours.h"
+#include "config/host.h"
+#include "util/words.h"
+
+#include <QFileInfo>
+#include <QHostAddress>
+
+namespace clustd::daemon {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+tl::unexpected<Error> at(const QString &where, const Error &error)
+{
+    return fail(error.code, error.where.isEmpty() ? where : error.where, error.what, error.remedy);
+}
+
+tl::unexpected<Error> missing(const QString &option, const QString &remedy)
+{
+    return fail(ErrorCode::Usage, u"init"_s, u"--%1 is missing"_s.arg(option), remedy);
+}
+
+void askForService(NewCluster &cluster, Questions &questions)
+{
+    const QStringList words
+        = questions
+              .ask(
+                  u"Floating address, and systemd units, PostgreSQL cluster or folder of a Compose "
+                  u"project, e.g. '10.0.0.100/24 nginx', '10.0.0.100/24 15/main' or '/srv/web' "
+                  u"[none]"_s)
+              .split(u' ', Qt::SkipEmptyParts);
+    for (const QString &word : words) {
+        const QString head = word.section(u'/', 0, 0);
+        // To Qt "15" is an address too.
+        if (!QHostAddress(head).isNull() && (head.count(u'.') == 3 || head.contains(u':')))
+            cluster.address = word;
+        else if (!word.contains(u'/'))
+            cluster.services += word;
+        else if (word.startsWith(u'/') && !QFileInfo::exists(word + u"/PG_VERSION"_s))
+            cluster.compose = word;
+        else
+            cluster.postgresql = word;
+    }
+}
+
+Result<void> readService(NewCluster &cluster, const Arguments &arguments, Questions &questions)
+{
+    cluster.address = arguments.value(u"vip"_s);
+    cluster.services = arguments.values(u"service"_s);
+    cluster.postgresql = arguments.value(u"postgresql"_s);
+    cluster.compose = arguments.value(u"compose"_s);
+    if (cluster.others.isEmpty() && cluster.address.isEmpty() && cluster.services.isEmpty()
+        && cluster.postgresql.isEmpty() && cluster.compose.isEmpty())
+        askForService(cluster, questions);
+    cluster.areServicesEverywhere = arguments.isSet(u"everywhere"_s);
+    if (cluster.areServicesEverywhere && arguments.isSet(u"once"_s))
+        return fail(ErrorCode::Usage, u"init"_s, u"--once and --everywhere contradict each other"_s,
+            u"give one of them"_s);
+    if (!cluster.services.isEmpty() && !cluster.address.isEmpty() && !cluster.areServicesEverywhere
+        && !arguments.isSet(u"once"_s))
+        cluster.areServicesEverywhere = questions.askYesOrNo(
+            u"May %1 run on all machines at once, so that only the address moves? Yes for a web "
+            u"server or proxy, no for a queue or anything with data"_s.arg(
+                cluster.services.join(u", "_s)),
+            false);
+    return {};
+}
+
+/// As the others reach this machine.
+Result<QString> ownAddress(const NewCluster &cluster, Questions &questions)
+{
+    const QStringList own = ownAddresses(cluster.address);
+    if (!cluster.others.isEmpty()) {
+        const Result<QString> found = addressTowards(cluster.others.first().uri);
+        if (!found || *found != cluster.address.section(u'/', 0, 0))
+            return found;
+    }
+    if (own.size() == 1)
+        return own.first();
+    const QString answer = questions.ask(
+        u"Address of this machine, as the others reach it (%1)"_s.arg(own.join(u", "_s)));
+    if (!answer.isEmpty())
+        return answer;
+    return missing(u"address"_s,
+        u"give the address at which other machines reach this one"_s
+            + (own.isEmpty() ? QString() : u": "_s + own.join(u" or "_s)));
+}
+
+} // namespace
+
+Result<Member> readOwnMember(const QString &text, int port)
+{
+    Result<Member> self = readMember(text, port);
+    if (!self)
+        return at(u"--address"_s, self.error());
+    const config::Host host = config::Host::ofThisMachine();
+    const QHostAddress address(self->uri.host());
+    if (!address.isNull() && !address.isLoopback() && !host.hasAddress(self->uri.host()))
+        return fail(ErrorCode::Usage, u"--address"_s,
+            u"%1 is not an address of this machine (%2)"_s.arg(self->uri.host(), host.text()),
+            u"use one that is; behind NAT, use a host name that leads here"_s);
+    // Its name is written down, so that hosts that were cloned from it are told apart.
+    if (self->id.isEmpty())
+        self->id = host.id.isEmpty() ? host.shortName() : host.id;
+    if (!isName(self->id))
+        return fail(ErrorCode::Refused, {}, u"this host has no name of its own"_s,
+            u"give it one with 'hostnamectl set-hostname NAME', and likewise on the others"_s);
+    return self;
+}
+
+Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questions, int port)
+{
+    NewCluster cluster;
+    for (const QString &text : arguments.values(u"machine"_s)) {
+        const Result<Member> member = readMember(text, port);
+        if (!member)
+            return at(u"--machine"_s, member.error());
+        cluster.others += *member;
+    }
+    if (const Result<void> read = readService(cluster, arguments, questions); !read)
+        return fail(read.error());
+    const QString given = arguments.value(u"address"_s);
+    const Result<QString> address = given.isEmpty() ? ownAddress(cluster, questions) : given;
+    if (questions.isCancelled())
+        return fail(ErrorCode::Refused, u"init"_s, u"the input ended"_s, u"run it again"_s);
+    const Result<Member> self = address ? readOwnMember(*address, port) : fail(address.error());
+    if (!self)
+        return fail(self.error());
+    cluster.self = *self;
+    if (std::optional<Error> conflict = conflictIn(cluster))
+        return fail(std::move(*conflict));
+    cluster.preferred = arguments.values(u"prefer"_s);
+    for (const QString &name : std::as_const(cluster.preferred)) {
+        if (!isName(name))
+            return fail(ErrorCode::Usage, u"--prefer"_s,
+                quoted(name) + u" is not the name of a machine"_s,
+                u"use its host name, such as cm-2; repeat --prefer for the next best"_s);
+    }
+    cluster.interface = arguments.value(u"interface"_s);
+    if (cluster.interface.isEmpty()) {
+        const QStringList beside = ownAddresses(cluster.address);
+        const QString own = cluster.self.uri.host();
+        cluster.interface = interfaceOf(beside.size() == 1 ? beside.first() : own);
+    }
+    if (!cluster.address.isEmpty() && cluster.interface.isEmpty())
+        return missing(u"interface"_s,
+            u"give the interface for the floating address, as 'ip link' shows it"_s);
+    return cluster;
+}
+
+} // namespace clustd::daemon

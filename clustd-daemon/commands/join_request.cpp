@@ -1,0 +1,102 @@
+#include "commands/join_request.h"
+
+#include "commands/new_config_file.h"
+#include "output.h"
+#include "util/trusted_file.h"
+
+#include <QCborArray>
+#include <QFileInfo>
+#include <QTextStream>
+
+#include <cstdio>
+
+#include <unistd.h>
+
+namespace clustd::daemon {
+
+using namespace Qt::Literals::StringLiterals;
+
+Result<JoinRequest> JoinRequest::read(const Arguments &arguments, const QString &file)
+{
+    const Result<Member> there = readMember(arguments.positional(0));
+    if (!there)
+        return fail(there.error().code, u"join"_s, there.error().what, there.error().remedy);
+    // On standard input no other user of this machine sees it.
+    QString text = arguments.positional(1);
+    if (text.isEmpty()) {
+        if (isatty(STDIN_FILENO) != 0)
+            printOut(u"Token: "_s);
+        text = QTextStream(stdin).readLine();
+    }
+    const QList<QByteArray> parts = text.trimmed().toLatin1().split(',');
+    JoinRequest request;
+    request.m_inviter = there->uri;
+    request.m_token = parts.first();
+    request.m_key = runner::JoinKey::fromText(parts.value(1));
+    const auto token = crypto::parseToken(request.m_token);
+    if (!token || token->role != crypto::PeerRole::Joiner || (parts.size() > 1 && !request.m_key))
+        return fail(ErrorCode::Usage, u"join"_s,
+            token && token->role != crypto::PeerRole::Joiner
+                ? u"this token is for the role '%1', not for joining"_s.arg(
+                    QString::fromLatin1(crypto::toText(token->role)))
+                : u"this is not a complete token"_s,
+            u"copy the whole line that 'clustd init' or 'clustd invite' has printed"_s);
+    request.m_note = NewConfigFile::joinNoteOf(file);
+    request.m_name = QByteArray::fromStdString(token->name);
+    const QList<QByteArray> noted
+        = readTrustedFile(request.m_note, 1024).value_or(QByteArray()).trimmed().split(' ');
+    const bool isAgain = noted.size() > 1 && noted.first() == request.m_name;
+    request.m_nonce = isAgain ? noted[1] : runner::JoinKey::fresh().text();
+    request.m_isDone = isAgain && noted.size() > 2 && QFileInfo::exists(file);
+    return request;
+}
+
+Result<void> JoinRequest::writeNote(bool isDone) const
+{
+    return replaceTrustedFile(m_note, m_name + ' ' + m_nonce + (isDone ? " done\n" : "\n"));
+}
+
+tl::expected<JoinRequest::Answer, ExitCode> JoinRequest::ask(
+    const Arguments &arguments, const QString &name, const QList<quint16> &ports) const
+{
+    const config::Host host = config::Host::ofThisMachine();
+    QCborMap params{{u"id"_s, host.id}, {u"host"_s, host.name},
+        {u"addresses"_s, QCborArray::fromStringList(host.addresses)}};
+    if (m_key) {
+        if (const Result<void> noted = writeNote(false); !noted)
+            return tl::unexpected(report(noted.error(), arguments));
+        QCborArray numbers;
+        for (const quint16 port : ports)
+            numbers += QString::number(port);
+        params[u"name"_s] = name;
+        params[u"nonce"_s] = QString::fromLatin1(m_nonce);
+        params[u"ports"_s] = numbers;
+    }
+    const auto session = ControlSession::makeWith(*crypto::parseToken(m_token), m_inviter);
+    const ControlSession::Answer data = session->request(u"join"_s, params);
+    if (!data)
+        return tl::unexpected(reportRefusal(arguments, data.error(), session->where()));
+    Answer answer;
+    answer.yaml = data->value(u"config"_s).toString().toUtf8();
+    answer.isOpen = data->value(u"open"_s).toBool();
+    answer.hasMaster = data->value(u"has_master"_s).toBool();
+    for (const QCborValue port : data->value(u"closed"_s).toArray())
+        answer.closed += quint16(port.toInteger());
+    if (!m_key)
+        return answer;
+    QStringList lines;
+    for (const QCborValue line : data->value(u"admissions"_s).toArray())
+        lines += line.toString();
+    // The file holds commands for root, and has passed through a process that strangers reach.
+    if (m_key->seal(answer.yaml, lines) != data->value(u"seal"_s).toString().toLatin1())
+        return tl::unexpected(
+            report({ErrorCode::Refused, session->where(),
+                       u"the configuration that it sent does not go with this line"_s,
+                       u"copy the whole line again; if that was right, see that the file there is "
+                       u"in UTF-8, or copy it yourself"_s},
+                arguments));
+    answer.admissions = runner::Admissions(*m_key, lines);
+    return answer;
+}
+
+} // namespace clustd::daemon

@@ -1,0 +1,55 @@
+#pragma once
+
+#include "arguments.h"
+#include "commands/control_session.h"
+#include "commands/new_cluster.h"
+#include "runner/admissions.h"
+#include "util/result.h"
+
+#include <optional>
+
+namespace clustd::daemon {
+
+/// The side of the machine that joins in docs/PROTOCOL.md, Joining. Thread: main; blocks.
+class JoinRequest
+{
+public:
+    /// From the line that `clustd invite` has printed. Errors: Usage.
+    /// @param file the configuration that is to be written
+    [[nodiscard]] static Result<JoinRequest> read(const Arguments &arguments, const QString &file);
+
+    [[nodiscard]] const QUrl &inviter() const { return m_inviter; }
+    /// Nothing for a line of an earlier release.
+    [[nodiscard]] const std::optional<runner::JoinKey> &key() const { return m_key; }
+    /// Whether this very line has written the file before.
+    [[nodiscard]] bool isDone() const { return m_isDone; }
+    /// From now on it has.
+    [[nodiscard]] Result<void> noteDone() const { return writeNote(true); }
+
+    struct Answer
+    {
+        QByteArray yaml;
+        runner::Admissions admissions;
+        bool isOpen = false; ///< The line is also for a machine that the file does not list
+        bool hasMaster = false;
+        QList<quint16> closed; ///< Of the ports that were asked about
+    };
+    /// May be asked again, by this machine alone. Prints what goes wrong.
+    /// @param name the id that this machine takes if it is not listed
+    /// @param ports of this machine, to which the other one tries to connect
+    [[nodiscard]] tl::expected<Answer, ExitCode> ask(
+        const Arguments &arguments, const QString &name, const QList<quint16> &ports = {}) const;
+
+private:
+    [[nodiscard]] Result<void> writeNote(bool isDone) const;
+
+    QUrl m_inviter;
+    QByteArray m_token;
+    std::optional<runner::JoinKey> m_key;
+    QString m_note; ///< Path of the file that holds the next three
+    QByteArray m_name; ///< Of the invitation
+    QByteArray m_nonce;
+    bool m_isDone = false;
+};
+
+} // namespace clustd::daemon

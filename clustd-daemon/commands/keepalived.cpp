@@ -1,0 +1,91 @@
+#include "commands/keepalived.h"
+
+#include "commands/programs.h"
+#include "drivers/contract/driver_type.h"
+#include "drivers/vip/vip_settings.h"
+
+#include <QDirIterator>
+#include <QFile>
+#include <QRegularExpression>
+
+#include <thread>
+
+namespace clustd::daemon {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+const QString kKeepalived = u"keepalived.service"_s;
+
+/// All that it may include, without comments.
+QString configurationText()
+{
+    static const QRegularExpression comment(u"[#!].*"_s);
+    QString text;
+    QDirIterator files(
+        u"/etc/keepalived"_s, {u"*.conf"_s}, QDir::Files, QDirIterator::Subdirectories);
+    while (files.hasNext()) {
+        if (QFile file(files.next()); file.open(QIODevice::ReadOnly))
+            text += QString::fromUtf8(file.readAll()).remove(comment) + u'\n';
+    }
+    return text;
+}
+
+} // namespace
+
+std::vector<drivers::InterfaceAddress> floatingAddressesOf(const config::Config &config)
+{
+    std::vector<drivers::InterfaceAddress> addresses;
+    for (const drivers::DriverConfig &driver : config.drivers) {
+        if (driver.type->name() != u"vip")
+            continue;
+        const auto &own = driver.own.as<drivers::VipSettings>().addresses;
+        addresses.insert(addresses.end(), own.begin(), own.end());
+    }
+    return addresses;
+}
+
+QString addressOfKeepalived(const config::Config &config)
+{
+    static const QRegularExpression between(u"[\\s/{}]+"_s);
+    const QStringList words = configurationText().split(between);
+    for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
+        const QString host = one.address.section(u'/', 0, 0);
+        if (words.contains(host, Qt::CaseInsensitive))
+            return host;
+    }
+    return {};
+}
+
+bool isKeepalivedOn()
+{
+    return systemctl({u"is-active"_s, kKeepalived}) || systemctl({u"is-enabled"_s, kKeepalived});
+}
+
+Result<void> replaceKeepalived()
+{
+    if (const auto disabled = systemctl({u"disable"_s, kKeepalived}); !disabled)
+        return fail(disabled.error());
+    // Stopped first: each of its processes tidies up when it sees another one die.
+    static_cast<void>(systemctl({u"kill"_s, u"--signal=STOP"_s, kKeepalived}));
+    static_cast<void>(systemctl({u"kill"_s, u"--signal=KILL"_s, kKeepalived}));
+    const auto stopped = systemctl({u"stop"_s, kKeepalived});
+    static_cast<void>(systemctl({u"reset-failed"_s, kKeepalived}));
+    return stopped ? Result<void>() : fail(stopped.error());
+}
+
+Result<void> restoreKeepalived()
+{
+    static const QRegularExpression interval(u"\\badvert_int\\s+([0-9.]+)"_s);
+    if (const auto started = systemctl({u"enable"_s, u"--now"_s, kKeepalived}); !started)
+        return fail(started.error());
+    double seconds = 1;
+    for (const QRegularExpressionMatch &match : interval.globalMatch(configurationText()))
+        seconds = std::max(seconds, match.captured(1).toDouble());
+    // RFC 5798, 6.1: a backup takes over after less than four intervals of silence.
+    std::this_thread::sleep_for(std::chrono::duration<double>(4 * seconds + 1));
+    return {};
+}
+
+} // namespace clustd::daemon

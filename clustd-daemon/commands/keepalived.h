@@ -1,0 +1,29 @@
+#pragma once
+
+#include "config/config.h"
+#include "drivers/contract/interface_address.h"
+#include "util/result.h"
+
+#include <QStringList>
+
+/// A keepalived that moves the same floating address. Thread: main; all block.
+namespace clustd::daemon {
+
+/// Of the drivers of @p config, with their prefix lengths.
+[[nodiscard]] std::vector<drivers::InterfaceAddress> floatingAddressesOf(
+    const config::Config &config);
+
+/// The first floating address of @p config that the files of keepalived name too; empty: none.
+[[nodiscard]] QString addressOfKeepalived(const config::Config &config);
+
+/// Whether it runs, or would after a boot.
+[[nodiscard]] bool isKeepalivedOn();
+
+/// Ends it for good, so abruptly that it takes no address away. Errors: System.
+[[nodiscard]] Result<void> replaceKeepalived();
+
+/// Starts it for good, and waits until it is master. It takes the address away first, which a
+/// clustd that still runs puts back. Errors: System.
+[[nodiscard]] Result<void> restoreKeepalived();
+
+} // namespace clustd::daemon

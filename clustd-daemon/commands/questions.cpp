@@ -1,0 +1,46 @@
+#include "commands/questions.h"
+
+#include "output.h"
+
+#include <unistd.h>
+
+namespace clustd::daemon {
+
+using namespace Qt::Literals::StringLiterals;
+
+Questions::Questions(const Arguments &arguments)
+    : m_isAnybodyThere(
+        !arguments.isJson() && !arguments.isSet(u"yes"_s) && isatty(STDIN_FILENO) != 0)
+{
+}
+
+QCommandLineOption Questions::yesOption()
+{
+    return {u"yes"_s, u"Ask nothing, as without a terminal."_s};
+}
+
+QString Questions::ask(const QString &question)
+{
+    if (!m_isAnybodyThere || m_isCancelled)
+        return {};
+    printOut(question + u": "_s);
+    const QString line = m_input.readLine();
+    m_isCancelled = line.isNull();
+    return line.trimmed();
+}
+
+bool Questions::askYesOrNo(const QString &question, bool usual)
+{
+    const QString answer = ask(question + (usual ? u" [Y/n]"_s : u" [y/N]"_s));
+    return !m_isCancelled
+        && (answer.isEmpty() ? usual : answer.startsWith(u'y', Qt::CaseInsensitive));
+}
+
+bool Questions::confirm(const QStringList &changes)
+{
+    for (const QString &change : changes)
+        printNote(change);
+    return changes.isEmpty() || askYesOrNo(u"Go on?"_s, true);
+}
+
+} // namespace clustd::daemon

@@ -1,0 +1,111 @@
+#!/usr/bin/env python3
+"""A host with systemd on which a worker and a nightly job run: does `clustd init` take them over as they run, do
+a second host and a witness join, and does `clustd leave` give them back?
+
+    tst_systemd_growing.py --program build/dev/bin/clustd --service build/dev/tests/stamp_service
+
+Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces).
+"""
+
+import json
+import sys
+
+import three_hosts
+import tst_systemd_driver
+import tst_systemd_init
+from three_hosts import hosts, run
+from tst_systemd import check, until
+from tst_systemd_init import FILE, NET, refused
+
+INIT = f"clustd init --vip {NET}.100/24 --service web --service job.timer"
+UNITS = {
+    "job.service": "[Unit]\nDefaultDependencies=no\n[Service]\nType=oneshot\nExecStart=/bin/sh -c 'echo ran >>/exchange/runs'\n",
+    "job.timer": "[Unit]\nDefaultDependencies=no\n[Timer]\nOnCalendar=*-02-29 03:00\nPersistent=true\n",
+}
+lines = []
+
+
+def good(box, line):
+    answer = run(box, line)
+    check(f"{line}: {answer.returncode} {answer.stdout}{answer.stderr}", answer.returncode == 0)
+    return answer.stdout
+
+
+def status(box):
+    return json.loads(run(box, "clustd status --json").stdout or "{}")
+
+
+def worker(box):
+    """Its process, or 0."""
+    return int(good(box, "systemctl show -P MainPID web"))
+
+
+def prepare(box):
+    tst_systemd_init.prepare(box)
+    for name, text in (tst_systemd_driver.UNITS | UNITS).items():
+        box.write(f"units/{name}", text.replace(" --ignore-term", ""))
+
+
+def begins_with_what_runs(first):
+    three_hosts.connect(first, NET, prepare)
+    for number, box in enumerate(hosts, 1):
+        good(box, f"hostname queue-{number}; systemctl start dbus")
+    good(first, "systemctl enable --now web && systemctl start job.timer")
+    before = worker(first)
+    said = good(first, INIT)
+    check(f"init says: {said}", f"queue-1 serves web, job.timer at {NET}.100" in said)
+    check("the worker was restarted", worker(first) == before)
+    check("the system would start it, too", run(first, "systemctl is-enabled web").returncode == 1)
+    lines.extend(line.strip() for line in said.splitlines() if "clustd join " in line)
+    check(f"not two lines: {said}", len(lines) == 2)
+
+
+def no_second_cluster(first):
+    again = run(first, INIT)
+    check(f"a second init says: {again.stderr}", again.returncode == 1 and "clustd invite" in again.stderr)
+    refused(hosts[1], INIT, 1, f"another machine has {NET}.100")
+    refused(hosts[1], f"clustd init --machine {NET}.1", 1, "a clustd answers")
+
+
+def grows(first):
+    before = worker(first)
+    good(hosts[1], "systemctl enable --now web")
+    check("it does not say what is missing", "One more machine" in good(hosts[1], lines[0]))
+    check("the worker runs twice", worker(hosts[1]) == 0)
+    good(hosts[1], lines[0])
+    good(hosts[2], "mkdir -p /run/systemd/system.control; ln -s /dev/null /run/systemd/system.control/web.service; systemctl daemon-reload")
+    refused(hosts[2], lines[1], 1, "--witness")
+    check("it does not say that one may fail", "Any one machine may fail" in good(hosts[2], lines[1] + " --witness"))
+    until("all is well", lambda: all(run(box, "clustd status --exit-code").returncode == 0 for box in hosts))
+    check("the files differ", len({good(box, f"cat {FILE}") for box in hosts}) == 1)
+    check("the worker was restarted", worker(first) == before)
+
+
+def a_timer_makes_up_for_nothing(first):
+    """The second host was master long ago."""
+    good(hosts[1], "mkdir -p /var/lib/systemd/timers && touch -d 2001-01-01 /var/lib/systemd/timers/stamp-job.timer")
+    good(first, "clustd switchover")
+    until("the timer waits", lambda: good(hosts[1], "systemctl show -P SubState job.timer").strip() == "waiting")
+    check("the job ran", good(hosts[1], "systemctl show -P ExecMainStartTimestampMonotonic job").strip() == "0"
+        and not hosts[1].read("exchange/runs"))
+
+
+def all_leave(first):
+    good(hosts[2], "clustd leave")
+    good(hosts[1], "clustd leave")
+    until("the first serves", lambda: status(first).get("active") and worker(first))
+    before = worker(first)
+    good(first, "clustd leave")
+    check("the worker was restarted", worker(first) == before)
+    check("the address is gone", f" {NET}.100/" in good(first, "ip -o address"))
+    good(first, "systemctl is-enabled web && systemctl is-active job.timer")
+    check("the worker runs twice", worker(hosts[1]) == 0 and run(hosts[1], "systemctl is-enabled web").returncode == 1)
+    for box in hosts:
+        check("clustd is left", run(box, f"systemctl is-active clustd || systemctl is-enabled clustd || ls {FILE}").returncode != 0)
+
+
+STORY = [begins_with_what_runs, no_second_cluster, grows, a_timer_makes_up_for_nothing, all_leave]
+
+
+if __name__ == "__main__":
+    sys.exit(three_hosts.play(__doc__, STORY, prepare))
