@@ -34,6 +34,7 @@ public:
     /// among it. Changes nothing.
     /// @param mayAsk somebody can be asked whether keepalived is to go
     [[nodiscard]] bool look(const config::Config &config, bool mayAsk);
+    [[nodiscard]] bool replacesKeepalived() const { return !m_addressOfKeepalived.isEmpty(); }
     /// What clearTheWay() will do, for people.
     [[nodiscard]] QStringList changes() const;
 

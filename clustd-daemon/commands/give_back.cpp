@@ -104,7 +104,7 @@ void keepServicesStopped(const config::Config &config)
         const bool runs = !unit.isEmpty() && systemctl({u"is-enabled"_s, unit})
             && systemctl({u"start"_s, unit});
         printNote(driver.type->describe(driver)
-            + (runs ? u" runs on"_s : u" stays stopped here, since another machine may have it"_s));
+            + (runs ? u" runs on"_s : u" stays down here, since another machine may have it"_s));
     }
 }
 

@@ -101,11 +101,11 @@ QString serviceText(const NewCluster &cluster)
         + address;
 }
 
-QStringList changesFor(const NewCluster &cluster, bool isAlone)
+QStringList changesFor(const NewCluster &cluster, bool isAlone, bool isOfKeepalived)
 {
     QStringList changes;
     const QString address = cluster.address.section(u'/', 0, 0);
-    if (!interfaceOf(address).isEmpty())
+    if (!interfaceOf(address).isEmpty() && !isOfKeepalived)
         changes += u"%1 is here already, and clustd takes it over; whatever adds it at boot must "
                    u"no longer do so"_s.arg(address);
     if (!isAlone && !serviceText(cluster).isEmpty())
@@ -236,7 +236,8 @@ ExitCode executeInit(const Arguments &arguments)
     if (!isAlone)
         return giveUp(report(isAlone.error(), arguments));
     if (start.startsClustd()
-        && !questions.confirm(start.changes() + changesFor(*cluster, *isAlone)))
+        && !questions.confirm(
+            start.changes() + changesFor(*cluster, *isAlone, start.replacesKeepalived())))
         return giveUp(ExitCode::Failed);
     if (const Result<void> done = setUp(loaded, *file, start, *isAlone); !done)
         return report(done.error(), arguments);

@@ -136,6 +136,7 @@ QString outlook(const config::Config &config, bool replacesData)
 {
     const bool isThird = config.cluster.machines.size() >= 2;
     const auto session = ControlSession::toOwn(config);
+    const bool wasReplacing = replacesData;
     control::ClusterStatus now;
     const auto isSettled = [&] {
         now = (*session)->status().value_or(control::ClusterStatus());
@@ -147,7 +148,10 @@ QString outlook(const config::Config &config, bool replacesData)
     };
     if (session)
         static_cast<void>(waitUntil(isSettled, 15s));
-    if (now.canLose > 0)
+    const bool isCopying = wasReplacing
+        || std::any_of(now.alarms.begin(), now.alarms.end(),
+            [](const control::AlarmRow &alarm) { return alarm.code == u"replica-not-whole"; });
+    if (now.canLose > 0 && !isCopying)
         return u"Any one machine may fail now. Try it: clustd%1 drill"_s;
     if (!now.master)
         return u"It hears no master yet; 'clustd%1 status' says why."_s;

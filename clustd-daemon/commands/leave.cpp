@@ -75,7 +75,8 @@ Result<void> takeLeave(const config::Config &config, ControlSession &session)
         return fail(ErrorCode::Refused, {}, u"there is no master, so the voters cannot change"_s,
             u"see 'clustd status'"_s);
     if (before->master == id) {
-        const auto moved = session.request(u"switchover"_s, {}, kStopWithin);
+        const auto moved = session.request(
+            u"switchover"_s, {{u"wait_ms"_s, qint64(kStopWithin.count())}}, kStopWithin + 5s);
         if (!moved)
             return fail(control::toError(moved.error(), session.where()));
     }
@@ -160,7 +161,8 @@ Result<void> leave(const config::Config &config, const Arguments &arguments)
                !taken) {
         Error why = taken.error();
         if (!arguments.isSet(u"force"_s)) {
-            why.remedy += u". With --force this machine leaves all the same"_s;
+            why.remedy += (why.remedy.isEmpty() ? u"with"_s : u". With"_s)
+                + u" --force this machine leaves all the same"_s;
             return fail(why);
         }
         printNote(u"%1, so they go on counting on this machine: remove it from cluster.machines "

@@ -56,7 +56,8 @@ Result<void> LocalDatabase::giveBack() const
         return alone;
     // In folders of the owner, with his rights. Slots that nobody reads would fill the disk.
     const QStringList asOwner = m_settings.owner
-        ? QStringList{u"runuser"_s, u"-u"_s, m_settings.owner->user, u"--"_s}
+        ? QStringList{u"setpriv"_s, u"--reuid=%1"_s.arg(m_settings.owner->uid),
+            u"--regid=%1"_s.arg(m_settings.owner->gid), u"--clear-groups"_s}
         : QStringList();
     QList<QStringList> commands{asOwner
         + QStringList{u"sh"_s, u"-c"_s, u"rm -rf \"$0\"/pg_replslot/clustd_*"_s, folder.path()}};

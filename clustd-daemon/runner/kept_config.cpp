@@ -211,6 +211,11 @@ config::Loaded KeptConfig::latest() const
     return content ? readFor(content->host, content->latest, content->file) : config::Loaded();
 }
 
+QByteArray KeptConfig::latestYaml() const
+{
+    return read(m_file).value_or(Content()).latest;
+}
+
 QByteArray KeptConfig::content() const
 {
     const std::optional<Content> content = read(m_file);

@@ -33,6 +33,8 @@ public:
     /// What the file last said without an error, read again for the same host; without a config
     /// when nothing was kept, or when a daemon died while it wrote.
     [[nodiscard]] config::Loaded latest() const;
+    /// Its text alone.
+    [[nodiscard]] QByteArray latestYaml() const;
     /// The bytes of what a daemon goes by that has begun with one file and read another since, for
     /// one that may read none of them. Empty when nothing was kept.
     [[nodiscard]] QByteArray content() const;

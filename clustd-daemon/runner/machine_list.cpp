@@ -5,6 +5,8 @@
 
 #include <QFileInfo>
 
+#include <utility>
+
 namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
@@ -25,21 +27,46 @@ MachineList::MachineList(const config::Config &config, const KeptConfig &kept,
 
 void MachineList::admit(const QString &line)
 {
-    const std::optional<JoinKey> key = JoinKey::readFrom(m_stateFolder);
-    const std::optional<Admission> admission = key ? key->verify(line) : std::nullopt;
-    if (admission && m_heard.add(*admission))
-        follow();
+    constexpr qsizetype kWaitingMost = 1024;
+    constexpr qsizetype kLengthMost = 512;
+    if (m_said.size() < kWaitingMost && line.size() <= kLengthMost)
+        m_said += line;
+    follow();
 }
 
 void MachineList::follow()
 {
+    m_isDue = m_isBusy;
+    if (std::exchange(m_isBusy, true))
+        return;
+    const auto tell = [this](const Outcome &outcome) {
+        m_isBusy = false;
+        if (outcome.known) {
+            m_host.setAlarm(u"admission-waits"_s, outcome.alarm);
+            m_line.say(runner::AdmissionsKnown{*outcome.known, true});
+        }
+        if (outcome.isWritten)
+            m_line.say(runner::Reload{});
+        if (m_isDue)
+            follow();
+    };
+    m_thread.start([this, tell, read = m_kept.latestYaml(), said = std::exchange(m_said, {})] {
+        QMetaObject::invokeMethod(
+            &m_receiver, [tell, outcome = settle(read, said)] { tell(outcome); },
+            Qt::QueuedConnection);
+    });
+}
+
+MachineList::Outcome MachineList::settle(const QByteArray &read, const QStringList &said)
+{
     const std::optional<JoinKey> key = JoinKey::readFrom(m_stateFolder);
     if (!key)
-        return;
+        return {};
+    for (const Admission &one : Admissions(*key, said).all())
+        m_heard.add(one);
     if (const auto own = key->verify(
             QString::fromUtf8(runner::readStateFile(m_stateFolder, runner::kDepartureName))))
         m_heard.add(*own);
-    const QByteArray read = m_kept.latest().yaml;
     Admissions done = Admissions::readFrom(*key, m_stateFolder);
     Admissions known = done;
     const QByteArray stored = done.text();
@@ -68,11 +95,10 @@ void MachineList::follow()
     }
     if (trouble.isEmpty() && wanted != read)
         trouble = write(read, wanted);
-    m_host.setAlarm(u"admission-waits"_s,
-        trouble.isEmpty() ? QString()
-                          : u"%1. In cluster.machines: %2; then run 'clustd reload'"_s.arg(
-                              trouble, changes.join(u", "_s)));
-    m_line.say(runner::AdmissionsKnown{known.lines(), true});
+    return {trouble.isEmpty() ? QString()
+                              : u"%1. In cluster.machines: %2; then run 'clustd reload'"_s.arg(
+                                  trouble, changes.join(u", "_s)),
+        known.lines(), trouble.isEmpty() && wanted != read};
 }
 
 QString MachineList::write(const QByteArray &read, const QByteArray &wanted)
@@ -91,7 +117,6 @@ QString MachineList::write(const QByteArray &read, const QByteArray &wanted)
         qCInfo(lcDaemon).noquote() << u"a machine has joined or leaves -> written to "_s + m_file;
     }
     m_written = wanted;
-    m_line.say(runner::Reload{});
     return {};
 }
 

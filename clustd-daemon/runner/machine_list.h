@@ -5,12 +5,16 @@
 #include "runner/kept_config.h"
 #include "runner/services_host.h"
 
+#include <QObject>
+#include <QThreadPool>
+
 namespace clustd::daemon {
 
 /// Writes who has joined or left into `cluster.machines` of this machine's file, once each, and has
 /// it reloaded. Nothing else of the file is ever changed.
 ///
-/// Thread: the runner's main thread. Owner: the runner. Errors: the alarm `admission-waits`.
+/// Thread: the runner's main thread; files are read and written in another, since the lease passes
+/// through that one. Owner: the runner. Errors: the alarm `admission-waits`.
 class MachineList
 {
 public:
@@ -26,7 +30,15 @@ public:
     void complete(runner::ConfigReadFor &answer) const;
 
 private:
-    /// @return why the file cannot have what waits; empty: it has it now
+    struct Outcome
+    {
+        QString alarm = {};
+        std::optional<QStringList> known = {}; ///< Nothing: there is no key
+        bool isWritten = false;
+    };
+    // In the other thread:
+    [[nodiscard]] Outcome settle(const QByteArray &read, const QStringList &said);
+    /// @return why the file cannot become @p wanted; empty: it has
     [[nodiscard]] QString write(const QByteArray &read, const QByteArray &wanted);
 
     const QString m_file;
@@ -35,8 +47,14 @@ private:
     const KeptConfig &m_kept;
     runner::DaemonLine &m_line;
     runner::ServicesHost &m_host;
+    QStringList m_said; ///< By the daemon, and not looked at yet
+    bool m_isBusy = false;
+    bool m_isDue = false; ///< Once more, after that
+    // The other thread's:
     runner::Admissions m_heard; ///< Since this process began
     QByteArray m_written; ///< The file, while its reload is to come
+    QObject m_receiver;
+    QThreadPool m_thread; ///< Last: it waits for its work
 };
 
 } // namespace clustd::daemon

@@ -3,6 +3,7 @@
 
 #include "config/config_checks.h"
 #include "config/config_loader.h"
+#include "config/machine_entry.h"
 #include "drivers/exec/exec_settings.h"
 #include "unit/config/sample_config.h"
 
@@ -411,8 +412,8 @@ private Q_SLOTS:
         const QByteArray text
             = contents(QStringLiteral(CLUSTD_SOURCE_DIR "/") + QString::fromUtf8(file));
         QVERIFY(text.contains("/etc/clustd/config.yml"));
-        QVERIFY(text.contains("state_dir: /var/lib/clustd"));
-        // The README installs a package.
+        // The README installs a package, and lets `clustd init` write the file.
+        QVERIFY(file == "README.md" || text.contains("state_dir: /var/lib/clustd"));
         QVERIFY(file == "README.md" || text.contains("/usr/bin"));
         QVERIFY(!text.contains("CLUSTD_CONFIG=/") && !text.contains("/usr/local/bin/clustd"));
     }
@@ -459,5 +460,4 @@ private Q_SLOTS:
 };
 
 QTEST_GUILESS_MAIN(TestConfigLoader)
-#include "config/machine_entry.h"
 #include "tst_config_loader.moc"
