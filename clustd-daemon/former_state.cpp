@@ -1,6 +1,7 @@
 #include "former_state.h"
 
 #include "config/stored_machine_id.h"
+#include "drivers/chain/former_run.h"
 #include "guard/guard_process.h"
 #include "guard/plan_file.h"
 #include "plan_directory.h"
@@ -66,8 +67,8 @@ bool isInUse(const QString &planFolder)
 bool moveState(const QDir &from, const QDir &to)
 {
     QStringList names = from.entryList(QDir::Files | QDir::NoSymLinks);
-    names.removeAll(kVote);
-    for (const QString &name : names + QStringList{kVote}) {
+    const bool hasVote = names.removeAll(kVote) > 0;
+    for (const QString &name : hasVote ? names + QStringList{kVote} : names) {
         if (!to.exists(name) && !QFile::copy(from.filePath(name), to.filePath(name)))
             return false;
     }
@@ -75,7 +76,14 @@ bool moveState(const QDir &from, const QDir &to)
     ::syncfs(folder.get());
     // A2: nobody must ever go on with the old vote.
     QFile::remove(from.filePath(QLatin1StringView(config::kKeptName)));
-    return QFile::remove(from.filePath(kVote));
+    QFile::remove(from.filePath(QLatin1StringView(drivers::kRunRecordName)));
+    return !hasVote || QFile::remove(from.filePath(kVote));
+}
+
+/// A machine that has never voted may have run drivers all the same.
+bool hasRunIn(const QString &folder)
+{
+    return QFileInfo::exists(folder + u'/' + QLatin1StringView(drivers::kRunRecordName));
 }
 
 } // namespace
@@ -88,7 +96,8 @@ QString formerStateFolder(const config::Config &config)
     for (const QString &folder : QStringList{QFile::decodeName(noted), unitsStateFolder()}
             + config::usualStateFolders(config)) {
         if (!folder.isEmpty() && config::isStateFolderOf(config, folder)
-            && QFileInfo::exists(folder + u'/' + kVote))
+            && (QFileInfo::exists(folder + u'/' + kVote)
+                || (hasRunIn(folder) && !hasRunIn(config.stateDir))))
             return folder;
     }
     return {};

@@ -52,8 +52,9 @@ void readPreferred(const Section &cluster, Config &config, Reading &reading)
 
     const QStringList names = namesIn(cluster, key, u"the id or address of a machine"_s, reading);
     const std::optional<NodeId> self = c.id.value().empty() ? std::nullopt : std::optional(c.id);
-    // The names of some are learnt at the first meeting.
-    const bool areAllNamed = c.election != ElectionMode::Etcd
+    // The names of some are learnt at the first meeting, and a cluster of less than three grows.
+    const bool areAllNamed = c.election != ElectionMode::Etcd && c.machines.size() >= 2
+        && reading.findings.faults.isEmpty()
         && std::all_of(c.machines.begin(), c.machines.end(),
             [](const Machine &machine) { return machine.id.has_value(); });
     for (const QString &name : names) {

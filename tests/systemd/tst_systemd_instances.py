@@ -68,7 +68,7 @@ def set_up(first):
     for index, box in enumerate(hosts):
         run(box, f"hostname cm-{index + 1}")
     for index, name in enumerate(NAMES):
-        made = good(first, f"clustd -i {name} init --machine {NET}.2 --machine {NET}.3 --prefer cm-{index + 1} --vip {NET}.{100 + index}/24")
+        made = good(first, f"clustd -i {name} init --prefer cm-{index + 1} --vip {NET}.{100 + index}/24")
         lines = [line.strip() for line in made.splitlines() if f"clustd -i {name} join" in line]
         for box, line in zip(hosts[1:], lines, strict=True):
             good(box, line)
