@@ -76,7 +76,9 @@ private Q_SLOTS:
         QTRY_COMPARE_WITH_TIMEOUT(status(1)[u"master"_s].toString(), u"cm-1"_s, kWait);
         QCOMPARE(m_hosts->contents(0), m_hosts->contents(1));
         // The second can serve, and its end stops nothing.
-        QTRY_COMPARE_WITH_TIMEOUT(m_hosts->clustd(0, {u"switchover"_s}).code, 0, kWait);
+        QTRY_COMPARE_WITH_TIMEOUT(
+            m_hosts->clustd(0, {u"switchover"_s, u"--dry-run"_s}).code, 0, kWait);
+        QCOMPARE(m_hosts->clustd(0, {u"switchover"_s}).code, 0);
         QTRY_COMPARE_WITH_TIMEOUT(status(0)[u"master"_s].toString(), u"cm-2"_s, kWait);
         QCOMPARE(voters(0), 1);
         m_hosts->stop(1);
