@@ -105,7 +105,10 @@ QString eventText(const EventEntry &entry)
         QString action = driver + u':';
         const QString why = value(u"why"_s); // Often begins with the action: "check exited ..."
         const QString verb = value(u"action"_s);
-        for (const QString &part : {why.startsWith(verb + u' ') ? QString() : verb, why})
+        // What ends by itself counts as a check, although none has run.
+        const bool isVerbLeftOut
+            = why.startsWith(verb + u' ') || (verb == u"check" && !why.isEmpty());
+        for (const QString &part : {isVerbLeftOut ? QString() : verb, why})
             action += part.isEmpty() ? QString() : u' ' + part;
         if (action.endsWith(u':'))
             action.chop(1);

@@ -199,7 +199,7 @@ private Q_SLOTS:
         QTest::addColumn<QString>("text");
         QTest::newRow("names the action")
             << u"check exited with code 1"_s << u"web: check exited with code 1"_s;
-        QTest::newRow("does not") << u"its process ended"_s << u"web: check its process ended"_s;
+        QTest::newRow("does not") << u"its process ended"_s << u"web: its process ended"_s;
         QTest::newRow("none") << QString() << u"web: check"_s;
     }
 
