@@ -366,9 +366,14 @@ void ExecDriver::onServiceEnded(const ChildEnd &end)
         m_serviceOutput->drain();
     m_service.release()->deleteLater();
     m_left.clear();
+    QString why = end.text();
+    if (end.isOk() && !m_isStopping
+        && !m_processes.find(DriverProcesses::Reach::Descendants).isEmpty())
+        why += u" and left processes behind, so it seems to go into the background; remedy: keep "
+               u"it in the foreground, or use 'start' and 'stop' instead of 'run'"_s;
     if (m_isStarting) {
         interruptCheck();
-        finish(Outcome::failed(u"start: "_s + end.text(), m_lastLine));
+        finish(Outcome::failed(u"start: "_s + why, m_lastLine));
     } else if (m_isStopping) {
         if (m_sweep)
             m_sweep->lookNow();
@@ -379,7 +384,7 @@ void ExecDriver::onServiceEnded(const ChildEnd &end)
             u"'type: systemd' with 'unit: NAME.timer'. For a service that ends with 0 and is to "
             u"be started again, add 'restarts: 3 in 60s'"_s);
     } else {
-        Q_EMIT ended(end.text(), m_lastLine);
+        Q_EMIT ended(why, m_lastLine);
     }
 }
 
