@@ -1,5 +1,8 @@
 #include "drivers/vip/vip_interface.h"
 
+#include <QHostAddress>
+#include <QtEndian>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -64,6 +67,12 @@ bool isOfSubnet(const IpPrefix &one, const IpPrefix &other)
         difference = difference << 8U | std::uint32_t(one.bytes[i] ^ other.bytes[i]);
     return one.length == other.length
         && (one.length == 0 || difference >> (kWholeV4 - one.length) == 0);
+}
+
+QHostAddress hostOf(const IpPrefix &prefix)
+{
+    return prefix.isV6 ? QHostAddress(prefix.bytes.data())
+                       : QHostAddress(qFromBigEndian<quint32>(prefix.bytes.data()));
 }
 
 } // namespace
@@ -233,6 +242,40 @@ QString VipInterface::machinesOwn()
                    named->address.section(u'/', 0, 0), m_own.interface);
     }
     return {};
+}
+
+QString VipInterface::outOfReach()
+{
+    // Whoever names routes, or an address without a network, has thought of the way there.
+    if (!trouble().isEmpty() || (m_found.flags & IFF_LOOPBACK) != 0 || !m_own.routes.empty())
+        return {};
+    const std::vector<AddressEntry> there = entries();
+    for (const InterfaceAddress &one : m_own.addresses) {
+        const IpPrefix address = prefixOf(one.address);
+        QString other;
+        bool isNear = address.length == (address.isV6 ? 128 : 32);
+        for (const AddressEntry &entry : there) {
+            if (entry.prefix.isV6 != address.isV6 || entry.scope == RT_SCOPE_LINK || isMeant(entry))
+                continue;
+            const QHostAddress own = hostOf(entry.prefix);
+            isNear = isNear
+                || hostOf(address).isInSubnet(own, std::min(entry.prefix.length, address.length));
+            other = u"%1/%2"_s.arg(own.toString()).arg(entry.prefix.length);
+        }
+        if (!isNear && !other.isEmpty())
+            return u"%1 is not in the network of %2, which has %3"_s.arg(
+                one.address, m_own.interface, other);
+    }
+    return {};
+}
+
+bool VipInterface::hasAnyOf(const QStringList &hosts)
+{
+    const std::vector<AddressEntry> there
+        = trouble().isEmpty() ? entries() : std::vector<AddressEntry>();
+    return std::any_of(there.begin(), there.end(), [&hosts](const AddressEntry &entry) {
+        return hosts.contains(hostOf(entry.prefix).toString());
+    });
 }
 
 QString VipInterface::add()

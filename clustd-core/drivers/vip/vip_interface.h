@@ -34,6 +34,11 @@ public:
     /// Which of them is the machine's own: nobody put it there for clustd, and it came from a DHCP
     /// server or a router, or the interface would have none without it.
     [[nodiscard]] QString machinesOwn();
+    /// Which of them is in another network than the interface's own addresses, for people. That may
+    /// be meant: a router may know the way.
+    [[nodiscard]] QString outOfReach();
+    /// It has one of @p hosts, which are addresses or names.
+    [[nodiscard]] bool hasAnyOf(const QStringList &hosts);
 
     /// Gives it the addresses that it does not have as they are to be, and the routes.
     [[nodiscard]] QString add();

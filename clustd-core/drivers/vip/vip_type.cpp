@@ -22,10 +22,22 @@ using yaml::YamlNode;
 
 constexpr qsizetype kLabelLettersMax = 15; ///< IFNAMSIZ of Linux without its NUL
 constexpr std::size_t kRoutesMax = 16;
+constexpr auto kOutOfReachRemedy
+    = "correct `address` or `interface`, unless the clients or a router are in that network"_L1;
 
 bool isV6(const QString &address)
 {
     return address.contains(u':');
+}
+
+bool isBroadcastOfItsNetwork(const QString &address)
+{
+    constexpr int kLongestWithBroadcast = 30; ///< RFC 3021
+    const int length = address.section(u'/', 1).toInt();
+    if (isV6(address) || length > kLongestWithBroadcast)
+        return false;
+    const quint32 hostBits = ~quint32{0} >> length;
+    return (QHostAddress(address.section(u'/', 0, 0)).toIPv4Address() & hostBits) == hostBits;
 }
 
 /// One address, or a list of them.
@@ -185,8 +197,8 @@ public:
         return ownedAddresses(own.as<VipSettings>().addresses, u"address"_s);
     }
 
-    void check(const DriverConfig &driver, const Site & /*site*/,
-        const yaml::KeyReport &report) const override
+    void check(
+        const DriverConfig &driver, const Site &site, const yaml::KeyReport &report) const override
     {
         const auto &own = driver.own.as<VipSettings>();
         // On their loopbacks several may have it: the servers behind a load balancer.
@@ -195,6 +207,18 @@ public:
             report.fault(u"run_on"_s,
                 u"assigns the address to several machines of the same network"_s,
                 u"remove it: the master has the address"_s);
+        for (const InterfaceAddress &one : own.addresses) {
+            if (isBroadcastOfItsNetwork(one.address))
+                report.warn(u"address"_s,
+                    quoted(one.address)
+                        + u" is the broadcast address of its network, which no client can connect to"_s,
+                    u"choose a free address in that network"_s);
+        }
+        // The file may be that of another machine, whose interfaces are not known here.
+        VipInterface interface(own);
+        if (const QString far = interface.outOfReach();
+            !far.isEmpty() && interface.hasAnyOf(site.hosts))
+            report.warn(u"address"_s, far, kOutOfReachRemedy);
     }
 
     [[nodiscard]] bool standsAlone() const override { return true; }
@@ -232,6 +256,9 @@ public:
         if (list.isEmpty())
             list.push_back({u"driver"_s, Health::Ok,
                 u"%1: %2 is up, and addresses can be added"_s.arg(driver.name, own.interface), {}});
+        if (const QString far = interface.outOfReach(); !far.isEmpty())
+            list.push_back(
+                {u"driver"_s, Health::Warning, driver.name + u": "_s + far, kOutOfReachRemedy});
         return list;
     }
 

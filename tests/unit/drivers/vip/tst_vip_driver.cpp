@@ -165,6 +165,26 @@ private Q_SLOTS:
         QVERIFY(first.doubts.isEmpty() && second.doubts.isEmpty());
     }
 
+    void anAddressOfAnotherNetworkIsAWarning_data()
+    {
+        QTest::addColumn<QString>("address");
+        QTest::addColumn<bool>("isWarned");
+        QTest::newRow("of this network") << kV4 + u"/24"_s << false;
+        QTest::newRow("of another one") << u"10.98.1.100/24"_s << true;
+        QTest::newRow("of another one, IPv6") << u"fd00:98::100/64"_s << true;
+        QTest::newRow("routed by itself") << u"10.98.1.100/32"_s << false;
+    }
+
+    void anAddressOfAnotherNetworkIsAWarning()
+    {
+        QFETCH(QString, address);
+        QFETCH(bool, isWarned);
+        Machine machine(m_network->name(0), settings({address}));
+        QList<Finding> found;
+        machine.run([&] { found = vipType()->examine(machine.driver->config(), {}); });
+        QCOMPARE(found.last().health, isWarned ? Health::Warning : Health::Ok);
+    }
+
     void aHealTellsThemAgain()
     {
         Machine machine(m_network->name(0), settings({kV4 + u"/24"_s}));

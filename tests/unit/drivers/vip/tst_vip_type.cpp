@@ -66,6 +66,16 @@ private Q_SLOTS:
         QCOMPARE(QByteArray(words[1]), QByteArray("2001:db8::100/64"));
     }
 
+    void aBroadcastAddressIsAWarning()
+    {
+        const auto warnings = [](const QByteArray &address) {
+            return read("interface: none0, address: " + address).findings.warnings.size();
+        };
+        const auto usual = warnings("10.0.0.127/24");
+        QCOMPARE(warnings("[10.0.0.100/25, 10.0.0.127/25]"), usual + 1);
+        QCOMPARE(warnings("10.0.0.127/31"), usual);
+    }
+
     void faultsSayWhatAndTheRemedy_data()
     {
         QTest::addColumn<QByteArray>("keys");
