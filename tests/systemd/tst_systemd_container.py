@@ -239,6 +239,27 @@ def cannot_be_started_elsewhere(_):
     until("the alarm ends", lambda: not alarms())
 
 
+def is_cleaned_away(_):
+    """What a cleaning job takes from a waiting machine is made again."""
+    master = await_master()
+    other = next(host for host in hosts if host is not master)
+    good(other, "docker container prune -f; systemctl restart clustd.service")
+    until("they are back", lambda: len(run(other, "docker ps -aq").stdout.split()) == 2)
+    check("they run", running(other) == [])
+
+
+def engine_stays_stopped(_):
+    """Whoever connects to docker.socket starts it."""
+    master = await_master()
+    good(master, "systemctl stop docker.service")
+    moves_from(master)
+    check("doctor does not say so", "Docker does not respond" in run(master, "clustd doctor").stdout)
+    check("it was started", run(master, "systemctl is-active docker.service").stdout.strip() == "inactive")
+    good(master, "systemctl start docker.service")
+    until("it serves again", lambda: run(master, f"clustd switchover --to cm-{hosts.index(master) + 1}").returncode == 0, 60)
+    never_two()
+
+
 def is_started_where_it_must_not(_):
     master = await_master()
     other = next(host for host in hosts if host is not master)
@@ -264,8 +285,8 @@ def is_known_by_its_name(_):
 
 
 STORY = [set_up, moves_by_order, one_that_crashes_is_started_again, is_replaced_by_hand, is_killed_whole, is_killed_whole_while_docker_hangs,
-    is_killed_while_it_starts, is_cut_off, engine_comes_back, is_rebooted, cannot_be_started_elsewhere, is_started_where_it_must_not,
-    is_known_by_its_name]
+    is_killed_while_it_starts, is_cut_off, engine_comes_back, is_rebooted, cannot_be_started_elsewhere, is_cleaned_away,
+    engine_stays_stopped, is_started_where_it_must_not, is_known_by_its_name]
 
 
 if __name__ == "__main__":

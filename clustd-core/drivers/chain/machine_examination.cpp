@@ -24,7 +24,8 @@ constexpr int kSilentLooksMax = 5;
 
 } // namespace
 
-Lacking lackingFor(const std::vector<DriverConfig> &drivers, const ProcessScope &scope)
+Lacking lackingFor(
+    const std::vector<DriverConfig> &drivers, const ProcessScope &scope, bool mayOthersStop)
 {
     QStringList faults;
     bool mayFilesCome = false;
@@ -35,7 +36,8 @@ Lacking lackingFor(const std::vector<DriverConfig> &drivers, const ProcessScope 
         const bool isNeeded = driver.onFailure == OnFailure::Handover;
         for (const Finding &one :
             isNeeded ? driver.type->examine(driver, scope) : QList<Finding>()) {
-            const bool mayCome = one.isOfFile && (mayFilesCome || !driver.waitFor.empty());
+            const bool mayCome = (one.isOfFile && (mayFilesCome || !driver.waitFor.empty()))
+                || (one.isInUse && mayOthersStop);
             if (one.health != Health::Fault || one.isGuess || mayCome)
                 continue;
             faults += one.remedy.isEmpty() ? one.what : one.what + u"; "_s + one.remedy;
@@ -94,25 +96,30 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
             return std::none_of(m_drivers.begin(), m_drivers.end(),
                 [&driver](const DriverConfig &old) { return goesOn(old, driver); });
         });
-    run(fresh, [this, fresh](const Lacking &first) {
+    const bool isAnyLeaving = fresh.size() + m_drivers.size() > drivers.size();
+    run(fresh, isAnyLeaving, [this, fresh, isAnyLeaving](const Lacking &first) {
         if (!first.isSilence) {
             Q_EMIT freshExamined(first.what);
             return;
         }
-        run(fresh, [this](const Lacking &second) { Q_EMIT freshExamined(second.what); });
+        run(fresh, isAnyLeaving,
+            [this](const Lacking &second) { Q_EMIT freshExamined(second.what); });
     });
 }
 
 void MachineExamination::look()
 {
     m_look.forget();
-    run(m_drivers, m_look.whileOn([this, since = clusterNow()](const Lacking &found) {
-        if (m_isServing)
-            return;
-        const QString other = m_others ? m_others() : QString();
-        const Lacking also{found.what.isEmpty() ? other : found.what + u"; "_s + other, false};
-        take(other.isEmpty() ? found : also, clusterNow() - since);
-    }));
+    const bool mayOthersStop = std::any_of(m_drivers.begin(), m_drivers.end(),
+        [](const DriverConfig &driver) { return driver.runOn == RunOn::Others; });
+    run(m_drivers, mayOthersStop,
+        m_look.whileOn([this, since = clusterNow()](const Lacking &found) {
+            if (m_isServing)
+                return;
+            const QString other = m_others ? m_others() : QString();
+            const Lacking also{found.what.isEmpty() ? other : found.what + u"; "_s + other, false};
+            take(other.isEmpty() ? found : also, clusterNow() - since);
+        }));
 }
 
 void MachineExamination::take(const Lacking &lacks, Duration took)
@@ -132,11 +139,11 @@ void MachineExamination::take(const Lacking &lacks, Duration took)
     }
 }
 
-void MachineExamination::run(
-    const std::vector<DriverConfig> &drivers, std::function<void(const Lacking &)> then)
+void MachineExamination::run(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
+    std::function<void(const Lacking &)> then)
 {
-    m_thread.start([this, drivers, then = std::move(then)] {
-        const Lacking lacks = lackingFor(drivers, m_scope);
+    m_thread.start([this, drivers, mayOthersStop, then = std::move(then)] {
+        const Lacking lacks = lackingFor(drivers, m_scope, mayOthersStop);
         QMetaObject::invokeMethod(
             this, [then, lacks] { then(lacks); }, Qt::QueuedConnection);
     });

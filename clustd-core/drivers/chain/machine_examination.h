@@ -22,8 +22,9 @@ struct Lacking
 };
 /// What only a shell knows, what an earlier driver may mount, and what the service does without
 /// (`on_failure: ignore`) is left out. May take seconds.
-[[nodiscard]] Lacking lackingFor(
-    const std::vector<DriverConfig> &drivers, const ProcessScope &scope);
+/// @param mayOthersStop drivers run that stop before these start, and give back their ports
+[[nodiscard]] Lacking lackingFor(const std::vector<DriverConfig> &drivers,
+    const ProcessScope &scope, bool mayOthersStop = false);
 
 /// Until the next look, after one that took so long: agents are scripts, and have better things to
 /// do. Never long where there is a fault.
@@ -60,7 +61,8 @@ Q_SIGNALS:
 private:
     void look();
     void take(const Lacking &lacks, Duration took);
-    void run(const std::vector<DriverConfig> &drivers, std::function<void(const Lacking &)> then);
+    void run(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
+        std::function<void(const Lacking &)> then);
 
     std::vector<DriverConfig> m_drivers;
     const ProcessScope m_scope;

@@ -32,6 +32,7 @@ struct Container
     QString project = {}; ///< The project's name, if Compose has made it
     QString folder = {}; ///< From which it did
     QString files = {}; ///< Those of that project, as Compose was told them
+    QString environmentFiles = {}; ///< `--env-file`
     QString service = {}; ///< The service's name there
     bool isDeclared = true; ///< Those files still have it, be it in another profile
     std::optional<Duration> stopWithin = {}; ///< `stop_grace_period`, where somebody has set one

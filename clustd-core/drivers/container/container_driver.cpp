@@ -22,6 +22,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration kEngineWithin = 5s; ///< Until an engine that is being restarted is back
+constexpr Duration kMadeWithin = 20s; ///< Until an examination has made what was missing
 constexpr Duration kTermMost = 2s;
 constexpr std::chrono::milliseconds kAskAgainAfter = 200ms;
 constexpr std::chrono::milliseconds kAskServiceAfter = 50ms;
@@ -37,6 +38,7 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
     , m_docker(own(), this)
     , m_events(this)
     , m_policies(this->scope(), this->config().name)
+    , m_lock(own())
     , m_action(this)
     , m_asked(this)
     , m_check(this)
@@ -138,6 +140,7 @@ void ContainerDriver::start(const Activation &activation, Done done)
     m_activation = activation;
     m_isCreated = false;
     m_tries.clear();
+    m_takenOver.clear();
     m_byHandUntil = {};
     m_trouble.clear();
     m_output.clear();
@@ -173,9 +176,15 @@ void ContainerDriver::list(const Docker::Listed &then)
 
 void ContainerDriver::prepare()
 {
-    list([this](const Result<Containers> &found) {
+    const Instant since = m_startUntil - config().timeouts.start;
+    if (!m_lock.take()
+        && clusterNow() < since + std::min(kMadeWithin, config().timeouts.start / 2)) {
+        QTimer::singleShot(kAskServiceAfter, this, m_asked.whileOn([this] { prepare(); }));
+        return;
+    }
+    list([this, since](const Result<Containers> &found) {
         if (!found) {
-            if (clusterNow() < m_startUntil - config().timeouts.start + kEngineWithin)
+            if (clusterNow() < since + kEngineWithin)
                 QTimer::singleShot(kAskAgainAfter, this, m_asked.whileOn([this] { prepare(); }));
             else
                 finish(Outcome::failed(
@@ -191,8 +200,9 @@ void ContainerDriver::prepare()
             return;
         }
         const bool isProject = own().isProject();
-        const bool isAnyLacking
-            = isProject && (found->isEmpty() || isProjectNewer(own().folder, *found));
+        m_takenOver += idsOf(runningOf(*found));
+        const bool isAnyLacking = isProject && m_takenOver.isEmpty()
+            && (found->isEmpty() || isProjectNewer(own().folder, *found));
         if (isAnyLacking && !std::exchange(m_isCreated, true)) {
             create();
             return;
@@ -208,6 +218,7 @@ void ContainerDriver::prepare()
         }
         takePoliciesOff(m_containers, [this] {
             m_step = Step::Announcing;
+            m_lock.release();
             const bool isPlanned = std::exchange(m_planned, {}) == idsOf(m_containers);
             // One that is tried by hand has no guard.
             if (!isPlanned && isSignalConnected(QMetaMethod::fromSignal(&Driver::runningChanged)))
@@ -220,13 +231,19 @@ void ContainerDriver::prepare()
 
 void ContainerDriver::create()
 {
-    m_docker.create(config().timeouts.start, m_asked.whileOn([this](const Result<void> &made) {
+    const Duration within = config().timeouts.start;
+    const auto rejoin = m_asked.whileOn([this, within](const Result<void> &made) {
         if (made)
-            prepare();
+            m_docker.rejoin(
+                servicesOf(m_containers), within, m_asked.whileOn([this] { prepare(); }));
         else
             finish(Outcome::failed(
                 u"start: Compose refuses %1"_s.arg(own().folder), made.error().text()));
-    }));
+    });
+    if (own().isProject())
+        m_docker.create(Docker::Images::Fetched, within, rejoin);
+    else
+        rejoin(Result<void>());
 }
 
 void ContainerDriver::takePoliciesOff(
@@ -276,10 +293,15 @@ void ContainerDriver::startOthers(const Result<void> &started, const Containers 
 {
     Containers left = servicesOf(found);
     left.removeIf([this](const Container &one) {
-        return one.isRunning() || !one.isDeclared || one.startedAt >= m_startedAt;
+        return one.isRunning() || !one.isDeclared || hasBeenStarted(one);
     });
     Containers others = left;
     others.removeIf([this](const Container &one) { return !m_policies.isRestarted(one); });
+    // Where all belong to profiles, those that are there are meant.
+    if (others.isEmpty() && std::none_of(found.begin(), found.end(), [this](const Container &one) {
+            return hasBeenStarted(one);
+        }))
+        others = left;
     if (!own().isProject() || others.isEmpty()) {
         onStarted(started, found);
         return;
@@ -303,7 +325,7 @@ void ContainerDriver::onStarted(const Result<void> &started, const Containers &f
         onLooked(found);
         if (m_step == Step::Probing)
             probe();
-    } else if (own().isProject() && !std::exchange(m_isCreated, true)) {
+    } else if (!std::exchange(m_isCreated, true)) {
         m_step = Step::Preparing;
         create(); // Somebody may have cleaned away its network.
     } else {
@@ -459,6 +481,10 @@ void ContainerDriver::onPulse()
             finish(Outcome::ok());
         return;
     }
+    if (isPaused())
+        m_lock.take();
+    else if (m_step != Step::Preparing)
+        m_lock.release();
     const bool wasPaused = std::exchange(m_wasPaused, isPaused());
     const bool hasEnded = std::any_of(m_containers.begin(), m_containers.end(),
         [this](const Container &one) { return one.isRunning() && !m_processes.isLeft(one.id); });

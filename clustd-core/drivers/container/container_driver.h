@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/checks/service_probe.h"
+#include "drivers/container/compose_project.h"
 #include "drivers/container/container_processes.h"
 #include "drivers/container/container_settings.h"
 #include "drivers/container/docker.h"
@@ -80,6 +81,10 @@ private:
     void create();
     void takePoliciesOff(const Containers &containers, const std::function<void()> &then);
     void startAll();
+    [[nodiscard]] bool hasBeenStarted(const Container &one) const
+    {
+        return one.startedAt >= m_startedAt || m_takenOver.contains(one.id);
+    }
     void startOthers(const Result<void> &started, const Containers &found);
     void onStarted(const Result<void> &started, const Containers &found);
     void probe();
@@ -114,6 +119,7 @@ private:
     Docker m_docker;
     DockerEvents m_events;
     RestartPolicies m_policies;
+    ProjectLock m_lock; ///< Before a start, and in a pause: no examination makes containers then
     ContainerProcesses m_processes;
     Containers m_containers; ///< As Docker described them last
     mutable QStringList m_planned; ///< Ids that the guard was told when the role came
@@ -124,6 +130,7 @@ private:
     Activation m_activation;
     bool m_isStartUnderWay = false; ///< Docker may still start what it was told to
     QDateTime m_startedAt; ///< What was started before that is not ours: of another profile, say
+    QStringList m_takenOver; ///< Ids of those that ran by then, and are ours all the same
     Instant m_startUntil{}; ///< So long containers may wait for each other by failing
     bool m_isCreated = false; ///< What the project lacked, by this start
     QString m_trouble; ///< Of the last check

@@ -1,15 +1,22 @@
 #include "drivers/container/container_examination.h"
 
+#include "drivers/container/compose_project.h"
 #include "drivers/container/docker.h"
+#include "drivers/container/restart_policies.h"
 #include "drivers/processes/program_fault.h"
 #include "drivers/processes/tool_run.h"
+#include "util/clock.h"
 
 #include <QDir>
 #include <QEventLoop>
 #include <QFileInfo>
-#include <QRegularExpression>
+#include <QStandardPaths>
 
+#include <algorithm>
+#include <cerrno>
 #include <utility>
+
+#include <unistd.h>
 
 namespace clustd::drivers {
 
@@ -18,119 +25,369 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kExaminedWithin = 5s;
+constexpr Duration kAnswerWithin = 5s;
+constexpr Duration kProjectWithin = 20s;
 
-Result<QStringList> answerOf(ChildSpec command)
+/// Waits until @p ask has called what it is given, from the event loop.
+template <typename Answer, typename Ask> Answer awaited(const Ask &ask)
 {
-    Result<QStringList> answer;
+    Answer answer;
     QEventLoop loop;
-    ToolRun tool;
-    const QString name = command.argv.first();
-    tool.start(std::move(command), name, kExaminedWithin, [&](const Result<QStringList> &lines) {
-        answer = lines;
+    ask([&](const Answer &given) {
+        answer = given;
         loop.quit();
     });
     loop.exec();
     return answer;
 }
 
-std::optional<Finding> faultOfEngine(const QString &name)
+Result<QStringList> answerOf(const ChildSpec &command, Duration within = kAnswerWithin)
 {
-    const auto fault = [&name](const QString &what, const QString &remedy,
-                           const Result<QStringList> &answer = {}) {
-        return Finding{.subject = u"driver"_s,
-            .health = Health::Fault,
-            .what = name + u": "_s + what,
-            .remedy = remedy,
-            .output = answer ? QString() : answer.error().text()};
-    };
-    const Result<QStringList> version = answerOf(dockerCommand({u"--version"_s}));
-    if (!version)
-        return fault(u"Docker is not installed"_s,
-            u"install it, such as with apt-get install docker.io"_s, version);
-    if (version->join(u' ').contains(u"podman"_s, Qt::CaseInsensitive))
-        return fault(u"'docker' is Podman here"_s,
-            u"use 'type: systemd' with a Quadlet unit, see docs/drivers/podman.md"_s);
-    const Result<QStringList> options
-        = answerOf(dockerCommand({u"info"_s, u"--format"_s, u"{{.SecurityOptions}}"_s}));
-    if (!options) {
-        Finding silent
-            = fault(u"Docker does not respond"_s, u"run 'systemctl start docker'"_s, options);
+    ToolRun tool;
+    return awaited<Result<QStringList>>(
+        [&](const auto &then) { tool.start(command, u"docker"_s, within, then); });
+}
+
+bool isInstalled(const QString &program)
+{
+    return !QStandardPaths::findExecutable(program).isEmpty();
+}
+
+/// As far as clustd can tell: its unit has temporary folders of its own, and may not look
+/// everywhere.
+bool isMissing(const QString &path)
+{
+    return !path.startsWith("/var/tmp/"_L1)
+        && !(path.startsWith("/tmp/"_L1) && qEnvironmentVariableIsSet("INVOCATION_ID"))
+        && ::access(QFile::encodeName(path).constData(), F_OK) != 0 && errno == ENOENT;
+}
+
+/// One look at one driver. Each step adds what it finds, and says whether the next one can follow.
+class Examination
+{
+public:
+    Examination(const DriverConfig &driver, const ProcessScope &scope)
+        : m_name(driver.name)
+        , m_own(driver.own.as<ContainerSettings>())
+        , m_docker(m_own)
+        , m_policies(scope, driver.name)
+        , m_lock(m_own)
+    {
+    }
+
+    QList<Finding> run()
+    {
+        if (!hasEngine() || (m_own.isProject() && !hasFolder()) || !list()
+            || !(m_own.isProject() ? readProject() : hasContainer()))
+            return m_found;
+        // What runs has all it needs, its ports among that, and is not to be disturbed.
+        if (runningOf(m_containers).isEmpty() && (!m_own.isProject() || complete()))
+            examineNeeds();
+        if (std::none_of(m_found.cbegin(), m_found.cend(),
+                [](const Finding &one) { return one.health == Health::Fault; }))
+            m_found.prepend({u"driver"_s, Health::Ok, m_name + u": Docker can start it"_s, {}});
+        return m_found;
+    }
+
+private:
+    Finding &fault(const QString &what, const QString &remedy)
+    {
+        m_found += Finding{u"driver"_s, Health::Fault, m_name + u": "_s + what, remedy};
+        return m_found.last();
+    }
+
+    bool noteSilence(const Error &error)
+    {
+        Finding &silent = fault(u"Docker does not respond"_s, u"run 'systemctl start docker'"_s);
         silent.isSilence = true;
-        return silent;
+        silent.output = error.text();
+        return false;
     }
-    if (options->join(u' ').contains(u"name=rootless"_s))
-        return fault(u"Docker runs as an ordinary user here"_s,
-            u"clustd needs the system's (docker.service)"_s);
-    return std::nullopt;
-}
 
-std::optional<Finding> faultOfProject(const QString &name, const QString &folder)
-{
-    const auto fault = [&name](const QString &what, const QString &remedy) {
-        return Finding{.subject = u"driver"_s,
-            .health = Health::Fault,
-            .what = name + u": "_s + what,
-            .remedy = remedy,
-            .isOfFile = true};
-    };
-    const QFileInfo there(folder);
-    if (!there.isDir() || !there.isReadable())
-        return fault(u"clustd cannot read the folder %1"_s.arg(folder),
-            u"copy it to this machine; if it is there, add container.conf to clustd's unit (docs/"
-            u"drivers/container.md)"_s);
-    const Result<QStringList> config = answerOf(composeCommand(folder, {u"config"_s}));
-    if (!config) {
-        // It repeats what it cannot read, such as a password with a $ in it.
-        Finding refused = fault(
-            u"Compose refuses %1"_s.arg(folder), u"see what 'docker compose config' says there"_s);
-        refused.output = config.error().text();
-        return refused;
+    /// What Compose says stays out of the fault: it repeats what it cannot read, such as a password
+    /// with a $ in it.
+    bool noteRefusal(const QString &what, const QString &command, const Error &error, Instant since)
+    {
+        Finding &refused = fault(what, u"see what 'docker compose %1' says there"_s.arg(command));
+        refused.output = error.text();
+        refused.isOfFile = true;
+        refused.isSilence = clusterNow() - since >= kProjectWithin;
+        return false;
     }
-    // What Compose prints has one form: two spaces before a service, four before its keys.
-    static const QRegularExpression form(u"^    image: [\"']?(.+?)[\"']?$"_s);
-    for (const QString &line : *config) {
-        const QRegularExpressionMatch match = form.match(line);
-        if (!match.hasMatch())
-            continue;
-        const QString image = match.captured(1);
-        if (!answerOf(dockerCommand({u"image"_s, u"inspect"_s, u"--format"_s, u"there"_s, image})))
-            return fault(u"image %1 is missing"_s.arg(image),
-                u"run 'docker compose pull' in %1, or bring it with 'docker save'"_s.arg(folder));
-    }
-    return std::nullopt;
-}
 
-std::optional<Finding> faultOfContainer(const QString &name, const QString &container)
-{
-    const Result<QStringList> found = answerOf(dockerCommand({u"container"_s, u"inspect"_s,
-        u"--format"_s, u"removed={{.HostConfig.AutoRemove}}"_s, container}));
-    if (found && !found->contains(u"removed=true"_s))
-        return std::nullopt;
-    return Finding{u"driver"_s, Health::Fault,
-        u"%1: there is no container %2 that can be started again"_s.arg(name, container),
-        u"make it with 'docker create --name %1 ...', without --rm"_s.arg(container)};
-}
+    bool hasEngine()
+    {
+        if (!isInstalled(u"docker"_s)) {
+            fault(u"Docker is not installed"_s,
+                u"install it, such as with apt-get install docker.io"_s);
+            return false;
+        }
+        const Result<QStringList> said
+            = answerOf(dockerScript(u"docker --version; docker info --format '{{.SecurityOptions}} "
+                                    u"{{.Swarm.LocalNodeState}}' "
+                                    u"|| true"_s,
+                {}));
+        if (!said)
+            return noteSilence(said.error());
+        // Some releases of `docker info` succeed without an engine: list() finds that out.
+        const QString text = said->join(u'\n');
+        m_isInSwarm = text.contains(u"] active"_s);
+        if (text.contains(u"podman"_s, Qt::CaseInsensitive))
+            fault(u"'docker' is Podman here"_s,
+                u"use 'type: systemd' with a Quadlet unit, see docs/drivers/container.md"_s);
+        else if (text.contains(u"name=rootless"_s))
+            fault(u"Docker runs as an ordinary user here"_s,
+                u"clustd needs the system's (docker.service)"_s);
+        return m_found.isEmpty();
+    }
+
+    bool hasFolder()
+    {
+        const QFileInfo there(m_own.folder);
+        if (!hasComposePlugin() && !isInstalled(u"docker-compose"_s))
+            fault(u"Compose is not installed for the user of clustd"_s,
+                u"install it, such as with apt-get install docker-compose"_s);
+        else if (!there.isDir() || !there.isReadable())
+            fault(u"clustd cannot read the folder %1"_s.arg(m_own.folder),
+                u"copy it to this machine; if it is there, add container.conf to clustd's unit "
+                u"(docs/drivers/container.md)"_s)
+                .isOfFile
+                = true;
+        return m_found.isEmpty();
+    }
+
+    bool list()
+    {
+        const auto found
+            = awaited<Result<Containers>>([this](const auto &then) { m_docker.list({}, then); });
+        if (!found)
+            return noteSilence(found.error());
+        m_containers = servicesOf(*found);
+        return true;
+    }
+
+    bool hasContainer()
+    {
+        if (m_containers.isEmpty() || m_containers.constFirst().isRemovedAtEnd)
+            fault(u"there is no container %1 that can be started again"_s.arg(m_own.container),
+                u"make it with 'docker create --name %1 ...', without --rm"_s.arg(m_own.container));
+        return m_found.isEmpty();
+    }
+
+    bool readProject()
+    {
+        const Instant since = clusterNow();
+        const Result<QStringList> config
+            = answerOf(m_docker.compose({u"config"_s}), kProjectWithin);
+        if (!config)
+            return noteRefusal(
+                u"Compose refuses %1"_s.arg(m_own.folder), u"config"_s, config.error(), since);
+        m_project = ComposeProject::read(*config);
+        // Compose 1 prints those of all profiles.
+        m_hasProfiles = !hasComposePlugin()
+            && m_project.services.removeIf([](const auto &one) { return one.hasProfiles; }) > 0;
+        return true;
+    }
+
+    [[nodiscard]] bool isMade(const ComposeProject::Service &service) const
+    {
+        return std::any_of(m_containers.begin(), m_containers.end(),
+            [&service](const Container &one) { return one.service == service.name; });
+    }
+
+    /// Makes the containers that the project lacks.
+    bool complete()
+    {
+        const QList<ComposeProject::Service> &services = m_project.services;
+        if (!m_containers.isEmpty()
+            && std::all_of(
+                services.begin(), services.end(), [this](const auto &one) { return isMade(one); }))
+            return true;
+        if (!hasImages())
+            return false;
+        const bool mayMake = !m_project.mayShareVolumes && m_lock.take();
+        const Instant since = clusterNow();
+        Result<void> made;
+        if (mayMake)
+            made = awaited<Result<void>>([this](const auto &then) {
+                m_docker.create(Docker::Images::AsTheyAre, kProjectWithin, then);
+            });
+        if ((!mayMake || !made) && !(areImagesBuilt() && hasExternals()))
+            return false;
+        if (!made)
+            return noteRefusal(u"Compose cannot make the containers of %1"_s.arg(m_own.folder),
+                u"up --no-start"_s, made.error(), since);
+        if (mayMake && !list())
+            return false;
+        if (m_containers.isEmpty() && services.isEmpty() && (mayMake || !m_hasProfiles))
+            fault(u"the project in %1 has no service"_s.arg(m_own.folder),
+                u"if they belong to profiles, name those in its .env: COMPOSE_PROFILES=..."_s);
+        return m_found.isEmpty();
+    }
+
+    [[nodiscard]] static bool isThere(const QString &kind, const QString &name)
+    {
+        return answerOf(dockerCommand({kind, u"inspect"_s, u"--format"_s, u"there"_s, name}))
+            .has_value();
+    }
+
+    [[nodiscard]] QString howToGetImages() const
+    {
+        return u"run 'docker compose up --no-start' in %1, or bring it with 'docker save'"_s.arg(
+            m_own.folder);
+    }
+
+    /// Compose 1 cannot be told to fetch none.
+    bool hasImages()
+    {
+        for (const ComposeProject::Service &one : std::as_const(m_project.services)) {
+            if (!one.image.isEmpty() && !isThere(u"image"_s, one.image)) {
+                fault(u"image %1 is missing"_s.arg(one.image), howToGetImages());
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /// Compose calls them project_service or project-service.
+    bool areImagesBuilt()
+    {
+        for (const ComposeProject::Service &one : std::as_const(m_project.services)) {
+            if (!one.isBuilt || !one.image.isEmpty() || isMade(one))
+                continue;
+            const Result<QStringList> ids = answerOf(
+                dockerCommand({u"images"_s, u"-q"_s, u"*[_\\-]"_s + one.name.toLower()}));
+            if (ids && ids->isEmpty()) {
+                fault(u"the image of %1 has not been built"_s.arg(one.name), howToGetImages());
+                return false;
+            }
+        }
+        return true;
+    }
+
+    bool hasExternals()
+    {
+        for (const ComposeProject::External &one : std::as_const(m_project.externals)) {
+            if (!isThere(one.kind, one.name))
+                noteMissing(one.kind, one.name);
+        }
+        return m_found.isEmpty();
+    }
+
+    void noteMissing(const QString &kind, const QString &name)
+    {
+        // A machine of a swarm hears of a network when it needs it.
+        fault(u"%1 %2 is missing"_s.arg(kind, name),
+            u"make it as on the other machines: 'docker %1 create %2 ...'"_s.arg(kind, name))
+            .isGuess
+            = m_isInSwarm && kind == u"network";
+    }
+
+    /// Those that a start is about: see ContainerDriver::startOthers().
+    [[nodiscard]] Containers toBeStarted() const
+    {
+        Containers declared = m_containers;
+        declared.removeIf([](const Container &one) { return !one.isDeclared; });
+        Containers meant = declared;
+        meant.removeIf([this](const Container &one) {
+            return !m_policies.isRestarted(one)
+                && std::none_of(m_project.services.begin(), m_project.services.end(),
+                    [&one](const auto &service) { return service.name == one.service; });
+        });
+        return meant.isEmpty() ? declared : meant;
+    }
+
+    void examineNeeds()
+    {
+        const Containers containers = toBeStarted();
+        const auto describe = [&] {
+            return awaited<Result<QList<ContainerNeeds>>>(
+                [&](const auto &then) { m_docker.describe(containers, kAnswerWithin, then); });
+        };
+        Result<QList<ContainerNeeds>> all = describe();
+        const bool isAnyLost = all
+            && std::any_of(all->cbegin(), all->cend(),
+                [](const ContainerNeeds &one) { return !one.lostNetworks.isEmpty(); });
+        const bool isMended = isAnyLost && m_lock.take();
+        if (isMended) {
+            QEventLoop loop;
+            m_docker.rejoin(containers, kProjectWithin, [&loop] { loop.quit(); });
+            loop.exec();
+            all = describe();
+        }
+        if (!all) {
+            noteSilence(all.error());
+            return;
+        }
+        for (const ContainerNeeds &one : std::as_const(*all)) {
+            for (const ContainerNeeds::LostNetwork &network : one.lostNetworks) {
+                if (isMended && !network.isBack)
+                    noteMissing(u"network"_s, network.name);
+            }
+            examineNeeds(one);
+        }
+    }
+
+    void examineNeeds(const ContainerNeeds &needs)
+    {
+        for (const ContainerNeeds::Port &port : needs.ports) {
+            if (port.isInUse())
+                fault(u"port %1/%2 is already in use"_s.arg(port.number).arg(port.protocol),
+                    u"stop what 'ss -lp --%1 sport = %2' shows"_s.arg(port.protocol)
+                        .arg(port.number))
+                    .isInUse
+                    = true;
+        }
+        for (const QString &file : needs.files) {
+            if (isMissing(file))
+                fault(u"%1 is missing"_s.arg(file), u"a container has it as a device or mount"_s)
+                    .isOfFile
+                    = true;
+        }
+        for (const QString &folder : needs.folders) {
+            if (isMissing(folder))
+                fault(u"%1 is missing, so Docker will mount an empty folder"_s.arg(folder),
+                    u"copy it to this machine"_s)
+                    .health
+                    = Health::Warning;
+        }
+        if (needs.needsNvidia && !isInstalled(u"nvidia-container-runtime-hook"_s)
+            && !isInstalled(u"nvidia-cdi-hook"_s))
+            fault(u"Docker cannot give a container a GPU here"_s,
+                u"install nvidia-container-toolkit"_s);
+    }
+
+    const QString m_name;
+    const ContainerSettings m_own;
+    Docker m_docker;
+    const RestartPolicies m_policies;
+    ProjectLock m_lock;
+    bool m_isInSwarm = false;
+    ComposeProject m_project; ///< Without services that are not known to be started
+    bool m_hasProfiles = false; ///< Some were left out, whose profile may be on
+    Containers m_containers;
+    QList<Finding> m_found;
+};
 
 } // namespace
 
-QList<Finding> examineContainers(const DriverConfig &driver)
+QList<Finding> examineContainers(const DriverConfig &driver, const ProcessScope &scope)
 {
+    QList<Finding> found;
+    // Several containers may lack the same.
+    for (const Finding &one : Examination(driver, scope).run()) {
+        if (std::none_of(found.cbegin(), found.cend(),
+                [&one](const Finding &other) { return other.what == one.what; }))
+            found += one;
+    }
     const auto &own = driver.own.as<ContainerSettings>();
-    std::optional<Finding> fault = faultOfEngine(driver.name);
-    if (!fault)
-        fault = own.isProject() ? faultOfProject(driver.name, own.folder)
-                                : faultOfContainer(driver.name, own.container);
-    if (fault)
-        return {*fault};
     QStringList files;
     const QDir folder(own.folder);
     for (const QString &name : own.isProject()
             ? folder.entryList({u"*compose*.y*ml"_s, u".env"_s}, QDir::Files | QDir::Hidden)
             : QStringList())
         files += folder.filePath(name);
-    return QList<Finding>{{u"driver"_s, Health::Ok, driver.name + u": Docker can start it"_s, {}}}
-    + changeableByOthers(u"driver"_s, driver.name, files);
+    return found + changeableByOthers(u"driver"_s, driver.name, files);
 }
 
 } // namespace clustd::drivers

@@ -2,13 +2,16 @@
 
 #include "drivers/contract/driver_config.h"
 #include "drivers/contract/finding.h"
+#include "drivers/contract/process_scope.h"
 
 #include <QList>
 
 namespace clustd::drivers {
 
-/// Whether Docker answers, and whether it could start the containers of @p driver without fetching
-/// anything. Waits for the answers: with Compose 1 a second.
-[[nodiscard]] QList<Finding> examineContainers(const DriverConfig &driver);
+/// Whether Docker could start the containers of @p driver now, without fetching or building
+/// anything. Containers and networks that are missing are made: only that shows whether they can
+/// be. Waits for the answers: with Compose 1 some seconds.
+[[nodiscard]] QList<Finding> examineContainers(
+    const DriverConfig &driver, const ProcessScope &scope);
 
 } // namespace clustd::drivers

@@ -89,9 +89,9 @@ public:
     }
 
     [[nodiscard]] QList<Finding> examine(
-        const DriverConfig &driver, const ProcessScope & /*scope*/) const override
+        const DriverConfig &driver, const ProcessScope &scope) const override
     {
-        return examineContainers(driver);
+        return examineContainers(driver, scope);
     }
 
     [[nodiscard]] std::unique_ptr<Driver> make(

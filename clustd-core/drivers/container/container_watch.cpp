@@ -69,7 +69,7 @@ Containers ContainerDriver::endedOnes() const
 {
     Containers ended = servicesOf(m_containers);
     ended.removeIf([this](const Container &one) {
-        return one.isRunning() || one.startedAt < m_startedAt || m_restarting.contains(one.id);
+        return one.isRunning() || !hasBeenStarted(one) || m_restarting.contains(one.id);
     });
     return ended;
 }

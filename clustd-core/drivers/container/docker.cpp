@@ -1,18 +1,13 @@
 #include "drivers/container/docker.h"
 
-#include "drivers/processes/command_environment.h"
 #include "drivers/processes/tool_run.h"
 
 #include <QDir>
 #include <QFileInfo>
 #include <QHash>
-#include <QStandardPaths>
+#include <QRegularExpression>
 
 #include <algorithm>
-#include <array>
-
-#include <pwd.h>
-#include <unistd.h>
 
 namespace clustd::drivers {
 
@@ -38,9 +33,10 @@ const QString kFormat
         u"{{index .Config.Labels \"com.docker.compose.service\"}}"_s,
         u"{{index .Config.Labels \"com.docker.compose.project.config_files\"}}"_s,
         u"{{with .Config.StopTimeout}}{{.}}{{end}}"_s, u"{{.Config.StopSignal}}"_s,
-        u"{{with .HostConfig}}{{.NetworkMode}} {{.IpcMode}} {{.PidMode}}{{end}}"_s}
+        u"{{with .HostConfig}}{{.NetworkMode}} {{.IpcMode}} {{.PidMode}}{{end}}"_s,
+        u"{{index .Config.Labels \"com.docker.compose.project.environment_file\"}}"_s}
           .join(u'\t');
-constexpr qsizetype kFields = 18;
+constexpr qsizetype kFields = 19;
 
 /// Of a text as `%q` writes it.
 QString lastLine(QString quoted)
@@ -86,6 +82,7 @@ Container readContainer(const QStringList &fields)
     one.created = readTime(fields[10]);
     one.project = fields[11];
     one.folder = fields[12];
+    one.environmentFiles = fields[18];
     one.service = fields[13];
     one.files = fields[14];
     if (const int seconds = fields[15].toInt(); !fields[15].isEmpty() && seconds >= 0)
@@ -117,77 +114,41 @@ Containers readContainers(const QStringList &lines)
     return all;
 }
 
-/// systemd tells its services none, but plugins, passwords and `~` in the files depend on it.
-QString homeFolder()
+/// @param named as a label of @p one has them. Their folder may have been moved since.
+QStringList filesOf(const Container &one, const QString &named)
 {
-    if (const QString home = qEnvironmentVariable("HOME"); !home.isEmpty())
-        return home;
-    const passwd *user = ::getpwuid(::getuid());
-    return user ? QFile::decodeName(user->pw_dir) : u"/"_s;
+    QStringList files = named.split(u',', Qt::SkipEmptyParts);
+    for (QString &file : files) {
+        if (file.startsWith(one.folder + u'/'))
+            file.remove(0, one.folder.size() + 1);
+    }
+    return files;
 }
 
-/// How Compose is told the files of @p one once more, although their folder may have been moved.
+/// How Compose is told the files of @p one once more.
 QStringList sameFiles(const Container &one)
 {
     QStringList options{u"-p"_s, one.project};
-    const QStringList files = one.files.split(u',', Qt::SkipEmptyParts);
-    for (const QString &file : files)
-        options += {
-            u"-f"_s, file.startsWith(one.folder + u'/') ? file.mid(one.folder.size() + 1) : file};
+    for (const QString &file : filesOf(one, one.files))
+        options += {u"-f"_s, file};
+    for (const QString &file : filesOf(one, one.environmentFiles))
+        options += {u"--env-file"_s, file};
     return options;
 }
 
-bool hasComposePlugin()
+/// Whoever made @p one named files that Compose does not look for by itself, and they are still
+/// there.
+bool hasFurtherFiles(const Container &one, const QString &folder)
 {
-    const std::array places{u"/usr/local/lib/docker/cli-plugins"_s,
-        u"/usr/local/libexec/docker/cli-plugins"_s, u"/usr/lib/docker/cli-plugins"_s,
-        u"/usr/libexec/docker/cli-plugins"_s, homeFolder() + u"/.docker/cli-plugins"_s};
-    return std::any_of(places.begin(), places.end(), [](const QString &place) {
-        return QFileInfo(place + u"/docker-compose"_s).isExecutable();
-    });
-}
-
-ChildSpec commandOf(const QStringList &argv)
-{
-    ChildSpec spec;
-    spec.argv = argv;
-    const QByteArray host = qgetenv("DOCKER_HOST");
-    spec.environment = withEnvironment(inheritedEnvironment(),
-        {"DOCKER_HOST=" + (host.startsWith("unix:") ? host : "unix:///var/run/docker.sock"),
-            "HOME=" + QFile::encodeName(homeFolder())});
-    spec.folder = "/";
-    return spec;
+    static const QRegularExpression usual(
+        u"^(\\./)?((docker-)?compose(\\.override)?\\.ya?ml|\\.env)$"_s);
+    const QStringList files = filesOf(one, one.files) + filesOf(one, one.environmentFiles);
+    return isSameFolder(one.folder, folder) && files.filter(usual) != files
+        && std::all_of(files.begin(), files.end(),
+            [&folder](const QString &file) { return QDir(folder).exists(file); });
 }
 
 } // namespace
-
-ChildSpec dockerCommand(const QStringList &arguments)
-{
-    return commandOf(QStringList(u"docker"_s) + arguments);
-}
-
-ChildSpec composeCommand(const QString &folder, const QStringList &arguments)
-{
-    const QStringList compose = hasComposePlugin() ? QStringList{u"docker"_s, u"compose"_s}
-                                                   : QStringList{u"docker-compose"_s};
-    ChildSpec spec = commandOf(compose + arguments);
-    spec.folder = QFile::encodeName(folder);
-    return spec;
-}
-
-/// Its containers of every profile, but only of services that the files have: Compose 1 lists just
-/// these, and 2 has the options since 2.21.
-ChildSpec composeList(const QString &folder, const QStringList &options)
-{
-    ChildSpec spec = composeCommand(folder, options + QStringList{u"ps"_s, u"-aq"_s});
-    if (hasComposePlugin())
-        spec.argv = QStringList{u"/bin/sh"_s, u"-c"_s,
-                        u"docker compose \"$@\" --profile '*' ps -aq --orphans=false || "
-                        u"docker compose \"$@\" ps -aq"_s,
-                        u"sh"_s}
-            + options;
-    return spec;
-}
 
 Docker::Docker(const ContainerSettings &settings, QObject *parent)
     : QObject(parent)
@@ -210,9 +171,8 @@ void Docker::cancel()
 void Docker::run(
     ChildSpec spec, Duration within, const std::function<void(const Result<QStringList> &)> &then)
 {
-    const QString name = spec.argv.first();
     auto *tool = new ToolRun(this);
-    tool->start(std::move(spec), name, within,
+    tool->start(std::move(spec), u"docker"_s, within,
         [tool, then = m_calls.whileOn(then)](const Result<QStringList> &lines) {
             tool->deleteLater();
             then(lines);
@@ -249,11 +209,10 @@ bool Docker::isUndeclared(const Container &one) const
 void Docker::list(const QStringList &known, const Listed &then)
 {
     // One that is removed meanwhile is no fault, but an engine that does not answer is.
-    ChildSpec spec = dockerCommand({});
-    spec.argv = QStringList{u"/bin/sh"_s, u"-c"_s,
-        u"ids=$(docker ps -aq --no-trunc) || exit\n"
-        u"[ -z \"$ids\" ] || docker inspect --format \"$1\" $ids || docker ps -q"_s,
-        u"sh"_s, kFormat};
+    ChildSpec spec
+        = dockerScript(u"ids=$(docker ps -aq --no-trunc) || exit\n"
+                       u"[ -z \"$ids\" ] || docker inspect --format \"$1\" $ids || docker ps -q"_s,
+            {kFormat});
     run(std::move(spec), kDockerWithin, [this, known, then](const Result<QStringList> &lines) {
         if (!lines) {
             then(fail(lines.error()));
@@ -263,8 +222,13 @@ void Docker::list(const QStringList &known, const Listed &then)
         const auto answer = [this, known, then, all] {
             Containers ours = all;
             ours.removeIf([&](const Container &one) { return !isOurs(one, known); });
-            for (Container &one : ours)
+            m_options.clear();
+            for (Container &one : ours) {
                 one.isDeclared = !m_settings.isProject() || m_declared.contains(one.id);
+                if (m_declared.contains(one.id) && !one.isOneOff) // The newest counts.
+                    m_options
+                        = hasFurtherFiles(one, m_settings.folder) ? sameFiles(one) : QStringList();
+            }
             then(ours);
         };
         const bool isAnyNew = std::any_of(all.begin(), all.end(), [this](const Container &one) {
@@ -318,18 +282,16 @@ void Docker::askForFurther(const Containers &all, const std::function<void()> &t
         });
 }
 
-void Docker::create(Duration within, const Then &then)
+ChildSpec Docker::compose(const QStringList &arguments) const
 {
-    m_judged.clear(); // The project may have got another name.
-    order(composeCommand(m_settings.folder, {u"up"_s, u"--no-start"_s, u"--no-recreate"_s}), within,
-        then);
+    return composeCommand(m_settings.folder, m_options + arguments);
 }
 
 void Docker::start(const Containers &containers, Duration within, const Then &then)
 {
     // Compose knows who waits for whose health, and which services are meant: not those of other
     // profiles.
-    order(isForCompose(containers) ? composeCommand(m_settings.folder, {u"start"_s})
+    order(isForCompose(containers) ? compose({u"start"_s})
                                    : dockerCommand(QStringList(u"start"_s) + idsOf(containers)),
         within, then);
 }
@@ -345,7 +307,7 @@ void Docker::startAlso(const Containers &containers, Duration within, const Then
         else // Their files are not those that Compose finds by itself.
             order(dockerCommand(QStringList(u"start"_s) + idsOf(containers)), within, then);
     };
-    order(composeCommand(m_settings.folder, QStringList(u"start"_s) + services), within, startThem);
+    order(compose(QStringList(u"start"_s) + services), within, startThem);
 }
 
 void Docker::startAgain(const Container &container, Duration within, const Then &then)
@@ -365,7 +327,7 @@ void Docker::stop(const Containers &containers, Duration within, const Then &the
     };
     // In their order. What Compose passes over, or all where its file is broken, comes after that.
     if (isForCompose(containers))
-        order(composeCommand(m_settings.folder, {u"stop"_s}), within, stopAll);
+        order(compose({u"stop"_s}), within, stopAll);
     else
         stopAll({});
 }

@@ -1,9 +1,10 @@
 #pragma once
 
 #include "drivers/container/container.h"
+#include "drivers/container/container_needs.h"
 #include "drivers/container/container_settings.h"
+#include "drivers/container/docker_command.h"
 #include "drivers/contract/pending_action.h"
-#include "drivers/processes/child_process.h"
 #include "util/instant.h"
 #include "util/result.h"
 
@@ -14,12 +15,6 @@
 #include <functional>
 
 namespace clustd::drivers {
-
-/// How the commands of this machine's engine are run, never those of another one: what runs
-/// elsewhere could not be killed here.
-[[nodiscard]] ChildSpec dockerCommand(const QStringList &arguments);
-/// A command of Compose 2, or of 1 where there is no other.
-[[nodiscard]] ChildSpec composeCommand(const QString &folder, const QStringList &arguments);
 
 /// The containers of one driver, by the commands of Docker and Compose.
 ///
@@ -32,6 +27,11 @@ class Docker : public QObject
 public:
     using Then = std::function<void(const Result<void> &)>;
     using Listed = std::function<void(const Result<Containers> &)>;
+    using Described = std::function<void(const Result<QList<ContainerNeeds>> &)>;
+    enum class Images {
+        Fetched, ///< Or built, where they are missing
+        AsTheyAre
+    };
 
     explicit Docker(const ContainerSettings &settings, QObject *parent = nullptr);
 
@@ -40,7 +40,10 @@ public:
     /// whatever its name or that of its project is by now
     void list(const QStringList &known, const Listed &then);
     /// Makes those that a project lacks. Leaves the others as they are.
-    void create(Duration within, const Then &then);
+    void create(Images images, Duration within, const Then &then);
+    void describe(const Containers &containers, Duration within, const Described &then);
+    /// Gives those that do not run the networks back that were removed, as far as that can be done.
+    void rejoin(const Containers &containers, Duration within, const std::function<void()> &then);
     /// Starts those that do not run, in their order; of a project those that `docker compose start`
     /// would.
     void start(const Containers &containers, Duration within, const Then &then);
@@ -55,6 +58,9 @@ public:
     /// Docker starts none of them by itself any more.
     void takePolicyOff(const Containers &containers, const Then &then);
 
+    /// A command of Compose, with the files that the containers of the last list() were made of.
+    [[nodiscard]] ChildSpec compose(const QStringList &arguments) const;
+
     /// Drops all calls that are under way. What Docker has accepted it finishes all the same.
     void cancel();
 
@@ -66,6 +72,9 @@ private:
     void run(ChildSpec spec, Duration within,
         const std::function<void(const Result<QStringList> &)> &then);
     void order(ChildSpec spec, Duration within, const Then &then);
+    void tryEach(
+        const QList<ChildSpec> &commands, Duration within, const std::function<void()> &then);
+    [[nodiscard]] ChildSpec makingCommand(Images images, const QStringList &services) const;
     void askCompose(const Containers &all, const std::function<void()> &then);
     void askForFurther(const Containers &all, const std::function<void()> &then);
     [[nodiscard]] bool isForCompose(const Containers &containers) const;
@@ -76,6 +85,7 @@ private:
     QSet<QString> m_judged; ///< Ids of which Compose has said whether they are the project's
     QSet<QString> m_declared; ///< Those of the services that its files have
     QString m_project; ///< The name; empty: not known, or it has no container
+    QStringList m_options; ///< For compose(); empty: Compose finds the files by itself
     QTimer m_unsure;
     PendingAction m_calls; ///< Since the last cancel()
 };

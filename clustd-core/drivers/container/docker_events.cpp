@@ -1,6 +1,6 @@
 #include "drivers/container/docker_events.h"
 
-#include "drivers/container/docker.h"
+#include "drivers/container/docker_command.h"
 
 namespace clustd::drivers {
 

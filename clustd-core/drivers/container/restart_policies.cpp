@@ -29,7 +29,7 @@ void RestartPolicies::note(const Containers &containers)
 
 bool RestartPolicies::isRestarted(const Container &container) const
 {
-    const QString policy = m_policies.value(container.id, u"no"_s);
+    const QString policy = m_policies.value(container.id, container.restartPolicy);
     return policy == u"always" || policy == u"unless-stopped"
         || (policy == u"on-failure" && container.exitCode != 0);
 }

@@ -21,6 +21,8 @@ struct Finding
     bool isSilence = false;
     bool isForLastResort = false; ///< No matter where that resets the machine
     QString enabledUnit = {}; ///< The fault is that systemd starts this one at boot
+    /// The fault is that something has what it needs, perhaps a driver that stops before it starts.
+    bool isInUse = false;
     QString output = {}; ///< What a program printed; may hold a password, so only `doctor` shows it
 };
 

@@ -2,6 +2,7 @@
 // half-way.
 
 #include "drivers/chain/machine_examination.h"
+#include "drivers/container/compose_project.h"
 #include "drivers/processes/process_table.h"
 #include "unit/drivers/driver_by_hand.h"
 
@@ -10,6 +11,7 @@
 #include <QFile>
 #include <QProcess>
 #include <QSignalSpy>
+#include <QTcpServer>
 #include <QTest>
 
 #include <csignal>
@@ -65,6 +67,10 @@ class TestContainerDriver : public QObject
                      "{name: web, type: container, compose: " + path(u"folder"_s).toUtf8() + "}"),
             QString());
     }
+    [[nodiscard]] QString lacking() const
+    {
+        return lackingFor({m_hand->config}, m_hand->driver->scope()).what;
+    }
     void byHand(const QString &verb, const QString &name) const
     {
         QCOMPARE(QProcess::execute(path(u"docker"_s), {verb, name}), 0);
@@ -85,6 +91,7 @@ private Q_SLOTS:
         QVERIFY(QDir().mkpath(path(u"all"_s)));
         for (const QString &name : {u"docker"_s, u"docker-compose"_s})
             QVERIFY(QFile::copy(QStringLiteral(CLUSTD_FAKE_DOCKER), path(name)));
+        qputenv("DOCKER_HOST", "unix://" + path(u"socket"_s).toLocal8Bit());
         qputenv("PATH", m_hand->folder.path().toLocal8Bit() + ':' + m_path);
     }
 
@@ -161,6 +168,103 @@ private Q_SLOTS:
             = lackingFor(loaded.config->drivers, config::scopeOf(*loaded.config)).what;
         QVERIFY2(lacks.startsWith(u"web: Compose refuses"_s), qPrintable(lacks));
         QVERIFY2(!lacks.contains(u'$'), qPrintable(lacks));
+    }
+
+    void aWaitingMachineMakesWhatCanBeMade_data()
+    {
+        QTest::addColumn<QByteArray>("config");
+        QTest::addColumn<bool>("isMade");
+        QTest::addColumn<QString>("says");
+        const QByteArray app = "services:\n  app:\n    image: tiny\n";
+        QTest::newRow("all is there") << app << true << QString();
+        QTest::newRow("no image is fetched") << app + "  db:\n    image: 'big:1'\n"
+                                             << false << u"web: image big:1 is missing"_s;
+        QTest::newRow("that of another profile is not needed")
+            << app + "  db:\n    image: big\n    profiles:\n    - tools\n"
+            << true << QString();
+        QTest::newRow("the master's disk is not mounted")
+            << app + "volumes:\n  data:\n    driver_opts:\n      device: /dev/sdb\n"
+            << false << QString();
+        QTest::newRow("somebody else's volume")
+            << app + "volumes:\n  data:\n    external: true\n    name: shop\n"
+            << false << u"web: volume shop is missing"_s;
+    }
+
+    void aWaitingMachineMakesWhatCanBeMade()
+    {
+        QFETCH(QByteArray, config);
+        QFETCH(bool, isMade);
+        QFETCH(QString, says);
+        makeProject("web");
+        write(u"image-tiny"_s);
+        write(u"config"_s, config);
+        QCOMPARE(lacking().section(u';', 0, 0), says);
+        QCOMPARE(QFile::exists(path(u"all/web-app-1"_s)), isMade);
+        QVERIFY(!isRunning(u"web-app-1"_s));
+    }
+
+    void inAPauseNothingIsMade()
+    {
+        makeProject("web");
+        write(u"image-tiny"_s);
+        write(u"config"_s, "services:\n  app:\n    image: tiny\n");
+        QCOMPARE(m_hand->stop(), u"ok"_s);
+        m_hand->driver->setPaused(true);
+        QTRY_VERIFY(!ProjectLock(m_hand->config.own.as<ContainerSettings>()).take());
+        QCOMPARE(lacking(), QString());
+        QVERIFY(!QFile::exists(path(u"all/web-app-1"_s)));
+    }
+
+    void whatOnlyAStartWouldShowIsSaidBefore()
+    {
+        makeBot("no");
+        QTcpServer other;
+        QVERIFY(other.listen(QHostAddress::LocalHost));
+        const QByteArray port = QByteArray::number(other.serverPort());
+        const auto publishAt = [&](const QByteArray &address) {
+            write(u"all/bot/json"_s,
+                R"({"HostConfig": {"PortBindings": {"80/tcp": [{"HostIp": ")" + address
+                    + R"(", "HostPort": ")" + port + R"("}]}}})");
+        };
+        publishAt("");
+        QVERIFY(
+            lacking().startsWith(u"web: port %1/tcp is already in use"_s.arg(other.serverPort())));
+        // A driver that stops first may have it.
+        QCOMPARE(lackingFor({m_hand->config}, m_hand->driver->scope(), true).what, QString());
+        publishAt("127.0.0.2");
+        QCOMPARE(lacking(), QString());
+        write(
+            u"all/bot/json"_s, R"({"HostConfig": {"Devices": [{"PathOnHost": "/dev/no-such"}]}})");
+        QVERIFY(lacking().startsWith(u"web: /dev/no-such is missing"_s));
+        write(u"all/bot/json"_s, R"({"NetworkSettings": {"Networks": {"back": {}}}})");
+        QVERIFY(lacking().startsWith(u"web: network back is missing"_s));
+    }
+
+    void aNetworkThatWasMadeAnewIsJoinedAsBefore()
+    {
+        makeBot("no");
+        write(u"networks"_s, "network back 222\n");
+        write(u"all/bot/json"_s,
+            R"({"Id": "bot", "NetworkSettings": {"Networks": {"back": {"NetworkID": "111", )"
+            R"("Aliases": ["db"], "IPAMConfig": {"IPv4Address": "172.20.0.2"}}}}})");
+        QCOMPARE(lacking(), QString());
+        QVERIFY(read(u"calls"_s).contains("network connect --alias=db --ip=172.20.0.2 back bot"));
+    }
+
+    void whatRunsIsTakenOver()
+    {
+        makeProject("web");
+        for (const QString &name : {u"web-db-1"_s, u"web-app-1"_s}) {
+            create(name, "always", "web");
+            byHand(u"start"_s, name);
+        }
+        write(u"folder/compose.yml"_s); // Newer than they are
+        const pid_t before = pidOf(u"web-app-1"_s);
+        QCOMPARE(m_hand->start(), u"ok"_s);
+        QVERIFY(pidOf(u"web-app-1"_s) == before && isRunning(u"web-app-1"_s));
+        QVERIFY(!read(u"calls"_s).contains("compose up"));
+        ::kill(before, SIGKILL);
+        QTRY_VERIFY(pidOf(u"web-app-1"_s) != before && isRunning(u"web-app-1"_s));
     }
 
     void aServiceOfAnotherProfileIsLeftAlone()

@@ -1,0 +1,94 @@
+#include "drivers/container/compose_project.h"
+
+#include <QCryptographicHash>
+#include <QMap>
+#include <QRegularExpression>
+
+#include <algorithm>
+#include <cerrno>
+
+#include <sys/socket.h>
+#include <sys/un.h>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+using Keys = QMap<QString, QString>;
+
+/// The entries of one section, with their keys. What Compose prints has one form: two spaces before
+/// an entry, four before its keys.
+QMap<QString, Keys> entriesOf(const QString &section, const QStringList &lines)
+{
+    static const QRegularExpression form(u"^( *)[\"']?([\\w.-]+)[\"']?:(?: [\"']?(.*?)[\"']?)?$"_s);
+    QMap<QString, Keys> entries;
+    bool isInside = false;
+    QString entry;
+    for (const QString &line : lines) {
+        const QRegularExpressionMatch match = form.match(line);
+        if (!match.hasMatch())
+            continue;
+        const qsizetype indent = match.capturedLength(1);
+        const QString key = match.captured(2);
+        if (indent == 0) {
+            isInside = key == section;
+        } else if (isInside && indent == 2) {
+            entry = key;
+            entries.insert(entry, {});
+        } else if (isInside && indent == 4) {
+            entries[entry].insert(key, match.captured(3));
+        }
+    }
+    return entries;
+}
+
+} // namespace
+
+ComposeProject ComposeProject::read(const QStringList &lines)
+{
+    ComposeProject project;
+    const QMap<QString, Keys> services = entriesOf(u"services"_s, lines);
+    for (const auto &[name, keys] : services.asKeyValueRange()) {
+        project.services += Service{
+            name, keys.value(u"image"_s), keys.contains(u"build"_s), keys.contains(u"profiles"_s)};
+        project.mayShareVolumes |= keys.contains(u"volume_driver"_s);
+    }
+    for (const QString &kind : {u"network"_s, u"volume"_s}) {
+        const QMap<QString, Keys> entries = entriesOf(kind + u's', lines);
+        for (const auto &[name, keys] : entries.asKeyValueRange()) {
+            const bool isExternal = keys.value(u"external"_s, u"false"_s) != u"false";
+            if (isExternal)
+                project.externals += External{kind, keys.value(u"name"_s, name)};
+            project.mayShareVolumes |= kind == u"volume"
+                && (isExternal || keys.contains(u"driver_opts"_s)
+                    || keys.value(u"driver"_s, u"local"_s) != u"local");
+        }
+    }
+    return project;
+}
+
+ProjectLock::ProjectLock(const ContainerSettings &own)
+    : m_name("clustd-compose-"
+        + QCryptographicHash::hash(
+            (own.folder + own.container).toUtf8(), QCryptographicHash::Sha256)
+              .toHex())
+{
+}
+
+/// A socket without a file: the folder may be read-only, or that of other machines too.
+bool ProjectLock::take()
+{
+    if (m_socket.isOpen())
+        return true;
+    Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+    std::copy(m_name.cbegin(), m_name.cend(), &address.sun_path[1]);
+    if (::bind(socket.get(), reinterpret_cast<const sockaddr *>(&address), sizeof address) != 0)
+        return errno != EADDRINUSE;
+    m_socket = std::move(socket);
+    return true;
+}
+
+} // namespace clustd::drivers

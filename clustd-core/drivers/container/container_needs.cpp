@@ -1,0 +1,154 @@
+#include "drivers/container/container_needs.h"
+
+#include <QFile>
+#include <QHash>
+#include <QHostAddress>
+#include <QJsonArray>
+#include <QJsonDocument>
+#include <QJsonObject>
+#include <QtEndian>
+
+#include <algorithm>
+#include <array>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+/// As /proc/net/tcp writes one: words of four bytes, each in the machine's order.
+QHostAddress readAddress(const QByteArray &hex)
+{
+    std::array<quint32, 4> words{};
+    for (std::size_t i = 0; i < words.size(); ++i)
+        words[i] = hex.mid(8 * qsizetype(i), 8).toUInt(nullptr, 16);
+    return hex.size() == 8 ? QHostAddress(qFromBigEndian(words[0]))
+                           : QHostAddress(reinterpret_cast<const quint8 *>(words.data()));
+}
+
+bool isAny(const QHostAddress &address)
+{
+    return address.isNull() || address == QHostAddress::AnyIPv4 || address == QHostAddress::AnyIPv6;
+}
+
+QStringList optionsOf(const QJsonValue &endpoint)
+{
+    QStringList options;
+    const auto addEach = [&options](const QString &option, const QJsonArray &values) {
+        for (const auto &value : values) {
+            if (!value.toString().isEmpty())
+                options += option + value.toString();
+        }
+    };
+    const QJsonValue fixed = endpoint[u"IPAMConfig"];
+    addEach(u"--alias="_s, endpoint[u"Aliases"].toArray());
+    addEach(u"--link="_s, endpoint[u"Links"].toArray());
+    addEach(u"--ip="_s, {fixed[u"IPv4Address"]});
+    addEach(u"--ip6="_s, {fixed[u"IPv6Address"]});
+    addEach(u"--link-local-ip="_s, fixed[u"LinkLocalIPs"].toArray());
+    return options;
+}
+
+/// @param there ids by name
+QList<ContainerNeeds::LostNetwork> lostOf(
+    const QJsonObject &networks, const QHash<QString, QString> &there)
+{
+    QList<ContainerNeeds::LostNetwork> lost;
+    for (auto one = networks.begin(); one != networks.end(); ++one) {
+        const QString name = one.key();
+        const QJsonValue endpoint = one.value();
+        const QString id = endpoint[u"NetworkID"].toString(); // Empty until its first start
+        const bool isDockers = name == u"bridge" || name == u"host" || name == u"none";
+        const bool isThere = std::any_of(there.begin(), there.end(), [&](const QString &other) {
+            return other == id || (name.size() >= 12 && other.startsWith(name));
+        }) || (there.contains(name) && (id.isEmpty() || id == name));
+        if (!isDockers && !isThere)
+            lost += ContainerNeeds::LostNetwork{name, there.contains(name), optionsOf(endpoint)};
+    }
+    return lost;
+}
+
+QList<ContainerNeeds::Port> portsOf(const QJsonObject &bindings)
+{
+    QList<ContainerNeeds::Port> ports;
+    for (auto inner = bindings.begin(); inner != bindings.end(); ++inner) {
+        const QJsonArray outer = inner.value().toArray();
+        for (const QJsonValue one : outer) {
+            // Of a range, or of none, Docker takes a free one.
+            if (const quint16 number = one[u"HostPort"].toString().toUShort(); number > 0)
+                ports += ContainerNeeds::Port{
+                    inner.key().section(u'/', 1), one[u"HostIp"].toString(), number};
+        }
+    }
+    return ports;
+}
+
+void readFiles(const QJsonValue &host, ContainerNeeds &needs)
+{
+    const QJsonArray devices = host[u"Devices"].toArray();
+    for (const QJsonValue one : devices)
+        needs.files += one[u"PathOnHost"].toString();
+    const QJsonArray mounts = host[u"Mounts"].toArray();
+    for (const QJsonValue one : mounts) {
+        const bool isMade = one[u"BindOptions"][u"CreateMountpoint"].toBool();
+        if (one[u"Type"].toString() == u"bind")
+            (isMade ? needs.folders : needs.files) += one[u"Source"].toString();
+    }
+    const QJsonArray binds = host[u"Binds"].toArray();
+    for (const QJsonValue one : binds) {
+        if (one.toString().startsWith(u'/'))
+            needs.folders += one.toString().section(u':', 0, 0);
+    }
+    const QJsonArray requests = host[u"DeviceRequests"].toArray();
+    for (const QJsonValue one : requests)
+        needs.needsNvidia |= one[u"Driver"].toString() == u"nvidia";
+}
+
+} // namespace
+
+/// The kernel is asked, since to try the port could take it from a start, and needs privileges.
+bool ContainerNeeds::Port::isInUse() const
+{
+    const QByteArray listening = protocol == u"tcp" ? "0A" : "07";
+    const QHostAddress wanted(address);
+    for (const QString &table : {protocol, protocol + u'6'}) {
+        QFile file(u"/proc/net/"_s + table);
+        const QByteArrayList lines
+            = file.open(QIODevice::ReadOnly) ? file.readAll().split('\n') : QByteArrayList();
+        for (const QByteArray &line : lines) {
+            // "0: 0100007F:1F90 00000000:0000 0A ..."
+            const QByteArrayList fields = line.simplified().split(' ');
+            const QByteArrayList local = fields.value(1).split(':');
+            if (fields.value(3) != listening || local.value(1).toUShort(nullptr, 16) != number)
+                continue;
+            const QHostAddress held = readAddress(local.first());
+            if (isAny(wanted) || isAny(held) || wanted.isEqual(held))
+                return true;
+        }
+    }
+    return false;
+}
+
+QList<ContainerNeeds> ContainerNeeds::read(const QStringList &lines)
+{
+    QHash<QString, QString> networks;
+    QList<ContainerNeeds> all;
+    for (const QString &line : lines) {
+        if (line.startsWith("network "_L1))
+            networks.insert(line.section(u' ', 1, -2), line.section(u' ', -1));
+        const QJsonDocument one = QJsonDocument::fromJson(line.toUtf8());
+        if (!one.isObject())
+            continue;
+        ContainerNeeds needs;
+        needs.id = one[u"Id"].toString();
+        needs.service = one[u"Config"][u"Labels"][u"com.docker.compose.service"].toString();
+        needs.lostNetworks = lostOf(one[u"NetworkSettings"][u"Networks"].toObject(), networks);
+        needs.ports = portsOf(one[u"HostConfig"][u"PortBindings"].toObject());
+        readFiles(one[u"HostConfig"], needs);
+        all += needs;
+    }
+    return all;
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,98 @@
+#include "drivers/container/docker_command.h"
+
+#include "drivers/processes/command_environment.h"
+
+#include <QFileInfo>
+
+#include <algorithm>
+#include <array>
+
+#include <pwd.h>
+#include <unistd.h>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+/// systemd tells its services none, but plugins, passwords and `~` in the files depend on it.
+QString homeFolder()
+{
+    if (const QString home = qEnvironmentVariable("HOME"); !home.isEmpty())
+        return home;
+    const passwd *user = ::getpwuid(::getuid());
+    return user ? QFile::decodeName(user->pw_dir) : u"/"_s;
+}
+
+/// The engine is systemd's, and has run since the boot. Until then it may be meant to start with
+/// the first command.
+bool mayBeStopped(const QByteArray &host)
+{
+    return (host == "unix:///var/run/docker.sock" || host == "unix:///run/docker.sock")
+        && QFileInfo::exists(u"/run/systemd/system"_s) && QFileInfo::exists(u"/run/docker"_s);
+}
+
+ChildSpec commandOf(const QStringList &argv)
+{
+    const QByteArray told = qgetenv("DOCKER_HOST");
+    const QByteArray host = told.startsWith("unix:") ? told : "unix:///var/run/docker.sock";
+    ChildSpec spec;
+    if (mayBeStopped(host))
+        spec.argv = QStringList{u"/bin/sh"_s, u"-c"_s,
+            u"case $(timeout 1 systemctl is-active docker.socket docker.service 2>&-) in\n"
+            u"active?inactive | active?deactivating) echo docker.service was stopped; exit 1 ;;\n"
+            u"esac\n"
+            u"exec \"$@\""_s,
+            u"sh"_s};
+    spec.argv += argv;
+    spec.environment = withEnvironment(
+        inheritedEnvironment(), {"DOCKER_HOST=" + host, "HOME=" + QFile::encodeName(homeFolder())});
+    spec.folder = "/";
+    return spec;
+}
+
+} // namespace
+
+bool hasComposePlugin()
+{
+    const std::array places{u"/usr/local/lib/docker/cli-plugins"_s,
+        u"/usr/local/libexec/docker/cli-plugins"_s, u"/usr/lib/docker/cli-plugins"_s,
+        u"/usr/libexec/docker/cli-plugins"_s, homeFolder() + u"/.docker/cli-plugins"_s};
+    return std::any_of(places.begin(), places.end(), [](const QString &place) {
+        return QFileInfo(place + u"/docker-compose"_s).isExecutable();
+    });
+}
+
+ChildSpec dockerCommand(const QStringList &arguments)
+{
+    return commandOf(QStringList(u"docker"_s) + arguments);
+}
+
+ChildSpec dockerScript(const QString &script, const QStringList &arguments)
+{
+    return commandOf(QStringList{u"/bin/sh"_s, u"-c"_s, script, u"sh"_s} + arguments);
+}
+
+ChildSpec composeCommand(const QString &folder, const QStringList &arguments)
+{
+    const QStringList compose = hasComposePlugin() ? QStringList{u"docker"_s, u"compose"_s}
+                                                   : QStringList{u"docker-compose"_s};
+    ChildSpec spec = commandOf(compose + arguments);
+    spec.folder = QFile::encodeName(folder);
+    return spec;
+}
+
+/// Compose 1 lists just these, and 2 has the options since 2.21.
+ChildSpec composeList(const QString &folder, const QStringList &options)
+{
+    if (!hasComposePlugin())
+        return composeCommand(folder, options + QStringList{u"ps"_s, u"-aq"_s});
+    ChildSpec spec = dockerScript(u"docker compose \"$@\" --profile '*' ps -aq --orphans=false || "
+                                  u"docker compose \"$@\" ps -aq"_s,
+        options);
+    spec.folder = QFile::encodeName(folder);
+    return spec;
+}
+
+} // namespace clustd::drivers
