@@ -75,7 +75,7 @@ Result<QJsonObject> FileChange::check()
             u"remove cluster.id; to rename a machine, copy the file yourself"_s);
     if (fresh.drivers != former.drivers && fresh.cluster.role != election::MachineRole::Witness) {
         for (const Finding &one : examineDrivers(fresh)) {
-            if (one.health == Health::Fault && !one.isGuess && !one.isOfFile)
+            if (one.health == Health::Fault && !one.isGuess && !one.isOfFile && !one.isInUse)
                 return fail(ErrorCode::Refused, {}, one.what, one.remedy);
         }
     }
