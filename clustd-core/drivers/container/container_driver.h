@@ -53,6 +53,8 @@ public:
     void onPlanHeld() override;
 
 private:
+    static constexpr std::chrono::milliseconds kAskAgainAfter{200};
+
     enum class Step {
         Unknown, ///< Nobody has asked for anything yet, or what was asked for has failed
         Preparing, ///< Before its start
