@@ -132,7 +132,10 @@ void ElectionEngine::on(const ServiceStopped &event)
 {
     if (!m_mandate || m_mandate->token != event.token)
         return;
-    if (m_mandate->phase == Phase::Stopping)
+    if (m_mandate->phase == Phase::Stopping
+        && !callsSuccessor(m_mandate->handOver->reason, m_isPaused))
+        endMandate(std::nullopt, "stopped during a pause");
+    else if (m_mandate->phase == Phase::Stopping)
         endMandate(successor(m_mandate->handOver->to), "handed over");
     else if (m_mandate->phase == Phase::Fencing)
         endMandate(std::nullopt, "stopped by force");

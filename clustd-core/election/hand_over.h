@@ -14,6 +14,12 @@ namespace clustd::election {
 [[nodiscard]] std::string mandateRefusal(
     const HandOverAsked &asked, const Situation &here, const NodeId &self, bool isPaused);
 
+/// C4: to stop clustd is no order to move the role, so in a pause it calls no successor.
+[[nodiscard]] constexpr bool callsSuccessor(HandOverReason reason, bool isPaused)
+{
+    return !isPaused || reason != HandOverReason::Shutdown;
+}
+
 /// Why none of @p peers can take it over as @p asked; empty if one can.
 /// @param reach how long after its last word a machine counts as reachable
 [[nodiscard]] std::string successorRefusal(

@@ -216,8 +216,10 @@ void NaiveElection::on(const HandOverAsked &event)
     const std::string why = handOverRefusal(event);
     m_effects.answers.push_back({event.request, why.empty(), why,
         why.empty() && canOtherStand() ? std::optional(m_other->node.machine) : std::nullopt});
-    if (why.empty() && !event.isTrial)
-        stepDown(Phase::Stopping, toText(event.reason));
+    if (!why.empty() || event.isTrial)
+        return;
+    m_handOverReason = event.reason;
+    stepDown(Phase::Stopping, toText(event.reason));
 }
 
 void NaiveElection::on(const Received &event)

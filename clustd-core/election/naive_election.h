@@ -164,6 +164,7 @@ private:
     Term m_workedIn; ///< The highest token under which the service is known to have worked
     Phase m_phase = Phase::None;
     bool m_isStartOrdered = false;
+    HandOverReason m_handOverReason = HandOverReason::Switchover; ///< Of the last one
     bool m_isReassertDue = false;
     std::optional<OtherMachine> m_other;
     std::optional<NodeIncarnation> m_master; ///< As last told

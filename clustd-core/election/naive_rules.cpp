@@ -212,7 +212,7 @@ void NaiveElection::finish()
     Released released;
     released.incarnation = m_self.incarnation;
     released.upTo = durableTerm();
-    if (isHandedOver && canOtherStand())
+    if (isHandedOver && callsSuccessor(m_handOverReason, m_isPaused) && canOtherStand())
         released.successor = m_other->node.machine;
     notice(EventKind::Inactive, m_self.machine,
         "all drivers of token " + number(m_token) + " have stopped");

@@ -145,7 +145,9 @@ void RegisterElection::endMandate()
 {
     const Term token = m_mandate->token;
     const bool isHandedOver = m_mandate->phase == Phase::Stopping;
-    m_successor = isHandedOver ? successor(m_mandate->handOver->to) : std::nullopt;
+    m_successor = isHandedOver && callsSuccessor(m_mandate->handOver->reason, m_isPaused)
+        ? successor(m_mandate->handOver->to)
+        : std::nullopt;
     m_extraTurns = isHandedOver ? 0 : 1;
     m_mandate.reset();
     m_master.reset();

@@ -648,6 +648,18 @@ private Q_SLOTS:
         QCOMPARE(story.broken(), QByteArray());
     }
 
+    void underAPauseAStopHandsNothingOver()
+    {
+        Story story(3);
+        story.begin();
+        for (const std::size_t machine : {n1, n2, n3})
+            story.machine(machine).setPaused(true);
+        story.machine(n1).handOver(std::nullopt, election::HandOverReason::Shutdown);
+        story.runFor(5 * kWithin);
+        QVERIFY(!story.master());
+        QCOMPARE(story.broken(), QByteArray());
+    }
+
     /// S1 gives no vote to a machine whose set is older, and a set that a former master issued
     /// before it was lost is newer than that of the next master, who must outdo it (S2).
     void aSetOfAFormerMasterDoesNotBarARenewal()
