@@ -347,7 +347,7 @@ void ExecDriver::onServiceExecuted(const Activation &activation)
 
 void ExecDriver::probe(const Activation &activation)
 {
-    check(activation, [this](const Outcome &outcome) {
+    checkStart(activation, [this](const Outcome &outcome) {
         if (!m_isStarting)
             return;
         if (outcome.isOk) {

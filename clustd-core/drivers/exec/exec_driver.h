@@ -93,10 +93,19 @@ protected:
     [[nodiscard]] virtual std::chrono::milliseconds probeInterval() const;
     /// The start of a `run` program is over only once its check has succeeded.
     [[nodiscard]] virtual bool isProbed() const { return !own().check.isEmpty(); }
+    /// The check that tells whether `run` is up yet.
+    virtual void checkStart(const Activation &activation, Done done)
+    {
+        check(activation, std::move(done));
+    }
     /// A `run` program whose start has taken timeouts.start is given as long again.
     [[nodiscard]] virtual bool isGettingOn() { return false; }
     /// The process of `run`; 0: it does not run.
     [[nodiscard]] pid_t servicePid() const { return m_service ? m_service->sessionId() : 0; }
+    [[nodiscard]] QList<FoundProcess> processesLeft()
+    {
+        return m_processes.find(DriverProcesses::Reach::Descendants);
+    }
     /// How the last check exited; -1: it did not.
     [[nodiscard]] int checkCode() const { return m_checkCode; }
 
