@@ -1,3 +1,3 @@
-add_library(clustd_driver_pgbouncer STATIC pgbouncer_driver.cpp pgbouncer_type.cpp)
+add_library(clustd_driver_pgbouncer STATIC pgbouncer_driver.cpp pgbouncer_type.cpp pooler_config.cpp)
 target_link_libraries(clustd_driver_pgbouncer PUBLIC clustd_driver_checks PRIVATE clustd_driver_network)
 clustd_qt_target(clustd_driver_pgbouncer)

@@ -15,6 +15,7 @@ namespace {
 
 /// Longer than PgBouncer lets clients wait, unless told otherwise.
 constexpr Duration kCommandMost = 2min;
+constexpr std::chrono::milliseconds kReadSettingsEvery = 10s;
 
 /// Without a password.
 QString placeOf(const QString &connection)
@@ -30,10 +31,16 @@ QString placeOf(const QString &connection)
 
 PgbouncerDriver::PgbouncerDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : Driver(std::move(config), std::move(scope), parent)
+    , m_reading(this)
     , m_action(this)
 {
-    for (const QString &address : own().poolers)
-        m_poolers.push_back(std::make_unique<Pooler>(Pooler{address, {}, false, {}}));
+    const QStringList databases
+        = own().databases.isEmpty() ? QStringList{QString()} : own().databases;
+    for (const QString &address : own().poolers) {
+        for (const QString &database : databases)
+            m_poolers.push_back(std::make_unique<Pooler>(Pooler{address, database, {}, false, {}}));
+    }
+    connect(&m_reading, &QTimer::timeout, this, &PgbouncerDriver::readSettings);
 }
 
 /// The role does not wait for what its clients have begun.
@@ -48,17 +55,71 @@ void PgbouncerDriver::onLate()
     m_action.answer(Outcome::ok());
 }
 
-void PgbouncerDriver::tell(Pooler &pooler, const QString &command)
+ChildSpec PgbouncerDriver::psqlFor(const QString &address, const QString &command) const
 {
     ChildSpec spec;
     spec.argv = {own().psql, u"-XAtqw"_s, u"-d"_s,
-        pooler.address + u" dbname=pgbouncer connect_timeout=2"_s, u"-c"_s, command};
+        address + u" dbname=pgbouncer connect_timeout=2"_s, u"-c"_s, command};
     spec.environment = forPostgresql(inheritedEnvironment());
     if (own().account)
         spec.environment = withEnvironment(spec.environment, own().account->environment());
     spec.account = own().account;
     spec.folder = "/";
     spec.isPowerless = true;
+    return spec;
+}
+
+/// A pooler that is restarted or reloaded has its file's settings again.
+void PgbouncerDriver::readSettings()
+{
+    for (const QString &address : own().poolers) {
+        ToolRun &psql = *m_consoles[address].psql;
+        if (psql.isRunning())
+            continue;
+        psql.start(psqlFor(address, u"SHOW CONFIG"_s), u"psql"_s, kReadSettingsEvery,
+            [this, address](const Result<QStringList> &lines) {
+                if (lines)
+                    onSettingsRead(address, *lines);
+            });
+    }
+}
+
+void PgbouncerDriver::onSettingsRead(const QString &address, const QStringList &lines)
+{
+    Console &console = m_consoles[address];
+    console.config = PoolerConfig(lines, address);
+    if (console.config.retriesLate()) {
+        qCInfo(lcDrivers).noquote()
+            << u"%1: the pooler at %2 would refuse clients for 15 s after a crash of the server -> "
+               u"SET server_login_retry = 0.1"_s.arg(config().name, placeOf(address));
+        console.psql->start(psqlFor(address, u"SET server_login_retry = '0.1'"_s), u"psql"_s,
+            kReadSettingsEvery, [](const auto &) {});
+    }
+    QStringList texts;
+    for (const auto &[place, one] : m_consoles) {
+        if (const QStringList advice = one.config.advice(); !advice.isEmpty())
+            texts += u"the pooler at %1 %2"_s.arg(placeOf(place), advice.join(u"; it "_s));
+    }
+    tellAdvice(texts.join(u"; "_s));
+}
+
+void PgbouncerDriver::tellAdvice(const QString &what)
+{
+    if (std::exchange(m_adviceTold, what) != what)
+        Q_EMIT alarmed(u"pooler-settings"_s, what);
+}
+
+void PgbouncerDriver::endReading()
+{
+    m_reading.stop();
+    m_consoles.clear();
+    tellAdvice({});
+}
+
+void PgbouncerDriver::tell(Pooler &pooler, const QString &command)
+{
+    const ChildSpec spec = psqlFor(pooler.address,
+        pooler.database.isEmpty() ? command : u"%1 \"%2\""_s.arg(command, pooler.database));
     pooler.isHeld = true; // For all that is known
     pooler.psql = std::make_unique<ToolRun>(); // Whatever it was told before, this counts.
     const bool isRelease = command == u"RESUME"_s;
@@ -108,6 +169,8 @@ void PgbouncerDriver::start(const Activation & /*activation*/, Done done)
     m_isToRepeat = true;
     for (const auto &pooler : m_poolers)
         tell(*pooler, u"RESUME"_s);
+    m_reading.start(kReadSettingsEvery);
+    readSettings();
     m_action.begin(std::move(done));
     m_action.answerLater(Outcome::ok());
 }
@@ -117,13 +180,19 @@ void PgbouncerDriver::stop(const Activation &activation, Done done)
     m_action.begin(std::move(done));
     m_isCheck = false;
     if (!std::exchange(m_isActive, false) || !activation.isRoleEnding) {
+        endReading();
         m_action.answerLater(Outcome::ok());
         return;
     }
     m_action.limit(config().timeouts.stop / 10 * 9, // So that it is no failed stop
         [this] { onLate(); });
-    for (const auto &pooler : m_poolers)
-        tell(*pooler, u"PAUSE"_s);
+    for (const auto &pooler : m_poolers) {
+        // Whichever process heard PAUSE might never hear RESUME.
+        if (!m_consoles[pooler->address].config.isOneOfSeveral())
+            tell(*pooler, u"PAUSE"_s);
+    }
+    endReading();
+    onAnswer();
 }
 
 /// There is no time for it, and the next master lets go in any case.
@@ -131,6 +200,7 @@ void PgbouncerDriver::fence(
     const Activation & /*activation*/, Duration /*within*/, Duration /*killWithin*/, Done done)
 {
     m_isActive = false;
+    endReading();
     m_action.begin(std::move(done));
     m_action.answerLater(Outcome::ok());
 }

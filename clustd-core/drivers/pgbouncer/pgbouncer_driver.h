@@ -1,9 +1,13 @@
 #pragma once
 
 #include "drivers/contract/pending_action.h"
+#include "drivers/pgbouncer/pooler_config.h"
 #include "drivers/processes/account.h"
 #include "drivers/processes/tool_run.h"
 
+#include <QTimer>
+
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -13,6 +17,7 @@ namespace clustd::drivers {
 struct PgbouncerSettings
 {
     QStringList poolers; ///< As libpq reads them, without a database
+    QStringList databases; ///< That are held; empty: all
     QString psql;
     std::optional<Account> account;
 
@@ -23,7 +28,8 @@ struct PgbouncerSettings
 /// stops, RESUME once all of it works. So it comes last among the drivers.
 ///
 /// Transactions that are under way may end within timeouts.stop; then nobody waits for them. One
-/// that could not be told to go on is told again with each check.
+/// that could not be told to go on is told again with each check. The master also reads the
+/// settings of each pooler now and then, and says what a failover would suffer from.
 class PgbouncerDriver final : public Driver
 {
     Q_OBJECT
@@ -43,9 +49,16 @@ public:
     [[nodiscard]] bool canOutliveUs() const override { return false; }
 
 private:
+    struct Console
+    {
+        std::unique_ptr<ToolRun> psql = std::make_unique<ToolRun>();
+        PoolerConfig config; ///< As it was read last
+    };
+    /// One for each database: PAUSE answers only when its transactions have ended.
     struct Pooler
     {
         QString address;
+        QString database; ///< Empty: all
         std::unique_ptr<ToolRun> psql;
         bool isHeld = false; ///< Or may be
         QString trouble;
@@ -54,12 +67,20 @@ private:
     {
         return config().own.as<PgbouncerSettings>();
     }
+    [[nodiscard]] ChildSpec psqlFor(const QString &address, const QString &command) const;
+    void readSettings();
+    void onSettingsRead(const QString &address, const QStringList &lines);
+    void tellAdvice(const QString &what);
+    void endReading();
     void tell(Pooler &pooler, const QString &command);
     void letGo();
     void onAnswer();
     void onLate();
 
     std::vector<std::unique_ptr<Pooler>> m_poolers;
+    std::map<QString, Console> m_consoles; ///< By address, while this is the master
+    QTimer m_reading;
+    QString m_adviceTold;
     bool m_isActive = false; ///< Whoever was not started here holds nobody.
     PendingAction m_action; ///< The stop, or the check
     bool m_isCheck = false;

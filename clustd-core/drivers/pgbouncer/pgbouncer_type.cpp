@@ -30,9 +30,10 @@ public:
     {
         return {{u"poolers"_s, u"list of `host=... port=6432 user=...`"_s, u"needed"_s,
                     u"how to connect to the console of each PgBouncer"_s},
+            {u"databases"_s, u"list of names"_s, u"all"_s,
+                u"those that are held, as clients name them: where a pooler also serves other servers"_s},
             {u"user"_s, u"name or number"_s, u"postgres, if there is one"_s,
-                u"the user that connects; PgBouncer lets the one it runs as in without a "
-                u"password"_s}};
+                u"the user of this machine that connects, and in whose `~/.pgpass` the password is"_s}};
     }
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override
@@ -58,6 +59,7 @@ public:
         if (elements.empty() && !section.isInDoubt(u"poolers"_s))
             section.fault(u"poolers"_s, u"is missing"_s,
                 u"list them as [host=10.0.0.5 port=6432 user=clustd]"_s);
+        own.databases = readDatabases(section, reading);
         own.account = readAccount(section);
         if (!own.account && ::geteuid() == 0) {
             const bool hasPasswords = qEnvironmentVariableIsSet("PGPASSFILE")
@@ -108,6 +110,25 @@ public:
     }
 
 private:
+    static QStringList readDatabases(const yaml::Section &section, yaml::Reading &reading)
+    {
+        QStringList names;
+        const std::vector<yaml::YamlNode> elements = section.list(u"databases"_s);
+        for (std::size_t i = 0; i < elements.size(); ++i) {
+            const QString path = u"%1[%2]"_s.arg(section.path(u"databases"_s)).arg(i);
+            const auto name = yaml::elementText(elements[i], path, u"such as shop"_s, reading);
+            if (name
+                && (name->isEmpty() || name->contains(u'"') || *name == u"*"
+                    || *name == u"pgbouncer"))
+                reading.findings.fault({elements[i].line, path,
+                    u"'%1' is no database that PgBouncer can hold"_s.arg(*name),
+                    u"name it as clients do; without 'databases', all are held"_s});
+            else if (name)
+                names += *name;
+        }
+        return names;
+    }
+
     /// Debian's own looks for a cluster first, which takes a tenth of a second.
     static QString newestPsql()
     {

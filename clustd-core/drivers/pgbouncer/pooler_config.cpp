@@ -1,0 +1,51 @@
+#include "drivers/pgbouncer/pooler_config.h"
+
+#include <QRegularExpression>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr double kUsualLoginRetry = 15; ///< Seconds
+
+} // namespace
+
+PoolerConfig::PoolerConfig(const QStringList &lines, const QString &connection)
+{
+    static const QRegularExpression network(u"(^| )host(addr)? *= *'?[^/@' ]"_s);
+    m_isByUnixSocket = !connection.contains(network);
+    for (const QString &line : lines)
+        m_numbers[line.section(u'|', 0, 0)] = line.section(u'|', 1, 1).toDouble();
+}
+
+bool PoolerConfig::isOneOfSeveral() const
+{
+    return m_numbers.value(u"so_reuseport"_s) > 0 && !m_isByUnixSocket;
+}
+
+bool PoolerConfig::retriesLate() const
+{
+    return qFuzzyCompare(m_numbers.value(u"server_login_retry"_s), kUsualLoginRetry);
+}
+
+QStringList PoolerConfig::advice() const
+{
+    QStringList texts;
+    if (isOneOfSeveral())
+        texts
+            += u"has several processes on one port (so_reuseport), so clustd cannot hold its "
+               u"clients -> list each process in poolers, by its Unix socket or a port of its own"_s;
+    if (m_numbers.value(u"server_login_retry"_s) > 1 && !retriesLate())
+        texts
+            += u"refuses clients for %1 s after a crash of the server -> set server_login_retry = "
+               u"0.1"_s.arg(m_numbers.value(u"server_login_retry"_s));
+    if (m_numbers.value(u"tcp_user_timeout"_s, 1) <= 0
+        || m_numbers.value(u"tcp_keepidle"_s, 1) <= 0)
+        texts += u"may wait for hours for a machine that has lost power -> set tcp_keepidle = 1, "
+                 u"tcp_keepintvl = 1 and tcp_user_timeout = 1000"_s;
+    return texts;
+}
+
+} // namespace clustd::drivers
