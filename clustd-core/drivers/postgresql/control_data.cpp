@@ -24,6 +24,7 @@ std::optional<ControlData> ControlData::fromLines(const QStringList &lines)
     data.timeline = said[u"Latest checkpoint's TimeLineID"_s].toUInt();
     data.checkpoint = walPosition(said[u"Latest checkpoint location"_s]).value_or(0);
     data.segmentSize = said[u"Bytes per WAL segment"_s].toULongLong();
+    data.pageSize = said[u"WAL block size"_s].toULongLong();
     data.walLevel = said[u"wal_level setting"_s];
     for (const auto &[name, label] : {std::pair{u"max_connections"_s, u"max_connections setting"_s},
              {u"max_worker_processes"_s, u"max_worker_processes setting"_s},

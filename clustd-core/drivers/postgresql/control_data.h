@@ -16,6 +16,7 @@ struct ControlData
     quint32 timeline = 0; ///< Of the latest checkpoint
     quint64 checkpoint = 0; ///< WAL position of the latest
     quint64 segmentSize = 0; ///< Of the files of WAL, in bytes
+    quint64 pageSize = 0; ///< Of WAL, in bytes
     QString walLevel; ///< Under which the WAL was written
     /// What a replica must have at least, by the names of postgresql.conf: as the server had that
     /// wrote the WAL.

@@ -20,11 +20,12 @@ constexpr std::chrono::milliseconds kFetchAgainAfter = 1s;
 constexpr std::chrono::milliseconds kProgressEvery = 2s;
 constexpr Duration kCopyMost = 7 * 24h; ///< A large database, a slow line
 
-/// In which folder a tablespace has its data, then each with its size; a master of an earlier
-/// release does not let its size be seen.
+/// In which folder a tablespace has its data, and whether a page has failed its checksum; then each
+/// with its size; a master of an earlier release does not let its size be seen.
 constexpr auto kPlacesQuery
     = "SELECT 'PG_' || current_setting('server_version_num')::int / 10000 || '_' || "
-      "catalog_version_no FROM pg_control_system(); SELECT CASE WHEN pg_has_role("
+      "catalog_version_no, (SELECT sum(checksum_failures) > 0 FROM pg_stat_database) FROM "
+      "pg_control_system(); SELECT CASE WHEN pg_has_role("
       "'pg_read_all_stats', 'USAGE') THEN pg_tablespace_size(oid) ELSE 0 END, "
       "pg_tablespace_location(oid) FROM pg_tablespace;";
 
@@ -105,7 +106,8 @@ void CopyFetch::findPlaces()
             return;
         }
         CopyPlaces::Wanted wanted;
-        wanted.folderName = lines->value(0);
+        wanted.folderName = lines->value(0).section(u'|', 0, 0);
+        m_isMasterDamaged = lines->value(0).section(u'|', 1) == u"t";
         for (const QString &line : lines->mid(1))
             wanted.tablespaces += {line.section(u'|', 1), line.section(u'|', 0, 0).toLongLong()};
         const Result<CopyPlaces> places = CopyPlaces::find(
@@ -171,6 +173,9 @@ void CopyFetch::copy()
                    u"stream"_s, u"-c"_s, u"fast"_s, u"-d"_s,
                    m_source.connection + u" application_name='%1'"_s.arg(m_nameAtMaster)}
             + m_places->mapping();
+    // It would refuse each copy at its very end; the master has the alarm data-damaged.
+    if (!isOwn && m_isMasterDamaged)
+        argv += u"--no-verify-checksums"_s;
     m_copyingSince = clusterNow();
     m_look.start(kProgressEvery);
     setProgress(control::CopyRow());

@@ -95,6 +95,7 @@ private:
     std::optional<CopyPlaces> m_places;
     bool m_isAtWork = false;
     bool m_isCancelled = false;
+    bool m_isMasterDamaged = false;
     bool m_isCleared = false; ///< The old copy had to go first
     QString m_kept; ///< Where it is now; empty: nowhere
     bool m_isUnproven = false; ///< The last copy has not followed the master yet

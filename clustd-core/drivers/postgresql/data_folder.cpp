@@ -125,6 +125,40 @@ int DataFolder::version() const
     return file.open(QIODevice::ReadOnly) ? file.readAll().trimmed().toInt() : 0;
 }
 
+/// catalog/pg_control.h: the state follows an identifier and two versions.
+bool DataFolder::isShutDown() const
+{
+    constexpr qint64 kStateAt = 16;
+    constexpr qint32 kShutDown = 1;
+    const FileRights rights(m_owner);
+    QFile file(m_path + u"/global/pg_control"_s);
+    qint32 state = 0;
+    return file.open(QIODevice::ReadOnly) && file.seek(kStateAt)
+        && file.read(reinterpret_cast<char *>(&state), sizeof state) == sizeof state
+        && state == kShutDown;
+}
+
+qsizetype DataFolder::unarchivedCount() const
+{
+    const FileRights rights(m_owner);
+    return QDir(m_path + u"/pg_wal/archive_status"_s)
+        .entryList({u"*.ready"_s}, QDir::Files, QDir::NoSort)
+        .size();
+}
+
+QStringList DataFolder::slotNames() const
+{
+    const FileRights rights(m_owner);
+    return QDir(m_path + u"/pg_replslot"_s).entryList(QDir::Dirs | QDir::NoDotAndDotDot);
+}
+
+QByteArray DataFolder::ownText() const
+{
+    const FileRights rights(m_owner);
+    QFile file(m_path + u"/postgresql.auto.conf"_s);
+    return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
+}
+
 Result<void> DataFolder::write(const QString &path, const QByteArray &text) const
 {
     QSaveFile file(path);
@@ -137,11 +171,9 @@ Result<void> DataFolder::write(const QString &path, const QByteArray &text) cons
 
 Result<void> DataFolder::setOwn(const Own &values) const
 {
+    const QByteArray before = ownText();
     const FileRights rights(m_owner);
     const QString path = m_path + u"/postgresql.auto.conf"_s;
-    QByteArray before;
-    if (QFile file(path); file.open(QIODevice::ReadOnly))
-        before = file.readAll();
     QByteArray lines;
     for (const QByteArray &line : before.split('\n')) {
         const QString name = QString::fromUtf8(line).section(u'=', 0, 0).trimmed();

@@ -6,6 +6,7 @@
 #include <QByteArray>
 #include <QMap>
 #include <QString>
+#include <QStringList>
 
 #include <optional>
 #include <utility>
@@ -57,6 +58,15 @@ public:
     /// 15; 0: there is none
     [[nodiscard]] int version() const;
 
+    /// By pg_control: its primary has written the checkpoint with which a shutdown ends.
+    [[nodiscard]] bool isShutDown() const;
+    /// Files of WAL that wait for the archive.
+    [[nodiscard]] qsizetype unarchivedCount() const;
+    /// The names of its replication slots.
+    [[nodiscard]] QStringList slotNames() const;
+
+    /// postgresql.auto.conf
+    [[nodiscard]] QByteArray ownText() const;
     /// What clustd sets in postgresql.auto.conf, where ALTER SYSTEM does it too. The server is
     /// down, or reads it at the next reload. Null: it is not set there.
     using Own = QMap<QString, QString>;

@@ -1,12 +1,12 @@
 #include "drivers/postgresql/postgresql_driver.h"
 
-#include "drivers/postgresql/shared_sql.h"
 #include "drivers/processes/process_table.h"
 #include "util/log_categories.h"
 
 #include <QFile>
 #include <QFileInfo>
 
+#include <algorithm>
 #include <csignal>
 #include <utility>
 
@@ -21,19 +21,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kServerLook = 10ms;
 constexpr Duration kWritingMost = 1h;
+constexpr Duration kKillOnHungDisk = 500ms;
 constexpr quint64 kIdleShare = 100; ///< Whoever works less than one part in so many gets nowhere
-
-/// One look at a replica, or at a primary: how far it has got, and what its replay waits for.
-QString progressQuery()
-{
-    return u"SELECT r, coalesce(status = 'streaming', false), coalesce(CASE WHEN r THEN "
-           u"pg_last_wal_receive_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0', 0)::bigint, "
-           u"coalesce(CASE WHEN r THEN pg_last_wal_replay_lsn() END - '0/0', 0)::bigint, "
-           u"coalesce(latest_end_lsn - '0/0', 0)::bigint, CASE WHEN r THEN "
-           u"pg_is_wal_replay_paused() ELSE false END, r AND %1, r AND "
-           u"current_setting('recovery_min_apply_delay') <> '0' FROM (SELECT pg_is_in_recovery() "
-           u"AS r) s LEFT JOIN pg_stat_wal_receiver ON true;"_s.arg(kIsReplayBlocked);
-}
 
 /// Processor time of @p server and its children, in clock ticks.
 quint64 effortOf(pid_t server)
@@ -72,11 +61,21 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
           [this] {
               return tool({settings().programs + u"/postgres"_s, u"--version"_s});
           },
-          settings().dataFolder, settings().isSynchronous, this)
+          settings(), this)
+    , m_disk(settings().dataFolder, this)
+    , m_shutdown(m_folder, m_disk, this->config().name, this)
     , m_master(this)
+    , m_visit(this)
+    , m_portNote(this->scope(), this->config().name, u"port"_s)
+    , m_masterPort(settings().port)
     , m_question(this)
     , m_look(this)
     , m_watch(this->scope(), this->config().name, settings().maxLag, this)
+    , m_replay(m_local, this)
+    , m_role(m_chores, this->config().name, this)
+    , m_slots(m_chores, this->scope(), this->config().name, this)
+    , m_failoverSlots(m_local, this)
+    , m_primarySettings(m_chores, m_folder, this->scope(), this->config().name, this)
     , m_rule(m_local, m_chores, this->config().name, this)
     , m_repair(
           settings(), m_folder, m_memory, m_master,
@@ -95,6 +94,14 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     connect(&m_watch, &ReplicaWatch::lagChanged, this, &Driver::rowChanged);
     connect(&m_watch, &ReplicaWatch::alarmed, this, &Driver::alarmed);
     connect(&m_server, &ServerWatch::alarmed, this, &Driver::alarmed);
+    connect(&m_disk, &DiskProbe::alarmed, this, &Driver::alarmed);
+    connect(&m_slots, &SlotWatch::alarmed, this, &Driver::alarmed);
+    connect(&m_primarySettings, &PrimarySettings::alarmed, this, &Driver::alarmed);
+    connect(&m_shutdown, &ShutdownWatch::stuck, this, [this] {
+        killNow();
+        ExecDriver::cutShort();
+    });
+    connect(&m_server, &ServerWatch::looking, this, &PostgresqlDriver::lookAround);
     connect(&m_server, &ServerWatch::restartWanted, this, &PostgresqlDriver::considerRestart);
     connect(&m_rule, &SynchronousStandbys::copiesSeen, this, [this](const CopiesSeen &seen) {
         CopiesReported report{seen.number, {}};
@@ -105,7 +112,10 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     connect(&m_rule, &SynchronousStandbys::restored, &m_server, &ServerWatch::noteRuleRestored);
     connect(&m_rule, &SynchronousStandbys::delayed, this, [this](bool isDelayed) {
         Q_EMIT alarmed(u"no-synchronous-standby"_s,
-            isDelayed ? u"no replica runs that has the data -> commits wait"_s : QString());
+            isDelayed
+                ? u"no replica runs that has the data -> commits wait. To repair something by SQL, "
+                  u"begin with SET synchronous_commit = local"_s
+                : QString());
     });
     connect(&m_repair, &CopyRepair::ended, this, &PostgresqlDriver::onRepaired);
     connect(&m_repair, &CopyRepair::progressed, this, &Driver::rowChanged);
@@ -125,7 +135,7 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
     row.lagBytes = m_watch.lag();
     row.writtenBytes = m_watch.written();
     row.isLate = m_watch.isLate();
-    row.isDelayed = m_watch.isDelayed();
+    row.isDelayed = m_watch.isDelayed() || (m_step == Step::Replica && m_server.sortsOtherwise());
     row.copy = m_repair.progress();
 }
 
@@ -164,6 +174,7 @@ bool PostgresqlDriver::isGettingOn()
 void PostgresqlDriver::setStep(Step step)
 {
     m_step = step;
+    m_shutdown.end();
     m_inStep.forget();
 }
 
@@ -175,10 +186,8 @@ void PostgresqlDriver::pace(std::chrono::milliseconds after, const Next &next)
 void PostgresqlDriver::begin(Done done, bool isStop, const Next &next)
 {
     m_look.stop();
-    const auto answer = [this, done = std::move(done)](const Outcome &outcome) {
-        QMetaObject::invokeMethod(
-            this, [done, outcome] { done(outcome); }, Qt::QueuedConnection);
-    };
+    const auto answer
+        = [this, done = std::move(done)](const Outcome &outcome) { answerLater(done, outcome); };
     // A copy may take hours, a start of the server ends soon.
     m_order = Order{answer, next, isStop || m_repair.isAtWork()};
     if (!isBusy())
@@ -240,7 +249,11 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
     begin(std::move(done), false, [this, activation] {
         m_activation = activation;
         const bool isOfMaster = activation.isOfMaster();
-        if (!isUsable() && isOfMaster) {
+        if (m_disk.hangs() && (isOfMaster || m_step != Step::Replica)) {
+            fail(m_disk.trouble());
+        } else if (const QString missing = settings().missingCluster(); !missing.isEmpty()) {
+            fail(missing); // A copy of the data would be in the way of pg_createcluster.
+        } else if (!isUsable() && isOfMaster) {
             fail(u"%1 holds no whole database: create one with initdb or pg_createcluster"_s.arg(
                 m_folder.path()));
         } else if (m_step == Step::Replica && isOfMaster) {
@@ -274,20 +287,35 @@ void PostgresqlDriver::closeServer()
     m_watch.pause();
     m_rule.end();
     m_server.end();
+    m_disk.end();
+    m_replay.end();
+    m_role.end();
+    m_slots.end();
+    m_failoverSlots.end();
+    m_primarySettings.end();
+    if (m_step == Step::Primary && !m_disk.hangs())
+        m_slots.noteOwn(m_folder.slotNames());
     m_local.close(u"the server has stopped"_s);
     m_chores.close(u"the server has stopped"_s);
     // These would be taken for a part of it.
     m_master.close(u"the server here has stopped"_s);
+    m_visit.close(u"the server here has stopped"_s);
     m_repair.stopTidying();
-    if (m_folder.hasData())
+    if (!m_disk.hangs() && m_folder.hasData())
         m_memory.setTablespaces(CopyPlaces::tablespacesOf(m_folder.path()));
 }
 
+/// A killed process that still waits for its disk confirms nothing more, and what it may finish
+/// there touches only this machine's copy: another one may take over.
 Driver::Done PostgresqlDriver::whenStopped()
 {
     return whenDone([this](const Outcome &outcome) {
         setStep(Step::Down);
-        finish(outcome);
+        const QList<FoundProcess> left = outcome.isOk ? QList<FoundProcess>() : processesLeft();
+        const bool isHarmless = !outcome.isOk && m_disk.hangs()
+            && std::all_of(left.begin(), left.end(),
+                [](const FoundProcess &process) { return isKilled(process.pid); });
+        finish(isHarmless ? Outcome::ok() : outcome);
     });
 }
 
@@ -298,10 +326,13 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
         setStep(Step::Stopping);
         endForeign(clusterNow() + config().timeouts.stop, [this, activation] {
             // After a crash, what is left of the server has nothing to finish.
-            if (servicePid() == 0)
-                ExecDriver::fence(activation, Duration::zero(), kKillWithin, whenStopped());
-            else
-                ExecDriver::stop(activation, whenStopped());
+            if (servicePid() == 0 || m_disk.hangs()) {
+                ExecDriver::fence(activation, Duration::zero(),
+                    m_disk.hangs() ? kKillOnHungDisk : kKillWithin, whenStopped());
+                return;
+            }
+            m_shutdown.begin(servicePid());
+            ExecDriver::stop(activation, whenStopped());
         });
     });
 }
@@ -309,7 +340,7 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
 /// What was written since the last checkpoint would be written while nobody is served.
 void PostgresqlDriver::prepareStop(const std::function<void()> &then)
 {
-    if (m_step == Step::Primary)
+    if (m_step == Step::Primary && !m_disk.hangs())
         m_chores.ask(u"CHECKPOINT;"_s, kWritingMost, [then](const auto &) { then(); });
     else
         then();
@@ -352,7 +383,8 @@ void PostgresqlDriver::fence(
     begin(std::move(done), true, [this, activation, killWithin] {
         closeServer();
         setStep(Step::Stopping);
-        ExecDriver::fence(activation, Duration::zero(), killWithin, whenStopped());
+        ExecDriver::fence(activation, Duration::zero(),
+            m_disk.hangs() ? std::min(killWithin, kKillOnHungDisk) : killWithin, whenStopped());
     });
 }
 
@@ -363,89 +395,6 @@ void PostgresqlDriver::sweep(Duration killWithin, Done done)
         setStep(Step::Stopping);
         ExecDriver::sweep(killWithin, whenStopped());
     });
-}
-
-// ---- health
-
-void PostgresqlDriver::check(const Activation &activation, Done done)
-{
-    const auto answer = [this, done](const Outcome &outcome) {
-        QMetaObject::invokeMethod(
-            this, [done, outcome] { done(outcome); }, Qt::QueuedConnection);
-    };
-    if (m_step == Step::Launching) {
-        const auto server = m_folder.server();
-        answer(server && server->isUp && server->pid == servicePid()
-                ? Outcome::ok()
-                : Outcome::failed(u"it does not take connections yet"_s));
-        return;
-    }
-    if (m_step != Step::Replica && m_step != Step::Primary) {
-        if (m_step == Step::Resting && isServedByOther())
-            endForeign(clusterNow() + config().timeouts.stop, [this] { prepare(); });
-        if (m_step == Step::Resting || (m_step == Step::Down && !isUsable()))
-            m_watch.noteStream(false);
-        answer(Outcome::ok());
-        return;
-    }
-    m_local.ask(progressQuery(), config().timeouts.check,
-        [this, isOfMaster = activation.isOfMaster(), done](const Result<QStringList> &lines) {
-            if (!lines) {
-                done(Outcome::failed(lines.error().text()));
-                return;
-            }
-            const QStringList row = lines->value(0).split(u'|');
-            const bool isReplica = row.value(0) == u"t";
-            onProgress(row);
-            done(isOfMaster && isReplica ? Outcome::failed(u"the server is a replica"_s)
-                                         : Outcome::ok());
-        });
-}
-
-void PostgresqlDriver::onProgress(const QStringList &row)
-{
-    const bool isPaused = row.value(5) == u"t";
-    const bool isInConflict = row.value(6) == u"t";
-    ReplicaWatch::Progress progress{row.value(0) == u"t", row.value(1) == u"t",
-        row.value(2).toLongLong(), row.value(3).toLongLong(), row.value(4).toLongLong(), {},
-        row.value(7) == u"t"};
-    if (isPaused)
-        progress.heldBy = u"somebody has paused the replay here, so that this machine would take "
-                          u"over late -> SELECT pg_wal_replay_resume()"_s;
-    else if (isInConflict)
-        progress.heldBy = u"a query holds up the replay here; a switchover to this machine would "
-                          u"end it"_s;
-    m_watch.note(progress);
-    if (progress.isReceiving && progress.masterEnd > 0)
-        m_repair.noteStreaming();
-    admitReplicasAgain();
-    if (m_step != Step::Replica)
-        return;
-    if (!progress.isReplica)
-        onLeftRecovery();
-    else if (isPaused || !m_differenceTold.isEmpty())
-        tellDifference();
-}
-
-/// A configuration management may have written the list anew.
-void PostgresqlDriver::admitReplicasAgain()
-{
-    const QDateTime changedAt = QFileInfo(settings().hbaFile).lastModified();
-    if (std::exchange(m_admittedAt, changedAt) == changedAt)
-        return;
-    const Result<bool> admitted = admitReplicasHere();
-    Q_EMIT alarmed(u"replicas-refused"_s,
-        admitted ? QString()
-                 : u"the lines for clustd cannot be written into %1, without which no replica is "
-                   u"let in -> add them at its top: %2"_s.arg(admitted.error().what,
-                       accessLines(ownerName()).trimmed().replace(u'\n', u" / "_s)));
-    if (!admitted || !*admitted)
-        return;
-    qCWarning(lcDrivers).noquote()
-        << u"%1: %2 lacked the lines for replicas -> added them again"_s.arg(
-               config().name, settings().hbaFile);
-    m_admittedAt = QFileInfo(settings().hbaFile).lastModified();
-    m_local.ask(u"SELECT pg_reload_conf();"_s, config().timeouts.check, [](const auto &) {});
 }
 
 } // namespace clustd::drivers

@@ -6,11 +6,18 @@
 #include "drivers/postgresql/copy_memory.h"
 #include "drivers/postgresql/copy_repair.h"
 #include "drivers/postgresql/data_folder.h"
+#include "drivers/postgresql/disk_probe.h"
+#include "drivers/postgresql/failover_slots.h"
 #include "drivers/postgresql/postgresql_settings.h"
+#include "drivers/postgresql/primary_settings.h"
 #include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/replay_watch.h"
 #include "drivers/postgresql/replica_watch.h"
+#include "drivers/postgresql/replication_role.h"
 #include "drivers/postgresql/server_options.h"
 #include "drivers/postgresql/server_watch.h"
+#include "drivers/postgresql/shutdown_watch.h"
+#include "drivers/postgresql/slot_watch.h"
 #include "drivers/postgresql/start_step.h"
 #include "drivers/postgresql/synchronous_standbys.h"
 #include "drivers/postgresql/wal_end.h"
@@ -39,7 +46,7 @@ namespace clustd::drivers {
 ///
 /// Its parts by file: postgresql_driver.cpp the actions, postgresql_start.cpp what a server is
 /// started as, postgresql_primary.cpp promotion, postgresql_replica.cpp whom it follows,
-/// postgresql_position.cpp how far its data reach.
+/// postgresql_position.cpp how far its data reach, postgresql_health.cpp its checks.
 class PostgresqlDriver final : public ExecDriver
 {
     Q_OBJECT
@@ -66,6 +73,7 @@ protected:
     [[nodiscard]] const ExecSettings &own() const override { return settings().server; }
     [[nodiscard]] std::chrono::milliseconds probeInterval() const override;
     [[nodiscard]] bool isProbed() const override { return true; }
+    void checkStart(const Activation &activation, Done done) override;
     [[nodiscard]] bool isGettingOn() override;
     void onAdjusted() override;
     void complete(ChildSpec &spec, const char *action, Duration within) const override;
@@ -126,7 +134,12 @@ private:
     void endForeign(Instant until, const Next &then);
     void awaitForeign(Instant until, const Next &then);
     [[nodiscard]] bool isServedByOther() const;
+
+    // Whether it works: postgresql_health.cpp
+    void answerLater(const Done &done, const Outcome &outcome);
     void onProgress(const QStringList &row);
+    [[nodiscard]] bool cannotWrite(qint64 written);
+    void lookAround();
     void admitReplicasAgain();
 
     // What it is started as: postgresql_start.cpp
@@ -151,8 +164,6 @@ private:
     [[nodiscard]] ChildSpec tool(const QStringList &argv) const;
 
     // The primary: postgresql_primary.cpp
-    /// Ends what readers do, where the replay waits for that.
-    [[nodiscard]] static QString endQueries();
     void promote();
     void beginPromotion();
     void promoteFrom(const Position &position);
@@ -161,11 +172,13 @@ private:
     [[nodiscard]] QString takeRule();
     void noteMastership();
     void onPrimary();
-    void prepareForReplicas();
 
     // The replica: postgresql_replica.cpp
     void onLeftRecovery();
     void considerMaster();
+    void aimAtMaster();
+    void tryOtherPort();
+    void notePort(quint16 port);
     void compareWithMaster(const QStringList &master);
     void follow(const WriteHistory &master);
     void takeSlots();
@@ -178,6 +191,7 @@ private:
     void fetchCopy(const QString &why, CopyFetch::Former former);
     void onRepaired(bool isMended);
     void considerRestart(const QString &why);
+    void restartIfAllAreThere(const QString &why);
     void relaunch(const QString &why);
     [[nodiscard]] QString masterAddress() const;
     /// @param name by which the master counts this copy among those that confirm its writes
@@ -233,9 +247,16 @@ private:
     ToolRun m_tool; ///< Works on the data while the server is down
     ToolRun m_reader; ///< Changes nothing
     ServerWatch m_server;
+    DiskProbe m_disk;
+    qint64 m_written = 0; ///< By the primary, at the last check
+    Instant m_writtenAt{}; ///< When that last changed
+    ShutdownWatch m_shutdown;
 
     // Its place among the others
     PsqlSession m_master; ///< The other machine's server
+    PsqlSession m_visit; ///< The same, for a look now and then
+    const DriverNote m_portNote; ///< On which a primary was found last
+    quint16 m_masterPort; ///< That, or the one of the server here
     QString m_following; ///< Address that the server here was told
     Term m_followedToken; ///< The mastership whose history it was compared with
     WriteHistory m_masterHistory; ///< As it was compared last
@@ -245,6 +266,11 @@ private:
     PendingAction m_question; ///< To the master; only the last one counts
     QTimer m_look;
     ReplicaWatch m_watch;
+    ReplayWatch m_replay;
+    ReplicationRole m_role;
+    SlotWatch m_slots;
+    FailoverSlots m_failoverSlots;
+    PrimarySettings m_primarySettings;
     SynchronousStandbys m_rule;
     CopyRepair m_repair;
 };

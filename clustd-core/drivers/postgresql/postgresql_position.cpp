@@ -77,7 +77,8 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
         tool({u"/bin/sh"_s, u"-c"_s, last, u"sh"_s, settings().programs + u"/pg_waldump"_s,
             m_folder.path() + u"/pg_wal/"_s + file.name()}),
         u"pg_waldump"_s, kReadWithin, inStep([this, file, then](const Result<QStringList> &lines) {
-            const auto end = lines ? file.endOfRecord(lines->value(0)) : std::nullopt;
+            const auto end
+                = lines ? file.endOfRecord(lines->value(0), m_control->pageSize) : std::nullopt;
             if (end)
                 then(*end);
             else if (lines && file.begin >= file.size) // No record begins in it.
@@ -101,7 +102,8 @@ void PostgresqlDriver::readData(const DataRead &then)
     readPosition(inStep([this, then](const std::optional<Position> &position) {
         if (!position)
             return;
-        const DataCopy copy = copyOf(*position);
+        DataCopy copy = copyOf(*position);
+        copy.isWhole = m_step == Step::Primary || !m_disk.hangs(); // It could not be promoted.
         const auto &before = m_memory.before();
         if (before
             && (m_memory.parting()
@@ -141,9 +143,9 @@ void PostgresqlDriver::readStopped(const DataRead &then)
     const auto say = [this, then, noted, isResting](quint64 end) {
         m_walEnd = end;
         DataCopy copy = copyOf({m_surveyed ? m_surveyed->history : noted.upTo(end), end});
-        // What was the primary has more than its replicas: unlogged tables. Whoever is only being
-        // started votes, and does not stand yet.
-        copy.offset += isResting && copy.offset > 1 ? 1 : 0;
+        // What was the primary has more than its replicas, unlogged tables, unless it has just
+        // given up the role. Whoever is only being started votes, and does not stand yet.
+        copy.offset += isResting && !m_hasServed && copy.offset > 1 ? 1 : 0;
         copy.isWhole = isResting;
         then(copy);
     };

@@ -2,7 +2,6 @@
 
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/shared_sql.h"
-#include "util/log_categories.h"
 
 #include <utility>
 
@@ -14,16 +13,9 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::chrono::milliseconds kPromotionLook = 10ms;
-constexpr Duration kQueriesMost = 1s; ///< So long they may hold up a promotion
+constexpr Duration kQueriesMost = 100ms; ///< So long they may hold up a promotion
 
 } // namespace
-
-QString PostgresqlDriver::endQueries()
-{
-    return u"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type = 'client "
-           u"backend' AND state <> 'idle' AND pid <> pg_backend_pid() AND %1; "_s.arg(
-               kIsReplayBlocked);
-}
 
 void PostgresqlDriver::promote()
 {
@@ -82,7 +74,7 @@ void PostgresqlDriver::awaitPromotion(Instant until)
 {
     const Instant now = clusterNow();
     const bool isLate = now >= until - config().timeouts.start + kQueriesMost;
-    const QString end = isLate ? endQueries() : QString();
+    const QString end = isLate ? endQueries() + u';' : QString();
     m_local.ask(end + u"SELECT pg_is_in_recovery();"_s, config().timeouts.check,
         inStep([this, until](const Result<QStringList> &lines) {
             const bool isOver = clusterNow() >= until;
@@ -119,13 +111,11 @@ void PostgresqlDriver::noteMastership()
             // All is replayed, so the data know it best.
             const Term token = m_activation.token;
             WriteHistory history = WriteHistory::fromText(lines->last().section(u'|', 1));
+            if (history.last() == Term{}) // Somebody may have dropped the role that keeps it.
+                history = m_memory.historyOf(m_control->system);
             if (history.last() != token)
                 history.add({token, lines->last().section(u'|', 0, 0).toULongLong()});
-            const QString sql
-                = u"DO $$BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'clustd') THEN "
-                  u"CREATE ROLE clustd; END IF; END$$; ALTER ROLE clustd SET clustd.history = %1;"_s
-                      .arg(sqlText(history.toText()));
-            m_local.ask(sql, config().timeouts.check,
+            m_local.ask(ReplicationRole::noting(history), config().timeouts.check,
                 inStep([this, history](const Result<QStringList> &written) {
                     if (!written) {
                         fail(written.error().text(), lastWords());
@@ -146,7 +136,12 @@ void PostgresqlDriver::onPrimary()
     m_following.clear();
     tellTrouble({});
     finish(Outcome::ok());
-    prepareForReplicas();
+    m_role.begin(m_memory.historyOf(m_control->system));
+    // Before a checkpoint, a copy that was rewound could not start.
+    m_chores.ask(u"CHECKPOINT;"_s, 1h, inStep([this](const auto &) { m_repair.tidy(); }));
+    notePort(settings().port);
+    if (!m_slot.isEmpty())
+        m_failoverSlots.begin();
     m_server.begin(true);
     if (!settings().isSynchronous)
         return;
@@ -154,29 +149,6 @@ void PostgresqlDriver::onPrimary()
         m_rule.begin();
     else
         m_rule.goOn();
-}
-
-/// What pg_basebackup and pg_rewind need on the server that they ask (documentation of pg_rewind),
-/// and a checkpoint: before it, a copy that was rewound could not start.
-void PostgresqlDriver::prepareForReplicas()
-{
-    QStringList grants;
-    for (const char *function : {"pg_ls_dir(text, boolean, boolean)", "pg_stat_file(text, boolean)",
-             "pg_read_binary_file(text)", "pg_read_binary_file(text, bigint, bigint, boolean)"})
-        grants += u"GRANT EXECUTE ON FUNCTION pg_catalog.%1 TO clustd;"_s.arg(
-            QString::fromLatin1(function));
-    const QString sql
-        = u"SET log_statement = 'none'; SET log_min_duration_statement = -1; SET "
-          u"log_min_error_statement = 'panic'; SET password_encryption = 'scram-sha-256'; ALTER "
-          u"ROLE clustd LOGIN REPLICATION PASSWORD %1; GRANT pg_read_all_stats TO clustd; %2 CHECKPOINT;"_s
-              .arg(sqlText(QString::fromLatin1(m_topology.password)), grants.join(u' '));
-    m_chores.ask(sql, 1h, [this](const Result<QStringList> &lines) {
-        if (m_step == Step::Primary)
-            m_repair.tidy();
-        if (!lines && m_step == Step::Primary)
-            qCWarning(lcDrivers).noquote()
-                << u"%1: replicas cannot be let in: %2"_s.arg(config().name, lines.error().text());
-    });
 }
 
 } // namespace clustd::drivers

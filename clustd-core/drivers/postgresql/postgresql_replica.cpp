@@ -40,10 +40,12 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     m_topology = topology;
     m_watch.setTopology(topology);
     m_rule.setTopology(topology);
+    m_role.setPassword(topology.password);
     if (!isOther || topology.master.isEmpty())
         return;
-    m_master.setServer(
-        tool(psqlCommand(settings().programs, masterAddress() + u" dbname=postgres"_s)));
+    aimAtMaster();
+    if (m_step == Step::Replica && settings().isSynchronous)
+        m_replay.begin(topology.host);
     m_wasRewound = false;
     // What a power cut has left of a mended copy starts only with WAL of the master.
     const bool isWaiting = m_step == Step::Launching && m_memory.role() == CopyMemory::Role::Mended
@@ -56,10 +58,33 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     lookAgain(0ms);
 }
 
+void PostgresqlDriver::aimAtMaster()
+{
+    const ChildSpec psql
+        = tool(psqlCommand(settings().programs, masterAddress() + u" dbname=postgres"_s));
+    m_master.setServer(psql);
+    m_visit.setServer(psql);
+}
+
+/// After a major upgrade Debian's new cluster here has the next free port, while the upgraded
+/// primary has kept its own. The replica follows all the same, and says that they differ.
+void PostgresqlDriver::tryOtherPort()
+{
+    const quint16 noted = m_portNote.text().toUShort();
+    m_masterPort = m_masterPort == settings().port && noted != 0 ? noted : settings().port;
+    aimAtMaster();
+}
+
+void PostgresqlDriver::notePort(quint16 port)
+{
+    if (m_portNote.text().toUShort() != port)
+        m_portNote.write(QByteArray::number(port));
+}
+
 QString PostgresqlDriver::masterAddress() const
 {
     return u"host=%1 port=%2 user=clustd %3"_s.arg(m_topology.host)
-        .arg(settings().port)
+        .arg(m_masterPort)
         .arg(settings().connection)
         .trimmed();
 }
@@ -84,8 +109,13 @@ void PostgresqlDriver::considerMaster()
         && m_activation.node == scope().node && !m_activation.isOfMaster() && !m_repair.isAtWork();
     const bool isAble = m_step == Step::Replica || (m_step == Step::Resting && !m_isActing)
         || (m_step == Step::Down && (!isUsable() || m_isRebuildAsked));
-    if (!isWanted || !isAble)
+    if (!isWanted || !isAble || !settings().missingCluster().isEmpty())
         return;
+    if (m_disk.hangs()) { // Whatever its server were told would hang, too.
+        m_watch.setReason(m_disk.trouble());
+        lookAgain(kAgain);
+        return;
+    }
     const bool isFollowing = m_step == Step::Replica && m_following == masterAddress()
         && m_followedToken == m_topology.token && !m_isRebuildAsked;
     if (isFollowing && m_watch.silence() < kAskAfter) {
@@ -98,6 +128,8 @@ void PostgresqlDriver::considerMaster()
             const QStringList state = lines ? lines->value(0).split(u'|') : QStringList();
             if (!lines)
                 m_watch.setReason(lines.error().text());
+            if (!lines && !isFollowing)
+                tryOtherPort();
             if (state.value(1) != u"t")
                 lookAgain(lines ? kAgainSoon : kAgain);
             else if (isFollowing)
@@ -171,6 +203,7 @@ void PostgresqlDriver::follow(const WriteHistory &master)
 {
     m_memory.note(CopyMemory::Role::Replica, m_control->system, master);
     m_surveyed.reset();
+    notePort(m_masterPort);
     if (const Result<void> written = m_folder.writePassword(m_topology.password); !written) {
         m_watch.setReason(written.error().text());
         lookAgain(kAgain);
@@ -189,7 +222,8 @@ QString PostgresqlDriver::slotName() const
     static const QRegularExpression others(u"[^a-z0-9]"_s);
     const bool hasSlots = m_folder.version() >= kKeepsSlots
         && serverConfig().value(u"wal_level"_s).toLower() == u"logical";
-    return hasSlots ? u"clustd_"_s + scope().node.toLower().replace(others, u"_"_s) : QString();
+    return hasSlots ? nameInServer(u"clustd_"_s + scope().node.toLower().replace(others, u"_"_s))
+                    : QString();
 }
 
 /// Of the slots that the master has, the former primary must not have its own any more.
@@ -245,6 +279,7 @@ void PostgresqlDriver::tellServer(const QString &more)
             qCInfo(lcDrivers).noquote()
                 << u"%1: replicates from %2"_s.arg(config().name, m_topology.master);
             tellTrouble({});
+            lookAround();
             lookAgain(kAgain);
         }));
 }
@@ -259,11 +294,6 @@ void PostgresqlDriver::findReason()
         lookAgain(kAgain);
         return;
     }
-    // PostgreSQL follows a new master only once all is replayed, and commits wait for that.
-    if (settings().isSynchronous)
-        m_local.ask(endQueries()
-                + u"SELECT CASE WHEN pg_is_wal_replay_paused() THEN pg_wal_replay_resume() END;"_s,
-            config().timeouts.check, [](const auto &) {});
     m_reader.start(spec, u"psql"_s, 10s, inStep([this](const Result<QStringList> &lines) {
         if (!lines) {
             m_watch.setReason(lines.error().text());
@@ -322,14 +352,21 @@ void PostgresqlDriver::onLeftRecovery()
     Q_EMIT alarmed(u"second-primary"_s, {});
 }
 
-/// Only where all replicas are there: what keeps one from starting must not reach the next.
+/// Replicas that were started together find that out together, so each waits for its turn.
 void PostgresqlDriver::considerRestart(const QString &why)
+{
+    const auto turn = std::max<qsizetype>(m_topology.machines.indexOf(scope().node), 0);
+    QTimer::singleShot(turn * kAgain, this, inStep([this, why] { restartIfAllAreThere(why); }));
+}
+
+/// What keeps one from starting must not reach the next.
+void PostgresqlDriver::restartIfAllAreThere(const QString &why)
 {
     if (m_step != Step::Replica || isPaused() || m_topology.master.isEmpty())
         return;
     QStringList names;
     for (const QString &machine : m_topology.machines)
-        names += sqlText(machine);
+        names += sqlText(nameInServer(machine));
     m_master.ask(
         u"SELECT count(DISTINCT application_name) >= %1 FROM pg_stat_replication WHERE state "
         u"= 'streaming' AND application_name IN (%2);"_s.arg(names.size() - 1)
@@ -409,6 +446,7 @@ void PostgresqlDriver::onRepaired(bool isMended)
     if (isMended) {
         m_memory.note(CopyMemory::Role::Mended, m_masterSystem, m_masterHistory);
         m_memory.setParting({});
+        m_primarySettings.noteCopied(m_topology.master);
         m_surveyed.reset();
     }
     if (m_order)

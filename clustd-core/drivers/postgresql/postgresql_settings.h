@@ -2,6 +2,7 @@
 
 #include "drivers/exec/exec_settings.h"
 
+#include <QFileInfo>
 #include <QString>
 
 namespace clustd::drivers {
@@ -26,6 +27,18 @@ struct PostgresqlSettings
     [[nodiscard]] QString fileOfServer() const
     {
         return configFile.isEmpty() ? dataFolder + QStringLiteral("/postgresql.conf") : configFile;
+    }
+
+    /// With the remedy, where Debian's cluster was not created on this machine; else empty.
+    [[nodiscard]] QString missingCluster() const
+    {
+        if (configFile.isEmpty() || QFileInfo::exists(configFile))
+            return {};
+        // "/etc/postgresql/15/main/postgresql.conf"
+        return QStringLiteral(
+            "%1 is missing; run 'pg_createcluster %2' here, with the --port that it "
+            "has on the other machines, then 'clustd reload'")
+            .arg(configFile, configFile.section(u'/', 3, 4).replace(u'/', u' '));
     }
 
     friend bool operator==(const PostgresqlSettings &, const PostgresqlSettings &) = default;

@@ -25,6 +25,7 @@ constexpr Duration kSurveyWithin = 24h; ///< It may begin with a crash recovery.
 /// A former primary that nobody elects votes like any replica from then on.
 constexpr std::chrono::milliseconds kRestMost = 10s;
 constexpr Duration kCompareEvery = 10s;
+constexpr int kMayForbidAlterSystem = 17; ///< From this version on
 constexpr qsizetype kSaidMost = 50; ///< Lines that are kept while a server starts
 
 /// Which database it is, whether anything is in it, and whose writes. An account alone is nothing:
@@ -54,8 +55,9 @@ ChildSpec PostgresqlDriver::tool(const QStringList &argv) const
     spec.argv = argv;
     spec.environment = withEnvironment(forPostgresql(inheritedEnvironment()),
         commandEnvironment(scope(), config().name, {}, "check", m_activation, Duration::zero()));
+    // What tools print is read, and LANGUAGE outweighs every locale but "C".
     spec.environment = withEnvironment(
-        spec.environment, {"LC_ALL=C.UTF-8", "PGPASSWORD=" + m_topology.password});
+        spec.environment, {"LC_ALL=C.UTF-8", "LANGUAGE=", "PGPASSWORD=" + m_topology.password});
     if (settings().owner) // libpq looks for certificates at home.
         spec.environment = withEnvironment(spec.environment, settings().owner->environment());
     spec.account = settings().owner;
@@ -132,7 +134,7 @@ StartFacts PostgresqlDriver::startFacts() const
     const Master master = m_activation.isOfMaster() ? Master::Here
         : isElsewhere                               ? Master::Elsewhere
                                                     : Master::Unknown;
-    return {copy, master, m_control->isShutDownAsPrimary(), m_hasServed};
+    return {copy, master, m_control->isShutDownAsPrimary(), m_hasServed, isPaused()};
 }
 
 /// Of data that were never clustd's nobody knows anything, and started as a replica they would lose
@@ -143,9 +145,9 @@ void PostgresqlDriver::survey(const QString &database)
     if (!settings().configFile.isEmpty())
         argv += {u"-c"_s, u"config_file="_s + settings().configFile};
     argv += serverOptions(StartAs::Primary, settings(), serverConfig(), *m_control);
-    for (const char *setting :
-        {"log_destination=stderr", "logging_collector=off", "default_transaction_read_only=off",
-            "default_transaction_isolation=read committed", "statement_timeout=0"})
+    for (const char *setting : {"lc_messages=C", "log_destination=stderr", "logging_collector=off",
+             "default_transaction_read_only=off", "default_transaction_isolation=read committed",
+             "statement_timeout=0"})
         argv += {u"-c"_s, QString::fromLatin1(setting)};
     // By this account clustd speaks with the server, and not everybody has it.
     const QByteArray account = "DO $$BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = "
@@ -154,9 +156,7 @@ void PostgresqlDriver::survey(const QString &database)
     const QByteArray create = database == u"postgres" ? "" : "CREATE DATABASE postgres\n";
     m_tool.start(tool(argv + QStringList{database}), u"postgres --single"_s, kSurveyWithin,
         whenDone([this, database](const Result<QStringList> &lines) {
-            const bool lacksDatabase = !lines && database == u"postgres"
-                && lines.error().text().contains(u"\"postgres\" does not exist"_s);
-            if (lacksDatabase)
+            if (!lines && database == u"postgres") // It may be missing; all else fails there too.
                 survey(u"template1"_s);
             else if (lines)
                 onSurveyed(*lines);
@@ -224,6 +224,8 @@ void PostgresqlDriver::launch(StartAs as)
         return;
     }
     m_options = serverOptions(as, settings(), serverConfig(), *m_control);
+    if (m_folder.version() >= kMayForbidAlterSystem) // By that a replica is told whom to follow.
+        m_options += {u"-c"_s, u"allow_alter_system=on"_s};
     m_slot = slotName();
     ExecDriver::start(m_activation, whenDone([this, as](const Outcome &outcome) {
         const QString words = outcome.isOk ? QString() : lastWords();
@@ -316,6 +318,7 @@ void PostgresqlDriver::onLaunched(StartAs as)
             server->socketFolder, QString::number(server->port), ownerName())));
     m_local.setServer(spec);
     m_chores.setServer(spec);
+    m_disk.begin(config().timeouts.check);
     if (as == StartAs::Primary) {
         setStep(Step::Promoting);
         m_isResumed = m_memory.historyOf(m_control->system).last() == m_activation.token;

@@ -1,5 +1,6 @@
 #include "drivers/contract/builtin_types.h"
 #include "drivers/contract/timer_limits.h"
+#include "drivers/postgresql/backup_places.h"
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/server_places.h"
@@ -116,8 +117,10 @@ public:
         ServerConfig config(own.fileOfServer());
         config.readOwnOf(own.dataFolder);
         const QString hbaFile = config.value(u"hba_file"_s);
-        own.hbaFile
-            = QDir(own.dataFolder).absoluteFilePath(hbaFile.isEmpty() ? u"pg_hba.conf"_s : hbaFile);
+        // A cluster of Debian's that is still to be created will have it beside postgresql.conf.
+        const QDir folder(
+            own.missingCluster().isEmpty() ? own.dataFolder : QFileInfo(own.configFile).path());
+        own.hbaFile = folder.absoluteFilePath(hbaFile.isEmpty() ? u"pg_hba.conf"_s : hbaFile);
         own.port = quint16(
             section.integer(u"port"_s, 1, 65535).value_or(config.number(u"port"_s, kUsualPort)));
         own.isSynchronous
@@ -199,9 +202,9 @@ public:
                 return {say(Health::Fault, path + u" is missing"_s,
                     u"install PostgreSQL, such as with apt-get install postgresql"_s)};
         }
-        if (!own.configFile.isEmpty() && !QFileInfo::exists(own.configFile))
-            return {say(Health::Fault, own.configFile + u" is missing"_s,
-                u"create the cluster with pg_createcluster"_s)};
+        if (const QString missing = own.missingCluster(); !missing.isEmpty())
+            return {
+                say(Health::Fault, missing.section(u"; "_s, 0, 0), missing.section(u"; "_s, 1))};
         if (const QString unit = ServerPlaces::unitFor(own.dataFolder);
             !unit.isEmpty() && ServerPlaces().isStartedAtBoot(unit))
             return {say(Health::Fault,
@@ -215,13 +218,21 @@ public:
             if (errno == EROFS && !path.startsWith(u"/var/lib/postgresql/"_s)
                 && !path.startsWith(u"/var/lib/pgsql/"_s)
                 && !path.startsWith(u"/etc/postgresql/"_s))
-                return {say(Health::Fault, what,
-                    u"run 'systemctl edit clustd', add the lines '[Service]' and "
-                    u"'ReadWritePaths=%1', and restart clustd"_s.arg(path))};
+                return {say(Health::Fault, what, permissionFor(path))};
             return {say(Health::Fault, what,
                 u"under systemd, add postgresql.conf to the unit (docs/SYSTEMD.md)"_s)};
         }
-        return {say(Health::Ok, u"PostgreSQL is installed in "_s + own.programs)};
+        QList<Finding> found{say(Health::Ok, u"PostgreSQL is installed in "_s + own.programs)};
+        const QStringList backups = backupFolders(archiveCommandOf(own),
+            own.owner ? QFile::decodeName(own.owner->home) : QDir::homePath());
+        for (const QString &path : backups) {
+            // No fault: a machine whose archive fails is better than no primary.
+            if (::access(QFile::encodeName(path).constData(), W_OK) != 0 && errno == EROFS)
+                found += say(Health::Warning,
+                    u"the program of archive_command cannot write to %1 under clustd"_s.arg(path),
+                    permissionFor(path));
+        }
+        return found;
     }
 
     [[nodiscard]] std::unique_ptr<Driver> make(
@@ -237,6 +248,22 @@ public:
     }
 
 private:
+    static QString permissionFor(const QString &path)
+    {
+        return u"run 'systemctl edit clustd', add the lines '[Service]' and 'ReadWritePaths=%1', "
+               u"and "
+               u"restart clustd"_s.arg(path);
+    }
+
+    static QString archiveCommandOf(const PostgresqlSettings &own)
+    {
+        ServerConfig config(own.fileOfServer());
+        config.readOwnOf(own.dataFolder);
+        for (const auto &[name, value] : own.parameters)
+            config.set(name, value);
+        return config.value(u"archive_command"_s);
+    }
+
     /// Where the server writes: data, WAL and tablespaces, which may lie elsewhere, and whatever
     /// folders its archive_command names.
     static QStringList placesOf(const PostgresqlSettings &own)
@@ -248,10 +275,8 @@ private:
                                          .entryInfoList(QDir::Dirs | QDir::NoDotAndDotDot);
         for (const QFileInfo &space : spaces)
             places += space.canonicalFilePath();
-        ServerConfig config(own.fileOfServer());
-        config.readOwnOf(own.dataFolder);
         static const QRegularExpression path(u"(?:^|[\\s\"'=])(/[^\\s\"';|&]+)/%f"_s);
-        if (const auto match = path.match(config.value(u"archive_command"_s)); match.hasMatch())
+        if (const auto match = path.match(archiveCommandOf(own)); match.hasMatch())
             places += match.captured(1);
         places.removeAll(QString());
         return places;

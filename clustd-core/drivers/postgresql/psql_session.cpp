@@ -3,6 +3,8 @@
 #include "drivers/contract/timer_limits.h"
 #include "util/clock.h"
 
+#include <QRegularExpression>
+
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -18,11 +20,19 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 constexpr qsizetype kAnswerMost = 1 << 20; ///< Bytes; clustd asks for a few lines.
-}
+
+/// Not among the options, since a server refuses those that its version does not know.
+constexpr QByteArrayView kNoTimeouts
+    = "SELECT 1 FROM unnest(ARRAY['idle_session_timeout', 'transaction_timeout']) n WHERE CASE "
+      "WHEN "
+      "current_setting(n, true) IS NOT NULL THEN set_config(n, '0', false) = '' END;\n";
+
+} // namespace
 
 QStringList psqlCommand(const QString &programs, const QString &connection)
 {
-    return {programs + u"/psql"_s, u"-XAtqw"_s, u"-v"_s, u"VERBOSITY=terse"_s, u"-d"_s,
+    return {programs + u"/psql"_s, u"-XAtqw"_s, u"-v"_s, u"VERBOSITY=terse"_s, u"-f"_s, u"-"_s,
+        u"-d"_s,
         connection
             + u" connect_timeout=2 tcp_user_timeout=3000 application_name=clustd options='-c "
               u"default_transaction_read_only=off -c statement_timeout=0 -c lock_timeout=0 -c "
@@ -82,7 +92,8 @@ Result<void> PsqlSession::open()
 void PsqlSession::ask(const QString &sql, Duration within, Then then)
 {
     const QByteArray mark = "clustd-" + QByteArray::number(++m_count);
-    if (m_socket < 0) {
+    const bool isFirst = m_socket < 0;
+    if (isFirst) {
         if (const Result<void> opened = open(); !opened) {
             QMetaObject::invokeMethod(
                 this, [then = std::move(then), opened] { then(tl::unexpected(opened.error())); },
@@ -91,7 +102,8 @@ void PsqlSession::ask(const QString &sql, Duration within, Then then)
         }
     }
     m_questions.push_back({mark, clusterNow() + within, std::move(then)});
-    const QByteArray text = sql.toUtf8() + "\n\\echo " + mark + '\n';
+    const QByteArray text = (isFirst ? kNoTimeouts.toByteArray() : QByteArray()) + sql.toUtf8()
+        + "\n\\echo " + mark + '\n';
     // Far less than a socket holds; one that is full belongs to a psql that hangs.
     if (::send(m_socket, text.constData(), std::size_t(text.size()), MSG_NOSIGNAL | MSG_DONTWAIT)
         != text.size())
@@ -137,12 +149,12 @@ void PsqlSession::take(const QByteArray &line)
 {
     if (m_questions.empty() || line != m_questions.front().mark) {
         const QString text = QString::fromUtf8(line);
-        const bool isError = text.contains("ERROR:"_L1) || text.contains("FATAL:"_L1)
-            || text.startsWith("psql:"_L1);
-        if (!isError)
+        // By psql's prefix: the server's word for an error is translated.
+        static const QRegularExpression place(u"^psql:<stdin>:\\d+: "_s);
+        if (!text.startsWith("psql:"_L1))
             m_lines += text;
         else if (m_error.isEmpty())
-            m_error = text;
+            m_error = QString(text).remove(place);
         return;
     }
     const Question question = std::move(m_questions.front());

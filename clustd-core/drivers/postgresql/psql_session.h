@@ -46,6 +46,7 @@ public:
     void setServer(const ChildSpec &spec);
     /// @p then comes once, from the event loop, unless this object goes before.
     void ask(const QString &sql, Duration within, Then then);
+    [[nodiscard]] bool isIdle() const { return m_questions.empty(); }
     /// Whoever waits hears @p why.
     void close(const QString &why);
 

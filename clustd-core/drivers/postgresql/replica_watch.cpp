@@ -30,16 +30,17 @@ void ReplicaWatch::note(const Progress &progress)
 {
     const qint64 reached = std::max(progress.received, progress.replayed);
     const bool isGettingOn = std::exchange(m_reached, reached) != reached;
-    noteStream(!progress.isReplica || progress.isReceiving || isGettingOn);
+    const bool isUpToDate = progress.isReceiving && reached >= m_topology.written;
+    noteStream(!progress.isReplica || isUpToDate || isGettingOn);
     noteReplay(progress);
     noteLag(progress);
 }
 
 void ReplicaWatch::noteLag(const Progress &progress)
 {
-    // Where it receives nothing, the master writes on, for all that this one knows.
+    // A receiver that stands still knows nothing of what the master has written since.
     const qint64 end
-        = std::max({progress.isReceiving ? progress.masterEnd : m_topology.written, m_reached});
+        = std::max({progress.isReceiving ? progress.masterEnd : 0, m_topology.written, m_reached});
     const auto wholeMiB = [](qint64 bytes) { return bytes / kMiB * kMiB; };
     const auto lag
         = progress.isReplica ? std::optional(wholeMiB(end - progress.replayed)) : std::nullopt;

@@ -31,11 +31,22 @@ int ServerConfig::number(const QString &name, int usual) const
 void ServerConfig::read(const QString &file, int depth)
 {
     QFile conf(file);
-    if (depth > kDepthMost || !conf.open(QIODevice::ReadOnly))
-        return;
+    if (depth <= kDepthMost && conf.open(QIODevice::ReadOnly))
+        take(conf.readAll(), file, depth);
+}
+
+ServerConfig ServerConfig::fromText(const QByteArray &text)
+{
+    ServerConfig config;
+    config.take(text, {}, kDepthMost);
+    return config;
+}
+
+void ServerConfig::take(const QByteArray &text, const QString &file, int depth)
+{
     static const QRegularExpression form(
         u"^\\s*([\\w.]+)\\s*=?\\s*(?:'((?:[^'\\\\]|''|\\\\.)*)'|([^\\s#']+))"_s);
-    for (const QByteArray &line : conf.readAll().split('\n')) {
+    for (const QByteArray &line : text.split('\n')) {
         const QRegularExpressionMatch match = form.match(QString::fromUtf8(line));
         if (!match.hasMatch())
             continue;

@@ -2,6 +2,7 @@
 
 #include <QMap>
 #include <QString>
+#include <QStringList>
 
 namespace clustd::drivers {
 
@@ -15,12 +16,16 @@ public:
     /// @param file postgresql.conf, absolute
     explicit ServerConfig(const QString &file) { read(file, 0); }
 
+    /// Of a file that lies elsewhere, and includes nothing.
+    [[nodiscard]] static ServerConfig fromText(const QByteArray &text);
+
     /// postgresql.auto.conf, which ALTER SYSTEM writes into the data directory.
     void readOwnOf(const QString &dataFolder)
     {
         read(dataFolder + QStringLiteral("/postgresql.auto.conf"), 0);
     }
 
+    [[nodiscard]] QStringList names() const { return m_values.keys(); }
     [[nodiscard]] bool has(const QString &name) const { return m_values.contains(name); }
     /// Empty: nothing sets it.
     [[nodiscard]] QString value(const QString &name) const { return m_values.value(name); }
@@ -29,6 +34,8 @@ public:
     void set(const QString &name, const QString &value) { m_values[name.toLower()] = value; }
 
 private:
+    ServerConfig() = default;
+    void take(const QByteArray &text, const QString &file, int depth);
     void read(const QString &file, int depth);
     void include(const QString &how, const QString &path, int depth);
 

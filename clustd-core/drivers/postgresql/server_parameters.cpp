@@ -2,6 +2,7 @@
 
 #include "drivers/postgresql/server_config.h"
 
+#include <QDir>
 #include <QStorageInfo>
 
 #include <algorithm>
@@ -15,6 +16,7 @@ namespace {
 /// The names that clustd has set. It lies among them, and so goes with every copy of the data.
 constexpr auto kNames = "clustd.parameters"_L1;
 constexpr auto kWalKept = "wal_keep_size"_L1;
+constexpr auto kSlotWalKept = "max_slot_wal_keep_size"_L1;
 constexpr qint64 kWalKeptLeast = 512; ///< MB
 
 /// A replica that was away for less than it takes to fill this needs no new copy, and one that
@@ -26,6 +28,17 @@ QString walKept(const QString &dataFolder)
     return u"%1MB"_s.arg(std::max(share / 64 * 64, kWalKeptLeast));
 }
 
+/// Half of the room that WAL has: a slot that nobody reads is given up before the disk is full.
+QString slotWalKept(const QString &dataFolder)
+{
+    const QDir wal(dataFolder + u"/pg_wal"_s);
+    qint64 room = QStorageInfo(wal).bytesAvailable();
+    const QFileInfoList files = wal.entryInfoList(QDir::Files, QDir::NoSort);
+    for (const QFileInfo &file : files)
+        room += file.size();
+    return u"%1MB"_s.arg(std::max((room >> 20) / 2 / 64 * 64, kWalKeptLeast));
+}
+
 } // namespace
 
 DataFolder::Own parameterLines(const PostgresqlSettings &settings)
@@ -35,11 +48,17 @@ DataFolder::Own parameterLines(const PostgresqlSettings &settings)
     for (const auto &[name, value] : settings.parameters)
         present[name.toLower()] = value.isNull() ? u""_s : value;
     const ServerConfig byPeople(settings.fileOfServer());
-    if (!present.contains(kWalKept) && !byPeople.has(kWalKept))
-        present[kWalKept] = walKept(settings.dataFolder);
-
     const ServerConfig own(settings.dataFolder + u"/postgresql.auto.conf"_s);
     const QStringList before = own.value(kNames).split(u',', Qt::SkipEmptyParts);
+    const auto isOpen = [&](const QString &name) {
+        return !present.contains(name) && !byPeople.has(name)
+            && (!own.has(name) || before.contains(name));
+    };
+    if (isOpen(kWalKept))
+        present[kWalKept] = walKept(settings.dataFolder);
+    if (isOpen(kSlotWalKept))
+        present[kSlotWalKept] = slotWalKept(settings.dataFolder);
+
     for (const QString &name : before)
         lines[name] = QString();
     QStringList names;

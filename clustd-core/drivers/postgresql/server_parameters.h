@@ -6,8 +6,9 @@
 namespace clustd::drivers {
 
 /// What `parameters` of the file are in postgresql.auto.conf, from where a running server takes
-/// them over; and `wal_keep_size`, in proportion to the disk, where nobody has set it. What clustd
-/// has set there before, and what is in the file no more, is null. Thread: any.
+/// them over; and `wal_keep_size` and `max_slot_wal_keep_size`, in proportion to the disk, where
+/// nobody has set them. What clustd has set there before, and what is in the file no more, is null.
+/// Thread: any.
 [[nodiscard]] DataFolder::Own parameterLines(const PostgresqlSettings &settings);
 
 } // namespace clustd::drivers

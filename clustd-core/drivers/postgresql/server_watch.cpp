@@ -1,9 +1,12 @@
 #include "drivers/postgresql/server_watch.h"
 
 #include "drivers/postgresql/data_folder.h"
+#include "drivers/postgresql/disk_probe.h"
+#include "drivers/processes/file_rights.h"
 
-#include <QDir>
+#include <QFile>
 #include <QFileInfo>
+#include <QRegularExpression>
 #include <QStorageInfo>
 
 #include <algorithm>
@@ -20,21 +23,46 @@ constexpr std::chrono::milliseconds kServerLookEvery = 10s;
 constexpr int kFreeLeast = 10; ///< Percent
 constexpr Duration kArchiveFailsMost = 10min;
 constexpr Duration kRestoredShown = 1min;
+constexpr Duration kReplicasRestartWithin = 1min;
 
 /// Of replicas that are away for so long that they need a new copy in any case.
 constexpr auto kDropSlots
     = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name LIKE "
       "'clustd\\_%' AND NOT active AND pg_current_wal_lsn() - restart_lsn > pg_size_bytes("
       "current_setting('wal_keep_size'));";
+/// Its version; what a restart would change, and whether that lowers one of the settings that a
+/// replica must have at least; for how many seconds the oldest replica has been connected.
 constexpr auto kPending
     = "SELECT current_setting('server_version'); SELECT coalesce(string_agg(name, ', ' ORDER BY "
-      "name), '') FROM pg_settings WHERE pending_restart AND source <> 'command line';";
+      "name), ''), bool_or(CASE WHEN name IN ('max_connections', 'max_worker_processes', "
+      "'max_wal_senders', 'max_prepared_transactions', 'max_locks_per_transaction') THEN "
+      "setting::int > coalesce((SELECT f.setting FROM pg_file_settings f WHERE lower(f.name) = "
+      "s.name "
+      "AND f.setting ~ '^[0-9]{1,9}$' ORDER BY seqno DESC LIMIT 1), boot_val)::int END) FROM "
+      "pg_settings s WHERE pending_restart AND source <> 'command line'; SELECT extract(epoch FROM "
+      "now() - min(backend_start))::bigint FROM pg_stat_replication WHERE usename = 'clustd';";
 
-/// The archive_command, if it fails; then where it is set that commits do not wait for replicas.
-/// What a session or a role chooses is its own business.
+/// The databases whose indexes were sorted by another version of their collation than this
+/// machine has. PostgreSQL notes that from version 15 on.
+constexpr auto kCollations
+    = "SELECT datname || ' (' || datcollversion || ', here ' || actual || ')' FROM (SELECT *, CASE "
+      "WHEN datcollversion IS NOT NULL THEN pg_database_collation_actual_version(oid) END AS "
+      "actual "
+      "FROM pg_database WHERE datallowconn) d WHERE datcollversion <> actual ORDER BY datname;";
+constexpr int kNotesCollations = 15;
+
+/// What archives, if it fails, hangs or is missing; how many pages have failed their checksum; then
+/// where it is set that commits do not wait for replicas. What a session or a role chooses is its
+/// own business.
 constexpr auto kState
-    = "SELECT 'archive ' || CASE WHEN last_failed_time > coalesce(last_archived_time, '-infinity') "
-      "THEN current_setting('archive_command') ELSE '' END FROM pg_stat_archiver; SELECT CASE WHEN "
+    = "SELECT CASE WHEN current_setting('archive_mode') <> 'off' AND coalesce(last_archived_time, "
+      "'-infinity') < now() - interval '1min' AND EXISTS (SELECT FROM pg_ls_archive_statusdir() "
+      "WHERE name LIKE '%.ready') THEN "
+      "translate(coalesce(nullif(current_setting('archive_library', true), "
+      "''), nullif(current_setting('archive_command'), ''), 'archive_command is empty'), chr(10), "
+      "' ') END FROM "
+      "pg_stat_archiver; SELECT coalesce(sum(checksum_failures), 0) FROM pg_stat_database; SELECT "
+      "CASE WHEN "
       "setdatabase = 0 THEN 'all roles' ELSE "
       "'database ' || (SELECT datname FROM pg_database d WHERE d.oid = setdatabase) END FROM "
       "pg_db_role_setting, unnest(setconfig) c WHERE setrole = 0 AND c ~* "
@@ -53,15 +81,25 @@ QString versionChange(const QString &running, const QString &installed)
         isSame ? running : from, isSame ? installed : to);
 }
 
+/// Whether a library that @p server has loaded was replaced since.
+bool hasOldLibrary(pid_t server)
+{
+    static const QRegularExpression form(u"\\.so[.\\d]* \\(deleted\\)\n"_s);
+    QFile maps(u"/proc/%1/maps"_s.arg(server));
+    return maps.open(QIODevice::ReadOnly)
+        && form.match(QString::fromUtf8(maps.readAll())).hasMatch();
+}
+
 } // namespace
 
 ServerWatch::ServerWatch(PsqlSession &server, std::function<ChildSpec()> program,
-    QString dataFolder, bool isSynchronous, QObject *parent)
+    const PostgresqlSettings &settings, QObject *parent)
     : QObject(parent)
     , m_server(server)
     , m_program(std::move(program))
-    , m_dataFolder(std::move(dataFolder))
-    , m_isSynchronous(isSynchronous)
+    , m_dataFolder(settings.dataFolder)
+    , m_owner(settings.owner)
+    , m_isSynchronous(settings.isSynchronous)
     , m_version(this)
     , m_timer(this)
 {
@@ -80,6 +118,7 @@ void ServerWatch::begin(bool isPrimary)
 void ServerWatch::end()
 {
     m_timer.stop();
+    m_ruleRestoredAt.reset();
     const QStringList codes = m_told.keys();
     for (const QString &code : codes)
         tell(code, {});
@@ -107,9 +146,11 @@ void ServerWatch::look()
     if (!m_timer.isActive())
         return;
     lookAtDisks();
+    lookAtCollations();
+    Q_EMIT looking();
     m_server.ask(QString::fromLatin1(kPending), 5s, [this](const Result<QStringList> &lines) {
         if (lines && m_timer.isActive())
-            lookAtVersion(lines->value(0), lines->value(1));
+            lookAtVersion(*lines);
     });
     if (!m_isPrimary)
         return;
@@ -117,29 +158,72 @@ void ServerWatch::look()
     m_server.ask(QString::fromLatin1(kState), 5s, [this](const Result<QStringList> &lines) {
         if (!lines || !m_timer.isActive())
             return;
-        lookAtArchive(lines->value(0).section(u' ', 1));
-        lookAtCommits(lines->mid(1));
+        lookAtArchive(lines->value(0));
+        tell(u"data-damaged"_s,
+            lines->value(1) == u"0"
+                ? QString()
+                : u"a page of the database has failed its checksum; the server's log names it -> "
+                  u"switch over to a machine whose copy is older than the damage, 'clustd rebuild' the others"_s);
+        lookAtCommits(lines->mid(2));
     });
 }
 
-void ServerWatch::lookAtVersion(const QString &running, const QString &settings)
+void ServerWatch::lookAtCollations()
 {
-    const auto server = DataFolder(m_dataFolder, std::nullopt).server();
-    const QString program
-        = server ? QFileInfo(u"/proc/%1/exe"_s.arg(server->pid)).symLinkTarget() : QString();
+    if (DataFolder(m_dataFolder, m_owner).version() < kNotesCollations)
+        return;
+    m_server.ask(QString::fromLatin1(kCollations), 5s, [this](const Result<QStringList> &lines) {
+        // The server's own refusal, in its lc_messages=C: a locale is missing here.
+        const bool isRefused = !lines && lines.error().what.startsWith("ERROR:"_L1);
+        if (!m_timer.isActive() || (!lines && !isRefused))
+            return;
+        const QString remedy = m_isPrimary
+            ? u"REINDEX each of them, then ALTER DATABASE ... REFRESH COLLATION VERSION"_s
+            : u"this machine is the last to take over. Upgrade the others too; after the "
+              u"switchover "
+              u"to one of them, REINDEX at once"_s;
+        tell(u"collation-differs"_s,
+            isRefused ? u"this machine cannot sort as a database asks for (%1) -> install that "
+                        u"locale"_s.arg(lines.error().what)
+                : lines->isEmpty()
+                ? QString()
+                : u"this machine's libraries sort text by another version than the indexes of "
+                  u"database %1, so queries here may miss rows -> %2"_s.arg(
+                      lines->join(u", "_s), remedy));
+    });
+}
+
+/// @param lines see kPending
+void ServerWatch::lookAtVersion(const QStringList &lines)
+{
+    const QString running = lines.value(0);
+    const QString settings = lines.value(1).section(u'|', 0, 0);
+    m_isLowered = lines.value(1).section(u'|', 1) == u"t";
+    m_oldestReplica = lines.value(2).isEmpty()
+        ? std::nullopt
+        : std::optional<Duration>(std::chrono::seconds(lines.value(2).toLongLong()));
     QStringList waiting;
     if (!settings.isEmpty())
         waiting += settings + u" would be changed by a restart"_s;
-    if (!program.endsWith(" (deleted)"_L1)) {
+    bool isReplaced = false;
+    if (const auto server = DataFolder(m_dataFolder, m_owner).server()) {
+        const FileRights rights(m_owner); // Root without CAP_SYS_PTRACE does not see this.
+        isReplaced = QFileInfo(u"/proc/%1/exe"_s.arg(server->pid))
+                         .symLinkTarget()
+                         .endsWith(" (deleted)"_L1);
+        if (!isReplaced && hasOldLibrary(server->pid))
+            waiting += u"the server runs with libraries that were upgraded since"_s;
+    }
+    if (!isReplaced) {
         lookAtRestart(waiting);
         return;
     }
     if (m_version.isRunning())
         return;
-    m_version.start(m_program(), u"postgres"_s, 10s,
-        [this, running, waiting](const Result<QStringList> &lines) {
+    m_version.start(
+        m_program(), u"postgres"_s, 10s, [this, running, waiting](const Result<QStringList> &said) {
             // "postgres (PostgreSQL) 15.20 (Debian 15.20-0+deb12u1)"
-            const QString installed = lines ? lines->value(0).section(u") "_s, 1) : QString();
+            const QString installed = said ? said->value(0).section(u") "_s, 1) : QString();
             if (m_timer.isActive() && !installed.isEmpty()) // Else only half of it is there.
                 lookAtRestart(waiting + QStringList{versionChange(running, installed)});
         });
@@ -149,27 +233,42 @@ void ServerWatch::lookAtVersion(const QString &running, const QString &settings)
 void ServerWatch::lookAtRestart(const QStringList &waiting)
 {
     const QString what = waiting.join(u", and "_s);
-    if (std::exchange(m_waiting, what) != what)
+    if (std::exchange(m_waiting, what) != what) {
+        m_waitingSince = clusterNow();
         return;
-    if (m_isPrimary)
-        tell(u"pending-restart"_s,
-            what.isEmpty() ? QString()
-                           : what
-                    + u" -> run 'clustd switchover' at a good moment; replicas restart by "
-                      u"themselves"_s);
-    else if (!what.isEmpty())
-        Q_EMIT restartWanted(what);
+    }
+    if (!m_isPrimary) {
+        if (!what.isEmpty())
+            Q_EMIT restartWanted(what);
+        return;
+    }
+    const QString remedy = what.isEmpty() ? QString() : restartRemedy();
+    if (what.isEmpty() || !remedy.isEmpty())
+        tell(u"pending-restart"_s, what.isEmpty() ? QString() : what + u" -> "_s + remedy);
 }
 
-/// Data, WAL and tablespaces may each have a disk of their own.
+/// A switchover brings into force only what the replicas run with. Empty: they may still restart.
+QString ServerWatch::restartRemedy() const
+{
+    const Duration waited = clusterNow() - m_waitingSince;
+    const auto server = DataFolder(m_dataFolder, m_owner).server();
+    if (m_isLowered && server)
+        return u"no replica can lower that before its primary: at a good moment, run 'kill -INT "
+               u"%1' "
+               u"here, and clustd starts the server again"_s.arg(server->pid);
+    if (m_oldestReplica && *m_oldestReplica < waited)
+        return u"run 'clustd switchover' at a good moment"_s;
+    if (waited < kReplicasRestartWithin)
+        return {};
+    return u"see that the other machines have the same (settings: by 'parameters' in clustd's "
+           u"configuration), then run 'clustd switchover'"_s;
+}
+
 void ServerWatch::lookAtDisks()
 {
-    QStringList folders{m_dataFolder, m_dataFolder + u"/pg_wal"_s};
-    const QDir tablespaces(m_dataFolder + u"/pg_tblspc"_s);
-    for (const QString &name : tablespaces.entryList(QDir::Dirs | QDir::NoDotAndDotDot))
-        folders += tablespaces.filePath(name);
+    const QStringList folders = foldersOfData(m_dataFolder);
     QStringList full;
-    for (const QString &folder : std::as_const(folders)) {
+    for (const QString &folder : folders) {
         const QStorageInfo disk(folder);
         const QString text
             = u"%1 has %2 % free"_s.arg(disk.rootPath())
@@ -192,8 +291,8 @@ void ServerWatch::lookAtArchive(const QString &failing)
         m_archivedAt = now;
     tell(u"archive-fails"_s,
         now - m_archivedAt >= kArchiveFailsMost
-            ? u"no WAL could be archived for 10 min, and all of it is kept until then -> run the "
-              u"archive_command by hand, as the database's user: "_s
+            ? u"no WAL could be archived for 10 min, and all of it is kept until then -> see "
+              u"the server's log; 'clustd doctor' names folders that clustd's unit does not let it write to: "_s
                 + failing
             : QString());
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "drivers/postgresql/postgresql_settings.h"
 #include "drivers/postgresql/psql_session.h"
 #include "drivers/processes/tool_run.h"
 #include "util/clock.h"
@@ -14,8 +15,8 @@
 namespace clustd::drivers {
 
 /// What will stop a database, or what voids its promises, while there is still time: a disk that is
-/// nearly full, an archive that fails, settings by which commits wait for nobody, and what waits
-/// for a restart.
+/// nearly full, an archive that fails, settings by which commits wait for nobody, damaged pages,
+/// another sort order, and what waits for a restart.
 ///
 /// Thread: the chain's. Owner: the driver.
 class ServerWatch : public QObject
@@ -24,26 +25,35 @@ class ServerWatch : public QObject
 public:
     /// @param server a session with the server here
     /// @param program prints the version of the server that is installed
-    ServerWatch(PsqlSession &server, std::function<ChildSpec()> program, QString dataFolder,
-        bool isSynchronous, QObject *parent);
+    ServerWatch(PsqlSession &server, std::function<ChildSpec()> program,
+        const PostgresqlSettings &settings, QObject *parent);
 
     /// The server is up. Harmless if it was.
     void begin(bool isPrimary);
     void end();
     /// Somebody has taken away the rule by which commits wait.
     void noteRuleRestored();
+    /// This machine sorts text otherwise than the indexes are sorted.
+    [[nodiscard]] bool sortsOtherwise() const
+    {
+        return m_told.contains(QStringLiteral("collation-differs"));
+    }
 
 Q_SIGNALS:
     /// An alarm of the server, as in Driver::alarmed().
     void alarmed(const QString &code, const QString &what);
+    /// It is time for whatever else is looked at now and then.
+    void looking();
     /// A replica is to be restarted, which harms nobody.
     void restartWanted(const QString &why);
 
 private:
     void look();
     void lookAtDisks();
-    void lookAtVersion(const QString &running, const QString &settings);
+    void lookAtVersion(const QStringList &lines);
     void lookAtRestart(const QStringList &waiting);
+    void lookAtCollations();
+    [[nodiscard]] QString restartRemedy() const;
     void lookAtArchive(const QString &failing);
     void lookAtCommits(const QStringList &where);
     void tell(const QString &code, const QString &what);
@@ -51,11 +61,15 @@ private:
     PsqlSession &m_server;
     const std::function<ChildSpec()> m_program;
     const QString m_dataFolder;
+    const std::optional<Account> m_owner;
     const bool m_isSynchronous;
     bool m_isPrimary = false;
     Instant m_archivedAt{}; ///< When the archive last did not fail
     std::optional<Instant> m_ruleRestoredAt;
     QString m_waiting; ///< For a restart, at the last look
+    Instant m_waitingSince{};
+    bool m_isLowered = false; ///< Among that is a setting that no replica may lower first
+    std::optional<Duration> m_oldestReplica; ///< For so long it has been connected
     QMap<QString, QString> m_told; ///< By code
     ToolRun m_version;
     QTimer m_timer;

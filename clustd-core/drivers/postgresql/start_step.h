@@ -20,6 +20,7 @@ struct StartFacts
     Master master = Master::Unknown;
     bool isShutDown = false; ///< In order, as a primary
     bool hasServed = false; ///< Its server has run since clustd's runner was started
+    bool isPaused = false; ///< The cluster
 };
 
 enum class StartStep {
@@ -46,10 +47,11 @@ enum class StartStep {
         return StartStep::Replica;
     if (isMaster)
         return StartStep::Primary;
-    // Only at first: whoever has handed the role over is a replica next. D8: a database in use is
-    // not touched before it is known to be the master's.
+    // Only at first: whoever has handed the role over is a replica next. In a pause nobody may have
+    // taken it, and tools such as pg_upgrade want to find a primary. D8: a database in use is not
+    // touched before it is known to be the master's.
     const bool isOpen = facts.master == StartFacts::Master::Unknown || facts.copy == Copy::Used;
-    return isOpen && !facts.hasServed ? StartStep::Rest : StartStep::Replica;
+    return isOpen && (!facts.hasServed || facts.isPaused) ? StartStep::Rest : StartStep::Replica;
 }
 
 } // namespace clustd::drivers

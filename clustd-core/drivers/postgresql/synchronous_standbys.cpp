@@ -1,9 +1,11 @@
 #include "drivers/postgresql/synchronous_standbys.h"
 
+#include "drivers/postgresql/shared_sql.h"
 #include "util/log_categories.h"
 
 #include <QRegularExpression>
 
+#include <algorithm>
 #include <utility>
 
 namespace clustd::drivers {
@@ -43,9 +45,12 @@ SynchronousStandbys::SynchronousStandbys(
 
 QString SynchronousStandbys::namesOf(const QStringList &machines)
 {
+    QStringList names;
+    for (const QString &machine : machines)
+        names += nameInServer(machine);
     return machines.isEmpty()
         ? QString()
-        : u"ANY %1 (\"%2\")"_s.arg(machines.size() / 2).arg(machines.join(u"\", \""_s));
+        : u"ANY %1 (\"%2\")"_s.arg(machines.size() / 2).arg(names.join(u"\", \""_s));
 }
 
 bool SynchronousStandbys::isOurs(const QString &value)
@@ -186,13 +191,15 @@ void SynchronousStandbys::judge(const QStringList &row)
     QStringList whole;
     bool isAnyNear = false;
     for (const QString &copy : row.value(1).split(u',', Qt::SkipEmptyParts)) {
-        const QString machine = copy.section(u'=', 0, -2);
+        const auto machine = std::find_if(m_topology.machines.cbegin(), m_topology.machines.cend(),
+            [name = copy.section(u'=', 0, -2)](
+                const QString &one) { return nameInServer(one) == name; });
         const quint64 reached = copy.section(u'=', -1).toULongLong();
-        if (!m_topology.machines.contains(machine))
+        if (machine == m_topology.machines.cend())
             continue;
         isAnyNear = isAnyNear || reached + kNear >= end;
         if (m_wholeFrom && reached >= *m_wholeFrom)
-            whole += machine;
+            whole += *machine;
     }
     tellDelay(isAnyNear);
     whole.sort();

@@ -81,8 +81,10 @@ QString WalFile::name() const
         .toUpper();
 }
 
-std::optional<quint64> WalFile::endOfRecord(const QString &line) const
+std::optional<quint64> WalFile::endOfRecord(const QString &line, quint64 page) const
 {
+    if (page == 0)
+        page = kPage;
     static const QRegularExpression form(
         u"len \\(rec/tot\\):\\s*\\d+/\\s*(\\d+),.* lsn: ([0-9A-F]+/[0-9A-F]+),.* desc: (\\w+)"_s);
     const QRegularExpressionMatch match = form.match(line);
@@ -93,7 +95,7 @@ std::optional<quint64> WalFile::endOfRecord(const QString &line) const
         return (*from / size + 1) * size;
     quint64 at = *from;
     for (quint64 left = match.captured(1).toULongLong(); left > 0;) {
-        const quint64 part = std::min(left, kPage - at % kPage);
+        const quint64 part = std::min(left, page - at % page);
         at += part;
         left -= part;
         if (left > 0) // It goes on behind the header of the next page.

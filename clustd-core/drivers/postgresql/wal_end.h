@@ -27,7 +27,8 @@ struct WalFile
     [[nodiscard]] static std::optional<quint64> beginOf(const QString &name, quint64 size);
 
     /// Where the record ends that pg_waldump has described in @p line; nothing: that is none.
-    [[nodiscard]] std::optional<quint64> endOfRecord(const QString &line) const;
+    /// @param page the size of those of WAL; 0: the usual one
+    [[nodiscard]] std::optional<quint64> endOfRecord(const QString &line, quint64 page = 0) const;
 };
 
 /// Where the newest timeline began that this copy knows of, by the files that PostgreSQL keeps of

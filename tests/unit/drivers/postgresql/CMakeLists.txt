@@ -6,3 +6,4 @@ clustd_test(NAME tst_copy_places LABEL unit SOURCES tst_copy_places.cpp LIBS clu
 clustd_test(NAME tst_copy_repair LABEL unit SOURCES tst_copy_repair.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_links_of_the_owner LABEL unit SOURCES tst_links_of_the_owner.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_start_step LABEL unit SOURCES tst_start_step.cpp LIBS clustd_driver_postgresql)
+clustd_test(NAME tst_neighbours LABEL unit SOURCES tst_neighbours.cpp LIBS clustd_driver_postgresql clustd_driver_pgbouncer)

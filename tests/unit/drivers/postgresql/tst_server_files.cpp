@@ -85,7 +85,8 @@ private Q_SLOTS:
         QVERIFY(DataFolder(settings.dataFolder, std::nullopt).setOwn(lines));
         ServerConfig config(m_folder.filePath(u"own/postgresql.auto.conf"_s));
         QVERIFY(!config.has(u"jit"_s));
-        QCOMPARE(config.value(u"clustd.parameters"_s), u"log_line_prefix,wal_keep_size,work_mem"_s);
+        QCOMPARE(config.value(u"clustd.parameters"_s),
+            u"log_line_prefix,max_slot_wal_keep_size,wal_keep_size,work_mem"_s);
         // What somebody has set in postgresql.conf stays.
         write(u"own/postgresql.conf"_s, "wal_keep_size = 3GB\n");
         QVERIFY(parameterLines(settings).value(u"wal_keep_size"_s).isEmpty());

@@ -1,0 +1,88 @@
+#include "drivers/postgresql/backup_places.h"
+
+#include <QDir>
+#include <QFile>
+#include <QRegularExpression>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+QString textOfFiles(const QStringList &paths)
+{
+    QString text;
+    for (const QString &path : paths) {
+        if (QFile file(path); file.open(QIODevice::ReadOnly))
+            text += QString::fromUtf8(file.readAll()) + u'\n';
+    }
+    return text;
+}
+
+QStringList capturedIn(const QString &text, const QString &pattern)
+{
+    QStringList found;
+    const QRegularExpression form(pattern, QRegularExpression::MultilineOption);
+    for (const QRegularExpressionMatch &match : form.globalMatch(text))
+        found += match.captured(1);
+    return found;
+}
+
+/// Its options have the same names on the command line and in its files.
+QStringList pgbackrestFolders(const QString &command, const QString &root)
+{
+    QStringList files = capturedIn(command, u"--config[= ](/\\S+)"_s);
+    if (files.isEmpty())
+        files = {root + u"/etc/pgbackrest/pgbackrest.conf"_s, root + u"/etc/pgbackrest.conf"_s};
+    const QDir more(root + u"/etc/pgbackrest/conf.d"_s);
+    const QStringList names = more.entryList({u"*.conf"_s}, QDir::Files);
+    for (const QString &name : names)
+        files += more.filePath(name);
+    const QString options
+        = QString(command).replace(u" --"_s, u"\n"_s) + u'\n' + textOfFiles(files);
+    const auto values = [&options](const QString &name) {
+        return capturedIn(options, u"^[ \\t]*%1[ \\t]*[= ][ \\t]*(\\S+)"_s.arg(name));
+    };
+    QStringList folders{values(u"log-path"_s).value(0, u"/var/log/pgbackrest"_s),
+        values(u"spool-path"_s).value(0, u"/var/spool/pgbackrest"_s)};
+    folders += values(u"lock-path"_s);
+    QStringList repositories = capturedIn(options, u"^[ \\t]*(repo\\d*)-path\\b"_s);
+    repositories += u"repo1"_s;
+    for (const QString &one : std::as_const(repositories)) {
+        const QString type = values(one + u"-type"_s).value(0, u"posix"_s);
+        if (values(one + u"-host"_s).isEmpty() && (type == u"posix" || type == u"cifs"))
+            folders += values(one + u"-path"_s).value(0, u"/var/lib/pgbackrest"_s);
+    }
+    return folders;
+}
+
+/// Its setting stands in the command, in a file, or in a folder for envdir.
+QStringList walgFolders(const QString &command, const QString &home, const QString &root)
+{
+    QStringList files = capturedIn(command, u"--config[= ](/\\S+)"_s);
+    if (files.isEmpty())
+        files = {root + home + u"/.walg.json"_s, root + home + u"/.walg.yaml"_s};
+    QStringList folders = capturedIn(command + u'\n' + textOfFiles(files),
+        u"WALG_FILE_PREFIX\"?\\s*[=:]\\s*[\"']?(/[^\\s\"',]+)"_s);
+    const QStringList envdirs = capturedIn(command, u"envdir\\s+(/\\S+)"_s);
+    for (const QString &envdir : envdirs)
+        folders += textOfFiles({envdir + u"/WALG_FILE_PREFIX"_s}).trimmed();
+    return folders;
+}
+
+} // namespace
+
+QStringList backupFolders(const QString &archiveCommand, const QString &home, const QString &root)
+{
+    QStringList folders;
+    if (archiveCommand.contains("pgbackrest"_L1))
+        folders += pgbackrestFolders(archiveCommand, root);
+    if (archiveCommand.contains("wal-g"_L1))
+        folders += walgFolders(archiveCommand, home, root);
+    folders.removeAll(QString());
+    folders.removeDuplicates();
+    return folders;
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,132 @@
+#include "drivers/postgresql/disk_probe.h"
+
+#include <QDir>
+#include <QFile>
+
+#include <atomic>
+#include <csignal>
+#include <mutex>
+#include <system_error>
+#include <thread>
+#include <utility>
+
+#include <fcntl.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::chrono::milliseconds kDiskLookEvery = 500ms;
+constexpr Duration kDiskWriteEvery = 2s;
+
+/// The file has no name, so no backup and no copy ever meets it, and no link that the data's owner
+/// lays can make root overwrite anything.
+void writeBlockIn(const QString &folder)
+{
+    const QByteArray path = QFile::encodeName(folder);
+    const int file = ::open(path.constData(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    if (file < 0) { // NFS has no such files; this at least asks its server.
+        struct statvfs disk = {};
+        (void)::statvfs(path.constData(), &disk);
+        return;
+    }
+    if (::write(file, "x", 1) == 1)
+        (void)::fdatasync(file);
+    ::close(file);
+}
+
+} // namespace
+
+QStringList foldersOfData(const QString &dataFolder)
+{
+    QStringList folders{dataFolder, dataFolder + u"/pg_wal"_s};
+    const QDir tablespaces(dataFolder + u"/pg_tblspc"_s);
+    const QStringList names = tablespaces.entryList(QDir::Dirs | QDir::NoDotAndDotDot);
+    for (const QString &name : names)
+        folders += tablespaces.filePath(name);
+    return folders;
+}
+
+struct DiskProbe::Round
+{
+    std::atomic<bool> isOver = false;
+    std::mutex mutex;
+    QString folder; ///< That is being written to
+
+    void run(const QString &dataFolder)
+    {
+        sigset_t all;
+        ::sigfillset(&all);
+        ::pthread_sigmask(SIG_SETMASK, &all, nullptr);
+        const QStringList folders = foldersOfData(dataFolder);
+        for (const QString &one : folders) {
+            const QString place = QDir(one).canonicalPath();
+            {
+                const std::lock_guard lock(mutex);
+                folder = place;
+            }
+            writeBlockIn(place);
+        }
+        isOver = true;
+    }
+};
+
+DiskProbe::DiskProbe(QString dataFolder, QObject *parent)
+    : QObject(parent)
+    , m_dataFolder(std::move(dataFolder))
+    , m_timer(this)
+{
+    connect(&m_timer, &QTimer::timeout, this, &DiskProbe::look);
+}
+
+void DiskProbe::begin(Duration patience)
+{
+    m_patience = patience;
+    m_isOn = true;
+    m_timer.start(kDiskLookEvery);
+}
+
+Duration DiskProbe::waited() const
+{
+    return m_round && !m_round->isOver ? clusterNow() - m_begunAt : Duration::zero();
+}
+
+QString DiskProbe::trouble() const
+{
+    if (!m_round)
+        return {};
+    const std::lock_guard lock(m_round->mutex);
+    return u"the disk of %1 takes no writes"_s.arg(m_round->folder);
+}
+
+void DiskProbe::look()
+{
+    if (const bool isHanging = hangs(); std::exchange(m_isTold, isHanging) != isHanging)
+        Q_EMIT alarmed(u"disk-hangs"_s,
+            isHanging ? trouble()
+                    + u" -> look at the storage, or for a backup that has frozen it; this machine "
+                      u"cannot be the primary until then"_s
+                      : QString());
+    if (m_round && !m_round->isOver)
+        return;
+    if (!m_isOn && !m_isTold)
+        m_timer.stop();
+    if (!m_isOn || clusterNow() - m_begunAt < kDiskWriteEvery)
+        return;
+    m_begunAt = clusterNow();
+    m_round = std::make_shared<Round>();
+    m_round->folder = m_dataFolder;
+    try {
+        std::thread(&Round::run, m_round, m_dataFolder).detach();
+    } catch (
+        const std::system_error &) { // No thread is to be had now, which says nothing of disks.
+        m_round.reset();
+    }
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,177 @@
+#include "drivers/postgresql/primary_settings.h"
+
+#include "util/log_categories.h"
+
+#include <QRegularExpression>
+
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr qsizetype kRulesNamedMost = 3;
+
+/// "set|NAME|VALUE", with '?' for what waits for a restart; then "rule|" and each line of
+/// pg_hba.conf, without its options: they may hold passwords.
+constexpr auto kWhatMatters
+    = "SELECT 'set', name, CASE WHEN pending_restart THEN '?' WHEN name = 'archive_mode' THEN "
+      "replace(setting, 'always', 'on') WHEN name = 'archive_command' THEN CASE WHEN setting = "
+      "'(disabled)' THEN '?' WHEN setting = '' THEN 'empty' ELSE 'set' END ELSE setting END FROM "
+      "pg_settings WHERE name IN ('archive_mode', 'archive_command', 'archive_library', 'port', "
+      "'shared_preload_libraries', 'ssl', 'wal_level'); SELECT 'rule', concat_ws(' ', type, "
+      "array_to_string(database, ','), array_to_string(user_name, ','), address, netmask, "
+      "auth_method) FROM pg_hba_file_rules() WHERE error IS NULL;";
+
+QMap<QString, QString> settingsIn(const QStringList &rows)
+{
+    QMap<QString, QString> found;
+    for (const QString &row : rows) {
+        if (row.startsWith("set|"_L1) && !row.endsWith("|?"_L1))
+            found[row.section(u'|', 1, 1)] = row.section(u'|', 2);
+    }
+    return found;
+}
+
+/// The rules of @p rows that @p others lacks, in quotes.
+QStringList rulesBeyond(const QStringList &rows, const QStringList &others)
+{
+    QStringList rules;
+    for (const QString &row : rows) {
+        if (row.startsWith("rule|"_L1) && !others.contains(row))
+            rules += u'\'' + row.section(u'|', 1) + u'\'';
+    }
+    rules.removeDuplicates();
+    return rules;
+}
+
+QString someOf(const QStringList &rules)
+{
+    const QString named = rules.mid(0, kRulesNamedMost).join(u", "_s);
+    return rules.size() <= kRulesNamedMost
+        ? named
+        : u"%1 and %2 more"_s.arg(named).arg(rules.size() - kRulesNamedMost);
+}
+
+} // namespace
+
+DataFolder::Own changesToTake(
+    const ServerConfig &before, const ServerConfig &now, const ServerConfig &own)
+{
+    static const QRegularExpression stays(
+        u"^(clustd\\..*|primary_.*|recovery_.*|synchronous_standby_names|synchronized_standby_"
+        u"slots|"
+        u"sync_replication_slots|hot_standby.*|default_transaction_read_only|port|listen_addresses|"
+        u"cluster_name|unix_socket_.*|.*_file|data_directory)$"_s);
+    QStringList ofClustd; // By `parameters`, which each machine has of its own
+    for (const ServerConfig *config : {&before, &now, &own})
+        ofClustd += config->value(u"clustd.parameters"_s).split(u',');
+    DataFolder::Own changes;
+    const auto valueIn = [](const ServerConfig &config, const QString &name) {
+        return config.has(name) ? std::optional(config.value(name)) : std::nullopt;
+    };
+    for (const QString &name : before.names() + now.names()) {
+        const std::optional<QString> value = valueIn(now, name);
+        if (value == valueIn(before, name) || value == valueIn(own, name)
+            || stays.match(name).hasMatch() || ofClustd.contains(name))
+            continue;
+        changes[name] = !value ? QString() : value->isNull() ? u""_s : *value;
+    }
+    return changes;
+}
+
+PrimarySettings::PrimarySettings(PsqlSession &server, const DataFolder &folder,
+    const ProcessScope &scope, QString driver, QObject *parent)
+    : QObject(parent)
+    , m_server(server)
+    , m_folder(folder)
+    , m_driver(std::move(driver))
+    , m_seen(scope, m_driver, u"settings"_s)
+{
+}
+
+void PrimarySettings::noteCopied(const QString &master)
+{
+    m_seen.write(master.toUtf8() + '\n' + m_folder.ownText());
+}
+
+void PrimarySettings::end()
+{
+    tell({});
+}
+
+void PrimarySettings::look(const QString &master, PsqlSession &primary)
+{
+    primary.ask(u"SELECT encode(pg_read_binary_file('postgresql.auto.conf'), 'hex');"_s, 5s,
+        [this, master](const Result<QStringList> &lines) {
+            if (lines)
+                take(master, QByteArray::fromHex(lines->value(0).toLatin1()));
+        });
+    primary.ask(QString::fromLatin1(kWhatMatters), 5s, [this](const Result<QStringList> &theirs) {
+        if (!theirs)
+            return;
+        m_server.ask(
+            QString::fromLatin1(kWhatMatters), 5s, [this, theirs](const Result<QStringList> &own) {
+                if (own)
+                    compare(*theirs, *own);
+            });
+    });
+}
+
+/// Changes only: what another machine had set for itself before it became the primary stays there.
+void PrimarySettings::take(const QString &master, const QByteArray &file)
+{
+    const QByteArray head = master.toUtf8() + '\n';
+    const QByteArray seen = m_seen.text();
+    if (seen == head + file)
+        return;
+    const DataFolder::Own changes = seen.startsWith(head)
+        ? changesToTake(ServerConfig::fromText(seen.mid(head.size())), ServerConfig::fromText(file),
+            ServerConfig::fromText(m_folder.ownText()))
+        : DataFolder::Own();
+    if (!changes.isEmpty()) {
+        if (const Result<void> written = m_folder.setOwn(changes); !written) {
+            qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(m_driver, written.error().text());
+            return;
+        }
+        qCInfo(lcDrivers).noquote() << u"%1: ALTER SYSTEM on %2 has changed %3 -> here too"_s.arg(
+            m_driver, master, changes.keys().join(u", "_s));
+        m_server.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
+    }
+    m_seen.write(head + file);
+}
+
+void PrimarySettings::compare(const QStringList &theirs, const QStringList &own)
+{
+    QStringList texts;
+    if (const QStringList lacking = rulesBeyond(theirs, own); !lacking.isEmpty())
+        texts += u"pg_hba.conf here lacks the primary's %1, so clients may be refused after a "
+                 u"failover -> copy the lines here, and reload the server"_s.arg(someOf(lacking));
+    static const QRegularExpression refusal(u" reject'$"_s);
+    if (const QStringList more = rulesBeyond(own, theirs).filter(refusal); !more.isEmpty())
+        texts += u"pg_hba.conf has %1 here and not on the primary -> make the files alike"_s.arg(
+            someOf(more));
+    const QMap<QString, QString> here = settingsIn(own);
+    const QMap<QString, QString> there = settingsIn(theirs);
+    QStringList settings;
+    for (auto it = here.begin(); it != here.end(); ++it) {
+        if (there.value(it.key(), it.value()) != it.value())
+            settings += u"%1 is '%2' here and '%3' on the primary"_s.arg(
+                it.key(), it.value(), there.value(it.key()));
+    }
+    if (!settings.isEmpty())
+        texts += settings.join(u", "_s)
+            + u" -> make postgresql.conf alike on all machines, then reload clustd and the server"_s;
+    tell(texts.join(u"; "_s));
+}
+
+void PrimarySettings::tell(const QString &what)
+{
+    if (std::exchange(m_told, what) != what)
+        Q_EMIT alarmed(u"differs-from-primary"_s, what);
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,100 @@
+#include "drivers/postgresql/replication_role.h"
+
+#include "drivers/postgresql/shared_sql.h"
+#include "util/log_categories.h"
+
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::chrono::milliseconds kRoleLookEvery = 5s;
+
+/// What pg_rewind needs (see its documentation), and what replicas ask of their primary.
+constexpr QStringView kRoleFunctions
+    = u"pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text), "
+      u"pg_read_binary_file(text, bigint, bigint, boolean), pg_control_system(), "
+      u"pg_control_checkpoint(), pg_hba_file_rules()";
+
+QString roleDigest()
+{
+    return u"SELECT md5(concat((SELECT concat(a, has_database_privilege(a.oid, 'postgres', "
+           u"'CONNECT'), has_function_privilege(a.oid, 'pg_read_binary_file(text)', 'EXECUTE'), "
+           u"ARRAY(SELECT roleid FROM pg_auth_members WHERE member = a.oid ORDER BY 1)) FROM "
+           u"pg_authid a WHERE rolname = 'clustd'), %1));"_s.arg(kHistoryInTables);
+}
+
+} // namespace
+
+ReplicationRole::ReplicationRole(PsqlSession &server, QString driver, QObject *parent)
+    : QObject(parent)
+    , m_server(server)
+    , m_driver(std::move(driver))
+    , m_timer(this)
+{
+    connect(&m_timer, &QTimer::timeout, this, &ReplicationRole::look);
+}
+
+QString ReplicationRole::noting(const WriteHistory &history)
+{
+    return u"DO $$BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'clustd') THEN CREATE "
+           u"ROLE clustd; END IF; END$$; ALTER ROLE clustd SET clustd.history = %1;"_s.arg(
+               sqlText(history.toText()));
+}
+
+void ReplicationRole::setPassword(const QByteArray &password)
+{
+    if (std::exchange(m_password, password) != password)
+        m_made.clear();
+}
+
+void ReplicationRole::begin(const WriteHistory &history)
+{
+    m_history = history;
+    m_timer.start(kRoleLookEvery);
+    make();
+}
+
+/// Neither the log nor pg_stat_statements gets to see the password.
+void ReplicationRole::make()
+{
+    m_made.clear();
+    const QString sql
+        = u"SET log_statement = 'none'; SET log_min_duration_statement = -1; SET "
+          u"log_min_duration_sample = -1; SET log_transaction_sample_rate = 0; SET "
+          u"log_min_error_statement = 'panic'; SET pg_stat_statements.track_utility = off; SET "
+          u"password_encryption = 'scram-sha-256'; %1 ALTER ROLE clustd LOGIN REPLICATION INHERIT "
+          u"CONNECTION LIMIT -1 VALID UNTIL 'infinity' PASSWORD %2; GRANT CONNECT ON DATABASE "
+          u"postgres TO clustd; GRANT pg_read_all_stats, pg_read_all_settings TO clustd; GRANT "
+          u"EXECUTE ON FUNCTION %3 TO clustd; GRANT SELECT ON pg_roles, pg_db_role_setting, "
+          u"pg_settings TO clustd; %4"_s.arg(noting(m_history),
+              sqlText(QString::fromLatin1(m_password)), kRoleFunctions, roleDigest());
+    m_server.ask(sql, 1min, [this, password = m_password](const Result<QStringList> &lines) {
+        if (lines && password == m_password)
+            m_made = lines->value(0);
+        else if (!lines && m_timer.isActive())
+            qCWarning(lcDrivers).noquote()
+                << u"%1: replicas cannot be let in: %2"_s.arg(m_driver, lines.error().text());
+    });
+}
+
+void ReplicationRole::look()
+{
+    if (!m_server.isIdle())
+        return;
+    m_server.ask(roleDigest(), 5s, [this](const Result<QStringList> &lines) {
+        if (!lines || !m_timer.isActive() || lines->value(0) == m_made)
+            return;
+        if (!m_made.isEmpty())
+            qCWarning(lcDrivers).noquote()
+                << u"%1: somebody has changed the role clustd, by which replicas get in -> make it "
+                   u"again"_s.arg(m_driver);
+        make();
+    });
+}
+
+} // namespace clustd::drivers

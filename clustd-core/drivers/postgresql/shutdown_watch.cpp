@@ -1,0 +1,105 @@
+#include "drivers/postgresql/shutdown_watch.h"
+
+#include "drivers/processes/process_table.h"
+#include "util/log_categories.h"
+
+#include <QFile>
+#include <QRegularExpression>
+
+#include <csignal>
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::chrono::milliseconds kShutdownLookEvery = 200ms;
+constexpr Duration kOthersMost = 2s;
+constexpr Duration kArchiveStandsMost = 3s;
+
+QString procFile(pid_t pid, const char *name)
+{
+    QFile file(u"/proc/%1/%2"_s.arg(pid).arg(QLatin1StringView(name)));
+    return file.open(QIODevice::ReadOnly) ? QString::fromUtf8(file.readAll()) : QString();
+}
+
+/// For whom a process of the server sends WAL; empty: it does something else. Its title is not
+/// translated: "postgres: 15/main: walsender barman 10.0.0.9(4711) streaming 0/3000148".
+QString receiverOf(pid_t pid)
+{
+    static const QRegularExpression form(u": walsender (\\S+) "_s);
+    return form.match(procFile(pid, "cmdline")).captured(1);
+}
+
+} // namespace
+
+/// proc(5): the kernel marks each thread of a killed process, and flags one that is exiting.
+bool isKilled(pid_t pid)
+{
+    constexpr int kFlagsAt = 6; ///< Behind the name, in /proc/PID/stat
+    constexpr quint64 kExiting = 0x4;
+    static const QRegularExpression form(u"SigPnd:\\s*([0-9a-f]+)"_s);
+    const quint64 pending
+        = form.match(procFile(pid, "status")).captured(1).toULongLong(nullptr, 16);
+    const QString stat = procFile(pid, "stat").section(u") "_s, -1);
+    return (pending & (1ULL << unsigned(SIGKILL - 1))) != 0 || !readProcess(pid)
+        || (stat.section(u' ', kFlagsAt, kFlagsAt).toULongLong() & kExiting) != 0;
+}
+
+ShutdownWatch::ShutdownWatch(
+    const DataFolder &folder, const DiskProbe &disk, QString driver, QObject *parent)
+    : QObject(parent)
+    , m_folder(folder)
+    , m_disk(disk)
+    , m_driver(std::move(driver))
+    , m_timer(this)
+{
+    connect(&m_timer, &QTimer::timeout, this, &ShutdownWatch::look);
+}
+
+void ShutdownWatch::begin(pid_t server)
+{
+    m_server = server;
+    m_begunAt = m_archivedAt = clusterNow();
+    m_timer.start(kShutdownLookEvery);
+}
+
+void ShutdownWatch::look()
+{
+    if (m_disk.hangs()) {
+        Q_EMIT stuck();
+        return;
+    }
+    const Instant now = clusterNow();
+    const Processes all = readDescendants();
+    if (!all.contains(m_server))
+        return;
+    bool isSending = false;
+    for (const Process &process : all) {
+        const QString receiver = process.parent == m_server ? receiverOf(process.pid) : QString();
+        isSending = isSending || receiver == u"clustd";
+        if (receiver.isEmpty() || receiver == u"clustd" || now - m_begunAt < kOthersMost)
+            continue;
+        qCInfo(lcDrivers).noquote()
+            << u"%1: the shutdown would wait for %2 to receive its WAL -> disconnect it"_s.arg(
+                   m_driver, receiver);
+        ::kill(process.pid, SIGTERM);
+    }
+    const qsizetype unarchived = m_folder.unarchivedCount();
+    if (std::exchange(m_unarchived, unarchived) != unarchived || unarchived == 0 || isSending
+        || !m_folder.isShutDown())
+        m_archivedAt = now;
+    if (now - m_archivedAt < kArchiveStandsMost)
+        return;
+    qCWarning(lcDrivers).noquote()
+        << u"%1: all is written and sent, but the archive does not answer -> not waited for. It "
+           u"lacks %2 files of WAL from %3/pg_wal: take a new backup once it works again"_s.arg(
+               m_driver, QString::number(unarchived), m_folder.path());
+    ::kill(m_server, SIGQUIT);
+    end();
+}
+
+} // namespace clustd::drivers

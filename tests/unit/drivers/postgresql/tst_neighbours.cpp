@@ -1,0 +1,98 @@
+// What does clustd make of what a primary, a backup program and a pooler have set and say?
+
+#include "drivers/pgbouncer/pooler_config.h"
+#include "drivers/postgresql/backup_places.h"
+#include "drivers/postgresql/primary_settings.h"
+#include "drivers/postgresql/replica_watch.h"
+#include "drivers/postgresql/synchronous_standbys.h"
+
+#include <QDir>
+#include <QFile>
+#include <QTemporaryDir>
+#include <QTest>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+class TestNeighbours : public QObject
+{
+    Q_OBJECT
+
+    QTemporaryDir m_root;
+
+    void write(const QString &name, const QByteArray &text)
+    {
+        QFile file(m_root.filePath(name));
+        QVERIFY(QDir().mkpath(QFileInfo(file).path()) && file.open(QIODevice::WriteOnly));
+        file.write(text);
+    }
+
+private Q_SLOTS:
+    void whatTheMasterHasWrittenOutweighsAReceiverThatStandsStill()
+    {
+        constexpr qint64 kMegabyte = 1 << 20;
+        ReplicaWatch watch({u"c"_s, u"cm-2"_s, m_root.path()}, u"db"_s, 16 * kMegabyte, nullptr);
+        const ReplicaWatch::Progress frozen{true, true, kMegabyte, kMegabyte, kMegabyte, {}, false};
+        watch.note(frozen);
+        QVERIFY(!watch.isLate());
+        Topology topology;
+        topology.master = u"cm-1"_s;
+        topology.written = 60 * kMegabyte;
+        watch.setTopology(topology);
+        watch.note(frozen);
+        QVERIFY(watch.isLate());
+        QCOMPARE(watch.lag(), std::optional(59 * kMegabyte));
+    }
+
+    void aReplicaTakesOverChangesButNothingOfOneMachine()
+    {
+        const auto before = ServerConfig::fromText("jit = 'off'\nshared_buffers = '1GB'\n");
+        const auto now = ServerConfig::fromText(
+            "shared_buffers = '1GB'\nwork_mem = '8MB'\narchive_command = ''\n"
+            "ssl_cert_file = 'cm-1.pem'\nprimary_conninfo = 'host=a'\nmax_wal_size = '2GB'\n");
+        const auto own = ServerConfig::fromText(
+            "jit = 'off'\nshared_buffers = '4GB'\nclustd.parameters = 'max_wal_size'\n");
+        const DataFolder::Own changes = changesToTake(before, now, own);
+        QCOMPARE(changes.keys(), QStringList({u"archive_command"_s, u"jit"_s, u"work_mem"_s}));
+        QVERIFY(changes[u"jit"_s].isNull());
+        QVERIFY(!changes[u"archive_command"_s].isNull());
+        QCOMPARE(changes[u"work_mem"_s], u"8MB"_s);
+    }
+
+    void foldersOfBackupProgramsAreFoundInTheirFiles()
+    {
+        write(u"etc/pgbackrest.conf"_s,
+            "[global]\nrepo1-type=s3\nrepo1-path=/bucket\nrepo2-path = /srv/backups\n"
+            "repo3-host=far\nrepo3-path=/far\n#spool-path=/no\n");
+        QCOMPARE(
+            backupFolders(u"pgbackrest --log-path=/srv/log archive-push %p"_s, {}, m_root.path()),
+            QStringList({u"/srv/log"_s, u"/var/spool/pgbackrest"_s, u"/srv/backups"_s}));
+        write(u"home/.walg.json"_s, "{\"WALG_FILE_PREFIX\": \"/srv/wal\"}");
+        QCOMPARE(backupFolders(u"wal-g wal-push %p"_s, u"/home"_s, m_root.path()),
+            QStringList{u"/srv/wal"_s});
+        QVERIFY(backupFolders(u"true"_s, u"/home"_s, m_root.path()).isEmpty());
+    }
+
+    void onlyAUnixSocketReachesOneOfSeveralPoolers()
+    {
+        const QStringList lines{u"so_reuseport|1|0|no"_s, u"server_login_retry|0.1|15|yes"_s,
+            u"tcp_keepidle|1|0|yes"_s, u"tcp_user_timeout|1000|0|yes"_s};
+        const PoolerConfig shared(lines, u"port=6432 host=10.0.0.5"_s);
+        QVERIFY(shared.isOneOfSeveral() && !shared.retriesLate());
+        QCOMPARE(shared.advice().size(), 1);
+        const PoolerConfig own(lines, u"host=/run/pgbouncer/2 port=6432"_s);
+        QVERIFY(!own.isOneOfSeveral() && own.advice().isEmpty());
+    }
+
+    void aLongNameIsCutAsTheServerCutsIt()
+    {
+        QCOMPARE(SynchronousStandbys::namesOf({u"a"_s, QString(64, u'b')}),
+            u"ANY 1 (\"a\", \"%1\")"_s.arg(QString(63, u'b')));
+    }
+};
+
+} // namespace clustd::drivers
+
+QTEST_GUILESS_MAIN(clustd::drivers::TestNeighbours)
+#include "tst_neighbours.moc"
