@@ -19,10 +19,8 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests/postgresql"))
 from machines import bin_dir, run_apart, start_pooler, until  # noqa: E402
 from network import Network  # noqa: E402  # of tests/chaos, which machines has found
-from postgresql_bench import ADDRESS, CLIENT, Cluster  # noqa: E402
+from postgresql_bench import ADDRESS, CLIENT, POOLER_DRIVER, Cluster  # noqa: E402
 
-POOLER = f"host={Network.address(CLIENT)} port=6432 user=app"
-KEYS = f"  - {{name: pooler, type: pgbouncer, poolers: ['{POOLER}']}}\n"
 BETWEEN = 3.0  # seconds from one switchover to the next
 
 
@@ -70,7 +68,7 @@ def main() -> int:
         try:
             network.create()
             pooler = start_pooler(folder, network.enter(CLIENT), ADDRESS)
-            cluster = Cluster((options.build / "bin/clustd").resolve(), folder, network, True, KEYS)
+            cluster = Cluster((options.build / "bin/clustd").resolve(), folder, network, True, POOLER_DRIVER)
             until("a primary that the pooler reaches", cluster.primary)
             return measure(cluster, folder, options.rounds, options.rate)
         finally:

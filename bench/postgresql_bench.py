@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """How long do the clients of a database wait when its primary is lost?
 
-Usage: postgresql_bench.py BUILD_DIR [--rounds 5] [--synchronous]
+Usage: postgresql_bench.py BUILD_DIR [--rounds 5] [--synchronous] [--pooler]
 Three machines, each in a network namespace, and a client in a fourth: it writes a row every 10 ms over a floating address, with the
 connection string of docs/drivers/postgresql.md. Prints for each way to lose the primary the longest time between two
-confirmed writes, in seconds: median, and all. Needs root and PostgreSQL."""
+confirmed writes, in seconds: median, and all. --pooler: through PgBouncer, on the client's machine. Needs root and PostgreSQL."""
 
 import argparse
 import os
@@ -18,20 +18,22 @@ import threading
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests/postgresql"))
-from machines import WHERE, Machine, bin_dir, run_apart, until  # noqa: E402
+from machines import WHERE, Machine, bin_dir, run_apart, start_pooler, until  # noqa: E402
 from network import Network  # noqa: E402  # of tests/chaos, which machines has found
 
 CLIENT = 3
 ADDRESS = Network.address(CLIENT).rsplit(".", 1)[0] + ".100"
 INTERVAL = 0.01
+POOLER = f"host={Network.address(CLIENT)} port=6432 user=app"
+POOLER_DRIVER = f"  - {{name: pooler, type: pgbouncer, poolers: ['{POOLER}']}}\n"
 
 
 class Client(threading.Thread):
     """Writes one row after the other, and connects again when that fails."""
 
-    def __init__(self, network: Network, programs: pathlib.Path) -> None:
+    def __init__(self, network: Network, programs: pathlib.Path, where: str) -> None:
         super().__init__(daemon=True)
-        self.command = [*network.enter(CLIENT), str(programs / "psql"), "-XAt", "-v", "ON_ERROR_STOP=1", f"host={ADDRESS} {WHERE}"]
+        self.command = [*network.enter(CLIENT), str(programs / "psql"), "-XAt", "-v", "ON_ERROR_STOP=1", where]
         self.last = time.monotonic()
         self.longest = 0.0
         self.count = self.number = 0
@@ -133,6 +135,7 @@ def main() -> int:
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--synchronous", action="store_true")
+    parser.add_argument("--pooler", action="store_true")
     options = parser.parse_args()
     if os.geteuid() != 0 or not bin_dir():
         raise SystemExit("needs root and PostgreSQL")
@@ -141,11 +144,13 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="clustd-pg-") as name:
         folder = pathlib.Path(name)
         folder.chmod(0o755)
-        client = Client(network, bin_dir())
-        cluster = None
+        client = Client(network, bin_dir(), f"{POOLER} dbname=postgres" if options.pooler else f"host={ADDRESS} {WHERE}")
+        cluster = pooler = None
         try:
             network.create()
-            cluster = Cluster((options.build / "bin/clustd").resolve(), folder, network, options.synchronous)
+            if options.pooler:
+                pooler = start_pooler(folder, network.enter(CLIENT), ADDRESS)
+            cluster = Cluster((options.build / "bin/clustd").resolve(), folder, network, options.synchronous, POOLER_DRIVER if pooler else "")
             cluster.primary()
             client.start()
             measure(cluster, client, options.rounds)
@@ -153,6 +158,9 @@ def main() -> int:
             client.end()
             for machine in cluster.machines if cluster else []:
                 machine.cut_power()
+            if pooler:
+                pooler.kill()
+                pooler.wait()
             network.remove()
     return 0
 

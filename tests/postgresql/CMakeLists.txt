@@ -9,5 +9,6 @@ endfunction()
 
 clustd_postgresql_test(tst_pgbouncer TestPgbouncer)
 clustd_postgresql_test(tst_postgresql TestAsynchronous TestWitness TestSynchronous TestSynchronousWithWitness)
+clustd_postgresql_test(tst_postgresql_neighbours TestNeighbours)
 clustd_postgresql_test(tst_postgresql_debian TestFirstStart TestCopies TestUpkeep)
 clustd_postgresql_test(tst_postgresql_later TestLater)

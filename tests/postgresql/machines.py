@@ -1,8 +1,10 @@
 """Three machines with PostgreSQL under clustd, each in a network namespace, and a client that writes all the time."""
 
+import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -43,8 +45,42 @@ def run_apart():
 
 
 def bin_dir():
+    """The newest of Debian's, or the folder that $CLUSTD_TEST_POSTGRESQL names."""
+    if named := os.environ.get("CLUSTD_TEST_POSTGRESQL"):
+        return pathlib.Path(named)
     found = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres"), key=lambda path: int(path.parts[4]))
     return found[-1].parent if found else None
+
+
+def version():
+    """15; 0 without PostgreSQL"""
+    if not bin_dir():
+        return 0
+    said = subprocess.run([bin_dir() / "postgres", "--version"], capture_output=True, text=True, check=True).stdout
+    return int(re.search(r"\d+", said).group())
+
+
+def give_disk_in_file(place, image, megabytes):
+    """One that can be frozen, and larger than the memory of most machines."""
+    place.mkdir(exist_ok=True)
+    subprocess.run(["truncate", f"--size={megabytes}M", image], check=True)
+    subprocess.run(["mkfs.ext4", "-q", "-m", "0", image], check=True)
+    subprocess.run(["mount", "-o", "loop", image, place], check=True)
+    (place / "lost+found").rmdir()
+    place.chmod(0o700)
+    shutil.chown(place, "postgres", "postgres")
+
+
+@contextlib.contextmanager
+def frozen(*places):
+    """Whoever writes to these disks hangs, and does not even end by SIGKILL."""
+    with contextlib.ExitStack() as stack:
+        for place in places:
+            if not os.path.ismount(place):
+                raise ValueError(f"{place} is no disk of its own")
+            subprocess.run(["fsfreeze", "--freeze", place], check=True)
+            stack.callback(subprocess.run, ["fsfreeze", "--unfreeze", place], check=True)
+        yield
 
 
 class Machine:
@@ -56,6 +92,7 @@ class Machine:
         self.data = self.own / "data"
         self.daemon = None
         self.role = "voter"
+        self.environment = {}
         (self.folder / "state").mkdir(parents=True)
         self.own.mkdir()
         shutil.chown(self.own, "postgres", "postgres")
@@ -90,7 +127,7 @@ class Machine:
         with open(self.folder / "log", "a", encoding="utf-8") as log:
             self.daemon = subprocess.Popen(self.enter(self.program, "run", "--config", self.folder / "config.yml"),
                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
-                                           env={**os.environ, **FOR_CLIENTS})
+                                           env={**os.environ, **FOR_CLIENTS, **self.environment})
 
     def refuse(self, other):
         """Its database does not hear @p other any more; None: it hears everybody again."""
@@ -136,19 +173,33 @@ class Machine:
                                 env={**os.environ, "PGOPTIONS": "-c statement_timeout=0 -c client_min_messages=error"})
         return answer.stdout.strip() if answer.returncode == 0 else None
 
+    def alarm(self, code):
+        """Its text, if this machine has it."""
+        return next((one["text"] for one in self.status().get("alarms", []) if one["code"] == code and one["node"] == self.id), "")
+
+    def begin_report(self):
+        """A query that sees the table 'reported' as it is now, for ten minutes."""
+        sql = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM reported; SELECT pg_sleep(600)"
+        return subprocess.Popen(self.enter(self.programs / "psql", "-XAtc", sql, "-h", self.own, "-p", PORT, "postgres", user="postgres"),
+                                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
     def follower_count(self):
         """Of the server here; a copy that is still being fetched is none."""
         return int(self.ask("SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND application_name LIKE 'cm-%'") or 0)
 
 
-def start_pooler(folder, enter, address):
+# As docs/drivers/pgbouncer.md has it
+FOR_POOLERS = "server_login_retry = 0.1\ntcp_keepidle = 1\ntcp_keepintvl = 1\ntcp_user_timeout = 1000\n"
+
+
+def start_pooler(folder, enter, address, settings=FOR_POOLERS):
     """PgBouncer in front of the database at @p address; its console takes the user app. @p enter: the way into its machine."""
     own = folder / "pooler"
     own.mkdir()
     (own / "users").write_text('"app" ""\n', encoding="utf-8")
     (own / "pgbouncer.ini").write_text(
         f"[databases]\n* = host={address} port={PORT}\n[pgbouncer]\nlisten_addr = *\nlisten_port = 6432\nunix_socket_dir =\n"
-        f"auth_type = trust\nauth_file = {own}/users\nadmin_users = app\npool_mode = transaction\nlogfile = {own}/log\n", encoding="utf-8")
+        f"auth_type = trust\nauth_file = {own}/users\nadmin_users = app\npool_mode = transaction\nlogfile = {own}/log\n{settings}", encoding="utf-8")
     shutil.chown(own, "postgres", "postgres")
     command = [*enter, "setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "pgbouncer", str(own / "pgbouncer.ini")]
     return subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

@@ -29,22 +29,22 @@ class TestPgbouncer(unittest.TestCase):
         self.machines = [Machine(self.network, i, self.folder, PROGRAM, bin_dir()) for i in range(3)]
         for machine in self.machines:
             self.addCleanup(machine.cut_power)
-        pooler = start_pooler(self.folder, self.network.enter(0), ADDRESS)
+        pooler = start_pooler(self.folder, self.network.enter(0), ADDRESS, "")
         self.addCleanup(pooler.wait)
         self.addCleanup(pooler.kill)
         secret = subprocess.run([PROGRAM, "keygen"], check=True, capture_output=True, text=True).stdout.split()[-1]
         self.machines[0].create()
         for machine in self.machines:
             machine.configure(self.machines, secret, f"  - {{name: address, type: vip, address: {ADDRESS}/24, interface: eth0}}\n"
-                              f"  - {{name: pooler, type: pgbouncer, poolers: ['{POOLER}']}}\n")
+                              f"  - {{name: pooler, type: pgbouncer, poolers: ['{POOLER}'], databases: [postgres, template1]}}\n")
             machine.start()
         self.await_replicas()
 
     def await_replicas(self):
         return until("a primary and two replicas", lambda: next((machine for machine in self.machines if machine.follower_count() == 2), None))
 
-    def ask(self, sql):
-        answer = subprocess.run(self.machines[0].enter(bin_dir() / "psql", "-XAtc", sql, f"{POOLER} dbname=postgres"), capture_output=True, text=True,
+    def ask(self, sql, database="postgres"):
+        answer = subprocess.run(self.machines[0].enter(bin_dir() / "psql", "-XAtc", sql, f"{POOLER} dbname={database}"), capture_output=True, text=True,
                                 timeout=60, check=False)
         return answer.stdout.strip() or answer.stderr
 
@@ -59,6 +59,11 @@ class TestPgbouncer(unittest.TestCase):
                 self.assertEqual(moved.returncode, 0, moved.stderr)
             said = load.communicate()[0]
         self.assertNotRegex(said, "error|aborted")
+
+    def test_usual_settings_are_mended_or_named(self):
+        primary = self.await_replicas()
+        self.assertIn("tcp_user_timeout = 1000", until("the advice", lambda: primary.alarm("pooler-settings")))
+        until("a short wait after a crash", lambda: "server_login_retry|0.1" in self.ask("SHOW CONFIG", "pgbouncer"))
 
     def test_a_machine_that_starts_holds_nobody(self):
         """It stops what a former daemon may have left."""

@@ -13,7 +13,7 @@ import sys
 import tempfile
 import unittest
 
-from machines import Machine, Writer, bin_dir, run_apart, until
+from machines import Machine, Writer, bin_dir, run_apart, until, version
 from network import Network
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
@@ -33,6 +33,7 @@ class TestPostgresql(unittest.TestCase):
         self.addCleanup(self.end)
         secret = subprocess.run([PROGRAM, "keygen"], check=True, capture_output=True, text=True).stdout.split()[-1]
         self.machines[0].create()
+        self.prepare()
         if self.has_witness:
             self.machines[2].role = "witness"
         for machine in self.machines:
@@ -42,6 +43,9 @@ class TestPostgresql(unittest.TestCase):
         self.writer = Writer(self.machines)
         self.writer.start()
         self.writer.goes_on()
+
+    def prepare(self):
+        """Before clustd starts."""
 
     def end(self):
         if hasattr(self, "writer"):
@@ -75,7 +79,7 @@ class TestPostgresql(unittest.TestCase):
 
 
 class TestAsynchronous(TestPostgresql):
-    @unittest.skipUnless(bin_dir() and int(bin_dir().parts[-2]) >= 17, "needs PostgreSQL 17")
+    @unittest.skipUnless(version() >= 17, "needs PostgreSQL 17")
     def test_logical_slots_for_failover_survive_it(self):
         for machine in self.machines:
             machine.ask("ALTER SYSTEM SET wal_level = logical")
@@ -97,6 +101,7 @@ class TestAsynchronous(TestPostgresql):
             return all(machine.ask("SELECT synced AND NOT temporary FROM pg_replication_slots WHERE slot_name = 'sub'") == "t"
                        for machine in self.machines if machine is not old)
         until("the slot on the replicas", is_kept)
+        until("its user waits for both replicas", lambda: old.ask("SHOW synchronized_standby_slots").count("clustd_") == 2)
         old.cut_power()
         self.writer.goes_on()
         new = self.primary()
@@ -115,11 +120,10 @@ class TestAsynchronous(TestPostgresql):
             self.assertEqual(machine.command("reload").returncode, 0)
             until("the setting", lambda: machine.ask("SHOW work_mem") == "9MB")  # pylint: disable=cell-var-from-loop
             self.assertEqual(machine.ask(begun), starts[machine])
-        for machine in self.machines:
-            machine.ask("ALTER SYSTEM SET max_connections = 133")
-            machine.ask("SELECT pg_reload_conf()")
-        until("the word about it", lambda: "max_connections would be changed" in primary.command("status").stdout)
+        primary.ask("ALTER SYSTEM SET max_connections = 133")
+        primary.ask("SELECT pg_reload_conf()")
         until("it on the replicas", lambda: [machine.ask("SHOW max_connections") for machine in self.machines].count("133") == 2)
+        until("the word about it", lambda: "max_connections would be changed by a restart -> run 'clustd switchover'" in primary.alarm("pending-restart"))
         self.await_replicas(2)
         self.assertEqual(primary.ask(begun), starts[primary])
         primary.command("switchover", "--wait", "20s")
@@ -192,7 +196,7 @@ class TestAsynchronous(TestPostgresql):
         self.await_replicas(2)
         self.assert_nothing_is_lost()
 
-    @unittest.skipIf(not bin_dir() or int(bin_dir().parts[-2]) < 15, "before PostgreSQL 15, a server does not say that it waits for WAL")
+    @unittest.skipIf(version() < 15, "before PostgreSQL 15, a server does not say that it waits for WAL")
     def test_a_copy_that_lacks_wal_gets_it_from_the_primary(self):
         replica = self.replica_without_power()
         for segment in (replica.data / "pg_wal").glob("[0-9A-F]" * 24):

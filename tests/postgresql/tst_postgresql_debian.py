@@ -67,6 +67,8 @@ class TestDebian(unittest.TestCase):
 class TestFirstStart(TestDebian):
     def test_the_used_database_wins_and_goes_where_it_is_sent(self):
         self.machines[2].create()
+        self.machines[0].environment = {"LANG": "C.UTF-8", "LANGUAGE": "fr"}
+        self.machines[2].ask("ALTER SYSTEM SET idle_session_timeout = '1s'")
         self.machines[2].ask("CREATE UNLOGGED TABLE kept AS SELECT 1 AS number")
         self.machines[0].ask("CREATE TABLE t AS SELECT generate_series(1, 100000)")  # Most WAL is not most data.
         self.machines[0].ask("DROP TABLE t")
@@ -82,6 +84,28 @@ class TestFirstStart(TestDebian):
             self.assertIs(self.primary(), machine)
             self.await_replicas()
         self.assertEqual(self.machines[0].ask("SELECT count(*) FROM written"), "0")
+
+    def test_a_machine_says_what_it_lacks_before_it_takes_over(self):
+        first, second, third = self.machines
+        first.create()
+        rules = f"/etc/postgresql/{first.version}/main/pg_hba.conf"
+        second.run("sed", "-i", "/ app /d", rules)
+        third.run("pg_dropcluster", "--stop", first.version, "main")
+        self.start()
+        self.assertIn("'host all app 10.99.77.0 255.255.255.0 trust'", until("the missing rule", lambda: second.alarm("differs-from-primary")))
+        until("the missing cluster", lambda: f"pg_createcluster {first.version} main" in third.alarm("cannot-serve"))
+        third.run("pg_createcluster", first.version, "main")
+        for machine in (second, third):
+            machine.run("sh", "-c", f"echo 'host all app 10.99.77.0 255.255.255.0 trust' >>{rules}")
+        self.await_replicas()
+        until("the end of the alarm", lambda: "differs-from-primary" not in first.command("status").stdout)
+
+        # In a pause, a stop leaves the primary where and what it is.
+        first.command("pause")
+        first.command("stop")
+        first.daemon.wait(60)
+        self.assertFalse((first.data / "standby.signal").exists())
+        self.assertIsNone(self.primary())
 
     def test_two_used_databases_wait_for_a_person(self):
         for machine in self.machines[1:]:
@@ -220,13 +244,13 @@ class TestCopies(TestDebian):
             self.assertEqual(primary.command("rebuild", copied.id).returncode, 0)
             until("the copying", (backup / "begun").exists)
         begin_copy(old)
-        old.ask("REVOKE CONNECT ON DATABASE postgres FROM PUBLIC")  # It streams, and cannot ask yet whose writes these are.
-        until("that on a replica", lambda: other.ask("SELECT has_database_privilege('clustd', 'postgres', 'CONNECT')") == "f")
+        old.ask("REVOKE EXECUTE ON FUNCTION pg_current_wal_flush_lsn FROM PUBLIC")  # It streams, and cannot ask yet whose writes these are.
+        until("that on a replica", lambda: other.ask("SELECT has_function_privilege('clustd', 'pg_current_wal_flush_lsn()', 'EXECUTE')") == "f")
         moved = old.command("switchover", "--to", other.id, "--wait", "30s")
         self.assertEqual(moved.returncode, 0, moved.stderr)
         gate.touch()
         until("the next master's writes", lambda: log("WAL streaming at") and copied.ask("SELECT status FROM pg_stat_wal_receiver") == "streaming")
-        other.ask("GRANT CONNECT ON DATABASE postgres TO PUBLIC")
+        other.ask("GRANT EXECUTE ON FUNCTION pg_current_wal_flush_lsn TO PUBLIC")
         self.await_replicas()
         self.assertEqual(log("-> mend the copy"), mended + 1)
         self.assertEqual(log("pg_rewind"), 0)
