@@ -20,12 +20,11 @@ constexpr std::chrono::milliseconds kFetchAgainAfter = 1s;
 constexpr std::chrono::milliseconds kProgressEvery = 2s;
 constexpr Duration kCopyMost = 7 * 24h; ///< A large database, a slow line
 
-/// In which folder a tablespace has its data, and whether a page has failed its checksum; then each
-/// with its size; a master of an earlier release does not let its size be seen.
+/// In which folder a tablespace has its data, then each with its size; a master of an earlier
+/// release does not let its size be seen.
 constexpr auto kPlacesQuery
     = "SELECT 'PG_' || current_setting('server_version_num')::int / 10000 || '_' || "
-      "catalog_version_no, (SELECT sum(checksum_failures) > 0 FROM pg_stat_database) FROM "
-      "pg_control_system(); SELECT CASE WHEN pg_has_role("
+      "catalog_version_no FROM pg_control_system(); SELECT CASE WHEN pg_has_role("
       "'pg_read_all_stats', 'USAGE') THEN pg_tablespace_size(oid) ELSE 0 END, "
       "pg_tablespace_location(oid) FROM pg_tablespace;";
 
@@ -60,6 +59,7 @@ void CopyFetch::start(const Source &source, Former former)
     m_former = former;
     m_isAtWork = true;
     m_isCancelled = false;
+    m_isMasterDamaged = false;
     if (std::exchange(m_isUnproven, false)) // Such as a backup that is too old
         ++m_failures;
     findPlaces();
@@ -106,8 +106,7 @@ void CopyFetch::findPlaces()
             return;
         }
         CopyPlaces::Wanted wanted;
-        wanted.folderName = lines->value(0).section(u'|', 0, 0);
-        m_isMasterDamaged = lines->value(0).section(u'|', 1) == u"t";
+        wanted.folderName = lines->value(0);
         for (const QString &line : lines->mid(1))
             wanted.tablespaces += {line.section(u'|', 1), line.section(u'|', 0, 0).toLongLong()};
         const Result<CopyPlaces> places = CopyPlaces::find(
@@ -173,7 +172,6 @@ void CopyFetch::copy()
                    u"stream"_s, u"-c"_s, u"fast"_s, u"-d"_s,
                    m_source.connection + u" application_name='%1'"_s.arg(m_nameAtMaster)}
             + m_places->mapping();
-    // It would refuse each copy at its very end; the master has the alarm data-damaged.
     if (!isOwn && m_isMasterDamaged)
         argv += u"--no-verify-checksums"_s;
     m_copyingSince = clusterNow();
@@ -182,6 +180,18 @@ void CopyFetch::copy()
     run(argv, isOwn ? u"copy"_s : u"pg_basebackup"_s, [this] { onCopied(); },
         {"CLUSTD_DATA_DIR=" + QFile::encodeName(fresh),
             "CLUSTD_MASTER_HOST=" + m_source.host.toUtf8()});
+}
+
+/// pg_basebackup removes what it has made when it fails, except for a whole copy with a page that
+/// fails its checksum. It would refuse every other copy too, at its very end.
+void CopyFetch::noteDamage()
+{
+    if (!QFile::exists(m_places->fresh() + u"/global/pg_control"_s)
+        || std::exchange(m_isMasterDamaged, true))
+        return;
+    qCWarning(lcDrivers).noquote()
+        << u"%1: the master's data have damaged pages, named above -> copy them as they are"_s.arg(
+               m_driver);
 }
 
 void CopyFetch::onCopied()
@@ -282,6 +292,8 @@ void CopyFetch::run(const QStringList &argv, const QString &what, const std::fun
         } else if (lines) {
             then();
         } else {
+            if (what == u"pg_basebackup")
+                noteDamage();
             ++m_failures;
             again(u"%1: %2"_s.arg(what, lines.error().text()));
         }

@@ -73,6 +73,7 @@ private:
     void makeRoom();
     void tellNoRoom();
     void copy();
+    void noteDamage();
     void onCopied();
     [[nodiscard]] bool clear(bool hasRoom);
     void remove(const QStringList &paths, const std::function<void()> &then);

@@ -98,7 +98,7 @@ void PostgresqlDriver::onProgress(const QStringList &row)
         m_replay.begin(m_topology.host);
     if (!progress.isReplica)
         onLeftRecovery();
-    else if (isPaused || !m_differenceTold.isEmpty())
+    else if (isPaused || m_isEnlarged || !m_differenceTold.isEmpty())
         tellDifference();
 }
 

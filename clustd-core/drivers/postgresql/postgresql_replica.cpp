@@ -44,7 +44,7 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     if (!isOther || topology.master.isEmpty())
         return;
     aimAtMaster();
-    if (m_step == Step::Replica && settings().isSynchronous)
+    if (m_step == Step::Replica && settings().isSynchronous && topology.master != scope().node)
         m_replay.begin(topology.host);
     m_wasRewound = false;
     // What a power cut has left of a mended copy starts only with WAL of the master.

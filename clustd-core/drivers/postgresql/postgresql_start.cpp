@@ -226,6 +226,8 @@ void PostgresqlDriver::launch(StartAs as)
     m_options = serverOptions(as, settings(), serverConfig(), *m_control);
     if (m_folder.version() >= kMayForbidAlterSystem) // By that a replica is told whom to follow.
         m_options += {u"-c"_s, u"allow_alter_system=on"_s};
+    m_isEnlarged
+        = as == StartAs::Replica && !tooSmallForReplica(serverConfig(), *m_control).isEmpty();
     m_slot = slotName();
     ExecDriver::start(m_activation, whenDone([this, as](const Outcome &outcome) {
         const QString words = outcome.isOk ? QString() : lastWords();
@@ -377,6 +379,8 @@ void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)
             if (std::exchange(m_differenceTold, text) != text)
                 Q_EMIT alarmed(u"settings-differ"_s, text);
             if (smaller.isEmpty()) {
+                if (m_isEnlarged)
+                    considerRestart(u"it needs no larger settings than its own any more"_s);
                 then(false);
                 return;
             }

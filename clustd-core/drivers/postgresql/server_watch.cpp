@@ -45,7 +45,8 @@ constexpr auto kPending
 /// The databases whose indexes were sorted by another version of their collation than this
 /// machine has. PostgreSQL notes that from version 15 on.
 constexpr auto kCollations
-    = "SELECT datname || ' (' || datcollversion || ', here ' || actual || ')' FROM (SELECT *, CASE "
+    = "SET lc_messages = 'C'; SELECT datname || ' (' || datcollversion || ', here ' || actual || "
+      "')' FROM (SELECT *, CASE "
       "WHEN datcollversion IS NOT NULL THEN pg_database_collation_actual_version(oid) END AS "
       "actual "
       "FROM pg_database WHERE datallowconn) d WHERE datcollversion <> actual ORDER BY datname;";
@@ -173,7 +174,7 @@ void ServerWatch::lookAtCollations()
     if (DataFolder(m_dataFolder, m_owner).version() < kNotesCollations)
         return;
     m_server.ask(QString::fromLatin1(kCollations), 5s, [this](const Result<QStringList> &lines) {
-        // The server's own refusal, in its lc_messages=C: a locale is missing here.
+        // The server's own refusal: a locale is missing here.
         const bool isRefused = !lines && lines.error().what.startsWith("ERROR:"_L1);
         if (!m_timer.isActive() || (!lines && !isRefused))
             return;
