@@ -4,7 +4,6 @@ import contextlib
 import json
 import os
 import pathlib
-import re
 import shutil
 import signal
 import subprocess
@@ -45,19 +44,13 @@ def run_apart():
 
 
 def bin_dir():
-    """The newest of Debian's, or the folder that $CLUSTD_TEST_POSTGRESQL names."""
-    if named := os.environ.get("CLUSTD_TEST_POSTGRESQL"):
-        return pathlib.Path(named)
     found = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres"), key=lambda path: int(path.parts[4]))
     return found[-1].parent if found else None
 
 
 def version():
     """15; 0 without PostgreSQL"""
-    if not bin_dir():
-        return 0
-    said = subprocess.run([bin_dir() / "postgres", "--version"], capture_output=True, text=True, check=True).stdout
-    return int(re.search(r"\d+", said).group())
+    return int(bin_dir().parts[4]) if bin_dir() else 0
 
 
 def give_disk_in_file(place, image, megabytes):

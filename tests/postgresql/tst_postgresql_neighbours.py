@@ -90,6 +90,8 @@ class TestNeighbours(tst_postgresql.TestPostgresql):
         self.await_replicas(2)
         with frozen(disk):
             self.assertIn(str(disk), until("the alarm", lambda: old.alarm("disk-hangs")))
+            until("another primary", lambda: any(machine.ask("SELECT pg_is_in_recovery()") == "f" for machine in self.machines if machine is not old))
+            self.writer.psql.kill()  # Its session hangs with the disk, and there is no address that moves.
             self.writer.goes_on()
         self.await_replicas(2)
         until("its end", lambda: not old.alarm("disk-hangs"))
