@@ -248,6 +248,7 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
 {
     begin(std::move(done), false, [this, activation] {
         m_activation = activation;
+        m_wasStarted = true;
         const bool isOfMaster = activation.isOfMaster();
         if (m_disk.hangs() && (isOfMaster || m_step != Step::Replica)) {
             fail(m_disk.trouble());

@@ -212,6 +212,7 @@ private:
     const DataFolder m_folder;
     CopyMemory m_memory;
     Activation m_activation; ///< Of the last start
+    bool m_wasStarted = false;
     Topology m_topology;
 
     Step m_step = Step::Down;

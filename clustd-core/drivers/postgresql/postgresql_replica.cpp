@@ -106,7 +106,7 @@ void PostgresqlDriver::lookAgain(std::chrono::milliseconds after)
 void PostgresqlDriver::considerMaster()
 {
     const bool isWanted = !m_topology.master.isEmpty() && m_topology.master != scope().node
-        && m_activation.node == scope().node && !m_activation.isOfMaster() && !m_repair.isAtWork();
+        && m_wasStarted && !m_activation.isOfMaster() && !m_repair.isAtWork();
     const bool isAble = m_step == Step::Replica || (m_step == Step::Resting && !m_isActing)
         || (m_step == Step::Down && (!isUsable() || m_isRebuildAsked));
     if (!isWanted || !isAble || !settings().missingCluster().isEmpty())
