@@ -63,6 +63,24 @@ class TestNeighbours(tst_postgresql.TestPostgresql):
         old.cut_power()
         self.writer.goes_on()
 
+    def test_a_replica_that_has_missed_two_promotions_within_one_file_of_wal_follows(self):
+        """A server that archives renames that file each time."""
+        self.writer.end()
+        away = self.replicas()[0]
+        others = [machine for machine in self.machines if machine is not away]
+        away.cut_power()
+        for _ in range(2):
+            timeline = "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)"
+            before = self.primary().ask(timeline)
+            for machine in others:
+                machine.cut_power()
+            for machine in others:
+                machine.start()
+            until("the next timeline", lambda: (one := self.primary()) and one.ask(timeline) not in (None, before))  # pylint: disable=cell-var-from-loop
+            self.await_replicas(1)
+        away.start()
+        self.await_replicas(2)
+
     @unittest.skipIf(version() < 15, "before PostgreSQL 15, a database does not note the version of its collation")
     def test_another_sort_order_and_a_lost_slot_are_named(self):
         old = self.primary()

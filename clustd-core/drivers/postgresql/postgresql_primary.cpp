@@ -15,6 +15,17 @@ namespace {
 constexpr std::chrono::milliseconds kPromotionLook = 10ms;
 constexpr Duration kQueriesMost = 100ms; ///< So long they may hold up a promotion
 
+/// A server that archives renames the last WAL file of its former timeline to NAME.partial. After
+/// two promotions within one file, it then cannot send the end of the timeline before that, and a
+/// replica that was away asks for ever. So the file is there under its own name too, marked as
+/// archived. No link: the server would reuse both names, and write to one file by them.
+constexpr auto kKeepPartialWal = R"(cd "$1" && for f in *.partial; do
+    n=${f%.partial}
+    [ -e "$f" ] && [ ! -e "$n" ] || continue
+    cp "$f" xlogtemp.clustd && sync xlogtemp.clustd && touch "archive_status/$n.done" &&
+        mv xlogtemp.clustd "$n"
+done)";
+
 } // namespace
 
 void PostgresqlDriver::promote()
@@ -139,6 +150,10 @@ void PostgresqlDriver::onPrimary()
     m_role.begin(m_memory.historyOf(m_control->system));
     // Before a checkpoint, a copy that was rewound could not start.
     m_chores.ask(u"CHECKPOINT;"_s, 1h, inStep([this](const auto &) { m_repair.tidy(); }));
+    m_reader.cancel();
+    m_reader.start(tool({u"/bin/sh"_s, u"-c"_s, QString::fromLatin1(kKeepPartialWal), u"sh"_s,
+                       m_folder.path() + u"/pg_wal"_s}),
+        u"cp"_s, 10min, [](const auto &) {});
     notePort(settings().port);
     if (!m_slot.isEmpty())
         m_failoverSlots.begin();
