@@ -69,6 +69,7 @@ class TestNeighbours(tst_postgresql.TestPostgresql):
         away = self.replicas()[0]
         others = [machine for machine in self.machines if machine is not away]
         away.cut_power()
+        self.primary().ask("INSERT INTO written VALUES (-1)")
         for _ in range(2):
             timeline = "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)"
             before = self.primary().ask(timeline)
