@@ -54,9 +54,9 @@ def names_a_folder_that_the_unit_forbids(first):
     link = f"/var/lib/postgresql/{CLUSTER}/pg_tblspc/99999"
     doctor = run(first, f"install -d -o postgres /srv/more; ln -s /srv/more {link}; clustd doctor; rm {link}")
     check(f"no line for the unit: {doctor.stdout}{doctor.stderr}", "'ReadWritePaths=/srv/more'" in doctor.stdout)
-    settings = f"/etc/postgresql/{CLUSTER}/conf.d/archive.conf"
+    settings = f"/etc/postgresql/{CLUSTER}/postgresql.conf"
     doctor = run(first, f"install -d -o postgres /srv/backups; echo repo1-path=/srv/backups >/etc/pgbackrest.conf; "
-                        f"echo \"archive_command = 'pgbackrest archive-push %p'\" >{settings}; clustd doctor; rm {settings}")
+                        f"echo \"archive_command = 'pgbackrest archive-push %p'\" >>{settings}; clustd doctor")
     check(f"no line for pgBackRest: {doctor.stdout}{doctor.stderr}", "'ReadWritePaths=/srv/backups'" in doctor.stdout)
 
 
