@@ -159,6 +159,10 @@ std::optional<std::size_t> latest(const TimelineAt &timeline, std::size_t before
         if (i - 1 == before || (isOfTerm ? event.term > asked.term : i > before))
             continue;
         const Kinds kind = kinds(event.kind);
+        // Whoever became active, what was lost before that has had its election.
+        if (event.kind == K::Active && (kind & clue.unless) != 0 && (clue.wanted & kLosses) != 0
+            && event.term < asked.term)
+            break;
         const bool isMeant = (kind & (clue.wanted | clue.unless)) != 0
             && (clue.node.isEmpty() || event.node == clue.node)
             && (clue.about.isEmpty() || event.word("node"_L1) == clue.about

@@ -129,6 +129,22 @@ struct OrderRow
     friend bool operator==(const OrderRow &, const OrderRow &) = default;
 };
 
+/// How punctual heartbeats and their answers have been on one machine in the last days.
+struct DelayRow
+{
+    std::int64_t worstUs = 0; ///< The longest delay, a round trip included
+    std::int64_t writeUs = 0; ///< What storing the last vote took
+    std::int64_t observedS = 0; ///< For how long heartbeats were seen
+
+    [[nodiscard]] static constexpr auto fields()
+    {
+        return std::tuple(Field("worst_us", &DelayRow::worstUs),
+            Field("write_us", &DelayRow::writeUs), Field("observed_s", &DelayRow::observedS));
+    }
+
+    friend bool operator==(const DelayRow &, const DelayRow &) = default;
+};
+
 /// One machine as the asked one sees it.
 struct NodeRow
 {
@@ -151,6 +167,8 @@ struct NodeRow
     QString version;
     std::int64_t uptimeS = 0; ///< Seconds
     std::vector<DriverRow> drivers;
+    std::optional<DelayRow> delays
+        = {}; ///< Nothing: unreachable, no quorum election, or an earlier release
 
     [[nodiscard]] static constexpr auto fields()
     {
@@ -162,7 +180,7 @@ struct NodeRow
             Field("maintenance_order", &NodeRow::maintenanceOrder),
             Field("fencing", &NodeRow::fencing), Field("healthy", &NodeRow::healthy),
             Field("version", &NodeRow::version), Field("uptime_s", &NodeRow::uptimeS),
-            Field("drivers", &NodeRow::drivers));
+            Field("drivers", &NodeRow::drivers), Field("delays", &NodeRow::delays, Shown::IfSet));
     }
     friend bool operator==(const NodeRow &, const NodeRow &) = default;
 };
@@ -194,6 +212,39 @@ struct SetRow
             Field("term", &SetRow::term), Field("n", &SetRow::n), Field("voters", &SetRow::voters));
     }
     friend bool operator==(const SetRow &, const SetRow &) = default;
+};
+
+/// A time in which nobody is served. It goes on while the role moves in vain.
+struct OutageRow
+{
+    QString since; ///< ISO time
+    std::int64_t forMs = 0; ///< Until this was said
+    QString failedOn; ///< Where the service failed last; empty: it has not failed
+    QString driver; ///< That failed there; may be empty
+
+    [[nodiscard]] static constexpr auto fields()
+    {
+        return std::tuple(Field("since", &OutageRow::since), Field("for_ms", &OutageRow::forMs),
+            Field("failed_on", &OutageRow::failedOn, Shown::NullIfEmpty),
+            Field("driver", &OutageRow::driver, Shown::NullIfEmpty));
+    }
+
+    friend bool operator==(const OutageRow &, const OutageRow &) = default;
+};
+
+/// A master that the asked machine does not hear, while another machine does.
+struct HearsayRow
+{
+    QString master;
+    QString saidBy;
+
+    [[nodiscard]] static constexpr auto fields()
+    {
+        return std::tuple(
+            Field("master", &HearsayRow::master), Field("said_by", &HearsayRow::saidBy));
+    }
+
+    friend bool operator==(const HearsayRow &, const HearsayRow &) = default;
 };
 
 /// `clustd status`: the cluster as one machine sees it.
@@ -228,6 +279,9 @@ struct ClusterStatus
     std::vector<NodeRow> nodes; ///< The asked machine included
     /// Other clustd of the asked machine, for other services: name -> address, as in `uri`.
     std::map<QString, QString> instances;
+    std::optional<OutageRow> outage = {}; ///< Nothing: it is served, or nobody here can tell
+    std::optional<HearsayRow> hearsay = {}; ///< Only without `master`
+    std::vector<LinkRow> brokenLinks = {}; ///< Between machines that are both running
 
     [[nodiscard]] const NodeRow *find(const QString &id) const;
 
@@ -249,7 +303,10 @@ struct ClusterStatus
             Field("watchdog", &ClusterStatus::watchdog, Shown::NullIfEmpty),
             Field("set", &ClusterStatus::set), Field("new_set", &ClusterStatus::newSet),
             Field("waiting_for", &ClusterStatus::waitingFor), Field("nodes", &ClusterStatus::nodes),
-            Field("instances", &ClusterStatus::instances));
+            Field("instances", &ClusterStatus::instances),
+            Field("outage", &ClusterStatus::outage, Shown::IfSet),
+            Field("hearsay", &ClusterStatus::hearsay, Shown::IfSet),
+            Field("broken_links", &ClusterStatus::brokenLinks, Shown::IfSet));
     }
     friend bool operator==(const ClusterStatus &, const ClusterStatus &) = default;
 };

@@ -6,9 +6,8 @@ namespace clustd::control {
 
 using namespace Qt::Literals::StringLiterals;
 
-static_assert(
-    kNamesAllMembers<
-        CopyRow> && kNamesAllMembers<DriverRow> && kNamesAllMembers<AlarmRow> && kNamesAllMembers<LinkRow> && kNamesAllMembers<OrderRow> && kNamesAllMembers<NodeRow> && kNamesAllMembers<Quorum> && kNamesAllMembers<SetRow> && kNamesAllMembers<ClusterStatus>,
+static_assert(kNamesAllMembers<
+                  CopyRow> && kNamesAllMembers<DriverRow> && kNamesAllMembers<AlarmRow> && kNamesAllMembers<LinkRow> && kNamesAllMembers<OrderRow> && kNamesAllMembers<NodeRow> && kNamesAllMembers<Quorum> && kNamesAllMembers<SetRow> && kNamesAllMembers<DelayRow> && kNamesAllMembers<OutageRow> && kNamesAllMembers<HearsayRow> && kNamesAllMembers<ClusterStatus>,
     "a member is missing in fields(): nobody would be told of it");
 
 namespace {

@@ -19,12 +19,12 @@ QString rttText(std::int64_t rttUs)
 }
 
 /// " since 2026-01-01 12:00:00Z (13 min)", or nothing where it is not known.
-QString sinceText(const ClusterStatus &status, const QDateTime &now)
+QString sinceText(const QString &time, const QDateTime &now)
 {
-    const QDateTime since = QDateTime::fromString(status.since, Qt::ISODateWithMs);
+    const QDateTime since = QDateTime::fromString(time, Qt::ISODateWithMs);
     if (!since.isValid())
         return {};
-    const QString text = u" since "_s + momentText(status.since);
+    const QString text = u" since "_s + momentText(time);
     return now.isValid() ? text + u" (%1)"_s.arg(spanText(since.secsTo(now))) : text;
 }
 
@@ -49,6 +49,20 @@ QString toleranceText(const ClusterStatus &status)
         return u"can lose no more machines"_s;
     return status.canLose == 1 ? u"can lose 1 more machine"_s
                                : u"can lose %1 more machines"_s.arg(status.canLose);
+}
+
+/// "web failed on cm-3, starting on cm-1"
+QString outageText(const ClusterStatus &status)
+{
+    const OutageRow &outage = *status.outage;
+    const QString master = status.hearsay ? status.hearsay->master : *status.master;
+    QStringList parts;
+    if (!outage.failedOn.isEmpty())
+        parts << u"%1 failed on %2"_s.arg(
+            outage.driver.isEmpty() ? u"the service"_s : outage.driver, outage.failedOn);
+    if (outage.failedOn != master)
+        parts << u"starting on "_s + master;
+    return parts.join(u", "_s);
 }
 
 QString verdictText(Verdict verdict)
@@ -211,6 +225,9 @@ QString statusDetails(const ClusterStatus &status)
                                           : u"only raise an alarm (last_resort: alarm)"_s,
             status.watchdog.isEmpty() ? u"no watchdog"_s
                                       : u"watchdog %1"_s.arg(printable(status.watchdog)));
+    if (!status.brokenLinks.empty())
+        text += u"links   %1; see 'clustd links'\n"_s.arg(
+            printable(brokenLinksText(status.brokenLinks)));
     if (const QString remedy = quorumRemedy(status); !remedy.isEmpty())
         text += u"remedy  "_s + printable(remedy) + u'\n';
     if (!status.waitingFor.isEmpty())
@@ -235,12 +252,24 @@ QString statusLine(const ClusterStatus &status, const QDateTime &now)
     const Verdict verdict = verdictOf(status);
     const bool isEnding = verdict == Verdict::Starting && isStopping(status);
     QString line = verdictWord(status) + u": "_s;
-    if (!status.master) {
+    if (verdict == Verdict::NotServed && status.outage) {
+        line += u"%1 has been down%2: %3"_s.arg(
+            status.cluster, sinceText(status.outage->since, now), outageText(status));
+        if (status.paused)
+            line += u"; "_s + toleranceText(status);
+    } else if (status.hearsay) {
+        line += u"%1 is master of %2, says %3; %4"_s.arg(
+            status.hearsay->master, status.cluster, status.hearsay->saidBy, toleranceText(status));
+    } else if (isCutOff(status)) {
+        line += u"%1 has seen no master of %2%3, and cannot tell whether the others have one; %4"_s
+                    .arg(status.self, status.cluster, sinceText(status.since, now),
+                        toleranceText(status));
+    } else if (!status.master) {
         line += u"%1 has no master%2; %3"_s.arg(
-            status.cluster, sinceText(status, now), toleranceText(status));
+            status.cluster, sinceText(status.since, now), toleranceText(status));
     } else {
         line += u"%1 is master of %2%3, term %4%5; %6"_s.arg(*status.master, status.cluster,
-            sinceText(status, now), QString::number(status.term),
+            sinceText(status.since, now), QString::number(status.term),
             verdict == Verdict::NotServed ? u", but the service fails"_s
                 : isMasterLost(status)    ? u", but cannot be reached"_s
                 : status.active           ? QString()

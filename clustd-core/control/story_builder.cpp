@@ -63,6 +63,13 @@ void StoryBuilder::add(const TimelineEvent &event)
         learn(m_stories[story], event, gap);
     if (event.kind == EventKind::Active)
         m_state.term = event.term;
+    if (event.kind == EventKind::LinkUp || event.kind == EventKind::Started) {
+        // Whichever story tells of it: no later return counts from an absence before.
+        for (const QString &machine : {event.node, event.word("peer"_L1)}) {
+            m_state.downSince.remove(machine);
+            m_state.backAt.insert(machine, event.timeMs);
+        }
+    }
     m_storyOf.push_back(story);
 }
 
@@ -109,7 +116,8 @@ void StoryBuilder::closeQuiet(std::int64_t now)
         const std::int64_t quietMs = isUnsettled(story) ? kQuietUnsettledMs : kQuietMs;
         const bool isClosed = now - story.lastMs > quietMs || now - story.beginMs > kLengthMaxMs
             || story.events.size() >= kEventsMax;
-        if (isClosed && story.wentDown && !story.isBack && story.machines.size() == 1)
+        if (isClosed && story.wentDown && !story.isBack && story.machines.size() == 1
+            && m_state.backAt.value(story.machines.front()) < story.beginMs)
             m_state.downSince.insert(story.machines.front(), story.beginMs);
         return isClosed;
     };

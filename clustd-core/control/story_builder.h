@@ -41,6 +41,7 @@ private:
         Downtime gaps;
         std::uint64_t term = 0; ///< Of the newest change of role that is complete
         QHash<QString, std::int64_t> downSince; ///< Machines that a closed story left unreachable
+        QHash<QString, std::int64_t> backAt; ///< When each machine last started or was connected
         std::vector<std::uint32_t> open; ///< Stories that may go on, the oldest first
     };
     /// To go back to.

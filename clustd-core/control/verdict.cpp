@@ -17,11 +17,20 @@ bool isAnyoneMissing(const ClusterStatus &status)
     });
 }
 
-/// A driver that the role hangs on has ended or fails its check, or has not passed it since.
+/// A driver that the role hangs on has ended or fails its check, or has not passed it since, here
+/// or on the master before.
 bool isServiceDown(const ClusterStatus &status)
 {
+    // A start that takes longer than this is no moment of a failover any more.
+    constexpr std::int64_t kStartingMsMax = 5000;
+    if (const std::optional<OutageRow> &outage = status.outage) {
+        const bool isOverdue
+            = !status.active && !isStopping(status) && outage->forMs >= kStartingMsMax;
+        if (isOverdue || !outage->failedOn.isEmpty())
+            return true;
+    }
     return std::any_of(status.nodes.begin(), status.nodes.end(),
-        [&status](const NodeRow &node) { return node.id == *status.master && !node.healthy; });
+        [&status](const NodeRow &node) { return node.id == status.master && !node.healthy; });
 }
 
 } // namespace
@@ -31,8 +40,29 @@ bool hasQuorum(const ClusterStatus &status)
     return status.election == u"naive" || status.quorum.reachable >= status.quorum.needed;
 }
 
+bool isCutOff(const ClusterStatus &status)
+{
+    if (status.master || status.hearsay || hasQuorum(status) || !status.waitingFor.isEmpty())
+        return false;
+    return status.election == u"etcd"
+        || status.quorum.voters - status.quorum.reachable >= status.quorum.needed;
+}
+
+QString brokenLinksText(const std::vector<LinkRow> &links)
+{
+    if (links.empty())
+        return {};
+    const QString first
+        = u"%1 and %2 do not hear each other"_s.arg(links.front().from, links.front().to);
+    return links.size() == 1
+        ? first
+        : u"%1, one of %2 such pairs"_s.arg(first, QString::number(links.size()));
+}
+
 QString whyNoneMayBeLost(const ClusterStatus &status)
 {
+    if (status.canLose == 0 && !status.brokenLinks.empty())
+        return brokenLinksText(status.brokenLinks);
     const bool hasEtcd = status.election == u"etcd";
     if (status.canLose > 0 || !status.master
         || (!hasEtcd && status.quorum.reachable <= status.quorum.needed))
@@ -88,6 +118,8 @@ bool isMasterLost(const ClusterStatus &status)
 
 Verdict verdictOf(const ClusterStatus &status)
 {
+    if (status.hearsay)
+        return isServiceDown(status) ? Verdict::NotServed : Verdict::Degraded;
     if (!status.master)
         return Verdict::NoMaster;
     if (!hasQuorum(status))
@@ -101,8 +133,10 @@ Verdict verdictOf(const ClusterStatus &status)
     if (status.paused)
         return Verdict::Paused;
     const bool isWeak = status.canLose == 0 && status.election != u"naive";
-    return !status.alarms.empty() || isWeak || isAnyoneMissing(status) ? Verdict::Degraded
-                                                                       : Verdict::Ok;
+    return !status.alarms.empty() || isWeak || !status.brokenLinks.empty()
+            || isAnyoneMissing(status)
+        ? Verdict::Degraded
+        : Verdict::Ok;
 }
 
 } // namespace clustd::control

@@ -16,7 +16,7 @@ enum class Verdict {
     NoMaster ///< Or it cannot be reached from here
 };
 
-/// Thread: any.
+/// Degraded and NotServed may rest on ClusterStatus::hearsay, without a `master`. Thread: any.
 [[nodiscard]] Verdict verdictOf(const ClusterStatus &status);
 /// The cluster's master stops what it served, in order or by force; false where there is none.
 [[nodiscard]] bool isStopping(const ClusterStatus &status);
@@ -27,6 +27,10 @@ enum class Verdict {
 [[nodiscard]] QString whyNoneMayBeLost(const ClusterStatus &status);
 /// The machine that says so is master, its drivers have started, and its lease holds now.
 [[nodiscard]] bool isActiveMaster(const ClusterStatus &status);
+/// The machine that says so knows no master, but those that it does not reach may have one.
+[[nodiscard]] bool isCutOff(const ClusterStatus &status);
+/// "cm-1 and cm-2 do not hear each other"; empty without @p links.
+[[nodiscard]] QString brokenLinksText(const std::vector<LinkRow> &links);
 /// Always true in a naive election, which needs none.
 [[nodiscard]] bool hasQuorum(const ClusterStatus &status);
 

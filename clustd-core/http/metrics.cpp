@@ -110,9 +110,10 @@ void addStatus(const control::ClusterStatus &status, Snapshot &shot)
         "Time left on the master's lease; 0 on the other machines",
         static_cast<double>(status.leaseMsLeft.value_or(0)) / 1000.0);
     const control::Quorum &quorum = status.quorum;
+    const int margin = quorum.reachable - quorum.needed;
     shot.ofMachine("clustd_quorum_margin",
         "How many more voters may fail before the quorum is lost; negative if it is lost",
-        quorum.reachable - quorum.needed);
+        status.brokenLinks.empty() ? margin : std::min(margin, status.canLose));
     shot.ofMachine("clustd_voters_reachable", "Voters that this machine can reach, itself included",
         quorum.reachable);
     std::map<QString, int> alarms;

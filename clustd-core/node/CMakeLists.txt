@@ -2,6 +2,9 @@
 add_library(clustd_node STATIC
     alarms.cpp
     cluster_plan.cpp
+    delay_record.cpp
+    lookout.cpp
+    reach.cpp
     disk_health.cpp
     driver_rollout.cpp
     etcd_fleet.cpp

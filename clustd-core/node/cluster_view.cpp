@@ -159,6 +159,7 @@ PeerDetail ClusterView::ownDetail() const
     detail.notify = m_facts.notifications.readiness();
     if (view.role == Role::Master)
         detail.masterSince = m_facts.history.since();
+    m_facts.lookout.describe(detail, view);
     return detail;
 }
 
@@ -178,6 +179,7 @@ control::NodeRow ClusterView::ownRow(const election::View &view) const
     row.version = detail.version;
     row.uptimeS = detail.uptimeSeconds;
     row.drivers = detail.drivers;
+    row.delays = detail.delays;
     return row;
 }
 
@@ -213,6 +215,7 @@ control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
         row.uptimeS = heard.detail.uptimeSeconds
             + (m_facts.self.clock.now() - *heard.detailAt) / std::chrono::seconds(1);
     row.drivers = heard.detail.drivers;
+    row.delays = heard.detail.delays;
     if (!heard.detail.role.isEmpty())
         row.role = heard.detail.role;
     if (row.state == u"unreachable") {
@@ -220,6 +223,7 @@ control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
         // claimed.
         row.healthy = false;
         row.drivers.clear();
+        row.delays.reset();
     }
     return row;
 }
@@ -243,6 +247,18 @@ void ClusterView::showMaster(control::ClusterStatus &status, const election::Vie
         else if (node.state == u"active" && status.election != u"naive")
             node.state = u"follower"_s;
     }
+}
+
+/// Whether anybody is served, as far as this machine can tell.
+void ClusterView::showOutage(control::ClusterStatus &status) const
+{
+    if (!status.master)
+        status.hearsay = m_facts.lookout.hearsay();
+    status.outage = m_facts.lookout.outage();
+    // That the master is active is known a moment before its word that the outage is over.
+    const bool isOver = status.outage && status.active && status.outage->failedOn.isEmpty();
+    if (isOver || control::isCutOff(status))
+        status.outage.reset();
 }
 
 /// D3: how many more copies of @p driver's data may be lost before commits wait for one. Of two
@@ -275,15 +291,17 @@ static std::ptrdiff_t spareCopies(
 void ClusterView::showTolerance(control::ClusterStatus &status, const election::View &view) const
 {
     const std::vector<election::Successor> succession = m_facts.election.succession();
-    const auto able = std::count_if(
-        succession.begin(), succession.end(), [&status](const election::Successor &one) {
-            // Such a replica would take over, but nobody knows when.
-            const bool isHeldUp = std::any_of(
-                status.alarms.begin(), status.alarms.end(), [&one](const control::AlarmRow &alarm) {
-                    return alarm.code == u"replay-held-up" && alarm.node == text(one.id);
-                });
-            return one.lastRun == election::LastRun::Good && !isHeldUp;
-        });
+    QStringList ableIds;
+    for (const election::Successor &one : succession) {
+        // Such a replica would take over, but nobody knows when.
+        const bool isHeldUp = std::any_of(
+            status.alarms.begin(), status.alarms.end(), [&one](const control::AlarmRow &alarm) {
+                return alarm.code == u"replay-held-up" && alarm.node == text(one.id);
+            });
+        if (one.lastRun == election::LastRun::Good && !isHeldUp)
+            ableIds.append(text(one.id));
+    }
+    const std::ptrdiff_t able = ableIds.size();
     // A machine that has just started votes for nobody yet (V3).
     const auto voting = std::count_if(
         view.heardVoters.begin(), view.heardVoters.end(), [&status](const NodeId &id) {
@@ -297,6 +315,14 @@ void ClusterView::showTolerance(control::ClusterStatus &status, const election::
         = m_facts.fleet ? able : voting - std::ptrdiff_t(view.set->majority());
     status.canLose = int(std::clamp<std::ptrdiff_t>(
         view.master ? able : able - 1, 0, std::max<std::ptrdiff_t>(votes, 0)));
+    if (m_facts.lookout.isOfQuorum()) {
+        const Reach reach = m_facts.lookout.reach(view);
+        status.brokenLinks = reach.brokenLinks();
+        if (status.master)
+            ableIds.prepend(*status.master);
+        if (!status.brokenLinks.empty())
+            status.canLose = reach.tolerance(ableIds, status.canLose);
+    }
     const drivers::DriverConfig *data = m_facts.self.dataDriver();
     if (data && data->type->data(data->own)->isSynchronous && status.master) {
         const int spare
@@ -356,7 +382,13 @@ control::ClusterStatus ClusterView::status() const
         status.quorum.voters = voters;
         status.quorum.needed = voters / 2 + 1;
     }
-    status.quorum.reachable = int(view.heardVoters.size());
+    // The election goes on counting a voter for a moment after its connection has ended.
+    status.quorum.reachable = int(
+        std::count_if(view.heardVoters.begin(), view.heardVoters.end(), [&](const NodeId &id) {
+            return !m_facts.lookout.isOfQuorum() || id == m_facts.self.nodeId()
+                || m_facts.peers.isUp(id);
+        }));
+    showOutage(status);
     const election::Timing &timing = m_facts.self.config.timing;
     status.leaseMs = timing.lease / std::chrono::milliseconds(1);
     status.fenceMs = timing.fence / std::chrono::milliseconds(1);
@@ -406,7 +438,8 @@ QString ClusterView::line() const
         ? u"master %1%2, term %3"_s
               .arg(*now.master, now.active ? QString() : u" (not active yet)"_s)
               .arg(now.term)
-        : u"no master: %1"_s.arg(now.why);
+        : now.hearsay ? now.why
+                      : u"no master: %1"_s.arg(now.why);
     line += u"; %1 of %2 voters reachable, can lose %3"_s.arg(now.quorum.reachable)
                 .arg(now.quorum.voters)
                 .arg(now.canLose);

@@ -34,6 +34,7 @@ private:
     [[nodiscard]] control::NodeRow ownRow(const election::View &view) const;
     [[nodiscard]] control::NodeRow peerRow(const mesh::PeerView &peer) const;
     void showMaster(control::ClusterStatus &status, const election::View &view) const;
+    void showOutage(control::ClusterStatus &status) const;
     void showTolerance(control::ClusterStatus &status, const election::View &view) const;
 
     const ViewSources &m_facts;

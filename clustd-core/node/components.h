@@ -38,6 +38,7 @@ struct Components
     DriverRollout rollout;
     RoleHistory history;
     RoleChange change;
+    Lookout lookout;
     FailureMemory failures;
     notify::Notifications notifications;
     std::unique_ptr<EtcdFleet> fleet; ///< Null: the machines elect one themselves

@@ -117,6 +117,9 @@ QString Explanations::why(const election::View &view, const control::ClusterStat
             .arg(*status.master);
     if (status.master)
         return u"%1 was elected and is not active yet"_s.arg(*status.master);
+    if (status.hearsay)
+        return u"%1 does not hear the master %2, but %3 does"_s.arg(
+            status.self, status.hearsay->master, status.hearsay->saidBy);
     if (status.paused)
         return u"the cluster is paused: no machine stands for election (C4); 'clustd resume' ends "
                u"the pause"_s;
@@ -246,9 +249,12 @@ Explanations::Follower Explanations::followerWithout(const QStringList &down) co
         return answer;
     }
     const auto isGone = [&](const NodeId &id) { return down.contains(text(id)); };
-    int left = 0;
-    for (const NodeId &id : view.heardVoters)
-        left += isGone(id) ? 0 : 1;
+    const std::optional<Reach> reach
+        = m_facts.lookout.isOfQuorum() ? std::optional(m_facts.lookout.reach(view)) : std::nullopt;
+    const auto canLead = [&](const QString &id) {
+        return reach ? reach->hasMajority(id, down) : !down.contains(id);
+    };
+    const int left = reach ? reach->votersLeft(down) : 0;
     // N2: in naive mode whoever is left is active, alone too.
     const config::ElectionMode mode = m_facts.self.config.cluster.election;
     const bool isNaive = mode == config::ElectionMode::Naive;
@@ -258,8 +264,11 @@ Explanations::Follower Explanations::followerWithout(const QStringList &down) co
                          .arg(view.set->majority());
         return answer;
     }
-    if (view.master && !isGone(view.master->machine)) {
-        answer.master = text(view.master->machine);
+    const QString master = view.master
+        ? text(view.master->machine)
+        : m_facts.lookout.hearsay().value_or(control::HearsayRow()).master;
+    if (!master.isEmpty() && canLead(master)) {
+        answer.master = master;
         answer.why = mode != config::ElectionMode::Quorum
             ? u"it is master now"_s
             : u"it is master now and still reaches a majority"_s;
@@ -267,7 +276,7 @@ Explanations::Follower Explanations::followerWithout(const QStringList &down) co
     }
     const std::vector<election::Successor> succession = m_facts.election.succession();
     const auto best = std::find_if(succession.begin(), succession.end(),
-        [&](const election::Successor &successor) { return !isGone(successor.id); });
+        [&](const election::Successor &successor) { return canLead(text(successor.id)); });
     if (best != succession.end() && best->lastRun == election::LastRun::CannotStart) {
         QStringList reasons;
         for (const auto &[id, heard] : m_facts.peers.all()) {
@@ -286,6 +295,9 @@ Explanations::Follower Explanations::followerWithout(const QStringList &down) co
                                u"(N2)"_s
                              : u"first in election order among the remaining eligible machines "
                                u"(C1)"_s;
+    } else if (reach && !reach->broken.empty()) {
+        answer.why = u"no machine that may serve would reach a majority: "_s
+            + control::brokenLinksText(reach->brokenLinks());
     } else {
         answer.why = u"none of the remaining machines is eligible"_s;
     }

@@ -141,7 +141,10 @@ void Node::onStep()
         m_awaitsElection = false;
         p.services->tell(drivers::AwaitElection{false});
     }
-    if (isOtherMaster || situation.phase != before)
+    const bool isNews = p.lookout.look();
+    if (isNews)
+        renewDetail();
+    if (isNews || isOtherMaster || situation.phase != before)
         Q_EMIT changed();
     p.http.publish();
     continueLeaving();

@@ -43,7 +43,9 @@ void Node::connectMesh()
     connect(&p.mesh, &mesh::Mesh::refused, this,
         [&p](const QString &address, const QString &node, const QString &reason, int count) {
             p.http.countRefused(reason, count);
-            p.refusals.note(address, node, reason, count);
+            // Nobody has refused anything where a machine is off, or a client has vanished.
+            if (reason != u"timeout" && reason != u"lost")
+                p.refusals.note(address, node, reason, count);
         });
     connect(&p.refusals, &link::RefusalReports::report, this,
         [&p](const QString &address, const QString &node, const QString &reason, int count) {
@@ -67,12 +69,7 @@ void Node::connectMesh()
         if (const QString &role = p.peers.find(machine)->detail.role; !role.isEmpty())
             p.mesh.noteRole(machine, role);
     });
-    connect(&p.peers, &Peers::changed, this, [this, &p](const NodeId &machine) {
-        const HeardPeer *known = p.peers.find(machine);
-        if (known != nullptr && known->status.state == "active")
-            p.change.noteOtherActive();
-        Q_EMIT changed();
-    });
+    connect(&p.peers, &Peers::changed, this, &Node::changed);
 }
 
 void Node::onContent(const election::NodeIncarnation &peer, const wire::Content &content)
@@ -86,6 +83,9 @@ void Node::onContent(const election::NodeIncarnation &peer, const wire::Content 
             using T = std::decay_t<decltype(message)>;
             if constexpr (std::is_same_v<T, election::Heartbeat>)
                 p.peers.noteHeartbeat(peer.machine);
+            if constexpr (std::is_same_v<T,
+                              election::Heartbeat> || std::is_same_v<T, election::HeartbeatAck>)
+                p.lookout.noteBeat(peer.machine, message.term, message.seq);
             if constexpr (std::is_same_v<T, election::Released>) {
                 if (message.end && p.peers.counts(peer))
                     p.change.noteEnd(peer.machine, *message.end);
@@ -136,7 +136,10 @@ void Node::connectElection()
     connect(
         &p.election, &ElectionLoop::stateForeign, p.store.get(), &storage::StateStore::setAside);
     connect(p.store.get(), &storage::StateStore::written, this,
-        [&p](quint64 write) { p.election.feed(election::Persisted{write}); });
+        [&p](quint64 write, std::chrono::nanoseconds took) {
+            p.lookout.noteWrite(took);
+            p.election.feed(election::Persisted{write});
+        });
     connect(p.store.get(), &storage::StateStore::failed, this, &Node::failed);
     connect(&p.election, &ElectionLoop::stalled, this, &Node::onStall);
     connect(&p.election, &ElectionLoop::deadlineMoved, this,
@@ -200,8 +203,10 @@ void Node::onNotice(const election::Notice &notice)
         // A machine that dies closes no connection, so its last heartbeat is the last that it did.
         const HeardPeer *lost = p.peers.find(notice.node);
         const Instant now = m_clock.now();
-        const Instant since
-            = lost != nullptr && lost->heartbeatAt != Instant{} ? lost->heartbeatAt : now;
+        // Without heartbeats, as on etcd, it has been silent for a promise.
+        const Instant since = lost != nullptr && lost->heartbeatAt != Instant{} ? lost->heartbeatAt
+            : notice.kind == EventKind::MasterLost ? now - p.self.config.timing.promise
+                                                   : now;
         if (notice.kind == EventKind::MasterLost && since != now)
             detail[u"silent_ms"_s] = qint64((now - since) / 1ms);
         p.change.noteLoss(notice.node, notice.kind, since);
@@ -298,6 +303,7 @@ void Node::onReport(const mastership::ServiceReport &report)
     } else if (const auto *recovered = std::get_if<DriverRecovered>(&report)) {
         p.events.record(EventKind::ServiceHealthy, {{u"driver"_s, text(recovered->driver)}});
     }
+    p.lookout.noteReport(report);
     p.policy.tell(report);
     p.change.noteService(!p.policy.policy().service().vital().isEmpty());
     if (const auto *started = std::get_if<ServiceStarted>(&report))
@@ -306,6 +312,10 @@ void Node::onReport(const mastership::ServiceReport &report)
         p.election.feed(election::ServiceStopped{ended->token});
     else if (const auto *running = std::get_if<ServiceNotStopped>(&report))
         p.election.feed(election::StopFailed{running->token});
+    if (p.lookout.look()) {
+        renewDetail();
+        Q_EMIT changed();
+    }
 }
 
 // ---- people

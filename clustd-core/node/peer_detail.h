@@ -15,6 +15,23 @@
 /// heard in a vote.
 namespace clustd::node {
 
+/// Whom a machine hears, by the measure of the election: far sooner than a link is given up.
+struct Sight
+{
+    QStringList unheard; ///< Voters
+    QString master; ///< Whose heartbeats it hears; empty: nobody's
+    std::int64_t heartbeatMsAgo = 0; ///< The last of them
+
+    [[nodiscard]] static constexpr auto fields()
+    {
+        using control::Field;
+        return std::tuple(Field("unheard", &Sight::unheard), Field("master", &Sight::master),
+            Field("heartbeat_ms_ago", &Sight::heartbeatMsAgo));
+    }
+
+    friend bool operator==(const Sight &, const Sight &) = default;
+};
+
 struct PeerDetail
 {
     QString uri;
@@ -36,6 +53,9 @@ struct PeerDetail
     storage::Pause pause;
     notify::Readiness notify = notify::Readiness::None;
     QDateTime masterSince; ///< Since when the sender is master; invalid: it is not
+    std::optional<Sight> sight; ///< Nothing: no quorum election, or an earlier release
+    std::optional<control::DelayRow> delays; ///< The same
+    std::optional<control::OutageRow> outage;
 
     /// Those that travel as they are.
     [[nodiscard]] static constexpr auto fields()
@@ -51,7 +71,10 @@ struct PeerDetail
             Field("leaving", &PeerDetail::isLeaving, Shown::IfSet),
             Field("old_key", &PeerDetail::usesOldKey),
             Field("new_data", &PeerDetail::hasNewData, Shown::IfSet),
-            Field("admissions", &PeerDetail::admissions, Shown::IfSet));
+            Field("admissions", &PeerDetail::admissions, Shown::IfSet),
+            Field("sight", &PeerDetail::sight, Shown::IfSet),
+            Field("delays", &PeerDetail::delays, Shown::IfSet),
+            Field("outage", &PeerDetail::outage, Shown::IfSet));
     }
 };
 

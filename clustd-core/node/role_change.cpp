@@ -91,6 +91,12 @@ void RoleChange::noteLoss(const NodeId &master, EventKind kind, Instant since)
         m_gap = Gap{master, since, {causeOf(kind), {}, {}, {}}};
 }
 
+void RoleChange::noteServed(const NodeId &master, Instant at)
+{
+    if (!m_gap || m_gap->since < at)
+        m_gap = Gap{master, at, {causeOf(EventKind::MasterLost), {}, {}, {}}};
+}
+
 QCborMap RoleChange::detail() const
 {
     QCborMap detail;

@@ -45,11 +45,12 @@ public:
     /// @param since when it was last known to serve
     void noteLoss(const NodeId &master, EventKind kind, Instant since);
     void noteOtherActive() { m_gap.reset(); }
+    /// Another machine has heard @p master serve until @p at, while this one did not.
+    void noteServed(const NodeId &master, Instant at);
 
     /// The detail of the event `active`, now.
     [[nodiscard]] QCborMap detail() const;
 
-private:
     /// Nobody serves.
     struct Gap
     {
@@ -57,7 +58,9 @@ private:
         Instant since;
         election::MandateEnd end;
     };
+    [[nodiscard]] const std::optional<Gap> &gap() const { return m_gap; }
 
+private:
     const NodeId m_self;
     const Clock &m_clock;
     election::Phase m_phase = election::Phase::None;

@@ -4,6 +4,7 @@
 #include "node/alarms.h"
 #include "node/etcd_fleet.h"
 #include "node/kept_settings.h"
+#include "node/lookout.h"
 #include "node/peers.h"
 #include "node/role_history.h"
 #include "node/suitability.h"
@@ -25,6 +26,7 @@ struct ViewSources
     const KeptSettings &settings;
     const Suitability &suitability;
     const RoleHistory &history;
+    const Lookout &lookout;
     const Alarms &alarms;
     const notify::Notifications &notifications;
     const storage::Journal &journal;

@@ -68,7 +68,8 @@ QString noMasterText(const ClusterStatus &status, const QString &since)
     const QString todo = control::quorumRemedy(status).section(u"; "_s, 0, 0);
     if (todo.isEmpty())
         return u"no master since %1: %2; run 'clustd status' on a machine"_s.arg(since, status.why);
-    return u"no master since %1: %2 reaches %3 of %4 voters; %5"_s.arg(since, status.self)
+    const QString doubt = control::isCutOff(status) ? u", unless the others have one"_s : QString();
+    return u"no master since %1: %2 reaches %3 of %4 voters; %5"_s.arg(since + doubt, status.self)
         .arg(status.quorum.reachable)
         .arg(status.quorum.voters)
         .arg(todo);

@@ -99,7 +99,7 @@ std::optional<News> NotificationPolicy::step(
 
 void NotificationPolicy::lookAtRole(const control::ClusterStatus &status, Instant now)
 {
-    if (hasMaster(status))
+    if (hasMaster(status) || status.hearsay)
         m_noMasterSince.reset();
     else if (!m_noMasterSince)
         m_noMasterSince = now;
@@ -200,6 +200,8 @@ std::optional<News> NotificationPolicy::ofAlarms(Instant now) const
 bool NotificationPolicy::isOurTurn(
     const control::ClusterStatus &status, const std::vector<Notifier> &notifiers) const
 {
+    if (status.hearsay)
+        return false; // The master, which this machine does not hear, tells what there is.
     const auto idsOf = [&notifiers](Readiness readiness) {
         QStringList ids;
         for (const Notifier &notifier : notifiers) {

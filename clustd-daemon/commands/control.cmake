@@ -10,6 +10,7 @@ target_sources(clustd_daemon PRIVATE
     commands/doctor_drivers.cpp
     commands/doctor_etcd.cpp
     commands/doctor_notify.cpp
+    commands/doctor_timing.cpp
     commands/drill.cpp
     commands/driver.cpp
     commands/driver_texts.cpp

@@ -35,7 +35,7 @@ QString wordFor(Health health)
 }
 
 /// The alarms of a running daemon, and whether it answers.
-std::pair<bool, QList<Finding>> askDaemon(const Arguments &arguments)
+std::pair<bool, QList<Finding>> askDaemon(const Arguments &arguments, const config::Config &config)
 {
     const auto session = ControlSession::make(arguments);
     if (!session)
@@ -49,12 +49,14 @@ std::pair<bool, QList<Finding>> askDaemon(const Arguments &arguments)
     if (!status)
         return {true, {{u"daemon"_s, Health::Fault, status.error().text(), {}}}};
     QList<Finding> list{{u"daemon"_s, status->master ? Health::Ok : Health::Warning,
-        status->master ? u"answers; the master is "_s + *status->master
-                       : u"answers; there is no master: "_s + status->why,
+        status->master
+            ? u"answers; the master is "_s + *status->master
+            : (status->hearsay ? u"answers; "_s : u"answers; there is no master: "_s) + status->why,
         {}}};
     for (const control::AlarmRow &alarm : status->alarms)
         list.push_back({u"alarm"_s, Health::Warning,
             u"%1 (%2): %3"_s.arg(alarm.code, alarm.node, alarm.text), {}});
+    list += examineDelays(config, *status);
     return {true, list};
 }
 
@@ -120,7 +122,7 @@ ExitCode executeDoctor(const Arguments &arguments)
     QList<Finding> list = examineFile(loaded);
     // From here: a relative path means nothing where the daemon stands.
     const auto [isUp, told]
-        = loaded.config ? askDaemon(arguments) : std::pair<bool, QList<Finding>>();
+        = loaded.config ? askDaemon(arguments, *loaded.config) : std::pair<bool, QList<Finding>>();
     if (loaded.config) {
         if (const std::optional<OwnDaemon> own = findOwnDaemon(arguments)) {
             if (isUp)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "config/config_loader.h"
+#include "control/control_api.h"
 
 #include <QList>
 #include <QString>
@@ -35,5 +36,8 @@ using drivers::Health;
 /// The programs and secrets that `notify` needs.
 [[nodiscard]] QList<Finding> examineNotify(const config::Config &config);
 [[nodiscard]] QList<Finding> examineTiming(const config::Config &config);
+/// Whether a smaller `failover_within` would do, by what the running daemons have seen.
+[[nodiscard]] Finding examineDelays(
+    const config::Config &config, const control::ClusterStatus &status);
 
 } // namespace clustd::daemon

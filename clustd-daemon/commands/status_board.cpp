@@ -42,8 +42,8 @@ std::vector<Line> statusBoard(const ClusterStatus &status, const QDateTime &now)
 
 ExitCode exitCodeFor(const ClusterStatus &status)
 {
-    const bool isServed
-        = status.master && hasQuorum(status) && control::verdictOf(status) != Verdict::NotServed;
+    const bool isServed = (status.hearsay || (status.master && hasQuorum(status)))
+        && control::verdictOf(status) != Verdict::NotServed;
     return isServed ? ExitCode::Done : ExitCode::NoMaster;
 }
 

@@ -1,0 +1,79 @@
+#include "control/timing_advice.h"
+
+#include "control/story.h"
+
+#include <algorithm>
+#include <array>
+
+namespace clustd::control {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr std::array<std::int64_t, 12> kAdvisedMs{
+    200, 300, 500, 750, 1000, 1500, 2000, 3000, 5000, 10'000, 20'000, 30'000};
+constexpr std::int64_t kObservedSecondsMin = 300;
+/// Of F, lease - fence - heartbeat is a quarter: so late a round may be (election/timing.h).
+constexpr std::int64_t kPerDelay = 4;
+constexpr std::int64_t kPerWrite = 30; ///< W is that part of F
+
+/// The shorter the observation, the more of the rare delays it has missed.
+std::int64_t reserveAfter(std::int64_t seconds)
+{
+    return seconds < 3600 ? 5 : seconds < 86'400 ? 3 : 2;
+}
+
+QString delayText(std::int64_t us)
+{
+    return durationText((us + 999) / 1000);
+}
+
+} // namespace
+
+TimingAdvice adviseTiming(const ClusterStatus &status)
+{
+    if (status.nodes.size() < 2)
+        return {{}, u"there is no other machine to fail over to"_s};
+    for (const NodeRow &node : status.nodes) {
+        const QString name = node.id.isEmpty() ? node.uri : node.id;
+        if (node.state == u"unreachable")
+            return {{}, u"%1 is unreachable, so its delays are not known"_s.arg(name)};
+        // Releases that measure also keep to the master's times (T3).
+        if (!node.delays)
+            return {{},
+                u"%1 runs an earlier release, with which different values are not safe, even for a moment"_s
+                    .arg(name)};
+    }
+    const auto extreme = [&status](std::int64_t DelayRow::*member, int sign) -> const NodeRow & {
+        return *std::max_element(
+            status.nodes.begin(), status.nodes.end(), [=](const NodeRow &a, const NodeRow &b) {
+                return sign * (*a.delays).*member < sign * (*b.delays).*member;
+            });
+    };
+    const NodeRow &newest = extreme(&DelayRow::observedS, -1);
+    const NodeRow &latest = extreme(&DelayRow::worstUs, 1);
+    const NodeRow &slowest = extreme(&DelayRow::writeUs, 1);
+    const std::int64_t seconds = newest.delays->observedS;
+    if (seconds < kObservedSecondsMin)
+        return {{},
+            u"%1 has seen heartbeats for %2 s only; ask again after 5 minutes, better after a day"_s
+                .arg(newest.id, QString::number(seconds))};
+
+    const std::int64_t reserve = reserveAfter(seconds);
+    const auto bears = [&](std::int64_t ms) {
+        return latest.delays->worstUs <= ms * 1000 / (kPerDelay * reserve)
+            && slowest.delays->writeUs <= ms * 1000 / kPerWrite;
+    };
+    const QString seen
+        = u"in %1, heartbeats were at most %2 late (on %3), and storing a vote took %4 (on %5)"_s
+              .arg(durationText(std::min<std::int64_t>(seconds, 86'400'000) * 1000),
+                  delayText(latest.delays->worstUs), latest.id, delayText(slowest.delays->writeUs),
+                  slowest.id);
+    const auto *const smallest = std::find_if(kAdvisedMs.begin(), kAdvisedMs.end(), bears);
+    if (smallest == kAdvisedMs.end() || *smallest >= status.failoverWithinMs)
+        return {{}, seen + u", which leaves no room for a smaller value"_s};
+    return {*smallest, u"%1; it bears %2 times that delay"_s.arg(seen, QString::number(reserve))};
+}
+
+} // namespace clustd::control

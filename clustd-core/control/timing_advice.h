@@ -1,0 +1,17 @@
+#pragma once
+
+#include "control/control_api.h"
+
+namespace clustd::control {
+
+/// How small `failover_within` may be, by the delays that all machines have seen.
+struct TimingAdvice
+{
+    std::optional<std::int64_t> withinMs; ///< Smaller than the present value; nothing: keep that
+    QString why; ///< What was seen, or why nothing can be said
+};
+
+/// For a quorum election whose times all follow from `failover_within`. Thread: any.
+[[nodiscard]] TimingAdvice adviseTiming(const ClusterStatus &status);
+
+} // namespace clustd::control

@@ -1,0 +1,297 @@
+#include "node/lookout.h"
+
+#include "node/node_text.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::node {
+
+using namespace std::chrono_literals;
+using namespace Qt::Literals::StringLiterals;
+using election::Phase;
+
+namespace {
+
+constexpr int kBeatsMissed = 3; ///< Then a machine is not heard any more, as in the election
+
+/// The moment that lies @p ms before @p peer's detail.
+Instant beforeDetailOf(const HeardPeer &peer, std::int64_t ms)
+{
+    constexpr std::int64_t kAgoMsMax = 400LL * 24 * 3600 * 1000; // More would overflow.
+    return peer.detailAt.value_or(peer.heardAt)
+        - std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, kAgoMsMax));
+}
+
+} // namespace
+
+Lookout::Lookout(const OwnMachine &self, const Peers &peers,
+    const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
+    RoleChange &change)
+    : m_self(self)
+    , m_peers(peers)
+    , m_election(election)
+    , m_policy(policy)
+    , m_change(change)
+{
+}
+
+bool Lookout::isOfQuorum() const
+{
+    return m_self.config.cluster.election == config::ElectionMode::Quorum;
+}
+
+election::Pace Lookout::paceOf(const HeardPeer &peer) const
+{
+    return peer.status.pace.value_or(
+        election::Pace{m_self.config.timing.heartbeat, m_self.config.timing.promise});
+}
+
+void Lookout::noteBeat(const NodeId &from, Term term, std::uint64_t seq)
+{
+    const HeardPeer *peer = m_peers.find(from);
+    if (peer == nullptr)
+        return;
+    const election::Timing &own = m_self.config.timing;
+    m_delays.note(from, {term, seq, m_self.clock.now()},
+        m_phase == Phase::None ? paceOf(*peer) : election::Pace{own.heartbeat, own.promise});
+}
+
+// ---- since when nobody is served
+
+bool Lookout::look()
+{
+    const election::Situation situation = m_election.situation();
+    const bool isOtherPhase = std::exchange(m_phase, situation.phase) != situation.phase;
+    m_isChecked = m_isChecked && m_phase != Phase::None;
+    const HeardPeer *master = situation.master ? m_peers.find(*situation.master) : nullptr;
+    const bool isOtherActive = master != nullptr && master->status.state == "active";
+    // Also one that this machine had lost for a while: it has served all along.
+    if (isOtherActive)
+        m_change.noteOtherActive();
+    lookAtGap();
+    if (m_phase != Phase::None) {
+        lookAsMaster(m_phase);
+    } else if (master != nullptr) {
+        // What it said as a follower is not the word of a master.
+        if (master->detail.masterSince.isValid())
+            takeWordOf(*master, isOtherActive);
+    } else if (const std::optional<NodeId> other = informant()) {
+        const HeardPeer &peer = *m_peers.find(*other);
+        if (!peer.detail.outage)
+            m_change.noteServed(NodeId{peer.detail.sight->master.toStdString()},
+                beforeDetailOf(peer, peer.detail.sight->heartbeatMsAgo));
+        takeWordOf(peer, true);
+    }
+    const bool isOtherOutage = std::exchange(m_toldOutage, m_outage) != m_outage;
+    // On etcd each word goes to all machines, and only the master's counts.
+    const bool isWorthTelling = isOfQuorum() || m_phase != Phase::None;
+    return lookAtSight() || (isWorthTelling && (isOtherOutage || isOtherPhase));
+}
+
+void Lookout::beginOutage(Instant since)
+{
+    if (!m_outage)
+        m_outage
+            = {since, QDateTime::currentDateTimeUtc().addMSecs((since - m_self.clock.now()) / 1ms)};
+}
+
+void Lookout::lookAtGap()
+{
+    const std::optional<RoleChange::Gap> &gap = m_change.gap();
+    if (!gap)
+        return;
+    beginOutage(gap->since);
+    const bool hasFailed = gap->end.cause == election::toText(election::HandOverReason::Unhealthy);
+    if (hasFailed && std::exchange(m_gapSince, gap->since) != gap->since
+        && m_outage->failedOn != text(gap->from)) {
+        m_outage->failedOn = text(gap->from);
+        m_outage->driver.clear();
+    }
+}
+
+void Lookout::noteReport(const mastership::ServiceReport &report)
+{
+    if (std::holds_alternative<mastership::ServiceChecked>(report))
+        m_isChecked = true;
+    const auto *failure = std::get_if<mastership::DriverFailed>(&report);
+    if (failure == nullptr || !failure->movesRole
+        || (m_phase != Phase::Starting && m_phase != Phase::Active))
+        return;
+    beginOutage(m_self.clock.now());
+    m_outage->failedOn = m_self.id();
+    m_outage->driver = text(failure->driver);
+}
+
+void Lookout::lookAsMaster(Phase phase)
+{
+    if (!m_outage)
+        return;
+    // A service that has just failed elsewhere has to show that it works here.
+    const bool isTrusted = m_isChecked || m_outage->failedOn.isEmpty();
+    if (phase == Phase::Active && isTrusted && !m_policy.policy().service().isFailing()) {
+        m_outage.reset();
+        return;
+    }
+    // The role may have come before the name of the driver.
+    const HeardPeer *former = m_outage->driver.isEmpty()
+        ? m_peers.find(NodeId{m_outage->failedOn.toStdString()})
+        : nullptr;
+    if (former != nullptr && former->detail.outage)
+        m_outage->driver = former->detail.outage->driver;
+}
+
+void Lookout::takeWordOf(const HeardPeer &peer, bool isActive)
+{
+    constexpr Duration kSameWithin = 500ms; // Words take their time.
+    const std::optional<control::OutageRow> &told = peer.detail.outage;
+    if (!told) {
+        if (isActive)
+            m_outage.reset();
+        return;
+    }
+    const Instant since = beforeDetailOf(peer, told->forMs);
+    const std::optional<Outage> own = m_outage;
+    if (own && std::chrono::abs(own->since - since) > kSameWithin)
+        m_outage.reset();
+    beginOutage(since);
+    const bool knowsMore = own
+        && (told->failedOn.isEmpty() ? !isActive
+                                     : told->failedOn == own->failedOn && told->driver.isEmpty());
+    m_outage->failedOn = knowsMore ? own->failedOn : told->failedOn;
+    m_outage->driver = knowsMore ? own->driver : told->driver;
+}
+
+std::optional<control::OutageRow> Lookout::outage() const
+{
+    if (!m_outage)
+        return std::nullopt;
+    return control::OutageRow{m_outage->wallSince.toString(Qt::ISODateWithMs),
+        (m_self.clock.now() - m_outage->since) / 1ms, m_outage->failedOn, m_outage->driver};
+}
+
+// ---- who hears whom
+
+Sight Lookout::sight(const election::View &view) const
+{
+    Sight sight;
+    if (view.set) {
+        for (const election::Member &member : view.set->members()) {
+            const bool isHeard
+                = std::find(view.heardVoters.begin(), view.heardVoters.end(), member.id)
+                != view.heardVoters.end();
+            if (member.id != m_self.nodeId() && !(isHeard && m_peers.isUp(member.id)))
+                sight.unheard.append(text(member.id));
+        }
+    }
+    const HeardPeer *master = view.master ? m_peers.find(view.master->machine) : nullptr;
+    if (master == nullptr || !m_peers.isUp(view.master->machine))
+        return sight;
+    const Duration ago = m_self.clock.now() - master->heartbeatAt;
+    if (ago <= kBeatsMissed * paceOf(*master).heartbeat) {
+        sight.master = text(view.master->machine);
+        sight.heartbeatMsAgo = ago / 1ms;
+    }
+    return sight;
+}
+
+bool Lookout::lookAtSight()
+{
+    const Instant now = m_self.clock.now();
+    if (!isOfQuorum() || now - m_sightAt < m_self.config.timing.heartbeat / 2)
+        return false;
+    m_sightAt = now;
+    const Sight before = std::exchange(m_toldSight, sight(m_election.view()));
+    if (before.unheard != m_toldSight.unheard || before.master != m_toldSight.master)
+        return true;
+    // A machine that does not hear the master learns from the others until when that has served.
+    const auto isCutOff = [this](const auto &entry) {
+        const std::optional<Sight> &sight = entry.second.detail.sight;
+        return sight && sight->unheard.contains(m_toldSight.master) && m_peers.isUp(entry.first)
+            && !m_toldSight.unheard.contains(text(entry.first));
+    };
+    return !m_toldSight.master.isEmpty()
+        && std::any_of(m_peers.all().begin(), m_peers.all().end(), isCutOff);
+}
+
+std::optional<NodeId> Lookout::informant() const
+{
+    const election::Situation situation = m_election.situation();
+    if (!isOfQuorum() || situation.master || situation.phase != Phase::None)
+        return std::nullopt;
+    const Instant now = m_self.clock.now();
+    for (const auto &[id, peer] : m_peers.all()) {
+        const std::optional<Sight> &sight = peer.detail.sight;
+        // It repeats that with each heartbeat, see lookAtSight().
+        const bool isFresh
+            = peer.detailAt && now - *peer.detailAt <= kBeatsMissed * paceOf(peer).heartbeat;
+        if (!sight || !isFresh || !peer.status.master || text(*peer.status.master) != sight->master
+            || peer.status.term < situation.term || sight->master == m_self.id())
+            continue;
+        // Of one that was heard just now, this machine knows as much.
+        const HeardPeer *master = m_peers.find(*peer.status.master);
+        if (master == nullptr || now - master->heardAt > kBeatsMissed * paceOf(*master).heartbeat)
+            return id;
+    }
+    return std::nullopt;
+}
+
+std::optional<control::HearsayRow> Lookout::hearsay() const
+{
+    const std::optional<NodeId> other = informant();
+    if (!other)
+        return std::nullopt;
+    return control::HearsayRow{m_peers.find(*other)->detail.sight->master, text(*other)};
+}
+
+Reach Lookout::reach(const election::View &view) const
+{
+    Reach reach;
+    reach.majority = int(view.set->majority());
+    for (const election::Member &member : view.set->members())
+        reach.voters.insert(text(member.id));
+
+    // Whom each machine does not hear, of those that this one can ask.
+    const QStringList ownUnheard = sight(view).unheard;
+    std::map<QString, QStringList> unheard{{m_self.id(), ownUnheard}};
+    QStringList second; // Heard by others alone
+    for (const auto &[id, peer] : m_peers.all()) {
+        if (!m_peers.isUp(id) || ownUnheard.contains(text(id)))
+            continue;
+        QStringList &missed = unheard[text(id)];
+        if (peer.detail.sight) {
+            missed = peer.detail.sight->unheard;
+            std::copy_if(ownUnheard.begin(), ownUnheard.end(), std::back_inserter(second),
+                [&](const QString &one) {
+                    return !missed.contains(one) && !second.contains(one) && peer.status.set;
+                });
+            continue;
+        }
+        for (const control::LinkRow &link : peer.detail.links) {
+            if (link.state == u"down" || link.state == u"refused")
+                missed.append(link.to);
+        }
+    }
+    for (const auto &entry : unheard)
+        reach.present.append(entry.first);
+    reach.present += second;
+    for (const auto &[machine, missed] : unheard) {
+        for (const QString &other : missed)
+            reach.cut(machine, other);
+    }
+    return reach;
+}
+
+void Lookout::describe(PeerDetail &detail, const election::View &view) const
+{
+    detail.outage = outage();
+    if (!isOfQuorum())
+        return;
+    detail.sight = sight(view);
+    std::int64_t rttUs = 0;
+    for (const control::LinkRow &link : detail.links)
+        rttUs = std::max(rttUs, link.rttUs);
+    detail.delays = m_delays.row(std::chrono::microseconds(rttUs));
+}
+
+} // namespace clustd::node

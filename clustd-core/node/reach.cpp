@@ -1,0 +1,93 @@
+#include "node/reach.h"
+
+#include <algorithm>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+/// Tries every way in which machines may fail. The thread that renews the lease does this, so it
+/// gives up after some, and then promises nothing.
+struct FailureSearch
+{
+    const Reach &reach;
+    const QStringList &able;
+    QStringList down = {};
+    int triesLeft = 2000;
+
+    /// Whether @p more of the present machines, from number @p first on, may fail too.
+    bool survives(int more, qsizetype first)
+    {
+        if (more == 0) {
+            return triesLeft-- > 0
+                && std::any_of(able.begin(), able.end(),
+                    [this](const QString &one) { return reach.hasMajority(one, down); });
+        }
+        for (qsizetype i = first; i < reach.present.size(); ++i) {
+            // One that does not vote matters only as one of the first that could serve.
+            const QString &machine = reach.present[i];
+            if (!reach.voters.contains(machine) && !able.contains(machine))
+                continue;
+            down.append(machine);
+            const bool isSurvived = survives(more - 1, i + 1);
+            down.removeLast();
+            if (!isSurvived)
+                return false;
+        }
+        return true;
+    }
+};
+
+} // namespace
+
+void Reach::cut(const QString &one, const QString &other)
+{
+    if (one != other && present.contains(one) && present.contains(other))
+        broken.insert(std::minmax(one, other));
+}
+
+std::vector<control::LinkRow> Reach::brokenLinks() const
+{
+    std::vector<control::LinkRow> rows;
+    rows.reserve(broken.size());
+    for (const auto &[one, other] : broken)
+        rows.push_back({one, other, u"down"_s});
+    return rows;
+}
+
+int Reach::votersLeft(const QStringList &down) const
+{
+    return int(std::count_if(present.begin(), present.end(),
+        [&](const QString &one) { return voters.contains(one) && !down.contains(one); }));
+}
+
+bool Reach::hasMajority(const QString &machine, const QStringList &down) const
+{
+    return !down.contains(machine)
+        && std::count_if(voters.begin(), voters.end(),
+               [&](const QString &one) {
+                   return present.contains(one) && !down.contains(one)
+                       && !broken.contains(std::minmax(machine, one));
+               })
+        >= majority;
+}
+
+int Reach::tolerance(const QStringList &able, int most) const
+{
+    // Of machines that only stand by, one more than may fail is as good as all of them.
+    QStringList counted;
+    int standbys = 0;
+    for (const QString &machine : able) {
+        if (voters.contains(machine) || standbys++ <= most)
+            counted.append(machine);
+    }
+    FailureSearch search{*this, counted};
+    int lost = 0;
+    while (lost < most && search.survives(lost + 1, 0))
+        ++lost;
+    return lost;
+}
+
+} // namespace clustd::node

@@ -1,0 +1,57 @@
+#include "commands/doctor_checks.h"
+#include "control/story.h"
+#include "control/timing_advice.h"
+#include "util/duration_text.h"
+
+namespace clustd::daemon {
+
+using namespace Qt::Literals::StringLiterals;
+using election::Timing;
+
+namespace {
+
+QString tensOfMs(Duration span)
+{
+    return control::durationText(
+        std::chrono::round<std::chrono::milliseconds>(span / 10).count() * 10);
+}
+
+/// Why the file itself stands against a smaller value; empty: it does not.
+QString obstacleIn(const config::Config &config)
+{
+    if (config.cluster.election != config::ElectionMode::Quorum)
+        return u"delays are measured with election: quorum only"_s;
+    if (!config.watchdog.isEmpty())
+        return u"a watchdog needs 2.2s at least"_s;
+    const Timing &set = config.timing;
+    const Timing derived = Timing::derive(set.failoverWithin);
+    for (const auto span : {&Timing::heartbeat, &Timing::lease, &Timing::fence, &Timing::promise,
+             &Timing::stagger, &Timing::campaign, &Timing::rtt, &Timing::write}) {
+        if (set.*span != derived.*span)
+            return u"the file sets times of its own under timing"_s;
+    }
+    return {};
+}
+
+} // namespace
+
+Finding examineDelays(const config::Config &config, const control::ClusterStatus &status)
+{
+    const QString subject = u"faster"_s;
+    const QString obstacle = obstacleIn(config);
+    const control::TimingAdvice advice
+        = obstacle.isEmpty() ? control::adviseTiming(status) : control::TimingAdvice{{}, obstacle};
+    const Timing now = Timing::derive(std::chrono::milliseconds(status.failoverWithinMs));
+    if (!advice.withinMs)
+        return {subject, Health::Ok,
+            u"keep failover_within at %1: %2"_s.arg(durationText(now.failoverWithin), advice.why),
+            {}};
+    const Timing then = Timing::derive(std::chrono::milliseconds(*advice.withinMs));
+    return {subject, Health::Ok,
+        u"failover_within: %1 would do: %2. After a power cut another machine would take over in about %3 instead of %4, but a forced stop would have %5 instead of %6"_s
+            .arg(durationText(then.failoverWithin), advice.why, tensOfMs(then.promise),
+                tensOfMs(now.promise), tensOfMs(then.fence), tensOfMs(now.fence)),
+        u"if that is enough to end your service, set it in every file and restart clustd on one machine after the other, the master last"_s};
+}
+
+} // namespace clustd::daemon
