@@ -41,6 +41,7 @@ std::vector<Reply> askAll(const QList<config::Instance> &instances, bool isExact
 {
     QStringList words = QCoreApplication::arguments().mid(1);
     words.removeAll(u"--all"_s);
+    words.removeAll(u"--nagios"_s); // The worst code is translated once, by the caller.
     if (isExact && !words.contains(u"--exit-code"_s))
         words += u"--exit-code"_s;
     std::vector<std::unique_ptr<QProcess>> running;
@@ -107,8 +108,8 @@ ExitCode runForAll(const Arguments &arguments, Extent extent)
         [](const QCommandLineOption &option) { return option.names().contains(u"exit-code"_s); });
     const std::vector<Reply> replies = askAll(instances, hasDegrees);
     const ExitCode worst = replies.front().exitCode;
-    const bool isDone
-        = worst == ExitCode::Degraded && hasDegrees && !arguments.isSet(u"exit-code"_s);
+    const bool isDone = worst == ExitCode::Degraded && hasDegrees
+        && !arguments.isSet(u"exit-code"_s) && !arguments.isSet(u"nagios"_s);
     const ExitCode exitCode = isDone ? ExitCode::Done : worst;
     if (arguments.isJson()) {
         QJsonObject all;

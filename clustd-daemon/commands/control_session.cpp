@@ -1,6 +1,7 @@
 #include "commands/control_session.h"
 
 #include "commands/own_daemon.h"
+#include "config/config_text.h"
 #include "control/access.h"
 #include "control/majority_finder.h"
 #include "crypto/cluster_secret.h"
@@ -10,10 +11,14 @@
 
 #include <QCborArray>
 #include <QEventLoop>
+#include <QFile>
 #include <QHostAddress>
 #include <QTimer>
 
 #include <algorithm>
+#include <cerrno>
+
+#include <unistd.h>
 
 namespace clustd::daemon {
 
@@ -43,6 +48,27 @@ Result<std::vector<Credentials>> credentialsOf(const config::Cluster &cluster)
 }
 
 } // namespace
+
+std::optional<Error> whyUserMayNotAsk(const Arguments &arguments)
+{
+    if (::geteuid() == 0)
+        return std::nullopt;
+    const Result<QString> found = config::findConfigFile(arguments.config());
+    // Whoever may not enter its folder does not even find the usual file.
+    const QString file = found.value_or(u"/etc/clustd/config.yml"_s);
+    const bool isDenied
+        = ::access(QFile::encodeName(file).constData(), R_OK) != 0 && errno == EACCES;
+    const config::Loaded loaded = found ? config::loadConfig(file) : config::Loaded();
+    const bool lacksSecret
+        = std::any_of(loaded.findings.faults.begin(), loaded.findings.faults.end(),
+            [](const yaml::Finding &fault) { return fault.key == u"cluster.secret_file"; });
+    if ((!isDenied && !lacksSecret) || ControlSocket::find(loaded.asFarAsRead))
+        return std::nullopt;
+    return Error{ErrorCode::Forbidden, file,
+        isDenied ? u"this user cannot read it"_s
+                 : u"this user cannot read the secret that it names"_s,
+        u"run this as root or as a member of the group clustd, or give --connect and --token-file"_s};
+}
 
 QString ownSoftware()
 {
@@ -127,6 +153,9 @@ tl::expected<std::unique_ptr<ControlSession>, ExitCode> ControlSession::make(
         setup.credentials.push_back(std::move(*token));
     }
     if (!hasUri || !hasToken) {
+        if (const std::optional<Error> refusal
+            = hasToken ? std::nullopt : whyUserMayNotAsk(arguments))
+            return tl::unexpected(report(*refusal, arguments));
         const std::optional<OwnDaemon> own = findOwnDaemon(arguments);
         if (!own)
             return tl::unexpected(ExitCode::Config);

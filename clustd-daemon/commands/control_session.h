@@ -84,6 +84,8 @@ private:
     std::optional<Error> m_lost; ///< Why there is no connection any more
 };
 
+/// Where this user can use neither the daemon's socket nor the secret: says who may ask.
+[[nodiscard]] std::optional<Error> whyUserMayNotAsk(const Arguments &arguments);
 /// "clustd 0.1.0"
 [[nodiscard]] QString ownSoftware();
 

@@ -28,19 +28,12 @@ using Session = tl::expected<std::unique_ptr<ControlSession>, ExitCode>;
 /// else.
 Session ownSession(const Arguments &arguments)
 {
+    if (const std::optional<Error> refusal = whyUserMayNotAsk(arguments))
+        return tl::unexpected(report(*refusal, arguments));
     const Result<QString> file = config::findConfigFile(arguments.config());
-    if (!file)
+    const config::Loaded loaded = file ? config::loadConfig(*file) : config::Loaded();
+    if (!loaded.config && !ControlSocket::find(loaded.asFarAsRead))
         return tl::unexpected(ExitCode::Failed);
-    const config::Loaded loaded = config::loadConfig(*file);
-    if (!loaded.config && !ControlSocket::find(loaded.asFarAsRead)) {
-        if (::access(QFile::encodeName(*file).constData(), R_OK) != 0 && errno == EACCES)
-            return tl::unexpected(
-                report({ErrorCode::Forbidden, *file, u"this user cannot read it"_s,
-                           u"run this as root or as a member of the group clustd, "
-                           u"or give --connect and --token-file"_s},
-                    arguments));
-        return tl::unexpected(ExitCode::Failed);
-    }
     auto session = ControlSession::toOwn(loaded.asFarAsRead);
     if (session)
         return std::move(*session);

@@ -2,6 +2,7 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
 #include "commands/status_board.h"
+#include "control/printable.h"
 #include "output.h"
 
 namespace clustd::daemon {
@@ -12,6 +13,8 @@ using namespace Qt::Literals::StringLiterals;
 /// For a person whose machine cannot tell. @p own: nullptr where it does not answer.
 void showFromElsewhere(const ControlSession &session, const control::ClusterStatus *own)
 {
+    if (own && own->hearsay)
+        return;
     const auto view = session.viewFromElsewhere(own);
     if (!view)
         return;
@@ -23,8 +26,59 @@ void showFromElsewhere(const ControlSession &session, const control::ClusterStat
         printOut(u"\nAs %1 sees it:\n\n"_s.arg(own->self));
 }
 
+/// One line, and about the service: where this machine cannot tell, another one is asked.
+ExitCode showForPlugin(const Arguments &arguments)
+{
+    const auto say = [](const QString &line, ExitCode code) {
+        printOut(control::printable(line) + u'\n');
+        return code;
+    };
+    const auto session = ControlSession::make(arguments);
+    if (!session)
+        return say(u"UNKNOWN: clustd cannot be asked; 'clustd status' as this user says why"_s,
+            session.error());
+    const ControlSession::Answer data
+        = (*session)->request(u"get_cluster"_s, {}, ControlSession::kElsewhere);
+    if (!data && data.error().code == u"forbidden")
+        return say(u"UNKNOWN: "_s + data.error().message, ExitCode::Forbidden);
+    const Result<control::ClusterStatus> own = control::statusFromCbor(data.value_or(QCborMap()));
+    if (!own)
+        return say(u"UNKNOWN: "_s + own.error().text(), ExitCode::Failed);
+    const QDateTime now = QDateTime::currentDateTimeUtc();
+    if (const auto view = data && own->hearsay
+            ? std::nullopt
+            : (*session)->viewFromElsewhere(data ? &*own : nullptr)) {
+        const bool isServed = exitCodeFor(view->status) == ExitCode::Done;
+        return say(
+            u"%1: %2; %3 says: %4"_s.arg(isServed ? u"DEGRADED"_s : verdictWord(view->status),
+                data ? own->self + u" sees no master"_s : u"clustd does not answer here"_s,
+                view->status.self, statusLine(view->status, now)),
+            isServed ? ExitCode::Degraded : ExitCode::NoMaster);
+    }
+    if (!data)
+        return say(u"NO ANSWER: "_s + data.error().message, ExitCode::Unreachable);
+    return say(statusLine(*own, now), exactExitCodeFor(*own));
+}
+
+/// What the Monitoring Plugins guidelines call 0 OK, 1 WARNING, 2 CRITICAL and 3 UNKNOWN.
+ExitCode pluginCodeOf(ExitCode code)
+{
+    const bool isDown = code == ExitCode::NoMaster || code == ExitCode::Unreachable;
+    return static_cast<ExitCode>(code == ExitCode::Done ? 0
+            : code == ExitCode::Degraded                ? 1
+            : isDown                                    ? 2
+                                                        : 3);
+}
+
 ExitCode executeStatus(const Arguments &arguments)
 {
+    if (arguments.isSet(u"nagios"_s)) {
+        if (arguments.isJson() || arguments.isSet(u"exit-code"_s))
+            return pluginCodeOf(report({ErrorCode::Usage, u"--nagios"_s,
+                u"has its own output and exit codes"_s, u"remove --json and --exit-code"_s}));
+        return pluginCodeOf(arguments.isSet(u"all"_s) ? runForAll(arguments, Extent::FirstLine)
+                                                      : showForPlugin(arguments));
+    }
     if (arguments.isSet(u"all"_s))
         return runForAll(arguments, Extent::FirstLine);
     const auto session = ControlSession::make(arguments);
@@ -64,6 +118,8 @@ Command statusCommand()
                         u"End with 0 only if everything is OK, with 8 if the service runs but "
                         u"something needs "
                         u"attention (DEGRADED, PAUSED, STARTING, STOPPING)."_s},
+            {u"nagios"_s,
+                u"For Nagios, Icinga, Checkmk and the like: print one line, and end with 0 if everything is OK, 1 if something needs attention, 2 if the service is down or no machine answers, 3 if clustd cannot be asked."_s},
             allOption()},
         .run = executeStatus};
 }
