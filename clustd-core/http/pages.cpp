@@ -3,6 +3,7 @@
 #include "control/output.h"
 #include "crypto/primitives.h"
 #include "http/metrics.h"
+#include "http/summary.h"
 
 #include <QJsonDocument>
 
@@ -19,7 +20,7 @@ constexpr std::size_t kStreamsMax = 32;
 constexpr std::string_view kGroup = "/groups/main";
 constexpr const char *kJson = "application/json";
 
-enum class Page { Health, Master, Replica, Cluster, Events, Metrics };
+enum class Page { Health, Master, Replica, Browser, Summary, Cluster, Events, Metrics };
 
 struct Place
 {
@@ -27,11 +28,13 @@ struct Place
     Page page;
 };
 constexpr std::array kPlaces{
+    Place{"/", Page::Browser},
     Place{"/health", Page::Health},
     Place{"/master", Page::Master},
     Place{"/primary", Page::Master},
     Place{"/replica", Page::Replica},
     Place{"/backup", Page::Replica},
+    Place{"/summary", Page::Summary},
     Place{"/cluster", Page::Cluster},
     Place{"/events", Page::Events},
     Place{"/metrics", Page::Metrics},
@@ -132,6 +135,8 @@ void Pages::serve(const Request &request, Take take)
             return take(refusal(400, "lag is not a size such as 1MB.\n"));
         return answer(Question::Replica, std::move(take), lagMost);
     }
+    case Page::Browser:
+    case Page::Summary:
     case Page::Cluster:
     case Page::Events:
     case Page::Metrics:
@@ -139,10 +144,15 @@ void Pages::serve(const Request &request, Take take)
     }
     if (request.method == "OPTIONS")
         return take({});
+    // It holds nothing of the cluster, and asks for the token itself.
+    if (place->page == Page::Browser)
+        return take({200, std::string(pageText()), "text/html; charset=utf-8", {}});
     if (!mayRead(request))
         return take(refusal(401, "A bearer token is required: the one in http.token_file.\n"));
     if (place->page == Page::Cluster)
         showCluster(std::move(take));
+    else if (place->page == Page::Summary)
+        showSummary(std::move(take));
     else if (place->page == Page::Metrics)
         showMetrics(std::move(take));
     else
@@ -205,6 +215,28 @@ void Pages::showCluster(Take take)
     Reply shape;
     shape.type = kJson;
     show(m_cluster, make, shape, toReply(kStalled), std::move(take));
+}
+
+void Pages::showSummary(Take take)
+{
+    constexpr quint64 kEventsRead = 1000;
+    // Events are fetched only where there are new ones, and made into stories on this thread.
+    const auto make = [this, known = m_storiesUpTo] {
+        const quint64 last = m_backend.eventsAfter({}, 0).next;
+        Backend::Events events;
+        if (last != known)
+            events = m_backend.eventsAfter(
+                last - (last < kEventsRead ? last : kEventsRead), kEventsRead);
+        return
+            [this, last, status = m_backend.clusterStatus(), entries = std::move(events.entries)] {
+                if (std::exchange(m_storiesUpTo, last) != last)
+                    m_stories = lastStories(entries);
+                return summaryText(status, m_stories);
+            };
+    };
+    Reply shape;
+    shape.type = kJson;
+    show(m_summary, make, shape, toReply(kStalled), std::move(take));
 }
 
 void Pages::showMetrics(Take take)

@@ -3,6 +3,8 @@
 #include "http/event_stream.h"
 #include "http/role_verdict.h"
 
+#include <QJsonArray>
+
 #include <functional>
 #include <memory>
 #include <string>
@@ -66,6 +68,7 @@ private:
     void show(CachedText &cached, std::function<std::function<std::string()>()> make, Reply shape,
         Reply otherwise, Take take);
     void showCluster(Take take);
+    void showSummary(Take take);
     void showMetrics(Take take);
     void follow(const Request &request, Take take);
     [[nodiscard]] bool mayRead(const Request &request) const;
@@ -76,6 +79,9 @@ private:
     const std::string m_token;
     CachedText m_cluster;
     CachedText m_metrics;
+    CachedText m_summary;
+    QJsonArray m_stories;
+    quint64 m_storiesUpTo = 0; ///< The number of the newest event in them
     std::vector<std::weak_ptr<EventStream>> m_streams;
 };
 

@@ -191,7 +191,7 @@ private Q_SLOTS:
             row(Standing::Follower, "/health", 200);
             row(Standing::Follower, "/cluster", 200);
             row(Standing::Follower, "/metrics", 200);
-            row(Standing::Follower, "/", 404);
+            row(Standing::Follower, "/index.html", 404);
             row(Standing::Follower, "/master/", 404);
         }
         QTest::newRow("another group") << Standing::Active << "/groups/db/master"_ba << 404;

@@ -1,0 +1,54 @@
+#include "http/summary.h"
+
+#include "control/printable.h"
+#include "control/status_text.h"
+#include "control/story_builder.h"
+#include "control/verdict.h"
+
+#include <QDateTime>
+#include <QJsonDocument>
+#include <QJsonObject>
+
+namespace clustd::http {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+QString toneOf(const control::ClusterStatus &status)
+{
+    const control::Verdict verdict = control::verdictOf(status);
+    return verdict == control::Verdict::Ok      ? u"good"_s
+        : verdict < control::Verdict::NotServed ? u"warning"_s
+                                                : u"bad"_s;
+}
+
+} // namespace
+
+QJsonArray lastStories(std::vector<control::EventEntry> entries)
+{
+    constexpr qsizetype kShown = 10;
+    control::sortByTime(entries);
+    control::StoryBuilder builder;
+    for (const control::EventEntry &entry : entries)
+        builder.add(control::timelineEvent(entry));
+    QJsonArray stories;
+    for (std::size_t i = entries.size(); i-- > 0 && stories.size() < kShown;) {
+        const control::Story *story = builder.storyOf(i);
+        if (story != nullptr && story->events.front() == i)
+            stories.append(QJsonObject{{u"time"_s, entries[i].time},
+                {u"text"_s, control::printable(control::storyText(*story))}});
+    }
+    return stories;
+}
+
+std::string summaryText(const control::ClusterStatus &status, const QJsonArray &stories)
+{
+    const QJsonObject summary{{u"schema"_s, control::kSchema},
+        {u"line"_s, control::statusLine(status, QDateTime::currentDateTimeUtc())},
+        {u"tone"_s, toneOf(status)}, {u"remedy"_s, control::quorumRemedy(status)},
+        {u"stories"_s, stories}, {u"cluster"_s, control::toJson(control::withholdOutput(status))}};
+    return QJsonDocument(summary).toJson(QJsonDocument::Compact).toStdString();
+}
+
+} // namespace clustd::http
