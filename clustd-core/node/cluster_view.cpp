@@ -249,6 +249,12 @@ void ClusterView::showMaster(control::ClusterStatus &status, const election::Vie
     }
 }
 
+/// The election goes on counting a machine for a moment after its connection has ended.
+bool ClusterView::isGone(const NodeId &id) const
+{
+    return m_facts.lookout.isOfQuorum() && id != m_facts.self.nodeId() && !m_facts.peers.isUp(id);
+}
+
 /// Whether anybody is served, as far as this machine can tell.
 void ClusterView::showOutage(control::ClusterStatus &status) const
 {
@@ -298,18 +304,19 @@ void ClusterView::showTolerance(control::ClusterStatus &status, const election::
             status.alarms.begin(), status.alarms.end(), [&one](const control::AlarmRow &alarm) {
                 return alarm.code == u"replay-held-up" && alarm.node == text(one.id);
             });
-        if (one.lastRun == election::LastRun::Good && !isHeldUp)
+        if (one.lastRun == election::LastRun::Good && !isHeldUp && !isGone(one.id))
             ableIds.append(text(one.id));
     }
     const std::ptrdiff_t able = ableIds.size();
     // A machine that has just started votes for nobody yet (V3).
-    const auto voting = std::count_if(
-        view.heardVoters.begin(), view.heardVoters.end(), [&status](const NodeId &id) {
-            return std::none_of(
-                status.nodes.begin(), status.nodes.end(), [&id](const control::NodeRow &node) {
-                    return node.id == text(id) && node.state == u"starting";
-                });
-        });
+    const auto voting
+        = std::count_if(view.heardVoters.begin(), view.heardVoters.end(), [&](const NodeId &id) {
+              return !isGone(id)
+                  && std::none_of(status.nodes.begin(), status.nodes.end(),
+                      [&id](const control::NodeRow &node) {
+                          return node.id == text(id) && node.state == u"starting";
+                      });
+          });
     // Where etcd has the only vote, machines may fail as long as one is left that can serve.
     const std::ptrdiff_t votes
         = m_facts.fleet ? able : voting - std::ptrdiff_t(view.set->majority());
@@ -382,12 +389,8 @@ control::ClusterStatus ClusterView::status() const
         status.quorum.voters = voters;
         status.quorum.needed = voters / 2 + 1;
     }
-    // The election goes on counting a voter for a moment after its connection has ended.
-    status.quorum.reachable = int(
-        std::count_if(view.heardVoters.begin(), view.heardVoters.end(), [&](const NodeId &id) {
-            return !m_facts.lookout.isOfQuorum() || id == m_facts.self.nodeId()
-                || m_facts.peers.isUp(id);
-        }));
+    status.quorum.reachable = int(std::count_if(view.heardVoters.begin(), view.heardVoters.end(),
+        [this](const NodeId &id) { return !isGone(id); }));
     showOutage(status);
     const election::Timing &timing = m_facts.self.config.timing;
     status.leaseMs = timing.lease / std::chrono::milliseconds(1);

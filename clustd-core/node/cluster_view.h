@@ -34,6 +34,7 @@ private:
     [[nodiscard]] control::NodeRow ownRow(const election::View &view) const;
     [[nodiscard]] control::NodeRow peerRow(const mesh::PeerView &peer) const;
     void showMaster(control::ClusterStatus &status, const election::View &view) const;
+    [[nodiscard]] bool isGone(const NodeId &id) const;
     void showOutage(control::ClusterStatus &status) const;
     void showTolerance(control::ClusterStatus &status, const election::View &view) const;
 

@@ -133,6 +133,8 @@ void Lookout::lookAsMaster(Phase phase)
         m_outage.reset();
         return;
     }
+    if (phase == Phase::Active && !isTrusted)
+        m_change.noteService(true); // Should the role move on, this time belongs to that gap.
     // The role may have come before the name of the driver.
     const HeardPeer *former = m_outage->driver.isEmpty()
         ? m_peers.find(NodeId{m_outage->failedOn.toStdString()})

@@ -26,6 +26,7 @@ target_compile_definitions(clustd_daemon_cluster PRIVATE CLUSTD_BINARY_DIR="${CM
 add_dependencies(clustd_daemon_cluster stamp_service hung_disk clustd)
 
 clustd_test(NAME tst_daemon_failover LABEL integration TIMEOUT 900 SOURCES tst_daemon_failover.cpp LIBS clustd_daemon_cluster)
+clustd_test(NAME tst_daemon_truth LABEL integration TIMEOUT 600 SOURCES tst_daemon_truth.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_replaced LABEL integration TIMEOUT 900 SOURCES tst_daemon_replaced.cpp LIBS clustd_daemon_cluster)
 add_executable(hostile_daemon ${CMAKE_SOURCE_DIR}/tests/support/hostile_daemon.cpp)
 clustd_qt_target(hostile_daemon WITHOUT_MOC)

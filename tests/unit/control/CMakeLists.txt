@@ -1,5 +1,6 @@
 clustd_test(NAME tst_control_api LABEL unit SOURCES tst_control_api.cpp LIBS clustd_control_api)
 clustd_test(NAME tst_verdict LABEL unit SOURCES tst_verdict.cpp LIBS clustd_control_api)
+clustd_test(NAME tst_timing_advice LABEL unit SOURCES tst_timing_advice.cpp LIBS clustd_control_api)
 clustd_test(NAME tst_event_names LABEL unit SOURCES tst_event_names.cpp LIBS clustd_control_api)
 clustd_test(NAME tst_event_filter LABEL unit SOURCES tst_event_filter.cpp LIBS clustd_control_api)
 clustd_test(NAME tst_link_pages LABEL unit SOURCES tst_link_pages.cpp LIBS clustd_control_api)

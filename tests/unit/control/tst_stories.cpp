@@ -111,6 +111,32 @@ class TestStories : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
+    void anAbsenceThatHasEndedIsNotCountedAgain()
+    {
+        Timeline timeline;
+        const QCborMap first{{u"peer"_s, u"cm-1"_s}};
+        timeline.at(1000, "cm-2", 1, EventKind::LinkDown, first);
+        timeline.at(1001, "cm-3", 1, EventKind::LinkDown, first);
+        // It comes back while another link flaps, in whose story that is told.
+        timeline.at(60'000, "cm-2", 1, EventKind::LinkDown, {{u"peer"_s, u"cm-3"_s}});
+        timeline.at(60'500, "cm-2", 1, EventKind::LinkUp, first);
+        timeline.at(60'501, "cm-2", 1, EventKind::LinkUp, {{u"peer"_s, u"cm-3"_s}});
+        timeline.at(420'000, "cm-2", 1, EventKind::LinkUp, first);
+        timeline.at(420'001, "cm-3", 1, EventKind::LinkUp, first);
+        QCOMPARE(timeline.told().last(), u"cm-1 is reachable again"_s);
+    }
+
+    void aLossThatHadItsElectionCausesNoOther()
+    {
+        Timeline timeline;
+        timeline.at(1000, "cm-1", 1, EventKind::MasterReleased, {{u"node"_s, u"cm-2"_s}});
+        timeline.at(1100, "cm-3", 2, EventKind::Active);
+        timeline.at(120'000, "cm-3", 2, EventKind::Fencing);
+        timeline.at(121'000, "cm-1", 3, EventKind::MasterElected, {{u"node"_s, u"cm-1"_s}});
+        QCOMPARE(timeline.chain("cm-1", EventKind::MasterElected),
+            (QStringList{u"cm-1 master-elected"_s, u"cm-3 fencing"_s}));
+    }
+
     void journalsBecomeStories_data()
     {
         QTest::addColumn<QString>("name");

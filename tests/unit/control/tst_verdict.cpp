@@ -41,6 +41,24 @@ private Q_SLOTS:
         };
         QTest::newRow("the master cannot be reached")
             << QList<Change>{notActive, lost} << Verdict::NoMaster;
+        const auto outage = [](std::int64_t ms, const QString &failedOn) {
+            return Change([=](ClusterStatus &status) {
+                status.outage = OutageRow{{}, ms, failedOn, {}};
+            });
+        };
+        const Change hearsay = [](ClusterStatus &status) {
+            status.hearsay = HearsayRow{u"cm-2"_s, u"cm-3"_s};
+        };
+        QTest::newRow("starts, a moment after a failover")
+            << QList<Change>{notActive, outage(1500, {})} << Verdict::Starting;
+        QTest::newRow("starts and starts")
+            << QList<Change>{notActive, outage(6000, {})} << Verdict::NotServed;
+        QTest::newRow("has failed elsewhere, and not passed its check here")
+            << QList<Change>{outage(100, u"cm-3"_s)} << Verdict::NotServed;
+        QTest::newRow("another machine hears the master")
+            << QList<Change>{noMaster, hearsay} << Verdict::Degraded;
+        QTest::newRow("another machine hears that it fails")
+            << QList<Change>{noMaster, hearsay, outage(100, u"cm-2"_s)} << Verdict::NotServed;
         QTest::newRow("as it should be") << QList<Change>{} << Verdict::Ok;
         QTest::newRow("a machine is missing") << QList<Change>{missing} << Verdict::Degraded;
         QTest::newRow("none more may go") << QList<Change>{weak} << Verdict::Degraded;

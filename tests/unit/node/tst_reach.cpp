@@ -1,0 +1,58 @@
+// How many machines may fail where not all of them hear each other?
+
+#include "node/reach.h"
+
+#include <QTest>
+
+using clustd::node::Reach;
+using namespace Qt::Literals::StringLiterals;
+
+class TestReach : public QObject
+{
+    Q_OBJECT
+
+private Q_SLOTS:
+    /// Machines are letters; a cut is two of them.
+    void tolerance_data()
+    {
+        QTest::addColumn<QString>("voters");
+        QTest::addColumn<QString>("able");
+        QTest::addColumn<QString>("cuts");
+        QTest::addColumn<int>("expected");
+        QTest::newRow("all hear each other") << u"abc"_s << u"abc"_s << QString() << 1;
+        QTest::newRow("master and follower") << u"abc"_s << u"abc"_s << u"ab"_s << 0;
+        QTest::newRow("two followers") << u"abc"_s << u"abc"_s << u"cb"_s << 0;
+        QTest::newRow("five bear one cut") << u"abcde"_s << u"abcde"_s << u"ab"_s << 2;
+        QTest::newRow("five, three of them apart") << u"abcde"_s << u"abcde"_s << u"ab ac"_s << 1;
+        QTest::newRow("only witnesses hear both") << u"abcde"_s << u"abc"_s << u"ab"_s << 1;
+        QTest::newRow("a standby hears both followers") << u"abc"_s << u"abcs"_s << u"bc"_s << 1;
+    }
+    void tolerance()
+    {
+        QFETCH(QString, voters);
+        QFETCH(QString, able);
+        QFETCH(QString, cuts);
+        QFETCH(int, expected);
+        const QStringList voting = voters.split(QString(), Qt::SkipEmptyParts);
+        const QStringList serving = able.split(QString(), Qt::SkipEmptyParts);
+        Reach reach{
+            voting + serving, {voting.begin(), voting.end()}, int(voting.size() / 2 + 1), {}};
+        reach.present.removeDuplicates();
+        const QStringList pairs = cuts.split(u' ', Qt::SkipEmptyParts);
+        for (const QString &pair : pairs)
+            reach.cut(pair.first(1), pair.last(1));
+        QCOMPARE(reach.tolerance(serving, int(voting.size() / 2)), expected);
+    }
+
+    void aMachineThatIsGoneIsNoBrokenLink()
+    {
+        Reach reach{{u"a"_s, u"b"_s}, {u"a"_s, u"b"_s, u"c"_s}, 2, {}};
+        reach.cut(u"a"_s, u"c"_s);
+        QVERIFY(reach.brokenLinks().empty());
+        QVERIFY(reach.hasMajority(u"a"_s, {}));
+        QVERIFY(!reach.hasMajority(u"a"_s, {u"b"_s}));
+    }
+};
+
+QTEST_APPLESS_MAIN(TestReach)
+#include "tst_reach.moc"
