@@ -42,6 +42,7 @@ clustd_monitor_library(clustd_monitor_window
     window/connect_dialog.cpp
     window/desktop_notices.cpp
     window/header_view.cpp
+    window/header_words.cpp
     window/keyring.cpp
     window/known_clusters.cpp
     window/main_window.cpp
@@ -49,6 +50,7 @@ clustd_monitor_library(clustd_monitor_window
     window/notices_dialog.cpp
     window/palettes.cpp
     window/sidebar.cpp
+    window/sole_monitor.cpp
     window/tray.cpp)
 target_link_libraries(clustd_monitor_window PUBLIC clustd_monitor_options clustd_monitor_charts clustd_monitor_overview clustd_monitor_tables clustd_monitor_timeline
     clustd_monitor_topology PRIVATE Qt6::DBus Qt6Keychain::Qt6Keychain)

@@ -6,6 +6,7 @@
 #include "window/known_clusters.h"
 #include "window/main_window.h"
 #include "window/palettes.h"
+#include "window/sole_monitor.h"
 
 #include <QApplication>
 #include <QFileInfo>
@@ -13,6 +14,7 @@
 #include <QLocale>
 #include <QNetworkProxyFactory>
 #include <QSettings>
+#include <QStandardPaths>
 #include <QTimer>
 #include <QTranslator>
 
@@ -116,6 +118,10 @@ std::optional<int> openNamed(MainWindow &window, const Options &options)
         if (!uri)
             return complain(
                 {ErrorCode::Usage, u"--connect"_s, uri.error().what, uri.error().remedy}, WrongUse);
+        if (options.tokenFiles.isEmpty()) {
+            window.known()->addAt(options.uris.at(i));
+            continue;
+        }
         Result<crypto::Credentials> token
             = readTokenFile(options.tokenFiles.at(std::min(i, options.tokenFiles.size() - 1)));
         if (!token)
@@ -158,12 +164,18 @@ int main(int argc, char *argv[])
     const bool isPicture = !options->screenshot.isEmpty();
     if (isPicture)
         qputenv("QT_QPA_PLATFORM", "offscreen");
+    // Qt would abort, and advise to reinstall.
+    const std::array displays{"QT_QPA_PLATFORM", "DISPLAY", "WAYLAND_DISPLAY"};
+    if (std::all_of(displays.begin(), displays.end(), qEnvironmentVariableIsEmpty))
+        return complain({ErrorCode::System, {}, u"there is no display"_s,
+                            u"use 'clustd watch' in a terminal, or --screenshot FILE"_s},
+            Failed);
     // As of the daemon: machines are reached directly.
     QNetworkProxyFactory::setUseSystemConfiguration(false);
     QApplication application(argc, argv);
     QApplication::setApplicationName(u"clustd-monitor"_s);
     QApplication::setOrganizationName(u"clustd"_s);
-    QApplication::setApplicationDisplayName(u"clustd monitor"_s);
+
     QApplication::setDesktopFileName(u"clustd-monitor"_s);
     QApplication::setQuitOnLastWindowClosed(false);
     std::unique_ptr<QSettings> settings;
@@ -189,12 +201,26 @@ int main(int argc, char *argv[])
             locale, u"qtbase"_s, u"_"_s, QLibraryInfo::path(QLibraryInfo::TranslationsPath)))
         QApplication::installTranslator(&dialogs);
 
+    // Qt adds this to a title that does not end with it.
+    QApplication::setApplicationDisplayName(MainWindow::tr("clustd monitor"));
+    if (!language.isEmpty())
+        QLocale::setDefault(locale);
+
+    // Whoever names a cluster or a journal gets a window for it, without a second tray icon.
+    const bool namesNothing = options->uris.isEmpty() && options->journals.isEmpty();
+    const SoleMonitor sole(
+        isPicture ? QString() : QStandardPaths::writableLocation(QStandardPaths::RuntimeLocation),
+        settings ? settings->fileName() : QString());
+    if (!sole.isFirst() && namesNothing && sole.callFirst())
+        return Done;
+
     MainWindow window(settings.get());
+    QObject::connect(&sole, &SoleMonitor::called, &window, &MainWindow::comeForward);
     if (!options->size.isEmpty())
         window.resize(options->size);
     if (const std::optional<int> code = openNamed(window, *options))
         return *code;
-    if (options->uris.isEmpty() && options->journals.isEmpty())
+    if (namesNothing)
         window.known()->openAll();
     // What is asked for is of one cluster, the first.
     if (options->tab == Options::kOverview)
@@ -206,7 +232,10 @@ int main(int argc, char *argv[])
     if (isPicture) {
         photographer = std::make_unique<Photographer>(window, *options);
     } else {
-        window.tray()->show();
+        if (sole.isFirst())
+            window.tray()->show();
+        else
+            window.tray()->setRules({.wanted = {}});
         if (Cluster *cluster = window.book().current()) {
             if (options->atMs)
                 cluster->setCursor(options->atMs);

@@ -66,7 +66,8 @@ Result<Options> parseOptions(const QStringList &arguments)
         return wrong(parser.errorText());
     Options options;
     if (parser.isSet(u"help"_s)) {
-        options.toPrint = parser.helpText();
+        // Without an application Qt does not know the program's name.
+        options.toPrint = parser.helpText().replace(u"<executable_name>"_s, u"clustd-monitor"_s);
         return options;
     }
     if (parser.isSet(u"version"_s)) {
@@ -84,7 +85,9 @@ Result<Options> parseOptions(const QStringList &arguments)
     options.language = parser.value(u"language"_s);
     if (parser.isSet(u"screenshot"_s) && options.uris.isEmpty() && options.journals.isEmpty())
         return wrong(u"--screenshot: nothing to show; add --connect or --open"_s);
-    if (!options.uris.isEmpty() && options.tokenFiles.isEmpty())
+    // For one cluster a person is asked.
+    if (!options.uris.isEmpty() && options.tokenFiles.isEmpty()
+        && (options.uris.size() > 1 || parser.isSet(u"screenshot"_s)))
         return wrong(u"--connect without a token; add --token-file"_s);
     if (options.tokenFiles.size() > 1 && options.tokenFiles.size() != options.uris.size())
         return wrong(u"%1 --token-file for %2 --connect; give one for all or one for each"_s

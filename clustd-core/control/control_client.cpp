@@ -157,6 +157,13 @@ void ControlClient::moveTo(const QUrl &uri)
     open();
 }
 
+void ControlClient::reopenAs(crypto::Credentials who)
+{
+    m_setup.credentials.clear();
+    m_setup.credentials.push_back(std::move(who));
+    moveTo(QUrl(uri()));
+}
+
 bool ControlClient::isUp() const
 {
     return !m_server.isEmpty();

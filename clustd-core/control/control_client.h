@@ -70,6 +70,8 @@ public:
     void setUris(std::vector<QUrl> uris);
     /// Leaves the present one, without down(), and dials @p uri; the others stay known.
     void moveTo(const QUrl &uri);
+    /// Dials the present one again, without down(), as somebody else.
+    void reopenAs(crypto::Credentials who);
     /// The one of Setup::uris that is spoken to or dialled now.
     [[nodiscard]] const QUrl &uri() const { return m_setup.uris[m_uri]; }
     /// The machine at the other end; empty while there is none.

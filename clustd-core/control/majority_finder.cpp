@@ -70,8 +70,10 @@ void MajorityFinder::askNext()
                 Q_EMIT found(where, kept);
                 return;
             }
+            const QUrl where = client->uri();
             drop(client);
             askNext();
+            Q_EMIT answered(where);
         });
     connect(client, &ControlClient::down, this, [this, client] {
         drop(client);

@@ -38,6 +38,8 @@ public:
 Q_SIGNALS:
     /// @p where sees clearly, and @p view is what.
     void found(const QUrl &where, const clustd::control::ClusterStatus &view);
+    /// @p where answers, though it sees no master or no majority.
+    void answered(const QUrl &where);
     /// Each has answered or cannot be reached, and none sees more.
     void exhausted();
 

@@ -34,8 +34,33 @@ Cluster *ClusterBook::add(const ClusterEntry &entry, ClusterConnection::Setup se
 {
     auto row = std::make_unique<Row>();
     row->entry = entry;
+    for (const QString &text : entry.known) {
+        if (const Result<QUrl> uri = readUri(text))
+            setup.known.push_back(*uri);
+    }
     row->cluster = std::make_unique<Cluster>(entry.title, std::move(setup));
+    Cluster *cluster = row->cluster.get();
+    connect(cluster->connection(), &ClusterConnection::statusArrived, this,
+        [this, own = row.get()] { learn(*own); });
+    connect(cluster->connection(), &ClusterConnection::adminRefused, this,
+        [this, cluster](const QString &why) {
+            setAdmin(cluster, std::nullopt);
+            Q_EMIT adminRefused(why);
+        });
     return insert(std::move(row));
+}
+
+void ClusterBook::learn(Row &row)
+{
+    constexpr qsizetype kKnownMax = 256;
+    QStringList known;
+    for (const QUrl &uri : control::addressesOf(*row.cluster->liveStatus()))
+        known << uri.toString();
+    known += row.entry.known;
+    known.removeDuplicates();
+    known = known.mid(0, kKnownMax);
+    if (std::exchange(row.entry.known, known) != known)
+        Q_EMIT learnt();
 }
 
 Cluster *ClusterBook::addJournal(
@@ -129,6 +154,8 @@ void ClusterBook::setAdmin(const Cluster *cluster, std::optional<crypto::Credent
 {
     if (Row *row = rowOf(cluster)) {
         row->admin = std::move(credentials);
+        if (ClusterConnection *connection = row->cluster->connection())
+            connection->watchAs(row->admin);
         Q_EMIT adminChanged(cluster);
     }
 }
@@ -161,6 +188,7 @@ void ClusterBook::save(QSettings &settings) const
         settings.setValue(u"title"_s, entry.title);
         settings.setValue(u"uris"_s, entry.uris);
         settings.setValue(u"token_file"_s, entry.tokenFile);
+        settings.setValue(u"known"_s, entry.known);
     }
     settings.endArray();
 }
@@ -174,7 +202,7 @@ std::vector<ClusterEntry> ClusterBook::load(QSettings &settings)
         settings.setArrayIndex(i);
         ClusterEntry entry{settings.value(u"key"_s).toString(),
             settings.value(u"title"_s).toString(), settings.value(u"uris"_s).toStringList(),
-            settings.value(u"token_file"_s).toString()};
+            settings.value(u"token_file"_s).toString(), settings.value(u"known"_s).toStringList()};
         if (!entry.key.isEmpty() && !entry.uris.isEmpty())
             entries.push_back(std::move(entry));
     }

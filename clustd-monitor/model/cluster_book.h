@@ -22,13 +22,16 @@ struct ClusterEntry
     QString
         tokenFile; ///< Read at each start; empty: the keyring has the token, or the person is asked
 
+    QStringList known = {}; ///< Addresses of the machines that were seen there, the latest first
+
     friend bool operator==(const ClusterEntry &, const ClusterEntry &) = default;
 };
 
 /// Why a cluster that is known is not opened yet.
 enum class WaitsFor {
     Keyring, ///< It was asked for the token and has not answered
-    Token ///< Nobody has given it
+    Token, ///< Nobody has given it
+    Interest ///< It was found beside another one, and nobody has asked for it
 };
 
 /// All clusters that are watched or wait to be, and which of them is shown.
@@ -84,6 +87,9 @@ Q_SIGNALS:
     void currentChanged(clustd::monitor::Cluster *cluster);
     void adminChanged(const clustd::monitor::Cluster *cluster);
     void waitingChanged();
+    /// Addresses of further machines are known.
+    void learnt();
+    void adminRefused(const QString &why);
 
 private:
     struct Row
@@ -95,6 +101,7 @@ private:
     [[nodiscard]] Row *rowOf(const Cluster *cluster) const;
     Cluster *insert(std::unique_ptr<Row> row);
     void endWaiting(const QString &key);
+    void learn(Row &row);
 
     std::vector<std::unique_ptr<Row>> m_rows;
     std::vector<Waiting> m_waiting;

@@ -29,6 +29,11 @@ std::chrono::milliseconds linksInterval(std::size_t machines, bool isWatched)
     return machines <= 12 ? 1s : machines <= 40 ? 3s : 10s;
 }
 
+/// The machine that was named is preferred for so long.
+constexpr auto kFirstChance = 400ms;
+constexpr auto kAgainAfter = 250ms;
+constexpr qint64 kElectingMs = 5000;
+
 QString software()
 {
     return QStringLiteral("clustd-monitor " CLUSTD_VERSION);
@@ -46,12 +51,30 @@ std::vector<crypto::Credentials> alone(const crypto::Credentials &who)
 ClusterConnection::ClusterConnection(Setup setup, QObject *parent)
     : QObject(parent)
     , m_setup(std::move(setup))
-    , m_client(makeClient(m_setup.uris, m_setup.credentials, true))
+    , m_client(makeClient(allUris(), m_setup.credentials, true))
     , m_scout(alone(m_setup.credentials), software())
 {
-    connect(&m_scout, &control::MajorityFinder::found, this,
-        [this](const QUrl &where) { m_client->moveTo(where); });
-    m_stale.setSingleShot(true);
+    connect(&m_scout, &control::MajorityFinder::found, this, &ClusterConnection::moveTo);
+    connect(&m_scout, &control::MajorityFinder::answered, this, [this](const QUrl &where) {
+        if (m_search.isActive())
+            moveTo(where);
+    });
+    connect(&m_search, &QTimer::timeout, this, [this] {
+        m_search.start(kStaleAfter);
+        lookElsewhere();
+    });
+    connect(&m_scout, &control::MajorityFinder::exhausted, this, [this] {
+        // The others are probably electing a master right now.
+        if (m_state == ConnectionState::Live && m_clearMs < m_heardMs
+            && m_heardMs - m_clearMs < kElectingMs)
+            m_again.start(kAgainAfter);
+    });
+    connect(&m_again, &QTimer::timeout, this, &ClusterConnection::lookElsewhere);
+    for (QTimer *timer : {&m_ask, &m_stale, &m_again}) {
+        timer->setSingleShot(true);
+        timer->setTimerType(Qt::PreciseTimer);
+    }
+    connect(&m_ask, &QTimer::timeout, this, &ClusterConnection::askStatus);
     connect(&m_stale, &QTimer::timeout, this, [this] {
         if (m_state == ConnectionState::Live)
             setState(ConnectionState::Stale,
@@ -60,16 +83,20 @@ ClusterConnection::ClusterConnection(Setup setup, QObject *parent)
     connect(&m_links, &QTimer::timeout, this, &ClusterConnection::askLinks);
     connect(m_client.get(), &ControlClient::up, this, [this] {
         m_refusals = 0;
-        setState(ConnectionState::Live, {});
         askLinks();
     });
     connect(m_client.get(), &ControlClient::down, this, [this](const Error &why) {
         m_stale.stop();
         m_masterClient.reset();
         m_masterUri.clear();
+        if (why.code == ErrorCode::Forbidden && m_isWatchingAsAdmin) {
+            watchAs({});
+            Q_EMIT adminRefused(why.text());
+            return;
+        }
         // One machine may still have an older secret; when all say no, trying again does not help.
         m_refusals = why.code == ErrorCode::Forbidden ? m_refusals + 1 : 0;
-        if (m_refusals > m_setup.uris.size() + m_learnt.size()) {
+        if (m_refusals > allUris().size()) {
             m_client->close();
             setState(ConnectionState::Refused, why.text());
             return;
@@ -90,6 +117,54 @@ void ClusterConnection::open()
 {
     m_client->subscribe(0);
     m_client->open();
+    m_search.start(kFirstChance);
+}
+
+/// What the person named comes first: from here it may be the only way.
+std::vector<QUrl> ClusterConnection::allUris() const
+{
+    std::vector<QUrl> all = m_setup.uris;
+    std::copy_if(m_setup.known.begin(), m_setup.known.end(), std::back_inserter(all),
+        [&all](const QUrl &uri) { return std::find(all.begin(), all.end(), uri) == all.end(); });
+    return all;
+}
+
+void ClusterConnection::watchAs(const std::optional<crypto::Credentials> &admin)
+{
+    if (std::exchange(m_isWatchingAsAdmin, admin.has_value()) || admin)
+        m_client->reopenAs(admin ? admin->clone() : credentials());
+}
+
+void ClusterConnection::moveTo(const QUrl &where)
+{
+    // The client may have found one itself meanwhile, whose first status is on its way.
+    if (m_state != ConnectionState::Live && m_state != ConnectionState::Stale && m_client->isUp())
+        return;
+    m_search.stop();
+    m_client->moveTo(where);
+    // That one, too, may fall silent before its first word.
+    if (m_state != ConnectionState::Live)
+        QTimer::singleShot(kStaleAfter, this, [this] {
+            if (m_state != ConnectionState::Live && m_state != ConnectionState::Refused
+                && !m_search.isActive())
+                m_search.start(0ms);
+        });
+}
+
+void ClusterConnection::awaitStatus()
+{
+    m_ask.start(kAskAfter);
+    m_stale.start(kStaleAfter);
+}
+
+void ClusterConnection::askStatus()
+{
+    m_client->request(u"get_cluster"_s, {}, kUsual, [this](const ControlClient::Answer &answer) {
+        if (!answer)
+            return;
+        if (const Result<ClusterStatus> status = control::statusFromCbor(*answer))
+            onStatus(*status);
+    });
 }
 
 void ClusterConnection::retry()
@@ -101,11 +176,10 @@ void ClusterConnection::retry()
     m_client->open();
 }
 
-QString ClusterConnection::identity() const
+QString ClusterConnection::identityOf(const crypto::Credentials &who)
 {
-    const crypto::Credentials &who = m_setup.credentials;
     const auto name = crypto::ClientName::read(who.name);
-    return (isAdmin() ? u"admin/"_s : u"observer/"_s)
+    return (who.role == crypto::PeerRole::Admin ? u"admin/"_s : u"observer/"_s)
         + QString::fromStdString(name ? name->holder : who.name);
 }
 
@@ -129,10 +203,14 @@ void ClusterConnection::setState(ConnectionState state, const QString &trouble)
 {
     if (state == m_state && trouble == m_trouble)
         return;
+    const bool isUnheard = state != ConnectionState::Live && state != ConnectionState::Refused;
+    if (!isUnheard)
+        m_search.stop();
+    else if (!m_search.isActive())
+        m_search.start(state == ConnectionState::Stale ? 0ms : kFirstChance);
     m_state = state;
     m_trouble = trouble;
     if (state == ConnectionState::Live) {
-        m_stale.start(kStaleAfter);
         m_links.start(linksInterval(m_machines, m_isWatched));
     } else if (state != ConnectionState::Stale) {
         m_links.stop();
@@ -143,26 +221,27 @@ void ClusterConnection::setState(ConnectionState state, const QString &trouble)
 void ClusterConnection::onStatus(const ClusterStatus &status)
 {
     m_heardMs = QDateTime::currentMSecsSinceEpoch();
-    m_stale.start(kStaleAfter);
+    awaitStatus();
     if (m_machines != status.nodes.size()) {
         m_machines = status.nodes.size();
         m_links.start(linksInterval(m_machines, m_isWatched));
     }
     const std::vector<QUrl> uris = control::addressesOf(status);
-    if (uris != m_learnt) {
-        m_learnt = uris;
-        // What the person named comes first: from here it may be the only way.
-        std::vector<QUrl> all = m_setup.uris;
-        for (const QUrl &uri : uris) {
-            if (std::find(all.begin(), all.end(), uri) == all.end())
-                all.push_back(uri);
-        }
-        m_client->setUris(std::move(all));
+    if (uris != m_setup.known) {
+        m_setup.known = uris;
+        m_client->setUris(allUris());
     }
     if (status.leaseMsLeft && status.master)
         Q_EMIT leaseArrived(*status.master, *status.leaseMsLeft, status.leaseMs);
     followMaster(status);
-    lookElsewhere(status);
+    // The next ones with the next status: each has about a second to answer.
+    if (control::MajorityFinder::isClear(status)) {
+        m_clearMs = m_heardMs;
+        m_scout.stop();
+        m_again.stop();
+    } else {
+        lookElsewhere();
+    }
     setState(ConnectionState::Live, {});
     Q_EMIT statusArrived(status);
 }
@@ -188,18 +267,10 @@ void ClusterConnection::followMaster(const ClusterStatus &status)
     m_masterClient->open();
 }
 
-void ClusterConnection::lookElsewhere(const ClusterStatus &status)
+void ClusterConnection::lookElsewhere()
 {
-    if (control::MajorityFinder::isClear(status))
-        return m_scout.stop();
-    std::vector<QUrl> others;
-    for (const std::vector<QUrl> *known : {&m_learnt, &m_setup.uris}) {
-        for (const QUrl &one : *known) {
-            if (one != uri() && std::find(others.begin(), others.end(), one) == others.end())
-                others.push_back(one);
-        }
-    }
-    // The next ones with the next status: each has about a second to answer.
+    std::vector<QUrl> others = allUris();
+    std::erase(others, uri());
     m_scout.look(std::move(others));
 }
 

@@ -24,7 +24,8 @@ enum class ConnectionState {
 /// One cluster's conversation: asks one machine, goes on with another when that one is lost, and
 /// has a second, small one with the master where that is another machine, since only the master
 /// itself knows its lease. A machine that is cut off knows least of all: while it sees no master or
-/// no majority, others are asked, and the first one that sees both is spoken to from then on.
+/// no majority, others are asked, and the first one that sees both is spoken to from then on. So
+/// they are while it is silent; then any that answers will do.
 ///
 /// Thread: the GUI's. Owner: Cluster.
 /// Errors: stateChanged() with trouble().
@@ -36,6 +37,7 @@ public:
     {
         std::vector<QUrl> uris; ///< At least one
         crypto::Credentials credentials;
+        std::vector<QUrl> known = {}; ///< Other machines that were seen there earlier
     };
     explicit ClusterConnection(Setup setup, QObject *parent = nullptr);
     ~ClusterConnection() override;
@@ -48,9 +50,11 @@ public:
     [[nodiscard]] QString server() const { return m_client->server(); }
     [[nodiscard]] QUrl uri() const { return m_client->uri(); }
     /// "admin/alice"
-    [[nodiscard]] QString identity() const;
+    [[nodiscard]] static QString identityOf(const crypto::Credentials &who);
     [[nodiscard]] bool isAdmin() const;
     [[nodiscard]] crypto::Credentials credentials() const { return m_setup.credentials.clone(); }
+    /// Watches as @p admin, who sees what drivers print; nothing: under its own token again.
+    void watchAs(const std::optional<crypto::Credentials> &admin);
     /// Begins anew after Refused.
     void retry();
     /// When the last word came, milliseconds since 1970 UTC; 0: never.
@@ -63,12 +67,16 @@ public:
     /// Ask for the links less often while nobody looks.
     void setWatched(bool isWatched);
 
-    static constexpr std::chrono::milliseconds kStaleAfter{
-        2500}; ///< A machine tells its status every second
+    /// A machine tells its status about every second. One that has not is asked for it.
+    static constexpr std::chrono::milliseconds kAskAfter{1100};
+    /// Without an answer it is given up for another one.
+    static constexpr std::chrono::milliseconds kStaleAfter{1500};
     static constexpr std::chrono::milliseconds kUsual{8000};
 
 Q_SIGNALS:
     void stateChanged();
+    /// The token of watchAs() is not accepted; the connection's own is in use again.
+    void adminRefused(const QString &why);
     void statusArrived(const clustd::control::ClusterStatus &status);
     void linksArrived(const std::vector<clustd::control::LinkRow> &links);
     void eventsArrived(const std::vector<clustd::control::EventEntry> &entries);
@@ -81,7 +89,11 @@ private:
     void setState(ConnectionState state, const QString &trouble);
     void onStatus(const control::ClusterStatus &status);
     void followMaster(const control::ClusterStatus &status);
-    void lookElsewhere(const control::ClusterStatus &status);
+    void lookElsewhere();
+    void askStatus();
+    void awaitStatus();
+    void moveTo(const QUrl &where);
+    [[nodiscard]] std::vector<QUrl> allUris() const;
     void askLinks();
     void askLinksAfter(const QString &machine);
 
@@ -91,11 +103,16 @@ private:
         m_masterClient; ///< Only while the master is not server()
     QUrl m_masterUri;
     control::MajorityFinder m_scout;
-    std::vector<QUrl> m_learnt;
+
     ConnectionState m_state = ConnectionState::Connecting;
     QString m_trouble;
     qint64 m_heardMs = 0;
+    QTimer m_ask;
     QTimer m_stale;
+    QTimer m_search; ///< While nobody answers
+    bool m_isWatchingAsAdmin = false;
+    QTimer m_again; ///< While none that answers sees a master
+    qint64 m_clearMs = 0; ///< When one last did
     QTimer m_links;
     bool m_isWatched = true;
     bool m_isAsking = false;

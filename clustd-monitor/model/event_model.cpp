@@ -265,7 +265,7 @@ QVariant EventModel::headerData(int section, Qt::Orientation orientation, int ro
         return {};
     switch (section) {
     case Time:
-        return tr("Time");
+        return u"%1 (%2)"_s.arg(tr("Time"), QDateTime::currentDateTime().timeZoneAbbreviation());
     case Machine:
         return tr("Machine");
     case Term:

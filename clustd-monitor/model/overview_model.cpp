@@ -44,10 +44,14 @@ ClusterCard OverviewModel::cardOf(const Cluster &cluster)
     if (card.status) {
         card.status->self.clear();
         card.status->leaseMsLeft.reset();
+        if (card.status->outage)
+            card.status->outage->forMs
+                = std::min<std::int64_t>(card.status->outage->forMs / 1000, 60) * 1000;
         for (control::NodeRow &node : card.status->nodes) {
             node.rttUs = 0;
             node.term = 0;
             node.uptimeS = 0;
+            node.delays.reset();
         }
     }
     return card;

@@ -89,4 +89,31 @@ QHash<QString, QString> shortNames(const QStringList &names)
     return made;
 }
 
+QString withShortNames(QString text, const QStringList &names)
+{
+    constexpr qsizetype kEndKept = 12;
+    QStringList longestFirst = names; // One may be a part of another.
+    std::sort(longestFirst.begin(), longestFirst.end(),
+        [](const QString &a, const QString &b) { return a.size() > b.size(); });
+    if (names.isEmpty() || longestFirst.front().size() <= 2 * kEndKept)
+        return text;
+    const QHash<QString, QString> shorter = shortNames(names);
+    for (const QString &name : std::as_const(longestFirst)) {
+        const QString own = shorter.value(name);
+        text.replace(name,
+            own.size() > 2 * kEndKept + 1 ? own.first(kEndKept) + u'…' + own.last(kEndKept) : own);
+    }
+    return text;
+}
+
+QString withShortNames(const QString &text, const control::ClusterStatus &status)
+{
+    QStringList names;
+    for (const control::NodeRow &node : status.nodes) {
+        if (!node.id.isEmpty())
+            names << node.id;
+    }
+    return withShortNames(text, names);
+}
+
 } // namespace clustd::monitor

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "control/control_api.h"
+
 #include <QHash>
 #include <QStringList>
 
@@ -13,5 +15,10 @@ namespace clustd::monitor {
 /// Thread: any.
 /// @return a short name for each of @p names, no two the same unless the full ones are
 [[nodiscard]] QHash<QString, QString> shortNames(const QStringList &names);
+
+/// @p text with the machines in it called by their short names; what is still long loses its
+/// middle.
+[[nodiscard]] QString withShortNames(QString text, const QStringList &names);
+[[nodiscard]] QString withShortNames(const QString &text, const control::ClusterStatus &status);
 
 } // namespace clustd::monitor

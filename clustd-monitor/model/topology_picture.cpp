@@ -47,6 +47,10 @@ MachinePicture machineOf(const NodeRow &node, const ClusterStatus &status)
     made.isActive = made.isMaster && status.active;
     made.isSelf = !node.id.isEmpty() && node.id == status.self;
     made.isMaintained = node.maintenance;
+    const auto alarm = std::find_if(status.alarms.begin(), status.alarms.end(),
+        [&made](const control::AlarmRow &one) { return one.node == made.id; });
+    if (alarm != status.alarms.end())
+        made.alarm = alarm->code;
     const bool isKnown = node.state != u"unreachable" && !node.version.isEmpty();
     made.isUnhealthy = isKnown && !node.healthy;
     if (node.state == u"unreachable" || node.link == u"refused")

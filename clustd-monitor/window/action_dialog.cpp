@@ -60,7 +60,9 @@ void ActionDialog::build()
                     node.id);
         }
         const int chosen = m_machine->findData(m_cluster->selected());
-        if (chosen >= 0)
+        const control::NodeRow *selected = status ? status->find(m_cluster->selected()) : nullptr;
+        const bool isBarred = m_action == Action::Switchover && selected && selected->maintenance;
+        if (chosen >= 0 && !isBarred)
             m_machine->setCurrentIndex(chosen);
         form->addRow(m_action == Action::Switchover ? tr("&To") : tr("&Machine"), m_machine);
         connect(m_machine, &QComboBox::currentIndexChanged, this, &ActionDialog::askForecast);

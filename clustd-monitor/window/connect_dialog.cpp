@@ -49,8 +49,9 @@ void showFault(QLabel *label, const QString &fault)
 
 } // namespace
 
-TokenFields::TokenFields(QWidget *parent)
+TokenFields::TokenFields(const QString &role, QWidget *parent)
     : QWidget(parent)
+    , m_role(role)
 {
     auto *form = new QFormLayout(this);
     form->setContentsMargins(0, 0, 0, 0);
@@ -58,7 +59,7 @@ TokenFields::TokenFields(QWidget *parent)
     m_file = new QLineEdit;
     m_file->setObjectName(u"tokenFile"_s);
     m_file->setAccessibleName(tr("Token file"));
-    m_file->setPlaceholderText(tr("created by: clustd token observer NAME"));
+    m_file->setPlaceholderText(tr("created by: clustd token %1 NAME").arg(role));
     row->addWidget(m_file, 1);
     auto *browse = new QPushButton(tr("Browse …"));
     browse->setAutoDefault(false);
@@ -79,6 +80,33 @@ TokenFields::TokenFields(QWidget *parent)
     });
     connect(m_file, &QLineEdit::textChanged, this, &TokenFields::changed);
     connect(m_typed, &QLineEdit::textChanged, this, &TokenFields::changed);
+    setFocusProxy(m_typed);
+    catchTokensIn(m_file);
+}
+
+void TokenFields::catchTokensIn(QLineEdit *field)
+{
+    connect(field, &QLineEdit::textEdited, this, [this, field](const QString &text) {
+        static const QRegularExpression token(
+            u"clustd2:(?![0-9]*(\\s|$))\\S+"_s); // "clustd2:3001" is an address.
+        const QRegularExpressionMatch found = token.match(text);
+        if (!found.hasMatch())
+            return;
+        m_typed->setText(found.captured());
+        m_typed->setFocus();
+        // What was pasted over comes back.
+        const QString rest = QString(text).remove(found.capturedStart(), found.capturedLength());
+        if (rest.trimmed().isEmpty())
+            field->undo();
+        field->setText(
+            rest.trimmed().isEmpty() && !field->text().contains(token) ? field->text() : rest);
+    });
+}
+
+void TokenFields::setTyped(const QString &token)
+{
+    m_typed->setText(token);
+    m_typed->selectAll();
 }
 
 bool TokenFields::isEmpty() const
@@ -105,7 +133,7 @@ Result<crypto::Credentials> TokenFields::credentials() const
 {
     if (isEmpty())
         return fail(ErrorCode::Usage, {}, tr("no token given"),
-            tr("an admin creates one with: clustd token observer NAME"));
+            tr("an admin creates one with: clustd token %1 NAME").arg(m_role));
     const QByteArray token = typed();
     return token.isEmpty() ? readTokenFile(file()) : crypto::parseToken(token);
 }
@@ -127,7 +155,8 @@ ConnectDialog::ConnectDialog(QWidget *parent)
     m_addresses->setToolTip(tr("Separate several addresses by spaces."));
     form->addRow(tr("&Address"), m_addresses);
     column->addLayout(form);
-    m_token = new TokenFields;
+    m_token = new TokenFields(u"observer"_s);
+    m_token->catchTokensIn(m_addresses);
     column->addWidget(m_token);
     m_keep = new QCheckBox(tr("&Keep a typed token in the desktop's keyring"));
     m_keep->setChecked(true);
@@ -149,6 +178,17 @@ void ConnectDialog::setEntry(const ClusterEntry &entry, const QString &trouble)
     m_addresses->setText(entry.uris.join(u' '));
     m_token->setFile(entry.tokenFile);
     showFault(m_fault, trouble);
+    m_token->setFocus();
+}
+
+void ConnectDialog::keepToken(const crypto::Credentials &token)
+{
+    m_token->setTyped(QString::fromLatin1(crypto::makeToken(token)));
+}
+
+void ConnectDialog::askForAddress()
+{
+    m_addresses->setFocus();
 }
 
 void ConnectDialog::tell(const QString &fault)
@@ -183,6 +223,8 @@ void ConnectDialog::accept()
     if (m_entry.key.isEmpty())
         m_entry.key = ClusterBook::newKey();
     m_entry.title = QString::fromStdString(m_credentials->cluster);
+    if (m_entry.uris != texts)
+        m_entry.known.clear(); // It may be another cluster.
     m_entry.uris = texts;
     m_entry.tokenFile = m_token->file();
     QDialog::accept();
@@ -209,7 +251,7 @@ AdminDialog::AdminDialog(const QString &cluster, QWidget *parent)
                         "you lock actions again or close the monitor, and is not stored."));
     intro->setWordWrap(true);
     column->addWidget(intro);
-    m_token = new TokenFields;
+    m_token = new TokenFields(u"admin"_s);
     column->addWidget(m_token);
     m_fault = faultLabel();
     column->addWidget(m_fault);
@@ -219,6 +261,7 @@ AdminDialog::AdminDialog(const QString &cluster, QWidget *parent)
     connect(buttons, &QDialogButtonBox::rejected, this, &AdminDialog::reject);
     column->addWidget(buttons);
     resize(fontMetrics().averageCharWidth() * 70, sizeHint().height());
+    m_token->setFocus();
 }
 
 void AdminDialog::accept()

@@ -18,7 +18,8 @@ class TokenFields : public QWidget
 {
     Q_OBJECT
 public:
-    explicit TokenFields(QWidget *parent = nullptr);
+    /// @param role whose token is asked for: observer, admin
+    explicit TokenFields(const QString &role, QWidget *parent = nullptr);
 
     /// Errors: those of the file or of the token.
     [[nodiscard]] Result<crypto::Credentials> credentials() const;
@@ -26,12 +27,16 @@ public:
     [[nodiscard]] QString file() const;
     [[nodiscard]] QByteArray typed() const;
     void setFile(const QString &path);
+    void setTyped(const QString &token);
+    /// A token that lands in @p field is moved to where it cannot be read.
+    void catchTokensIn(QLineEdit *field);
     [[nodiscard]] bool isEmpty() const;
 
 Q_SIGNALS:
     void changed();
 
 private:
+    QString m_role;
     QLineEdit *m_file = nullptr;
     QLineEdit *m_typed = nullptr;
 };
@@ -44,6 +49,10 @@ public:
     explicit ConnectDialog(QWidget *parent = nullptr);
 
     void setEntry(const ClusterEntry &entry, const QString &trouble);
+    /// The token that was typed earlier is used again unless another one is entered.
+    void keepToken(const crypto::Credentials &token);
+    /// Puts the cursor into the address instead of the token.
+    void askForAddress();
 
     /// Valid after accept().
     [[nodiscard]] ClusterEntry entry() const;

@@ -1,9 +1,9 @@
 #include "window/header_view.h"
 
-#include "common/headline.h"
-#include "common/order_words.h"
 #include "common/theme.h"
 #include "common/troubles.h"
+#include "window/header_words.h"
+#include "window/sidebar.h"
 
 #include <QDateTime>
 #include <QEvent>
@@ -22,23 +22,10 @@ namespace clustd::monitor {
 
 using namespace std::chrono_literals;
 using namespace Qt::Literals::StringLiterals;
-using control::ClusterStatus;
+
 using control::Verdict;
 
 namespace {
-
-/// Text of other people in a label that understands rich text.
-QString escaped(const QString &text)
-{
-    return printable(text).toHtmlEscaped();
-}
-
-QString inTone(const QString &html, Tone tone, const QPalette &palette, bool isBold = false)
-{
-    const QString span
-        = u"<span style=\"color:%1\">%2</span>"_s.arg(toneColor(tone, palette).name(), html);
-    return isBold ? u"<b>%1</b>"_s.arg(span) : span;
-}
 
 QString withBoldName(const Trouble &trouble)
 {
@@ -97,7 +84,7 @@ HeaderView::HeaderView(QWidget *parent)
     alarmRow->setContentsMargins(8, 2, 8, 2);
     m_alarmText = new QLabel;
     m_alarmText->setTextFormat(Qt::RichText);
-    m_alarmText->setSizePolicy(QSizePolicy::Ignored, QSizePolicy::Fixed);
+    m_alarmText->setSizePolicy(QSizePolicy::Ignored, QSizePolicy::Ignored);
     m_alarmText->setTextInteractionFlags(Qt::TextSelectableByMouse);
     alarmRow->addWidget(m_alarmText, 1);
     m_alarmMore = new QToolButton;
@@ -195,7 +182,7 @@ QString HeaderView::headline() const
 
 QString HeaderView::subline() const
 {
-    return m_subline->text();
+    return m_subline->toolTip();
 }
 
 QString HeaderView::bannerText() const
@@ -247,10 +234,11 @@ void HeaderView::refresh()
     m_lock->setToolTip(m_isUnlocked
             ? tr("Actions are allowed with this token. Click to lock them again.")
             : tr("This monitor is read-only. Click to enter an admin's token for actions."));
+    fitButtons();
+    layout()->activate();
     showAlarms();
     showBanner();
     refreshTime();
-    fitButtons();
     update(); // Its own colour follows the state too
 }
 
@@ -259,7 +247,7 @@ void HeaderView::fitButtons()
 {
     const int em = fontMetrics().height();
     const std::array buttons{m_switchover, m_maintenance, m_pause, m_lock};
-    int wanted = em * 30;
+    int wanted = em * 56;
     for (const QToolButton *button : buttons)
         wanted += fontMetrics().horizontalAdvance(button->text()) + em * 3;
     const Qt::ToolButtonStyle style
@@ -281,12 +269,18 @@ void HeaderView::resizeEvent(QResizeEvent *event)
 {
     QWidget::resizeEvent(event);
     fitButtons();
+    layout()->activate(); // The texts are fitted to what the buttons leave.
     showAlarms();
+    refreshTime();
 }
 
 void HeaderView::refreshTime()
 {
     const QPalette colors = palette();
+    if (!m_cluster || !m_cluster->status()) {
+        m_headline->setToolTip({});
+        m_subline->setToolTip({});
+    }
     if (!m_cluster) {
         setTextIfOther(m_headline, {});
         setTextIfOther(m_subline, {});
@@ -294,80 +288,19 @@ void HeaderView::refreshTime()
         return;
     }
     if (!m_cluster->status()) {
-        setTextIfOther(m_headline, u"<b>%1</b>"_s.arg(escaped(m_cluster->title())));
-        setTextIfOther(m_subline, tr("connecting …"));
+        setTextIfOther(
+            m_headline, u"<b>%1</b>"_s.arg(printable(m_cluster->title()).toHtmlEscaped()));
+        setTextIfOther(m_subline, Sidebar::summaryOf(*m_cluster));
         m_tick.stop();
         return;
     }
-    const ClusterStatus &status = *m_cluster->status();
-    const qint64 now = m_cluster->cursor().value_or(QDateTime::currentMSecsSinceEpoch());
-    const QDateTime since = QDateTime::fromString(status.since, Qt::ISODateWithMs);
-    const QString span = since.isValid()
-        ? spanWords(std::max<qint64>(0, now - since.toMSecsSinceEpoch()) / 1000 * 1000)
-        : QString();
-    const QString term = tr("term %1").arg(status.term);
-    const Headline headline = Headline::of(status);
-    QString line = headline.tone == Tone::Text
-        ? u"<b>%1</b>"_s.arg(headline.news.toHtmlEscaped())
-        : inTone(headline.news.toHtmlEscaped(), headline.tone, colors, true);
-    const QString lasting
-        = span.isEmpty() || !headline.hasSpan ? QString() : u' ' + tr("for %1").arg(span);
-    QString rest = headline.isOfMore ? QString() : lasting;
-    if (!headline.more.isEmpty())
-        rest += u" · "_s + headline.more + (headline.isOfMore ? lasting : QString());
-    line += inTone((rest + u" · "_s + term).toHtmlEscaped(), Tone::Muted, colors);
-    setTextIfOther(m_headline, line);
-
-    QStringList parts;
-    const control::Quorum &quorum = status.quorum;
-    if (status.election != u"naive") {
-        const QString counts = status.election == u"etcd"
-            ? (control::hasQuorum(status) ? tr("etcd answers") : tr("etcd does not answer"))
-            : tr("%1 voters, %2 reachable, %3 needed")
-                  .arg(quorum.voters)
-                  .arg(quorum.reachable)
-                  .arg(quorum.needed);
-        const Margin margin = Margin::of(status);
-        const QString words = !control::hasQuorum(status)
-            ? inTone(status.election == u"etcd" ? tr("nobody can become master")
-                                                : tr("no majority: no master can be elected"),
-                Tone::Bad, colors, true)
-            : margin.tone == Tone::Text ? u"<b>%1</b>"_s.arg(margin.text)
-                                        : inTone(margin.text, margin.tone, colors, true);
-        parts << (margin.text.isEmpty() && control::hasQuorum(status) ? counts
-                                                                      : counts + u": "_s + words);
-    }
-    if (const QString order = status.pause ? orderWords(*status.pause, now) : QString();
-        !order.isEmpty())
-        parts.prepend(inTone(tr("paused %1").arg(order.toHtmlEscaped()), Tone::Warning, colors));
-    QStringList maintained;
-    for (const control::NodeRow &node : status.nodes) {
-        if (!node.maintenance)
-            continue;
-        const QString order
-            = node.maintenanceOrder ? orderWords(*node.maintenanceOrder, now) : QString();
-        maintained << escaped(order.isEmpty() ? node.id : u"%1 (%2)"_s.arg(node.id, order));
-    }
-    if (!maintained.isEmpty())
-        parts << tr("in maintenance: %1").arg(maintained.join(u", "_s));
-    if (!status.waitingFor.isEmpty())
-        parts << inTone(tr("waits for %1").arg(escaped(status.waitingFor.join(u", "_s))),
-            Tone::Warning, colors);
-    if (!status.election.isEmpty())
-        parts << (status.election == u"naive"
-                ? inTone(electionWord(status.election), Tone::Warning, colors, true)
-                : electionWord(status.election));
-    if (status.failoverWithinMs > 0)
-        parts << tr("failover within %1").arg(spanWords(status.failoverWithinMs));
-    if (m_cluster->lastGapMs())
-        parts << tr("last gap %1").arg(spanWords(*m_cluster->lastGapMs()));
-    if (!status.master && !status.why.isEmpty())
-        parts.prepend(escaped(status.why));
-    setTextIfOther(m_subline, parts.join(u" · "_s));
-    m_headline->setToolTip(m_headline->text());
-    m_subline->setToolTip(parts.join(u"<br>"_s));
-    // The span is written to the second only for its first hour.
-    const bool isGrowing = since.isValid() && !m_cluster->cursor() && isVisible();
+    const auto show = [](QLabel *label, const QStringList &parts) {
+        setTextIfOther(label, fittedLine(parts, label->font(), label->width()));
+        label->setToolTip(u"<qt>%1</qt>"_s.arg(parts.join(u"<br>"_s)));
+    };
+    show(m_headline, headlineParts(*m_cluster, colors));
+    show(m_subline, sublineParts(*m_cluster, colors));
+    const bool isGrowing = !m_cluster->cursor() && isVisible();
     if (isGrowing && !m_tick.isActive())
         m_tick.start();
     else if (!isGrowing)
@@ -378,20 +311,27 @@ void HeaderView::refreshTime()
 
 void HeaderView::showAlarms()
 {
-    const std::vector<Trouble> lines = m_cluster && m_cluster->status()
+    const std::vector<Trouble> lines
+        = m_cluster && m_cluster->status() && !(m_cluster->isStale() && !m_cluster->cursor())
         ? troublesOf(*m_cluster->status())
         : std::vector<Trouble>();
     m_alarms->setVisible(!lines.empty());
+    const int em = fontMetrics().height();
     if (lines.empty())
-        return;
+        return m_alarms->setFixedHeight(em * 3 / 2);
     const QPalette colors = palette();
     const Tone tone = lines.front().tone;
     m_alarms->setStyleSheet(u"#alarms { background: %1; border-radius: %2px; }"_s.arg(
         toneWash(tone, colors).name(), QString::number(fontMetrics().height() * 3 / 4)));
     Trouble first = lines.front();
-    const int room = m_alarmText->width() - fontMetrics().height(); // Bold letters are wider
+    // The remedy comes last, so a long text gets a second line. Bold letters and wrapping cost
+    // room.
+    const int room = std::max(m_subline->width() - em * 8, 50);
+    const bool isLong = fontMetrics().horizontalAdvance(first.text) > room;
+    m_alarmText->setWordWrap(isLong);
+    m_alarms->setFixedHeight(em * (isLong ? 5 : 3) / 2);
     first.text
-        = m_alarmText->fontMetrics().elidedText(first.text, Qt::ElideRight, std::max(room, 50));
+        = fontMetrics().elidedText(first.text, Qt::ElideRight, std::max(room, 2 * room - em * 5));
     const bool isCut = first.text != lines.front().text;
     setTextIfOther(m_alarmText, inTone(withBoldName(first), tone, colors));
     QStringList all;

@@ -26,6 +26,7 @@ public:
     void setUnlocked(bool isUnlocked, const QString &identity);
 
     [[nodiscard]] QString headline() const;
+    /// With what does not fit.
     [[nodiscard]] QString subline() const;
     [[nodiscard]] QString bannerText() const;
     [[nodiscard]] QSize minimumSizeHint() const override;

@@ -7,6 +7,7 @@
 #include <QFileInfo>
 #include <QMessageBox>
 #include <QPointer>
+#include <QPushButton>
 
 #include <algorithm>
 
@@ -27,6 +28,10 @@ KnownClusters::KnownClusters(ClusterBook &book, QSettings *settings, QWidget *wi
     , m_settings(settings)
     , m_window(window)
 {
+    connect(&m_book, &ClusterBook::learnt, this, &KnownClusters::changed);
+    connect(&m_book, &ClusterBook::adminRefused, this, [this](const QString &why) {
+        Q_EMIT told(tr("The admin's token was refused: %1").arg(printable(why)), kTellLongMs);
+    });
     connect(&m_book, &ClusterBook::added, this, [this](Cluster *cluster) {
         connect(cluster, &Cluster::statusChanged, this, [this, cluster] {
             if (cluster->liveStatus())
@@ -49,7 +54,7 @@ void KnownClusters::offerOthers(const control::ClusterStatus &status)
             continue;
         m_offered.insert(it.key());
         Q_EMIT offering();
-        m_book.setWaiting({{ClusterBook::newKey(), it.key(), {it.value()}, {}}, WaitsFor::Token,
+        m_book.setWaiting({{ClusterBook::newKey(), it.key(), {it.value()}, {}}, WaitsFor::Interest,
             tr("It runs on %1, too. Give a token to watch it.").arg(printable(status.self))});
     }
 }
@@ -98,6 +103,7 @@ void KnownClusters::open(ClusterEntry entry, ClusterConnection::Setup setup)
             continue;
         entry.key = one.key;
         entry.uris = one.uris;
+        entry.known = one.known;
     }
     m_book.add(entry, std::move(setup));
     Q_EMIT changed();
@@ -133,6 +139,11 @@ void KnownClusters::ask(const ClusterEntry &entry, const QString &trouble, Clust
     dialog->setAttribute(Qt::WA_DeleteOnClose);
     if (!entry.uris.isEmpty())
         dialog->setEntry(entry, trouble);
+    if (replaced && replaced->state() != ConnectionState::Refused) {
+        if (entry.tokenFile.isEmpty())
+            dialog->keepToken(replaced->connection()->credentials());
+        dialog->askForAddress();
+    }
     connect(dialog, &QDialog::accepted, this, [this, dialog, former = QPointer(replaced)] {
         const ClusterEntry given = dialog->entry();
         Cluster *cluster = m_book.add(given, {dialog->uris(), dialog->credentials()});
@@ -140,14 +151,22 @@ void KnownClusters::ask(const ClusterEntry &entry, const QString &trouble, Clust
         if (former)
             m_book.remove(former);
         if (const QByteArray token = dialog->tokenToKeep(); !token.isEmpty()) {
-            m_keyring.write(given.key, token, [this](const QString &fault) {
-                if (!fault.isEmpty())
-                    Q_EMIT told(tr("The token was not saved: %1").arg(fault), kTellMs);
-            });
+            // The keyring may ask for a password: not for a token that does not work.
+            connect(
+                cluster->connection(), &ClusterConnection::statusArrived, this,
+                [this, key = given.key, token] { keep(key, token); }, Qt::SingleShotConnection);
         }
         Q_EMIT changed();
     });
     dialog->open();
+}
+
+void KnownClusters::keep(const QString &key, const QByteArray &token)
+{
+    m_keyring.write(key, token, [this](const QString &fault) {
+        if (!fault.isEmpty())
+            Q_EMIT told(tr("The token was not saved: %1").arg(fault), kTellMs);
+    });
 }
 
 void KnownClusters::change(Cluster *cluster)
@@ -181,6 +200,31 @@ void KnownClusters::retry(Cluster *cluster)
 void KnownClusters::add()
 {
     ask({}, {});
+}
+
+void KnownClusters::addAt(const QString &address)
+{
+    ask({{}, address, {address}, {}}, {});
+}
+
+void KnownClusters::askToRemove(Cluster *cluster)
+{
+    if (cluster->isJournal())
+        return remove(cluster);
+    auto *question = new QMessageBox(QMessageBox::Question, tr("Remove a cluster"),
+        tr("Stop watching %1, and forget its addresses and token? The cluster itself is not "
+           "affected.")
+            .arg(printable(cluster->title())),
+        QMessageBox::Cancel, m_window);
+    question->setAttribute(Qt::WA_DeleteOnClose);
+    question->setTextFormat(Qt::PlainText);
+    const QPushButton *yes = question->addButton(tr("Remove"), QMessageBox::DestructiveRole);
+    question->setDefaultButton(QMessageBox::Cancel);
+    connect(yes, &QPushButton::clicked, this, [this, meant = QPointer(cluster)] {
+        if (meant)
+            remove(meant);
+    });
+    question->open();
 }
 
 void KnownClusters::remove(Cluster *cluster)

@@ -28,6 +28,10 @@ public:
     void open(ClusterEntry entry, ClusterConnection::Setup setup);
     /// Asks the person for a new one.
     void add();
+    /// The same, with @p address filled in.
+    void addAt(const QString &address);
+    /// remove(), once the person has confirmed it.
+    void askToRemove(Cluster *cluster);
     void remove(Cluster *cluster);
     /// Asks the person for another address or token of @p cluster; what is wrong stands above.
     void change(Cluster *cluster);
@@ -50,6 +54,7 @@ Q_SIGNALS:
 
 private:
     void wait(const ClusterEntry &entry, const QString &trouble);
+    void keep(const QString &key, const QByteArray &token);
     /// @param replaced goes once there is another one in its place
     void ask(const ClusterEntry &entry, const QString &trouble, Cluster *replaced = nullptr);
 

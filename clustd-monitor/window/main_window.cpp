@@ -108,14 +108,15 @@ MainWindow::MainWindow(QSettings *settings, QWidget *parent)
     connect(&m_book, &ClusterBook::currentChanged, this, &MainWindow::showCluster);
     connect(&m_book, &ClusterBook::adminChanged, this, &MainWindow::refreshLock);
     connect(m_sidebar, &Sidebar::addAsked, m_known, &KnownClusters::add);
-    connect(m_sidebar, &Sidebar::removeAsked, m_known, &KnownClusters::remove);
+    connect(m_sidebar, &Sidebar::removeAsked, m_known, &KnownClusters::askToRemove);
+    connect(m_sidebar, &Sidebar::changeAsked, m_known, &KnownClusters::change);
     connect(&m_book, &ClusterBook::added, this, &MainWindow::chooseFirst);
     connect(&m_book, &ClusterBook::waitingChanged, this, &MainWindow::chooseFirst);
     connect(m_overview, &OverviewView::openAsked, this, [this](Cluster *cluster) {
         m_book.setCurrent(cluster);
         m_tabs->currentWidget()->setFocus(Qt::OtherFocusReason);
     });
-    connect(m_overview, &OverviewView::removeAsked, m_known, &KnownClusters::remove);
+    connect(m_overview, &OverviewView::removeAsked, m_known, &KnownClusters::askToRemove);
     connect(m_overview, &OverviewView::forgetAsked, m_known, &KnownClusters::forget);
     connect(m_overview, &OverviewView::tokenAsked, m_known, &KnownClusters::giveToken);
     connect(m_overview, &OverviewView::addAsked, m_known, &KnownClusters::add);
@@ -163,11 +164,7 @@ MainWindow::MainWindow(QSettings *settings, QWidget *parent)
             lines << trouble.text;
         showText(tr("Alarms of %1").arg(printable(cluster->title())), lines.join(u"\n\n"_s));
     });
-    connect(m_tray, &Tray::openAsked, this, [this] {
-        showNormal();
-        raise();
-        activateWindow();
-    });
+    connect(m_tray, &Tray::openAsked, this, &MainWindow::comeForward);
     connect(m_tray, &Tray::quitAsked, qApp, &QApplication::quit);
     connect(m_tray, &Tray::noticed, this, [this](const QString &, const QString &, bool isWarning) {
         if (isWarning)
@@ -213,6 +210,13 @@ void MainWindow::showTab(int index)
     Cluster *chosen = m_overview->chosen();
     m_book.setCurrent(chosen ? chosen : m_book.at(0));
     m_tabs->currentWidget()->setFocus(Qt::OtherFocusReason);
+}
+
+void MainWindow::comeForward()
+{
+    showNormal();
+    raise();
+    activateWindow();
 }
 
 void MainWindow::showOverview()
@@ -284,8 +288,7 @@ void MainWindow::refreshFooter()
         const QString where = connection->uri().toString();
         switch (connection->state()) {
         case ConnectionState::Live:
-            left = tr("live through %1 (%2), %n events", nullptr, int(cluster->events().size()))
-                       .arg(where, connection->server());
+            left = tr("live through %1 (%2)").arg(where, connection->server());
             break;
         case ConnectionState::Connecting:
             left = tr("connecting to %1 …").arg(where);
@@ -298,7 +301,12 @@ void MainWindow::refreshFooter()
             left = tr("refused by %1").arg(where);
             break;
         }
-        right = tr("encrypted, as %1").arg(connection->identity()) + u" · "_s + right;
+        const std::optional<crypto::Credentials> admin = m_book.admin(cluster);
+        if (connection->state() == ConnectionState::Live)
+            right = tr("encrypted, as %1")
+                        .arg(ClusterConnection::identityOf(
+                            admin ? admin->clone() : connection->credentials()))
+                + u" · "_s + right;
     } else if (cluster) {
         left = tr("journal %1, %n events", nullptr, int(cluster->events().size()))
                    .arg(cluster->title());
@@ -310,7 +318,7 @@ void MainWindow::refreshFooter()
     QString title = cluster ? tr("%1 – clustd monitor").arg(printable(cluster->title()))
                             : tr("clustd monitor");
     // Seen in a list of windows, too.
-    if (cluster && cluster->liveStatus()) {
+    if (cluster && cluster->liveStatus() && cluster->state() == ConnectionState::Live) {
         const Headline headline = Headline::of(*cluster->liveStatus());
         if (headline.tone == Tone::Bad)
             title = u"✗ %1 – %2"_s.arg(headline.news, title);
@@ -328,8 +336,9 @@ void MainWindow::refreshLock()
     }
     const std::optional<crypto::Credentials> admin = m_book.admin(cluster);
     m_header->setUnlocked(admin.has_value(),
-        admin ? u"admin/"_s + QString::fromStdString(admin->name)
-              : cluster->connection()->identity());
+        ClusterConnection::identityOf(
+            admin ? admin->clone() : cluster->connection()->credentials()));
+    refreshFooter();
 }
 
 bool MainWindow::unlock()
@@ -418,10 +427,12 @@ void MainWindow::closeEvent(QCloseEvent *event)
     saveState();
     event->accept();
     // With a tray icon the monitor goes on watching; without one nothing stays behind.
-    if (!m_tray->isShown())
+    if (!m_tray->isShown()) {
         QApplication::quit();
-    else
+    } else {
         m_trayTimer.start();
+        m_tray->tellStaying();
+    }
 }
 
 } // namespace clustd::monitor

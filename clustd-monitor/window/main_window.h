@@ -47,6 +47,8 @@ public:
     /// is shown.
     void showTab(int index);
     void showOverview();
+    /// Out of the tray, and above other windows.
+    void comeForward();
 
     [[nodiscard]] HeaderView *header() const { return m_header; }
     [[nodiscard]] TopologyView *topology() const { return m_topology; }
@@ -65,6 +67,7 @@ public:
 protected:
     void showEvent(QShowEvent *event) override;
     void closeEvent(QCloseEvent *event) override;
+    void keyPressEvent(QKeyEvent *event) override;
 
 private:
     void buildMenus();

@@ -15,6 +15,8 @@
 #include <QActionGroup>
 #include <QApplication>
 #include <QFileDialog>
+#include <QKeyEvent>
+#include <QLineEdit>
 #include <QMenuBar>
 #include <QMessageBox>
 #include <QSettings>
@@ -61,7 +63,7 @@ void MainWindow::buildMenus()
         = cluster->addAction(tr("&Change address or token …"), this, &MainWindow::changeConnection);
     m_remove = cluster->addAction(tr("&Remove this cluster"), this, [this] {
         if (m_book.current())
-            m_known->remove(m_book.current());
+            m_known->askToRemove(m_book.current());
     });
     cluster->addSeparator();
     cluster->addAction(tr("&Save a picture …"), this, [this] {
@@ -142,6 +144,19 @@ void MainWindow::buildMenus()
                "observer and never votes.</p><p>MIT licence.</p>")
                 .arg(QStringLiteral(CLUSTD_VERSION)));
     });
+}
+
+/// Ctrl+F, where the view that has the focus has no search of its own.
+void MainWindow::keyPressEvent(QKeyEvent *event)
+{
+    if (!event->matches(QKeySequence::Find) || !m_book.current())
+        return QMainWindow::keyPressEvent(event);
+    const bool isOfMachines = m_tabs->currentWidget() == m_machines;
+    if (!isOfMachines)
+        m_showsTimeline->setChecked(true);
+    QLineEdit *field = isOfMachines ? m_machines->filterField() : m_timeline->searchField();
+    field->setFocus(Qt::ShortcutFocusReason);
+    field->selectAll();
 }
 
 void MainWindow::buildAppearance(QMenu *settings)

@@ -2,6 +2,7 @@
 
 #include "common/headline.h"
 #include "common/theme.h"
+#include "model/short_names.h"
 
 #include <QContextMenuEvent>
 #include <QLabel>
@@ -111,6 +112,9 @@ Sidebar::Sidebar(ClusterBook &book, QWidget *parent)
         if (!cluster)
             return;
         QMenu menu(this);
+        if (cluster->connection())
+            menu.addAction(tr("Change address or token …"), this,
+                [this, cluster] { Q_EMIT changeAsked(cluster); });
         menu.addAction(tr("Remove %1").arg(printable(cluster->title())), this,
             [this, cluster] { Q_EMIT removeAsked(cluster); });
         menu.exec(m_list->mapToGlobal(at));
@@ -177,7 +181,7 @@ QString Sidebar::summaryOf(const Cluster &cluster)
         return tr("journal, %n events", nullptr, int(cluster.events().size()));
     switch (cluster.state()) {
     case ConnectionState::Connecting:
-        return tr("connecting …");
+        return cluster.connection()->trouble().isEmpty() ? tr("connecting …") : tr("not connected");
     case ConnectionState::Stale:
     case ConnectionState::Lost:
         return tr("not connected");
@@ -195,7 +199,9 @@ QString Sidebar::summaryOf(const Cluster &cluster)
     const QString tail = status.election == u"naive" ? tr("naive")
         : headline.tone == Tone::Warning             ? verdictWord(control::verdictOf(status))
                                                      : tr("can lose %1").arg(status.canLose);
-    return u"%1 · %2"_s.arg(printable(*status.master), tail);
+    return u"%1 · %2"_s.arg(
+        printable(withShortNames(status.hearsay ? status.hearsay->master : *status.master, status)),
+        tail);
 }
 
 void Sidebar::refresh(Cluster *cluster)

@@ -27,6 +27,7 @@ public:
 
 Q_SIGNALS:
     void addAsked();
+    void changeAsked(clustd::monitor::Cluster *cluster);
     void removeAsked(clustd::monitor::Cluster *cluster);
 
 protected:

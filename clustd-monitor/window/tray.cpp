@@ -1,6 +1,10 @@
 #include "window/tray.h"
 
+#include "common/headline.h"
 #include "common/theme.h"
+#include "control/story_builder.h"
+#include "model/short_names.h"
+#include "model/story_words.h"
 #include "window/sidebar.h"
 
 #include <QApplication>
@@ -24,6 +28,29 @@ constexpr std::chrono::milliseconds kSameFor = 10s; ///< Of two machines' words 
 bool isMasterLost(EventKind kind)
 {
     return kind == EventKind::MasterLost || kind == EventKind::MasterDied;
+}
+
+/// The line that the window has for the change of master that ends with @p active, and what is
+/// left.
+QString storyOfChange(const Cluster &cluster, const Event &active)
+{
+    constexpr std::size_t kLookBackMax = 400;
+    const EventStore &store = cluster.events();
+    const std::size_t end = store.after(active.timeMs);
+    control::StoryBuilder stories;
+    std::optional<std::size_t> own;
+    for (std::size_t i = end - std::min(end, kLookBackMax); i < end; ++i) {
+        const Event &event = store.events()[i];
+        if (event.kind == EventKind::Active && event.node == active.node)
+            own = stories.size();
+        stories.add(timelineEventOf(store, event));
+    }
+    const control::Story *story = own ? stories.storyOf(*own) : nullptr;
+    QStringList parts{story ? withShortNames(storyWords(*story), store.nodes()) : QString()};
+    if (const auto &status = cluster.liveStatus(); status && status->master == store.nodeOf(active))
+        parts << Margin::of(*status).text;
+    parts.removeAll(QString());
+    return parts.join(u"; "_s);
 }
 
 } // namespace
@@ -187,10 +214,11 @@ std::pair<QString, QString> Tray::noticeOf(const Cluster &cluster, const Event &
     const QString node = printable(cluster.events().nodeOf(event));
     const QString name = printable(cluster.title());
     if (event.kind == EventKind::Active)
-        return {tr("%1: %2 is master").arg(name, node),
-            tr("term %1. %2").arg(event.term).arg(event.text())};
+        return {tr("%1: %2 is master").arg(name, node), storyOfChange(cluster, event)};
     if (isMasterLost(event.kind))
-        return {tr("%1: the master is lost").arg(name), event.text()};
+        return {tr("%1: the master is lost").arg(name),
+            tr("%1 no longer hears %2")
+                .arg(node, printable(event.detail().value(u"node"_s).toString()))};
     if (event.kind == EventKind::QuorumLost)
         return {tr("%1: %2 lost the quorum").arg(name, node), event.text()};
     if (event.kind == EventKind::QuorumRegained)
@@ -206,7 +234,12 @@ std::pair<QString, QString> Tray::noticeOf(const Cluster &cluster, const Event &
 
 void Tray::notice(Cluster *cluster, const Event &event)
 {
-    if (!m_rules.wants(event.kind, QTime::currentTime()))
+    // One machine that misses the master is no news while it serves the others.
+    const bool isStillServed = isMasterLost(event.kind) && cluster->liveStatus()
+        && cluster->liveStatus()->active
+        && (cluster->liveStatus()->term > event.term
+            || cluster->liveStatus()->self == event.detail().value(u"node"_s).toString());
+    if (isStillServed || !m_rules.wants(event.kind, QTime::currentTime()))
         return;
     const auto [title, text] = noticeOf(*cluster, event);
     // Every machine says that the master is lost; once is enough. Other notices are the same only
@@ -225,6 +258,13 @@ void Tray::give(const QString &title, const QString &text, bool isWarning)
     // QSystemTrayIcon would pass the text on to the same service unescaped, as markup.
     m_notices.show(title, text, isWarning);
     Q_EMIT noticed(title, text, isWarning);
+}
+
+void Tray::tellStaying()
+{
+    if (!std::exchange(m_isStayingTold, true))
+        give(tr("clustd monitor"),
+            tr("It goes on watching in the tray. Quit it in the menu of its icon."), false);
 }
 
 void Tray::listen(Cluster *cluster)

@@ -58,6 +58,8 @@ public:
     /// Now, or as soon as there is a tray within the first minute.
     void show();
 
+    /// The window was closed; said once.
+    void tellStaying();
     /// How long a cluster must be silent to be told of: a change to another of its machines is
     /// none. Ten seconds, if not set.
     void setUnheardAfter(std::chrono::milliseconds span) { m_unheardAfter = span; }
@@ -92,6 +94,7 @@ private:
     DesktopNotices m_notices; ///< Where the tray shows none
     std::unique_ptr<QMenu> m_menu;
     int m_severity = -1;
+    bool m_isStayingTold = false;
     int m_triesLeft = 12; ///< To find a tray
     QString m_lastText;
     QElapsedTimer m_lastAt;

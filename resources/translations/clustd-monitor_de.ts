@@ -862,10 +862,6 @@
         <translation>Dieser Monitor sieht nur zu. Klicken, um ein Administrator-Token für Aktionen anzugeben.</translation>
     </message>
     <message>
-        <source>connecting …</source>
-        <translation>Verbindung wird hergestellt …</translation>
-    </message>
-    <message>
         <source>term %1</source>
         <translation>Amtszeit %1</translation>
     </message>
@@ -964,6 +960,14 @@
         <source>nobody can become master</source>
         <translation>niemand kann Master werden</translation>
     </message>
+    <message>
+        <source>asking the other machines …</source>
+        <translation>frage die anderen Maschinen …</translation>
+    </message>
+    <message>
+        <source>1 voter</source>
+        <translation>1 Wähler</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::Headline</name>
@@ -992,10 +996,6 @@
         <translation>Dienst fällt aus</translation>
     </message>
     <message>
-        <source>the service fails on %1</source>
-        <translation>der Dienst scheitert auf %1</translation>
-    </message>
-    <message>
         <source>%1 fails on %2</source>
         <translation>%1 scheitert auf %2</translation>
     </message>
@@ -1019,6 +1019,34 @@
         <source>%1 lost</source>
         <translation>%1 verloren</translation>
     </message>
+    <message>
+        <source>No master seen</source>
+        <translation>Kein Master zu sehen</translation>
+    </message>
+    <message>
+        <source>starting on %1</source>
+        <translation>startet auf %1</translation>
+    </message>
+    <message>
+        <source>the service</source>
+        <translation>der Dienst</translation>
+    </message>
+    <message>
+        <source>%1 failed on %2, starting on %3</source>
+        <translation>%1 ist auf %2 ausgefallen, startet auf %3</translation>
+    </message>
+    <message>
+        <source>says %1</source>
+        <translation>laut %1</translation>
+    </message>
+    <message>
+        <source>%1 was master %2 ago</source>
+        <translation>%1 war vor %2 Master</translation>
+    </message>
+    <message>
+        <source>No answer for %1</source>
+        <translation>Seit %1 keine Antwort</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::KnownClusters</name>
@@ -1040,6 +1068,26 @@
     <message>
         <source>Open a journal</source>
         <translation>Journal öffnen</translation>
+    </message>
+    <message>
+        <source>The admin&apos;s token was refused: %1</source>
+        <translation>Das Admin-Token wurde abgelehnt: %1</translation>
+    </message>
+    <message>
+        <source>It runs on %1, too. Give a token to watch it.</source>
+        <translation>Er läuft ebenfalls auf %1. Mit einem Token lässt er sich beobachten.</translation>
+    </message>
+    <message>
+        <source>Remove a cluster</source>
+        <translation>Cluster entfernen</translation>
+    </message>
+    <message>
+        <source>Stop watching %1, and forget its addresses and token? The cluster itself is not affected.</source>
+        <translation>%1 nicht mehr beobachten und Adressen und Token vergessen? Der Cluster selbst bleibt unberührt.</translation>
+    </message>
+    <message>
+        <source>Remove</source>
+        <translation>Entfernen</translation>
     </message>
 </context>
 <context>
@@ -1576,13 +1624,6 @@
         <source>&lt;p&gt;&lt;b&gt;clustd monitor %1&lt;/b&gt;&lt;/p&gt;&lt;p&gt;Shows clustd clusters live. It connects as an observer and never votes.&lt;/p&gt;&lt;p&gt;MIT licence.&lt;/p&gt;</source>
         <translation>&lt;p&gt;&lt;b&gt;clustd-Monitor %1&lt;/b&gt;&lt;/p&gt;&lt;p&gt;Zeigt clustd-Cluster, wie sie sind. Er nimmt als Beobachter teil und wählt nie mit.&lt;/p&gt;&lt;p&gt;MIT-Lizenz.&lt;/p&gt;</translation>
     </message>
-    <message numerus="yes">
-        <source>live through %1 (%2), %n events</source>
-        <translation>
-            <numerusform>live über %1 (%2), %n Ereignis</numerusform>
-            <numerusform>live über %1 (%2), %n Ereignisse</numerusform>
-        </translation>
-    </message>
     <message>
         <source>connecting to %1 …</source>
         <translation>Verbindung zu %1 wird hergestellt …</translation>
@@ -1687,6 +1728,10 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
     <message>
         <source>The language changes when the monitor is started again</source>
         <translation>Die Sprache ändert sich, wenn der Monitor neu gestartet wird</translation>
+    </message>
+    <message>
+        <source>live through %1 (%2)</source>
+        <translation>live über %1 (%2)</translation>
     </message>
 </context>
 <context>
@@ -1964,6 +2009,10 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
         <source>unreachable</source>
         <translation>nicht zu hören</translation>
     </message>
+    <message>
+        <source>not watched</source>
+        <translation>nicht beobachtet</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::OverviewView</name>
@@ -2040,6 +2089,10 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
     <message>
         <source>Overview</source>
         <translation>Übersicht</translation>
+    </message>
+    <message>
+        <source>Change address or token …</source>
+        <translation>Adresse oder Token ändern …</translation>
     </message>
 </context>
 <context>
@@ -2390,10 +2443,6 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
         <translation>Tokendatei</translation>
     </message>
     <message>
-        <source>created by: clustd token observer NAME</source>
-        <translation>erstellt mit: clustd token observer NAME</translation>
-    </message>
-    <message>
         <source>Browse …</source>
         <translation>Durchsuchen …</translation>
     </message>
@@ -2414,8 +2463,12 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
         <translation>kein Token angegeben</translation>
     </message>
     <message>
-        <source>an admin creates one with: clustd token observer NAME</source>
-        <translation>ein Administrator erstellt eines mit: clustd token observer NAME</translation>
+        <source>created by: clustd token %1 NAME</source>
+        <translation>erzeugt mit: clustd token %1 NAME</translation>
+    </message>
+    <message>
+        <source>an admin creates one with: clustd token %1 NAME</source>
+        <translation>ein Admin erzeugt eines mit: clustd token %1 NAME</translation>
     </message>
 </context>
 <context>
@@ -2467,10 +2520,6 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
         <translation>%1: %2 ist Master</translation>
     </message>
     <message>
-        <source>term %1. %2</source>
-        <translation>Amtszeit %1. %2</translation>
-    </message>
-    <message>
         <source>%1: the master is lost</source>
         <translation>%1: der Master ist verloren</translation>
     </message>
@@ -2510,6 +2559,14 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
         <source>No machine has responded for %1: the monitor shows old data. %2</source>
         <translation>Seit %1 antwortet keine Maschine: Die Anzeige ist veraltet. %2</translation>
     </message>
+    <message>
+        <source>%1 no longer hears %2</source>
+        <translation>%1 hört %2 nicht mehr</translation>
+    </message>
+    <message>
+        <source>It goes on watching in the tray. Quit it in the menu of its icon.</source>
+        <translation>Er beobachtet im Systembereich weiter. Beenden lässt er sich im Menü seines Symbols.</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::Troubles</name>
@@ -2528,6 +2585,14 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
     <message>
         <source>%1 is unhealthy — see its drivers</source>
         <translation>%1 ist gestört — siehe Treiber</translation>
+    </message>
+    <message>
+        <source>%1 does not run clustd — start it there: systemctl start clustd</source>
+        <translation>Auf %1 läuft clustd nicht — dort starten: systemctl start clustd</translation>
+    </message>
+    <message>
+        <source>%1 and %2 do not hear each other — check the network between them</source>
+        <translation>%1 und %2 hören einander nicht — das Netz zwischen ihnen prüfen</translation>
     </message>
 </context>
 <context>

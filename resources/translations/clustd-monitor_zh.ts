@@ -859,10 +859,6 @@
         <translation>此监视器仅供查看。点击可提供管理员令牌以执行操作。</translation>
     </message>
     <message>
-        <source>connecting …</source>
-        <translation>正在连接 …</translation>
-    </message>
-    <message>
         <source>term %1</source>
         <translation>任期 %1</translation>
     </message>
@@ -960,6 +956,14 @@
         <source>nobody can become master</source>
         <translation>没有机器能成为主机</translation>
     </message>
+    <message>
+        <source>asking the other machines …</source>
+        <translation>正在询问其他机器…</translation>
+    </message>
+    <message>
+        <source>1 voter</source>
+        <translation>1 个投票者</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::Headline</name>
@@ -988,10 +992,6 @@
         <translation>服务不可用</translation>
     </message>
     <message>
-        <source>the service fails on %1</source>
-        <translation>服务在 %1 上失败</translation>
-    </message>
-    <message>
         <source>%1 fails on %2</source>
         <translation>%1 在 %2 上失败</translation>
     </message>
@@ -1015,6 +1015,34 @@
         <source>%1 lost</source>
         <translation>%1 已丢失</translation>
     </message>
+    <message>
+        <source>No master seen</source>
+        <translation>未看到主机</translation>
+    </message>
+    <message>
+        <source>starting on %1</source>
+        <translation>正在 %1 上启动</translation>
+    </message>
+    <message>
+        <source>the service</source>
+        <translation>服务</translation>
+    </message>
+    <message>
+        <source>%1 failed on %2, starting on %3</source>
+        <translation>%1 在 %2 上失败，正在 %3 上启动</translation>
+    </message>
+    <message>
+        <source>says %1</source>
+        <translation>据 %1 报告</translation>
+    </message>
+    <message>
+        <source>%1 was master %2 ago</source>
+        <translation>%1 在 %2 前是主机</translation>
+    </message>
+    <message>
+        <source>No answer for %1</source>
+        <translation>已有 %1 无响应</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::KnownClusters</name>
@@ -1035,6 +1063,26 @@
     <message>
         <source>Open a journal</source>
         <translation>打开日志</translation>
+    </message>
+    <message>
+        <source>The admin&apos;s token was refused: %1</source>
+        <translation>管理员令牌被拒绝：%1</translation>
+    </message>
+    <message>
+        <source>It runs on %1, too. Give a token to watch it.</source>
+        <translation>它也在 %1 上运行。提供令牌即可监视。</translation>
+    </message>
+    <message>
+        <source>Remove a cluster</source>
+        <translation>移除集群</translation>
+    </message>
+    <message>
+        <source>Stop watching %1, and forget its addresses and token? The cluster itself is not affected.</source>
+        <translation>停止监视 %1 并删除其地址和令牌？集群本身不受影响。</translation>
+    </message>
+    <message>
+        <source>Remove</source>
+        <translation>移除</translation>
     </message>
 </context>
 <context>
@@ -1564,12 +1612,6 @@
         <source>&lt;p&gt;&lt;b&gt;clustd monitor %1&lt;/b&gt;&lt;/p&gt;&lt;p&gt;Shows clustd clusters live. It connects as an observer and never votes.&lt;/p&gt;&lt;p&gt;MIT licence.&lt;/p&gt;</source>
         <translation>&lt;p&gt;&lt;b&gt;clustd 监视器 %1&lt;/b&gt;&lt;/p&gt;&lt;p&gt;如实显示 clustd 集群的状态。它以观察者身份加入，从不投票。&lt;/p&gt;&lt;p&gt;MIT 许可证。&lt;/p&gt;</translation>
     </message>
-    <message numerus="yes">
-        <source>live through %1 (%2), %n events</source>
-        <translation>
-            <numerusform>通过 %1 (%2) 实时连接，%n 个事件</numerusform>
-        </translation>
-    </message>
     <message>
         <source>connecting to %1 …</source>
         <translation>正在连接到 %1 …</translation>
@@ -1673,6 +1715,10 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
     <message>
         <source>The language changes when the monitor is started again</source>
         <translation>重新启动监视器后语言才会更改</translation>
+    </message>
+    <message>
+        <source>live through %1 (%2)</source>
+        <translation>实时，经由 %1（%2）</translation>
     </message>
 </context>
 <context>
@@ -1950,6 +1996,10 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
         <source>unreachable</source>
         <translation>听不到</translation>
     </message>
+    <message>
+        <source>not watched</source>
+        <translation>未监视</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::OverviewView</name>
@@ -2025,6 +2075,10 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
     <message>
         <source>Overview</source>
         <translation>概览</translation>
+    </message>
+    <message>
+        <source>Change address or token …</source>
+        <translation>更改地址或令牌…</translation>
     </message>
 </context>
 <context>
@@ -2375,10 +2429,6 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
         <translation>令牌文件</translation>
     </message>
     <message>
-        <source>created by: clustd token observer NAME</source>
-        <translation>创建方法：clustd token observer NAME</translation>
-    </message>
-    <message>
         <source>Browse …</source>
         <translation>浏览 …</translation>
     </message>
@@ -2399,8 +2449,12 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
         <translation>未提供令牌</translation>
     </message>
     <message>
-        <source>an admin creates one with: clustd token observer NAME</source>
-        <translation>由管理员创建：clustd token observer NAME</translation>
+        <source>created by: clustd token %1 NAME</source>
+        <translation>生成方式：clustd token %1 NAME</translation>
+    </message>
+    <message>
+        <source>an admin creates one with: clustd token %1 NAME</source>
+        <translation>管理员可用此命令生成：clustd token %1 NAME</translation>
     </message>
 </context>
 <context>
@@ -2451,10 +2505,6 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
         <translation>%1：%2 是主机</translation>
     </message>
     <message>
-        <source>term %1. %2</source>
-        <translation>任期 %1。%2</translation>
-    </message>
-    <message>
         <source>%1: the master is lost</source>
         <translation>%1：主机丢失</translation>
     </message>
@@ -2494,6 +2544,14 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
         <source>No machine has responded for %1: the monitor shows old data. %2</source>
         <translation>%1 内没有机器应答：所显示的内容已过时。%2</translation>
     </message>
+    <message>
+        <source>%1 no longer hears %2</source>
+        <translation>%1 已收不到 %2 的消息</translation>
+    </message>
+    <message>
+        <source>It goes on watching in the tray. Quit it in the menu of its icon.</source>
+        <translation>它将在托盘中继续监视。可在图标菜单中退出。</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::Troubles</name>
@@ -2512,6 +2570,14 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
     <message>
         <source>%1 is unhealthy — see its drivers</source>
         <translation>%1 异常 — 请查看其驱动</translation>
+    </message>
+    <message>
+        <source>%1 does not run clustd — start it there: systemctl start clustd</source>
+        <translation>%1 上未运行 clustd — 请在该机器上启动：systemctl start clustd</translation>
+    </message>
+    <message>
+        <source>%1 and %2 do not hear each other — check the network between them</source>
+        <translation>%1 与 %2 互相收不到消息 — 请检查两者之间的网络</translation>
     </message>
 </context>
 <context>

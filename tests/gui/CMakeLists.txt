@@ -13,6 +13,9 @@ clustd_test(NAME tst_monitor_overview LABEL gui SOURCES tst_monitor_overview.cpp
 clustd_test(NAME tst_monitor_window LABEL gui TIMEOUT 240 SOURCES tst_monitor_window.cpp
     LIBS clustd_monitor_window clustd_daemon_cluster)
 
+clustd_test(NAME tst_monitor_trouble LABEL gui TIMEOUT 240 SOURCES tst_monitor_trouble.cpp
+    LIBS clustd_monitor_window clustd_daemon_cluster)
+
 set(CLUSTD_TEST_PROGRAM) # These call their machines as others call theirs, and the last one begins on a message bus of its own.
 clustd_test(NAME tst_monitor_replay LABEL gui SOURCES tst_monitor_replay.cpp LIBS clustd_monitor_timeline)
 clustd_test(NAME tst_monitor_events LABEL gui SOURCES tst_monitor_events.cpp LIBS clustd_monitor_timeline)

@@ -25,8 +25,8 @@ private Q_SLOTS:
         QTest::addColumn<QString>("says");
         QTest::newRow("no such option") << QStringList{u"--conect"_s, u"x"_s} << u"conect"_s;
         QTest::newRow("a stray word") << QStringList{u"journal.jsonl"_s} << u"journal.jsonl"_s;
-        QTest::newRow("no token") << QStringList{u"--connect"_s, u"ws://a:1"_s}
-                                  << u"--token-file"_s;
+        QTest::newRow("no token, and nobody to ask") << QStringList{u"--connect"_s, u"ws://a:1"_s,
+            u"--screenshot"_s, u"p.png"_s} << u"--token-file"_s;
         QTest::newRow("a token for nobody")
             << QStringList{u"--token-file"_s, u"t"_s} << u"--connect"_s;
         QTest::newRow("two tokens for three clusters") << QStringList{u"--connect"_s, u"a:1"_s,

@@ -226,7 +226,8 @@ private Q_SLOTS:
         lost.active = false;
         QTest::newRow("just lost") << lost << u"No master"_s << u"electing …"_s << QString();
         lost.quorum.reachable = 1;
-        QTest::newRow("no majority") << lost << u"No master"_s << u"no majority"_s << QString();
+        QTest::newRow("no majority")
+            << lost << u"No master seen"_s << u"no majority"_s << QString();
     }
     void theHeadlineSaysWhetherItIsServed()
     {

@@ -409,7 +409,12 @@ private Q_SLOTS:
             QList<QStringList> rows;
             for (const QString &line : QGuiApplication::clipboard()->text().split(u'\n'))
                 rows << line.split(u'\t');
-            return rows;
+            // The first line names the columns.
+            const QStringList headings = rows.takeFirst();
+            const bool isNamed
+                = headings.contains(table->model()->headerData(0, Qt::Horizontal).toString())
+                && headings.size() == rows.value(0).size();
+            return isNamed ? rows : QList<QStringList>();
         };
         QTableView *table = machines.table();
         table->selectRow(1);

@@ -222,7 +222,8 @@ private Q_SLOTS:
         Fixture f;
         f.view.list()->selectRow(1);
         QTest::keyClick(f.view.list(), Qt::Key_C, Qt::ControlModifier);
-        QCOMPARE(QApplication::clipboard()->text(), f.view.model().textOf({1}));
+        QVERIFY(QApplication::clipboard()->text().contains(u"\tMachine\tTerm\tEvent\tWhat\n"_s));
+        QCOMPARE(QApplication::clipboard()->text().section(u'\n', 1), f.view.model().textOf({1}));
     }
 
     void chosenRowOutlivesAFilter()

@@ -204,6 +204,8 @@ void ChartWidget::paintBars(QPainter &painter) const
         if (left < wordsEnd + 4)
             continue;
         wordsEnd = left + words;
+        painter.fillRect(QRectF(left - 1, baseline - metrics.ascent(), words + 2, metrics.height()),
+            toneColor(Tone::Surface, palette()));
         painter.setPen(toneColor(isLate ? Tone::Bad : Tone::Muted, palette()));
         painter.drawText(QPointF(left, baseline), text);
     }
@@ -214,8 +216,10 @@ void ChartWidget::paintMarks(QPainter &painter) const
     const QFontMetricsF metrics(smallFont());
     painter.setFont(smallFont());
     const auto name = [&](const QString &text, double y, Tone tone) {
-        const QRectF words(m_plot.right() - metrics.horizontalAdvance(text) - 8, y,
-            metrics.horizontalAdvance(text) + 6, metrics.height());
+        // The newest bars stand at the right.
+        const double width = metrics.horizontalAdvance(text) + 6;
+        const QRectF words(m_picture.bars.empty() ? m_plot.right() - width - 2 : m_plot.left() + 2,
+            y, width, metrics.height());
         QColor ground = toneColor(Tone::Surface, palette());
         ground.setAlphaF(0.8F);
         painter.setPen(Qt::NoPen);

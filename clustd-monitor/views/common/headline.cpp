@@ -1,5 +1,7 @@
 #include "common/headline.h"
 
+#include "model/short_names.h"
+
 #include <algorithm>
 
 namespace clustd::monitor {
@@ -33,35 +35,67 @@ QString culpritOf(const control::NodeRow &node)
 
 Headline Headline::of(const ClusterStatus &status)
 {
-    const QString master = printable(status.master.value_or(QString()));
+    const auto name
+        = [&status](const QString &id) { return printable(withShortNames(id, status)); };
+    const QString masterId
+        = status.hearsay ? status.hearsay->master : status.master.value_or(QString());
+    const QString master = name(masterId);
     const control::NodeRow *node = masterOf(status);
-    const Verdict verdict = control::verdictOf(status);
-    switch (verdict) {
+    const QString downSince = status.outage ? status.outage->since : QString();
+    switch (control::verdictOf(status)) {
     case Verdict::NoMaster:
         if (status.master)
-            return {Tone::Bad, tr("%1 lost").arg(master), tr("electing …"), false, false};
+            return {Tone::Bad, tr("%1 lost").arg(master),
+                control::hasQuorum(status) ? tr("electing …") : tr("no majority")};
+        if (control::isCutOff(status))
+            return {Tone::Bad, tr("No master seen"), tr("no majority"), status.since};
         return {Tone::Bad, tr("No master"),
-            control::hasQuorum(status) ? tr("electing …") : tr("no majority")};
+            control::hasQuorum(status) ? tr("electing …") : tr("no majority"),
+            status.outage ? downSince : status.since};
     case Verdict::NoQuorum:
         return {Tone::Bad, tr("No quorum"), tr("%1 was master").arg(master)};
     case Verdict::NotServed: {
-        const QString culprit = node ? culpritOf(*node) : QString();
+        const control::OutageRow outage
+            = status.outage.value_or(control::OutageRow{{}, 0, masterId, {}});
+        if (outage.failedOn.isEmpty())
+            return {Tone::Bad, tr("Not served"), tr("starting on %1").arg(master), downSince};
+        const bool isHere = outage.failedOn == masterId;
+        QString culprit = printable(outage.driver);
+        if (culprit.isEmpty())
+            culprit = isHere && node ? culpritOf(*node) : QString();
+        if (culprit.isEmpty())
+            culprit = tr("the service");
         return {Tone::Bad, tr("Not served"),
-            culprit.isEmpty() ? tr("the service fails on %1").arg(master)
-                              : tr("%1 fails on %2").arg(culprit, master)};
+            isHere
+                ? tr("%1 fails on %2").arg(culprit, master)
+                : tr("%1 failed on %2, starting on %3").arg(culprit, name(outage.failedOn), master),
+            downSince};
     }
     case Verdict::Starting:
-        return node && (node->state == u"demoting" || node->state == u"fencing")
-            ? Headline{Tone::Warning, tr("Stopping on %1").arg(master), {}}
-            : Headline{Tone::Warning, tr("Starting on %1").arg(master), {}};
+        return control::isStopping(status)
+            ? Headline{Tone::Warning, tr("Stopping on %1").arg(master), {}, downSince}
+            : Headline{Tone::Warning, tr("Starting on %1").arg(master), {}, status.since};
     case Verdict::Paused:
-        return {
-            Tone::Warning, tr("Paused: nobody takes over"), tr("%1 is master").arg(master), true};
+        return {Tone::Warning, tr("Paused: nobody takes over"), tr("%1 is master").arg(master),
+            status.since, true};
     case Verdict::Ok:
     case Verdict::Degraded:
         break;
     }
-    return {Tone::Text, tr("%1 is master").arg(master), {}};
+    if (status.hearsay)
+        return {Tone::Warning, tr("%1 is master").arg(master),
+            tr("says %1").arg(name(status.hearsay->saidBy))};
+    return {Tone::Text, tr("%1 is master").arg(master), {}, status.since};
+}
+
+Headline Headline::ofOld(const ClusterStatus &status, qint64 ageMs)
+{
+    const QString age = spanWords(ageMs / 1000 * 1000);
+    return {Tone::Muted,
+        status.master
+            ? tr("%1 was master %2 ago").arg(printable(withShortNames(*status.master, status)), age)
+            : tr("No answer for %1").arg(age),
+        {}};
 }
 
 Margin Margin::of(const ClusterStatus &status)

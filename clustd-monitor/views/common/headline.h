@@ -16,10 +16,12 @@ public:
     Tone tone = Tone::Text; ///< Text: nothing to worry about
     QString news; ///< "cm-1 is master", "Not served"; printable
     QString more; ///< "address fails on cm-3"; printable, may be empty
-    bool isOfMore = false; ///< ClusterStatus::since is since when `more` is so, not `news`
-    bool hasSpan = true; ///< Since when it is so is known at all
+    QString since = {}; ///< ISO time from which `news` holds; empty: not known
+    bool isOfMore = false; ///< `since` is since when `more` is so, not `news`
 
     [[nodiscard]] static Headline of(const control::ClusterStatus &status);
+    /// Of a @p status that is @p ageMs old, as nobody answers any more.
+    [[nodiscard]] static Headline ofOld(const control::ClusterStatus &status, qint64 ageMs);
 };
 
 /// How many more machines may fail, where that is of any use: empty while nobody is served, or

@@ -39,6 +39,19 @@ QString RowCopier::textOf(int row) const
     return cells.join(u'\t');
 }
 
+QString RowCopier::headings() const
+{
+    const QHeaderView *across = m_table->horizontalHeader();
+    QStringList cells;
+    if (!m_table->verticalHeader()->isHidden())
+        cells << QString();
+    for (int visual = 0; visual < across->count(); ++visual) {
+        if (const int column = across->logicalIndex(visual); !across->isSectionHidden(column))
+            cells << m_table->model()->headerData(column, Qt::Horizontal).toString();
+    }
+    return cells.join(u'\t');
+}
+
 void RowCopier::copy() const
 {
     QList<int> rows;
@@ -53,7 +66,7 @@ void RowCopier::copy() const
     for (const int row : rows)
         lines << textOf(row);
     if (!lines.isEmpty())
-        QGuiApplication::clipboard()->setText(lines.join(u'\n'));
+        QGuiApplication::clipboard()->setText(headings() + u'\n' + lines.join(u'\n'));
 }
 
 bool RowCopier::eventFilter(QObject *watched, QEvent *event)

@@ -9,8 +9,8 @@ class QTableView;
 
 namespace clustd::monitor {
 
-/// Makes Ctrl+C in a table copy whole rows: a line for each, its visible cells between tabs, as
-/// spreadsheets take them. A header that names the rows is their first cell.
+/// Makes Ctrl+C in a table copy whole rows: a line of headings, and one for each row, its visible
+/// cells between tabs, as spreadsheets take them. A header that names the rows is their first cell.
 ///
 /// Thread: the GUI's. Owner: the table.
 class RowCopier : public QObject
@@ -26,6 +26,7 @@ protected:
     bool eventFilter(QObject *watched, QEvent *event) override;
 
 private:
+    [[nodiscard]] QString headings() const;
     [[nodiscard]] QString textOf(int row) const;
 
     QTableView *m_table;

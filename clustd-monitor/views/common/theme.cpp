@@ -463,7 +463,7 @@ QString spanWords(qint64 ms)
     if (ms < 1000)
         return Theme::tr("%1 ms").arg(ms);
     if (ms < 10'000)
-        return Theme::tr("%1 s").arg(static_cast<double>(ms) / 1000.0, 0, 'f', 1);
+        return Theme::tr("%1 s").arg(QLocale().toString(static_cast<double>(ms) / 1000.0, 'f', 1));
     const qint64 seconds = ms / 1000;
     if (seconds < 60)
         return Theme::tr("%1 s").arg(seconds);
@@ -479,7 +479,7 @@ QString rttWords(qint64 rttUs)
     if (rttUs <= 0)
         return u"–"_s;
     const double ms = static_cast<double>(rttUs) / 1000.0;
-    return Theme::tr("%1 ms").arg(ms, 0, 'f', ms < 10 ? 2 : ms < 100 ? 1 : 0);
+    return Theme::tr("%1 ms").arg(QLocale().toString(ms, 'f', ms < 10 ? 2 : ms < 100 ? 1 : 0));
 }
 
 QString timeWords(qint64 timeMs, qint64 nowMs)

@@ -1,6 +1,7 @@
 #include "common/troubles.h"
 
 #include "control/printable.h"
+#include "model/short_names.h"
 
 #include <QCoreApplication>
 #include <QUrl>
@@ -30,7 +31,12 @@ std::vector<Trouble> troublesOf(const control::ClusterStatus &status)
     }
     for (const control::NodeRow &node : status.nodes) {
         const QString who = printable(node.id.isEmpty() ? node.uri : node.id);
-        if (node.state == u"unreachable" || node.link == u"down") {
+        // The system's own words: the machine has power and a link, and nothing listens there.
+        if (node.link == u"down" && node.detail.contains(u"Connection refused")) {
+            all.push_back({Tone::Warning, who,
+                Troubles::tr("%1 does not run clustd — start it there: systemctl start clustd")
+                    .arg(who)});
+        } else if (node.state == u"unreachable" || node.link == u"down") {
             all.push_back({Tone::Warning, who,
                 node.uri.isEmpty()
                     ? Troubles::tr("%1 is unreachable").arg(who)
@@ -43,6 +49,16 @@ std::vector<Trouble> troublesOf(const control::ClusterStatus &status)
             all.push_back(
                 {Tone::Bad, who, Troubles::tr("%1 is unhealthy — see its drivers").arg(who)});
         }
+    }
+    for (const control::LinkRow &link : status.brokenLinks) {
+        const QString who = printable(link.from);
+        all.push_back({Tone::Warning, who,
+            Troubles::tr("%1 and %2 do not hear each other — check the network between them")
+                .arg(who, printable(link.to))});
+    }
+    for (Trouble &trouble : all) {
+        trouble.who = withShortNames(trouble.who, status);
+        trouble.text = withShortNames(trouble.text, status);
     }
     return all;
 }

@@ -1,6 +1,7 @@
 #include "overview/card_words.h"
 
 #include "common/headline.h"
+#include "model/short_names.h"
 
 #include <QCoreApplication>
 #include <QDateTime>
@@ -30,13 +31,18 @@ QString momentWords(qint64 timeMs, qint64 nowMs)
 
 QString masterWords(const ClusterStatus &status, qint64 nowMs)
 {
+    if (status.hearsay || control::verdictOf(status) == control::Verdict::NotServed) {
+        const Headline headline = Headline::of(status);
+        return headline.tone == Tone::Bad ? headline.more
+                                          : u"%1, %2"_s.arg(headline.news, headline.more);
+    }
     const QDateTime since = QDateTime::fromString(status.since, Qt::ISODateWithMs);
     const QString moment
         = since.isValid() ? momentWords(since.toMSecsSinceEpoch(), nowMs) : QString();
     if (!status.master)
         return moment.isEmpty() ? Overview::tr("no master")
                                 : Overview::tr("no master since %1").arg(moment);
-    const QString master = printable(*status.master);
+    const QString master = printable(withShortNames(*status.master, status));
     return moment.isEmpty() ? Overview::tr("%1 is master").arg(master)
                             : Overview::tr("%1 is master since %2").arg(master, moment);
 }
@@ -116,7 +122,11 @@ QString groupWord(const ClusterCard &card)
 CardWords wordsOf(const ClusterCard &card, qint64 nowMs)
 {
     CardWords words;
-    if (card.waitsFor) {
+    if (card.waitsFor == WaitsFor::Interest) {
+        words.sign = u"lock"_s;
+        words.verdict = Overview::tr("not watched");
+        words.master = Overview::tr("open it to enter the token");
+    } else if (card.waitsFor) {
         const bool isAsked = *card.waitsFor == WaitsFor::Keyring;
         words.tone = isAsked ? Tone::Off : Tone::Warning;
         words.sign = isAsked ? u"clock"_s : u"lock"_s;
@@ -170,7 +180,7 @@ QString CardWords::spoken(const QString &title) const
 
 int severityOf(const ClusterCard &card)
 {
-    if (card.isJournal)
+    if (card.isJournal || card.waitsFor == WaitsFor::Interest)
         return 0;
     if (card.waitsFor)
         return *card.waitsFor == WaitsFor::Token ? 2 : 1;
@@ -197,7 +207,7 @@ OverviewWords wordsOf(const OverviewModel &model)
     std::vector<Group> groups;
     for (int row = 0; row < model.rowCount(); ++row) {
         const ClusterCard &card = model.card(row);
-        if (card.isJournal)
+        if (card.isJournal || card.waitsFor == WaitsFor::Interest)
             continue;
         const int severity = severityOf(card);
         ++clusters;

@@ -1,6 +1,7 @@
 #include "tables/link_cells.h"
 
 #include "model/event_store.h"
+#include "model/short_names.h"
 #include "tables/machine_rows.h"
 
 #include <QCoreApplication>
@@ -187,7 +188,10 @@ QString LinkHeader::name(int section) const
 {
     if (!model())
         return {};
-    return withoutScheme(model()->headerData(section, orientation(), Qt::DisplayRole).toString());
+    const QString full
+        = withoutScheme(model()->headerData(section, orientation(), Qt::DisplayRole).toString());
+    const auto *links = qobject_cast<const LinkModel *>(model());
+    return links ? withShortNames(full, links->machines()) : full;
 }
 
 void LinkHeader::paintEvent(QPaintEvent *event)

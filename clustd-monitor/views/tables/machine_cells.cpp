@@ -2,6 +2,7 @@
 
 #include "charts/sparkline.h"
 #include "common/theme.h"
+#include "model/short_names.h"
 #include "tables/machine_rows.h"
 
 #include <QAbstractItemView>
@@ -135,9 +136,11 @@ void MachineCells::paint(
     painter->setFont(font);
     painter->setPen(toneColor(look.tone, palette));
     const auto alignment = static_cast<Qt::Alignment>(index.data(Qt::TextAlignmentRole).toInt());
+    QString words = index.data(Qt::DisplayRole).toString();
+    if (index.column() == ClusterModel::Machine && m_cluster && m_cluster->status())
+        words = withShortNames(words, *m_cluster->status());
     painter->drawText(place, static_cast<int>(alignment) | Qt::TextSingleLine,
-        QFontMetrics(font).elidedText(
-            index.data(Qt::DisplayRole).toString(), Qt::ElideRight, place.width()));
+        QFontMetrics(font).elidedText(words, Qt::ElideRight, place.width()));
 
     painter->setPen(QPen(toneColor(Tone::Line, palette), 0));
     painter->drawLine(option.rect.bottomLeft(), option.rect.bottomRight());

@@ -2,6 +2,7 @@
 
 #include "common/order_words.h"
 #include "common/theme.h"
+#include "model/short_names.h"
 #include "tables/machine_rows.h"
 
 #include <QDateTime>
@@ -129,6 +130,12 @@ void MachinePane::build()
     }
     head->addLayout(names, 1);
     rows->addLayout(head);
+    // First, since what a driver printed is the answer to 'what is wrong'.
+    m_driversTitle = caption(tr("Drivers"));
+    rows->addWidget(m_driversTitle);
+    m_driversBox = new QVBoxLayout;
+    m_driversBox->setSpacing(em * 4 / 10);
+    rows->addLayout(m_driversBox);
     rows->addSpacing(em * 3 / 10);
 
     auto *facts = new QGridLayout;
@@ -165,10 +172,7 @@ void MachinePane::build()
     m_lease = new SparklineLabel;
     m_lease->setAccessibleName(tr("Lease margin"));
     rows->addWidget(m_lease);
-    m_driversTitle = addSection(tr("Drivers"));
-    m_driversBox = new QVBoxLayout;
-    m_driversBox->setSpacing(em * 4 / 10);
-    rows->addLayout(m_driversBox);
+
     m_eventsTitle = addSection(tr("Last events"));
     m_events = new QLabel;
     m_events->setTextFormat(Qt::RichText);
@@ -319,7 +323,7 @@ void MachinePane::refreshFacts(const ClusterStatus &status, const NodeRow &node)
         });
     setRow(Fencing, isGuardSilent ? tr("the guard does not respond") : fencingWords(node.fencing),
         isGuardSilent ? Tone::Bad : Tone::Text);
-    setRow(Why, isMaster ? wrappable(status.why) : QString());
+    setRow(Why, isMaster ? wrappable(withShortNames(status.why, status)) : QString());
     setRow(Role, tr("%1, priority %2").arg(printable(roleWord(node.role))).arg(node.priority));
     setRow(Term, node.term > 0 ? QString::number(node.term) : QString());
     const QString link = node.rttUs > 0

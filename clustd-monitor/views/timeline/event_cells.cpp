@@ -2,6 +2,7 @@
 
 #include "common/theme.h"
 #include "model/event_model.h"
+#include "model/short_names.h"
 
 #include <QAbstractItemView>
 #include <QFontDatabase>
@@ -30,6 +31,16 @@ Tone toneOfEvent(const QModelIndex &index)
 EventModel::Place placeOf(const QModelIndex &index)
 {
     return static_cast<EventModel::Place>(index.data(EventModel::PlaceRole).toInt());
+}
+
+QString wordsOf(const QModelIndex &index)
+{
+    const QString text = index.data(Qt::DisplayRole).toString();
+    const auto *model = qobject_cast<const EventModel *>(index.model());
+    const bool hasNames
+        = index.column() == EventModel::Machine || index.column() == EventModel::What;
+    return hasNames && model && model->store() ? withShortNames(text, model->store()->nodes())
+                                               : text;
 }
 
 bool isStory(const QModelIndex &index)
@@ -130,7 +141,7 @@ void EventCells::paint(
     painter->setPen(toneColor(toneOfCell(index), palette));
     const auto alignment = static_cast<Qt::Alignment>(index.data(Qt::TextAlignmentRole).toInt());
     painter->drawText(place, static_cast<int>(alignment) | Qt::TextSingleLine,
-        QFontMetrics(font).elidedText(index.data(Qt::DisplayRole).toString(),
+        QFontMetrics(font).elidedText(wordsOf(index),
             // Names of machines differ at either end.
             index.column() == EventModel::Machine ? Qt::ElideMiddle : Qt::ElideRight,
             place.width()));

@@ -168,8 +168,10 @@ void EventList::countNew(int more)
 void EventList::placeNewButton()
 {
     m_new->adjustSize();
-    m_new->move(viewport()->x() + (viewport()->width() - m_new->width()) / 2,
-        viewport()->y() + fontMetrics().height() / 3);
+    // In the heading, where it covers no event.
+    m_new->move(viewport()->x() + viewport()->width() - m_new->width(),
+        std::max(0, viewport()->y() - m_new->height()));
+    m_new->raise();
 }
 
 void EventList::askMoment(int row)
@@ -210,8 +212,12 @@ void EventList::copyRows() const
     for (const QModelIndex &index : selectionModel()->selectedRows())
         rows.append(index.row());
     std::sort(rows.begin(), rows.end());
+    QStringList headings;
+    for (const int column : {EventModel::Time, EventModel::Machine, EventModel::Term,
+             EventModel::Name, EventModel::What})
+        headings << m_model.headerData(column, Qt::Horizontal, Qt::DisplayRole).toString();
     if (!rows.isEmpty())
-        QGuiApplication::clipboard()->setText(m_model.textOf(rows));
+        QGuiApplication::clipboard()->setText(headings.join(u'\t') + u'\n' + m_model.textOf(rows));
 }
 
 QMenu *EventList::makeMenu(int row)

@@ -16,7 +16,8 @@ using namespace Qt::Literals::StringLiterals;
 
 Tone MachineItem::tone() const
 {
-    return m_picture.isUnhealthy ? Tone::Bad : toneOfState(m_picture.state);
+    const Tone own = m_picture.isUnhealthy ? Tone::Bad : toneOfState(m_picture.state);
+    return own == Tone::Good && !m_picture.alarm.isEmpty() ? Tone::Warning : own;
 }
 
 void MachineItem::paint(QPainter *painter, const QStyleOptionGraphicsItem *, QWidget *)
@@ -81,7 +82,7 @@ void MachineItem::paintInside(QPainter &painter, double ratio) const
     if (!m_areWordsInside) {
         const double sign = std::floor(m_radius * 1.1);
         const QRectF middle(-sign / 2, -sign / 2, sign, sign);
-        if (m_picture.isMaster)
+        if (m_picture.isMaster && !m_picture.isUnhealthy)
             draw(u"crown"_s, crownTone, middle);
         else if (sign >= 7)
             draw(m_picture.isUnhealthy ? u"cross"_s : iconOfState(m_picture.state), tone(), middle);
@@ -99,7 +100,7 @@ void MachineItem::paintInside(QPainter &painter, double ratio) const
         = word.elidedText(stateWord(m_picture.state), Qt::ElideRight, inner - sign * 1.25);
     const double width = word.horizontalAdvance(state) + sign * 1.25;
     const double top = name.height() * 0.08;
-    draw(iconOfState(m_picture.state), tone(),
+    draw(m_picture.isUnhealthy ? u"cross"_s : iconOfState(m_picture.state), tone(),
         {-width / 2, top + (word.height() - sign) / 2, sign, sign});
     painter.setFont(m_wordFont);
     painter.setPen(toneColor(tone(), m_palette));

@@ -55,6 +55,8 @@ std::vector<MachineLine> MachineWords::notes(const MachinePicture &machine)
         made.push_back(driverLine(driver, tr("unhealthy")));
     if (machine.isUnhealthy && machine.drivers.empty())
         made.push_back({tr("a driver is unhealthy"), Tone::Bad, u"cross"_s, 7});
+    if (!machine.alarm.isEmpty())
+        made.push_back({machine.alarm, Tone::Warning, u"warning"_s, 6});
     if (!machine.trouble.isEmpty())
         made.push_back({machine.trouble, Tone::Bad, {}, 2});
     if (machine.isSelf)

@@ -1,0 +1,145 @@
+#include "window/header_words.h"
+
+#include "common/headline.h"
+#include "common/order_words.h"
+#include "model/short_names.h"
+#include "window/header_view.h"
+
+#include <QTextDocument>
+
+namespace clustd::monitor {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+/// Text of other people in a label that understands rich text.
+QString escaped(const QString &text)
+{
+    return printable(text).toHtmlEscaped();
+}
+
+bool isUnanswered(const Cluster &cluster)
+{
+    return cluster.isStale() && !cluster.cursor();
+}
+
+} // namespace
+
+QString inTone(const QString &html, Tone tone, const QPalette &palette, bool isBold)
+{
+    const QString span
+        = u"<span style=\"color:%1\">%2</span>"_s.arg(toneColor(tone, palette).name(), html);
+    return isBold ? u"<b>%1</b>"_s.arg(span) : span;
+}
+
+QStringList headlineParts(const Cluster &cluster, const QPalette &colors)
+{
+    const control::ClusterStatus &status = *cluster.status();
+    const qint64 now = cluster.cursor().value_or(QDateTime::currentMSecsSinceEpoch());
+    const Headline headline = isUnanswered(cluster)
+        ? Headline::ofOld(status, now - cluster.connection()->heardMs())
+        : Headline::of(status);
+    const auto muted = [&colors](const QString &text) {
+        return inTone(text.toHtmlEscaped(), Tone::Muted, colors);
+    };
+    const QString news = headline.news.toHtmlEscaped();
+    QStringList parts{headline.tone == Tone::Text ? u"<b>%1</b>"_s.arg(news)
+                                                  : inTone(news, headline.tone, colors, true)};
+    if (!headline.more.isEmpty())
+        parts << muted(headline.more);
+    if (const QDateTime since = QDateTime::fromString(headline.since, Qt::ISODateWithMs);
+        since.isValid()) {
+        const QString span
+            = spanWords(std::max<qint64>(0, now - since.toMSecsSinceEpoch()) / 1000 * 1000);
+        parts[headline.isOfMore ? 1 : 0] += muted(u' ' + HeaderView::tr("for %1").arg(span));
+    }
+    return parts << muted(HeaderView::tr("term %1").arg(status.term));
+}
+
+QStringList sublineParts(const Cluster &cluster, const QPalette &colors)
+{
+    if (isUnanswered(cluster))
+        return {inTone(HeaderView::tr("asking the other machines …"), Tone::Muted, colors)};
+    const control::ClusterStatus &status = *cluster.status();
+    const qint64 now = cluster.cursor().value_or(QDateTime::currentMSecsSinceEpoch());
+    QStringList parts;
+    const control::Quorum &quorum = status.quorum;
+    if (status.election != u"naive") {
+        const QString counts = status.election == u"etcd"
+            ? (control::hasQuorum(status) ? HeaderView::tr("etcd answers")
+                                          : HeaderView::tr("etcd does not answer"))
+            : quorum.voters == 1 ? HeaderView::tr("1 voter")
+                                 : HeaderView::tr("%1 voters, %2 reachable, %3 needed")
+                                       .arg(quorum.voters)
+                                       .arg(quorum.reachable)
+                                       .arg(quorum.needed);
+        const Margin margin = Margin::of(status);
+        const QString words = !control::hasQuorum(status) ? inTone(status.election == u"etcd"
+                                      ? HeaderView::tr("nobody can become master")
+                                      : HeaderView::tr("no majority: no master can be elected"),
+                                  Tone::Bad, colors, true)
+            : margin.tone == Tone::Text ? u"<b>%1</b>"_s.arg(margin.text)
+                                        : inTone(margin.text, margin.tone, colors, true);
+        parts << (margin.text.isEmpty() && control::hasQuorum(status) ? counts
+                                                                      : counts + u": "_s + words);
+    }
+    if (const QString order = status.pause ? orderWords(*status.pause, now) : QString();
+        !order.isEmpty())
+        parts.prepend(
+            inTone(HeaderView::tr("paused %1").arg(order.toHtmlEscaped()), Tone::Warning, colors));
+    QStringList maintained;
+    for (const control::NodeRow &node : status.nodes) {
+        if (!node.maintenance)
+            continue;
+        const QString order
+            = node.maintenanceOrder ? orderWords(*node.maintenanceOrder, now) : QString();
+        maintained << escaped(order.isEmpty() ? node.id : u"%1 (%2)"_s.arg(node.id, order));
+    }
+    if (!maintained.isEmpty())
+        parts << HeaderView::tr("in maintenance: %1").arg(maintained.join(u", "_s));
+    if (!status.waitingFor.isEmpty())
+        parts << inTone(
+            HeaderView::tr("waits for %1").arg(escaped(status.waitingFor.join(u", "_s))),
+            Tone::Warning, colors);
+    if (status.election == u"naive")
+        parts << inTone(electionWord(status.election), Tone::Warning, colors, true);
+    if (cluster.lastGapMs())
+        parts << HeaderView::tr("last gap %1").arg(spanWords(*cluster.lastGapMs()));
+    if (status.failoverWithinMs > 0)
+        parts << HeaderView::tr("failover within %1").arg(spanWords(status.failoverWithinMs));
+    if (!status.election.isEmpty() && status.election != u"naive")
+        parts << electionWord(status.election);
+    // Without a majority the counts have said why.
+    if (!status.master && !status.why.isEmpty() && control::hasQuorum(status))
+        parts.prepend(escaped(status.why));
+    for (QString &part : parts)
+        part = withShortNames(part, status);
+    return parts;
+}
+
+QString fittedLine(QStringList parts, const QFont &font, int width)
+{
+    QTextDocument measure;
+    measure.setDefaultFont(font);
+    measure.setDocumentMargin(0);
+    const auto roomAfter = [&](const QString &html) {
+        measure.setHtml(html);
+        return width - int(measure.idealWidth());
+    };
+    const QString separator = u" · "_s;
+    QString leftOut;
+    while (parts.size() > 1
+        && roomAfter(parts.join(separator) + (leftOut.isEmpty() ? QString() : u" · …"_s)) < 0)
+        leftOut = parts.takeLast();
+    QString line = parts.join(separator);
+    if (leftOut.isEmpty())
+        return line;
+    const int room = roomAfter(line + separator + u'…');
+    measure.setHtml(leftOut);
+    const QString begun
+        = QFontMetrics(font).elidedText(measure.toPlainText() + u" …"_s, Qt::ElideRight, room);
+    return line + separator + (begun.isEmpty() ? u"…"_s : begun.toHtmlEscaped());
+}
+
+} // namespace clustd::monitor

@@ -1,0 +1,43 @@
+#include "window/sole_monitor.h"
+
+#include <QCryptographicHash>
+#include <QLocalSocket>
+
+namespace clustd::monitor {
+
+using namespace Qt::Literals::StringLiterals;
+
+SoleMonitor::SoleMonitor(const QString &folder, const QString &settingsFile, QObject *parent)
+    : QObject(parent)
+{
+    if (folder.isEmpty())
+        return;
+    // A monitor on another display is of no use to this person.
+    const QByteArray place
+        = settingsFile.toUtf8() + '\n' + qgetenv("DISPLAY") + '\n' + qgetenv("WAYLAND_DISPLAY");
+    m_path = u"%1/clustd-monitor-%2"_s.arg(folder,
+        QLatin1StringView(
+            QCryptographicHash::hash(place, QCryptographicHash::Sha256).toHex().first(12)));
+    m_lock = std::make_unique<QLockFile>(m_path + u".lock"_s);
+    m_lock->setStaleLockTime(0); // Only that of a process that has ended is stale.
+    if (!m_lock->tryLock()) {
+        m_isFirst = m_lock->error() != QLockFile::LockFailedError;
+        return;
+    }
+    QLocalServer::removeServer(m_path);
+    m_server.listen(m_path);
+    connect(&m_server, &QLocalServer::newConnection, this, [this] {
+        while (QLocalSocket *caller = m_server.nextPendingConnection())
+            caller->deleteLater();
+        Q_EMIT called();
+    });
+}
+
+bool SoleMonitor::callFirst() const
+{
+    QLocalSocket socket;
+    socket.connectToServer(m_path);
+    return socket.waitForConnected(1000);
+}
+
+} // namespace clustd::monitor
