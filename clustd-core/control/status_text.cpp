@@ -110,10 +110,12 @@ QString driverTable(const ClusterStatus &status)
     for (const NodeRow &node : status.nodes) {
         for (const DriverRow &driver : node.drivers) {
             const bool isQuiet = driver.state == u"stopped" && driver.healthy;
-            if (isQuiet && node.id != status.master)
+            if (isQuiet && node.id != status.master && driver.detail.isEmpty())
                 continue;
             rows.push_back({driver.name, node.id, driver.type, driver.state,
-                driver.healthy ? u"healthy"_s : u"unhealthy"_s,
+                !driver.healthy                           ? u"unhealthy"_s
+                    : isQuiet && !driver.detail.isEmpty() ? u"-"_s
+                                                          : u"healthy"_s,
                 driver.detail.isEmpty() ? lagText(driver)
                                         : withOutput(driver.detail, driver.output)});
         }
@@ -186,7 +188,7 @@ QString quorumRemedy(const ClusterStatus &status)
     if (missing.isEmpty())
         return {};
     return u"restore or reconnect at least %1 of: %2; if they are gone for good, see 'A majority "
-           u"is lost' in docs/OPERATE.md"_s
+           u"is lost' in /usr/share/doc/clustd/OPERATE.md"_s
                .arg(std::min<qsizetype>(
                    status.quorum.needed - status.quorum.reachable, missing.size()))
                .arg(missing.join(u", "_s));

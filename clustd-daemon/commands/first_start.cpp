@@ -97,10 +97,10 @@ bool FirstStart::lookAtKeepalived(const config::Config &config, bool mayAsk)
     }
     if (m_startsClustd && (mayAsk || m_arguments.isSet(u"replace-keepalived"_s)))
         return true;
-    printNote(
-        u"keepalived moves %1 here, and would fight with clustd for it. Run 'systemctl "
-        u"disable --now keepalived' on its backups first, then add --replace-keepalived on "
-        u"the machine that has the address (docs/KEEPALIVED.md)"_s.arg(m_addressOfKeepalived));
+    printNote(u"keepalived moves %1 here, and would fight with clustd for it. Run 'systemctl "
+              u"disable --now keepalived' on its backups first, then add --replace-keepalived on "
+              u"the machine that has the address (/usr/share/doc/clustd/KEEPALIVED.md)"_s.arg(
+                  m_addressOfKeepalived));
     return false;
 }
 

@@ -26,7 +26,7 @@ using election::MachineRole;
 
 namespace {
 
-constexpr std::chrono::milliseconds kStepWithin = 20s;
+constexpr std::chrono::milliseconds kOthersAgreeWithin = 20s;
 constexpr std::chrono::milliseconds kStopWithin = 90s;
 
 bool isLast(const config::Config &config)
@@ -93,7 +93,7 @@ Result<void> takeLeave(const config::Config &config, ControlSession &session)
             const auto now = session.status();
             return now && !now->newSet && !now->set.voters.contains(id);
         };
-        if (!waitUntil(hasNoVote, kStepWithin))
+        if (!waitUntil(hasNoVote, kOthersAgreeWithin))
             return fail(late);
     }
     if (Result<void> said = announce(config, *key, session, std::nullopt); !said)
@@ -107,7 +107,7 @@ Result<void> takeLeave(const config::Config &config, ControlSession &session)
             // One whose port is closed hears it all the same.
             return !now || now->find(id) == nullptr;
         };
-        if (there && !waitUntil(hasLetGo, kStepWithin))
+        if (there && !waitUntil(hasLetGo, kOthersAgreeWithin))
             return fail(late);
     }
     return {};

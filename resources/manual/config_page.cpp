@@ -76,7 +76,7 @@ Page configPage(const QString &manual, const QString &example)
     page.heading(u"SEE ALSO"_s);
     page.paragraph(bold(u"clustd"_s) + "(1), " + bold(u"clustd-check"_s) + "(1), "
         + bold(u"clustd-driver"_s) + "(1), "
-        + plain(u"/usr/share/doc/clustd/CONFIGURATION.md.gz, /usr/share/doc/clustd/drivers"_s));
+        + plain(u"/usr/share/doc/clustd/CONFIGURATION.md, /usr/share/doc/clustd/drivers"_s));
     return page;
 }
 

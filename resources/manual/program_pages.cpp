@@ -74,7 +74,7 @@ Page overviewPage(const Program &clustd)
               u"machine, never restore it from a backup."_s));
     page.heading(u"SEE ALSO"_s);
     page.paragraph(reference(u"clustd.yml"_s, 5) + ", " + reference(u"clustd-monitor"_s, 1) + ", "
-        + plain(u"/usr/share/doc/clustd/OPERATE.md.gz"_s));
+        + plain(u"/usr/share/doc/clustd/OPERATE.md"_s));
     return page;
 }
 

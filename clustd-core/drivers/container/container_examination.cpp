@@ -134,7 +134,7 @@ private:
         m_isInSwarm = text.contains(u"] active"_s);
         if (text.contains(u"podman"_s, Qt::CaseInsensitive))
             fault(u"'docker' is Podman here"_s,
-                u"use 'type: systemd' with a Quadlet unit, see docs/drivers/container.md"_s);
+                u"use 'type: systemd' with a Quadlet unit, see /usr/share/doc/clustd/drivers/container.md"_s);
         else if (text.contains(u"name=rootless"_s))
             fault(u"Docker runs as an ordinary user here"_s,
                 u"clustd needs the system's (docker.service)"_s);
@@ -150,7 +150,7 @@ private:
         else if (!there.isDir() || !there.isReadable())
             fault(u"clustd cannot read the folder %1"_s.arg(m_own.folder),
                 u"copy it to this machine; if it is there, add container.conf to clustd's unit "
-                u"(docs/drivers/container.md)"_s)
+                u"(/usr/share/doc/clustd/drivers/container.md)"_s)
                 .isOfFile
                 = true;
         return m_found.isEmpty();

@@ -377,7 +377,7 @@ void ExecDriver::onServiceEnded(const ChildEnd &end)
     } else if (m_isStopping) {
         if (m_sweep)
             m_sweep->lookNow();
-    } else if (own().mayBeJob && end.isOk()
+    } else if (own().mayBeJob && end.isOk() && !isPaused()
         && m_processes.find(DriverProcesses::Reach::Descendants).isEmpty()) {
         Q_EMIT alarmed(kJobAlarm,
             u"its program has ended with 0, and is not run again here. For a job, use a timer: "

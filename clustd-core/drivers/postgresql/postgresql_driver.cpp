@@ -137,6 +137,10 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
     row.isLate = m_watch.isLate();
     row.isDelayed = m_watch.isDelayed() || (m_step == Step::Replica && m_server.sortsOtherwise());
     row.copy = m_repair.progress();
+    if (m_step == Step::Resting && row.isUp() && row.detail.isEmpty()) {
+        row.state = toText(Phase::Stopped);
+        row.detail = u"shut down until a master is elected"_s;
+    }
 }
 
 std::chrono::milliseconds PostgresqlDriver::probeInterval() const
@@ -173,7 +177,8 @@ bool PostgresqlDriver::isGettingOn()
 
 void PostgresqlDriver::setStep(Step step)
 {
-    m_step = step;
+    if ((std::exchange(m_step, step) == Step::Resting) != (step == Step::Resting))
+        Q_EMIT rowChanged();
     m_shutdown.end();
     m_inStep.forget();
 }

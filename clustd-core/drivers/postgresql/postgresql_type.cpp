@@ -206,10 +206,13 @@ public:
             return {
                 say(Health::Fault, missing.section(u"; "_s, 0, 0), missing.section(u"; "_s, 1))};
         if (const QString unit = ServerPlaces::unitFor(own.dataFolder);
-            !unit.isEmpty() && ServerPlaces().isStartedAtBoot(unit))
-            return {say(Health::Fault,
+            !unit.isEmpty() && ServerPlaces().isStartedAtBoot(unit)) {
+            Finding enabled = say(Health::Fault,
                 unit + u" is enabled: systemd starts the server at boot, whoever is master"_s,
-                u"run 'systemctl disable %1' on every machine"_s.arg(unit))};
+                u"run 'systemctl disable %1' on every machine"_s.arg(unit));
+            enabled.enabledUnit = unit;
+            return {enabled};
+        }
         for (const QString &path : placesOf(own)) {
             if (!QFileInfo::exists(path)
                 || ::access(QFile::encodeName(path).constData(), W_OK) == 0)
@@ -220,7 +223,7 @@ public:
                 && !path.startsWith(u"/etc/postgresql/"_s))
                 return {say(Health::Fault, what, permissionFor(path))};
             return {say(Health::Fault, what,
-                u"under systemd, add postgresql.conf to the unit (docs/SYSTEMD.md)"_s)};
+                u"under systemd, add postgresql.conf to the unit (/usr/share/doc/clustd/SYSTEMD.md)"_s)};
         }
         QList<Finding> found{say(Health::Ok, u"PostgreSQL is installed in "_s + own.programs)};
         const QStringList backups = backupFolders(archiveCommandOf(own),
