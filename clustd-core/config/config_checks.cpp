@@ -105,7 +105,7 @@ private:
         return m_lines.contains(full) ? full : path;
     }
 
-    /// D1 to D3 of docs/ELECTION.md: the machines' votes see to it that the newest data win.
+    /// D1 to D3 of docs/RULES.md: the machines' votes see to it that the newest data win.
     void data()
     {
         const std::vector<Machine> &others = m_config.cluster.machines;

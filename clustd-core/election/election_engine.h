@@ -19,7 +19,7 @@
 
 namespace clustd::election {
 
-/// The rules of docs/ELECTION.md for one machine: V1-V7, M1-M6, C1-C4, S1-S6, T2.
+/// The rules of docs/RULES.md for one machine: V1-V7, M1-M6, C1-C4, S1-S6, T2.
 ///
 /// Everything that has a state of its own is a small class (Promise, Lease, VoteTally, Recovery,
 /// ...); this one says when they are asked. Its parts by file: election_engine.cpp time and events,

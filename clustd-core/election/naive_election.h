@@ -30,7 +30,7 @@ struct OtherMachine
     std::optional<Pace> pace = {};
 };
 
-/// Naive mode (N1-N5 of docs/ELECTION.md): the rule of the original for exactly two machines. No
+/// Naive mode (N1-N5 of docs/RULES.md): the rule of the original for exactly two machines. No
 /// quorum, no lease; both are active while the way between them is cut, and every status says that
 /// this may happen.
 class NaiveElection final : public Election

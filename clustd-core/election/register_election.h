@@ -27,7 +27,7 @@ struct RegisterMandate
     bool isReassertDue = false; ///< The register is reached again: announce the service anew
 };
 
-/// One machine of a fleet in which a register decides who is master (E1-E10 of docs/ELECTION.md):
+/// One machine of a fleet in which a register decides who is master (E1-E10 of docs/RULES.md):
 /// etcd, or whatever else keeps one value with compare-and-swap. It knows no servers: what it asks
 /// leaves as Effects::call, what it says of this machine as Effects::publish, and what others say
 /// of themselves comes as Received with a NodeStatus.

@@ -20,7 +20,7 @@ struct TimingOverrides
     std::optional<Duration> heartbeat, lease, fence, promise, stagger, campaign, rtt, write;
 };
 
-/// All spans of the election, in one place. ELECTION.md explains each; letters are those of the
+/// All spans of the election, in one place. RULES.md explains each; letters are those of the
 /// rules.
 struct Timing
 {

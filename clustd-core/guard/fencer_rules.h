@@ -39,7 +39,7 @@ enum class FencerAction {
     End ///< The guard is gone and has left nothing that runs
 };
 
-/// When the fencer acts in the guard's place (G6 of docs/ELECTION.md). Pure.
+/// When the fencer acts in the guard's place (G6 of docs/RULES.md). Pure.
 ///
 /// The guard acts at deadline - D/2. The fencer is the second net: it acts at deadline - D/4, and
 /// only if the guard has not been at work for D/4 (it looks every D/8), or is dead. A guard that

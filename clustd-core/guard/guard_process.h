@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-/// The guard as a process (docs/ELECTION.md, The guard).
+/// The guard as a process (docs/RULES.md, The guard).
 namespace clustd::guard {
 
 /// What the guard is called among the processes (comm).

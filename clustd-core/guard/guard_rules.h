@@ -8,7 +8,7 @@
 #include <variant>
 
 /// The guard: the small parent process that enforces the lease when the runner, its child, dies or
-/// hangs. Std and POSIX only. This file holds its decisions (G1-G5 of docs/ELECTION.md) as a pure
+/// hangs. Std and POSIX only. This file holds its decisions (G1-G5 of docs/RULES.md) as a pure
 /// class, so that the simulator runs them too.
 namespace clustd::guard {
 

@@ -57,7 +57,7 @@ private:
     bool m_isRestarting = false;
 };
 
-/// What happens to a service that fails: rules R1 to R5 of docs/ELECTION.md. Told of failures and
+/// What happens to a service that fails: rules R1 to R5 of docs/RULES.md. Told of failures and
 /// of time, it says what is to be done. Pure; thread: whichever.
 class ServiceWatch
 {

@@ -25,7 +25,7 @@ public:
     static constexpr Duration kInterval = std::chrono::seconds(5);
 
     /// @param patience after which a write under way means that the disk hangs
-    /// @param writeMost that elections reckon with for a write (W of docs/ELECTION.md)
+    /// @param writeMost that elections reckon with for a write (W of docs/RULES.md)
     DiskWatch(Duration patience, Duration writeMost)
         : m_patience(patience)
         , m_writeMost(writeMost)

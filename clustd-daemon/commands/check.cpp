@@ -23,7 +23,7 @@ using config::toText;
 struct NamedSpan
 {
     QString key;
-    QString letter; ///< As in docs/ELECTION.md
+    QString letter; ///< As in docs/RULES.md
     Duration span;
 };
 

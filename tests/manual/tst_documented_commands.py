@@ -43,10 +43,14 @@ ELSEWHERE = {
     "clustd switchover --to ID --accept-loss": "tst_postgresql",
     "clustd switchover --to cm-2 --accept-loss": "tst_postgresql",
     "clustd switchover --to cm-1 --accept-loss": "tst_postgresql_debian",
+    "clustd init --vip 10.0.0.100/24 --postgresql 15/main": "tst_systemd_postgresql",
+    "clustd init --service worker --service backup.timer": "tst_systemd_growing",
+    "clustd invite cm-2": "tst_daemon_join",
     "clustd apply": "tst_daemon_growing",
     "clustd invite --new": "tst_daemon_growing",
     "clustd leave": "tst_systemd_growing",
     "clustd leave --all": "tst_daemon_growing",
+    "clustd pause --for 2h": "tst_postgresql_debian",
     "clustd pause --for 1h": "tst_postgresql_debian",
     "clustd rebuild cm-3": "tst_postgresql_debian",
     "clustd stop": "tst_postgresql_debian",
@@ -230,6 +234,11 @@ def what_to_do_when(first):
     settles()
     does(first, "clustd switchover")
     settles()
+    does(first, "clustd drill", says=" ms")
+    settles()
+    does(first, "clustd events --event two-masters")
+    does(first, "ip address show dev eth0", says="10.0.0.1/24")
+    does(first, "ip neigh", says="10.0.0.2")
     does(first, "clustd upgrade", says="now runs version")
     settles()
     does(first, "clustd pause")
@@ -245,6 +254,7 @@ def what_to_do_when(first):
     does(first, "clustd whatif cm-1", says="cm-")
     does(first, "clustd status --json", says='"can_lose":1')
     does(first, "clustd status --exit-code")
+    does(first, "clustd status --nagios", says="OK")
     does(first, "clustd doctor", says="ok")
     does(first, "clustd report", says=r"\.tar\.gz")
     secret = re.search(r"secret: '(.+)'", run(first, f"cat {FILE}").stdout)[1]
@@ -387,7 +397,8 @@ def without_systemd(first):
 def a_machine_is_gone(first):
     """And another one has lost its state: only people know that nobody else can be master."""
     check("clustd does not stop", run(hosts[2], "systemctl disable --now clustd").returncode == 0)
-    does(first, "clustd invite", says="On 10.0.0.3:")
+    for command in ("clustd invite", "clustd invite cm-3"):
+        does(first, command, says="On 10.0.0.3:")
     check("clustd does not stop", run(first, "systemctl stop clustd && rm /var/lib/clustd/vote && systemctl start clustd").returncode == 0)
     until("it waits", lambda: "recovering" in run(first, "clustd status").stdout)
     does(first, "clustd adopt", answers="yes")

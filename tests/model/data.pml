@@ -1,4 +1,4 @@
-/* Who may lead with which data: D1-D3, D5, D8 and D9 of docs/ELECTION.md for three machines that all have a copy.
+/* Who may lead with which data: D1-D3, D5, D8 and D9 of docs/RULES.md for three machines that all have a copy.
 
    The election itself is one step here, since election.pml shows that there is one master at a time: whoever was master has
    ended when the next one is chosen (D2). A log is the token of each write in it. By the rule of Raft's logs (Ongaro 2014,

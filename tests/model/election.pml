@@ -1,5 +1,5 @@
 /*
- * The rules of docs/ELECTION.md for three machines, for spin. tests/model/run explores it to the end.
+ * The rules of docs/RULES.md for three machines, for spin. tests/model/run explores it to the end.
  *
  * Question: does any order of events, within the bounds, break one of these claims?
  *   1  no two machines are active at one instant

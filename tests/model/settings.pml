@@ -1,4 +1,4 @@
-/* Files that differ: T3, T4 and V4 c of docs/ELECTION.md for three machines.
+/* Files that differ: T3, T4 and V4 c of docs/RULES.md for three machines.
 
    election.pml shows that terms and votes make leases exclusive where all files are alike. Here only the leases are left: a
    majority's promises, or a register's patience, against machines that are restarted with any times and either way of electing.

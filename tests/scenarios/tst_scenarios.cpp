@@ -1,4 +1,4 @@
-// Does each story of docs/ELECTION.md ('What happens when ...') end as it says there?
+// Does each story of docs/RULES.md ('What happens when ...') end as it says there?
 
 #include "election/mutation.h"
 #include "sim/sim_cluster.h"

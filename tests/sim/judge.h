@@ -11,7 +11,7 @@
 
 namespace clustd::sim {
 
-/// A promise of docs/ELECTION.md seen broken.
+/// A promise of docs/RULES.md seen broken.
 struct Violation
 {
     int promise = 0; ///< 1 safety, 2 one token per activation, 3 liveness, 4 stability, 5 served

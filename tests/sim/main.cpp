@@ -142,7 +142,7 @@ int main(int argc, char **argv)
     QCommandLineParser parser;
     parser.setApplicationDescription(
         u"Runs the real election and the guard's rules in virtual time and checks the promises of "
-        "docs/ELECTION.md.\nA seed names one run: its family (chaos, sets, single, flapping, "
+        "docs/RULES.md.\nA seed names one run: its family (chaos, sets, single, flapping, "
         "failing, register, data), its "
         "machines and all that happens to them."_s);
     parser.addHelpOption();

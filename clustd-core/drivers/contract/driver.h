@@ -58,7 +58,7 @@ public:
     [[nodiscard]] const ProcessScope &scope() const { return m_scope; }
     [[nodiscard]] QString typeName() const;
 
-    /// C4 of docs/ELECTION.md: somebody works here by hand. What a driver finds changed it does not
+    /// C4 of docs/RULES.md: somebody works here by hand. What a driver finds changed it does not
     /// put right by itself until this is over; then reassert() follows.
     void setPaused(bool isPaused) { m_isPaused = isPaused; }
     [[nodiscard]] bool isPaused() const { return m_isPaused; }

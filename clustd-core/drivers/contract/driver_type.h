@@ -116,7 +116,7 @@ public:
 
     /// Adds what the guard must do, without the daemon and without a network, so that nothing of
     /// this driver stays active. It depends on the file alone: the plan is with the guard before
-    /// anything starts (G1 of docs/ELECTION.md). False if it does not fit.
+    /// anything starts (G1 of docs/RULES.md). False if it does not fit.
     [[nodiscard]] virtual bool addFence(guard::FencePlan &plan, const DriverConfig &driver,
         const ProcessScope &scope, const Activation &activation) const = 0;
 };

@@ -11,7 +11,7 @@
 #include <tuple>
 
 /// What drivers of services that replicate their data are told, and tell. See D1 to D8 in
-/// docs/ELECTION.md.
+/// docs/RULES.md.
 namespace clustd::drivers {
 
 /// Who replicates from whom.

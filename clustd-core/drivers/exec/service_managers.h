@@ -18,7 +18,7 @@ struct AskedManager
 ///
 /// Such a command leaves processes to the manager that are none of clustd's: when the lease runs
 /// out, the guard can only repeat the request, and a service that takes longer than that to end
-/// meets a second one (guarantee 1 rests on A3 of docs/ELECTION.md).
+/// meets a second one (guarantee 1 rests on A3 of docs/RULES.md).
 [[nodiscard]] AskedManager managerThatIsOnlyAsked(const Command &stop);
 
 /// Docker, Podman or another engine, where @p run is only its client: the containers are the

@@ -12,7 +12,7 @@ namespace clustd::drivers {
 ///
 /// A copy confirms writes as soon as it has received them, and replays them later: hours later,
 /// where a query, a delay or a person holds that up. So the history that it finds in its own tables
-/// may be old (D2 of docs/ELECTION.md). This one is the master's, and is stored before its writes
+/// may be old (D2 of docs/RULES.md). This one is the master's, and is stored before its writes
 /// are received.
 ///
 /// Thread: the chain's. Errors: as DriverNote.

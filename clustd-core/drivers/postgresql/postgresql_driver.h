@@ -42,7 +42,7 @@ namespace clustd::drivers {
 ///
 /// A replica compares its history (WriteHistory) with that of the master before it follows it.
 /// Where they have parted, CopyRepair mends it. Meanwhile the copy is not whole, and counts for the
-/// election as it was before (D5 of docs/ELECTION.md).
+/// election as it was before (D5 of docs/RULES.md).
 ///
 /// Its parts by file: postgresql_driver.cpp the actions, postgresql_start.cpp what a server is
 /// started as, postgresql_primary.cpp promotion, postgresql_replica.cpp whom it follows,
