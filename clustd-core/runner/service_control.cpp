@@ -75,6 +75,9 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
     m_config.drivers = driversHere(config.drivers, m_isWitness);
     using drivers::MachineDrivers;
     m_thread.setObjectName(u"drivers"_s);
+    // Without a driver it does not know its machine, which those of a reload are told.
+    if (m_config.drivers.empty())
+        m_chain->reconfigure({}, m_scope);
     m_chain->moveToThread(&m_thread);
     connect(&m_thread, &QThread::finished, m_chain, &QObject::deleteLater);
     // Direct: the thread object lives where the destructor waits for it, so a queued call would
