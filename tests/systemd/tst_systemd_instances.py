@@ -76,8 +76,8 @@ def set_up(first):
 
 def each_is_on_its_machine(_):
     for index, name in enumerate(NAMES):
-        await_master(name, index)
         reconfigure(name, "failback: 5m", "failback: 100ms")
+        await_master(name, index)
         addresses = hosts[index].enter("ip", "-o", "addr", "show", "dev", "eth0").stdout
         check(f"{name} has no address there: {addresses}", f" {NET}.{100 + index}/" in addresses)
         ports = {node["uri"].rsplit(":", 1)[1] for node in status(name)["nodes"]}
