@@ -34,7 +34,7 @@ def refused(box, line, code, says):
     check(f"{line}: ended with {answer.returncode}, not {code}: {answer.stdout}{answer.stderr}",
         answer.returncode == code)
     check(f"{line}: does not say '{says}': {answer.stderr}", says in answer.stderr)
-    check(f"{line}: wrote {FILE}", run(box, f"ls /etc/clustd/* /etc/clustd/.*.new").stdout == "")
+    check(f"{line}: wrote {FILE}", run(box, "ls /etc/clustd/* /etc/clustd/.*.new").stdout == "")
 
 
 def prepare(box):

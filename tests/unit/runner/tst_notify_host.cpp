@@ -42,7 +42,8 @@ class TestNotifyHost : public QObject
                 ? QString::fromUtf8(file.readAll()).split(u'\n', Qt::SkipEmptyParts)
                 : QStringList();
         }
-        void send(const QString &subject, const QString &master = {}, const QString &text = {}) const
+        void send(
+            const QString &subject, const QString &master = {}, const QString &text = {}) const
         {
             notify::Notification one;
             one.subject = subject;
