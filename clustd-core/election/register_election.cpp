@@ -48,6 +48,7 @@ RegisterElection::RegisterElection(Options options, Instant start)
         m_votedFor = options.stored->votedFor;
         m_set = options.stored->set;
         m_commitment = options.stored->commitment;
+        m_promisedUntil = start + m_commitment.promise;
     }
     if (options.resumed)
         goOn(*options.resumed);
@@ -98,7 +99,10 @@ void RegisterElection::on(const Received &event)
     m_peers.noteWorked(std::min(status->service.workedIn, status->term));
     if (status->term.value() <= std::max(m_term, m_highestSaid).value() + kTermJumpMax)
         m_highestSaid = std::max(m_highestSaid, status->term);
-    if (m_transition && !m_transition->isOver()) {
+    std::erase(m_stillBound, event.from.machine);
+    if (status->state == "starting") {
+        m_stillBound.push_back(event.from.machine);
+    } else if (m_transition && !m_transition->isOver()) {
         m_transition->noteHere(event.from.machine);
         considerTransition({});
     }
@@ -164,8 +168,10 @@ void RegisterElection::considerTransition(const std::string &store)
         m_elector = "etcd " + store + ' ' + m_registerKey;
     if (!m_transition) {
         m_transition.emplace(m_gate.durable(), m_elector, m_self.machine);
-        for (const NodeId &id : presentMachines())
-            m_transition->noteHere(id);
+        for (const NodeId &id : presentMachines()) {
+            if (std::find(m_stillBound.begin(), m_stillBound.end(), id) == m_stillBound.end())
+                m_transition->noteHere(id);
+        }
     }
     if (!m_transition->isOver()) {
         m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
@@ -316,9 +322,10 @@ void RegisterElection::publish()
     status.priority = m_machine.priority;
     status.service = m_machine.service;
     status.service.workedIn = m_peers.workedIn();
-    status.state = m_mandate    ? stateText(m_mandate->phase)
-        : m_machine.maintenance ? "maintenance"
-                                : "follower";
+    status.state = m_mandate      ? stateText(m_mandate->phase)
+        : m_now < m_promisedUntil ? "starting"
+        : m_machine.maintenance   ? "maintenance"
+                                  : "follower";
     if (m_mandate)
         status.master = m_self.machine;
     status.paused = m_isPaused;

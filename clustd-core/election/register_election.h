@@ -172,6 +172,9 @@ private:
     DurableGate m_gate;
     std::optional<Transition> m_transition; ///< T4; nothing: no register has answered yet
     Instant m_movedUntil = Instant::min(); ///< T4: somebody may be master by the former way
+    /// T4: its promise as a voter may hold until then, and be longer than any that the others know.
+    Instant m_promisedUntil = Instant::min();
+    std::vector<NodeId> m_stillBound; ///< Those that say the same of themselves
     HeartbeatPace m_heardPace;
     Duration m_seenPromise{}; ///< T3: where the record names none
     AlarmBoard m_alarms;

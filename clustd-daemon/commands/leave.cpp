@@ -29,9 +29,11 @@ namespace {
 constexpr std::chrono::milliseconds kOthersAgreeWithin = 20s;
 constexpr std::chrono::milliseconds kStopWithin = 90s;
 
+/// Not by its file alone, which may be from a time when there were no others.
 bool isLast(const config::Config &config)
 {
-    return config.cluster.machines.empty() && config.cluster.election != config::ElectionMode::Etcd;
+    return config.cluster.machines.empty() && config.cluster.election != config::ElectionMode::Etcd
+        && isOnlyVoter(config);
 }
 
 /// Has all files say @p role of this machine; nothing: that it is gone.
@@ -63,6 +65,9 @@ Result<void> takeLeave(const config::Config &config, ControlSession &session)
     if (config.cluster.election == config::ElectionMode::Etcd)
         return {};
     const std::vector<config::Machine> &others = config.cluster.machines;
+    if (others.empty())
+        return fail(ErrorCode::Refused, {}, u"this machine is not known to be the only one"_s,
+            u"see 'clustd status'"_s);
     if (std::all_of(others.begin(), others.end(),
             [](const config::Machine &one) { return one.role == MachineRole::Witness; }))
         return fail(
@@ -190,8 +195,9 @@ ExitCode executeLeave(const Arguments &arguments)
     }
     if (const Result<void> left = leave(*config, arguments); !left)
         return report(left.error(), arguments);
+    const bool wasLast = isLast(*config);
     bool isWell = true;
-    if (isLast(*config))
+    if (wasLast)
         isWell = giveServicesBack(*config);
     else
         keepServicesStopped(*config);
@@ -204,7 +210,7 @@ ExitCode executeLeave(const Arguments &arguments)
     if (!gone)
         return report(gone.error(), arguments);
     if (arguments.isJson())
-        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, isWell}, {u"last"_s, isLast(*config)},
+        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, isWell}, {u"last"_s, wasLast},
             {u"file"_s, kept}});
     else
         printOut(

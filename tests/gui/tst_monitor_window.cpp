@@ -305,6 +305,7 @@ void TestMonitorWindow::actsOnlyWithAnAdminsToken()
     QCOMPARE(daemons.activeMaster(master), daemons.id(master));
     QCOMPARE(daemons.command(first, {u"maintenance"_s, u"off"_s}).code, 0);
 
+    QTRY_VERIFY_WITH_TIMEOUT(!cluster->status()->find(daemons.id(first))->maintenance, kPatienceMs);
     const QString to = daemons.id((master + 1) % 3);
     cluster->select(to);
     ActionDialog *dialog = window.act(ActionDialog::Action::Switchover);

@@ -53,6 +53,7 @@ ELSEWHERE = {
     "clustd pause --for 2h": "tst_postgresql_debian",
     "clustd pause --for 1h": "tst_postgresql_debian",
     "clustd rebuild cm-3": "tst_postgresql_debian",
+    "clustd rebuild": "tst_postgresql_later",
     "clustd stop": "tst_postgresql_debian",
 }
 # Run by hand, and why.

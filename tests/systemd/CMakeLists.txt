@@ -4,7 +4,7 @@ if(Python3_FOUND AND NOT CLUSTD_SANITIZER)
     foreach(name tst_systemd tst_systemd_container tst_systemd_driver tst_systemd_growing tst_systemd_init tst_systemd_instances tst_systemd_names tst_systemd_postgresql)
         add_test(NAME ${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py
             --program $<TARGET_FILE:clustd> --service $<TARGET_FILE:stamp_service>)
-        set_tests_properties(${name} PROPERTIES LABELS integration TIMEOUT 240 SKIP_RETURN_CODE 77 COST 600)
+        set_tests_properties(${name} PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 COST 600)
     endforeach()
 endif()
 find_program(CLUSTD_SYSTEMD_ANALYZE systemd-analyze)

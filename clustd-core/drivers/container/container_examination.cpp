@@ -25,7 +25,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kAnswerWithin = 5s;
+constexpr Duration kDockerAnswersWithin = 5s;
 constexpr Duration kProjectWithin = 20s;
 
 /// Waits until @p ask has called what it is given, from the event loop.
@@ -41,7 +41,7 @@ template <typename Answer, typename Ask> Answer awaited(const Ask &ask)
     return answer;
 }
 
-Result<QStringList> answerOf(const ChildSpec &command, Duration within = kAnswerWithin)
+Result<QStringList> answerOf(const ChildSpec &command, Duration within = kDockerAnswersWithin)
 {
     ToolRun tool;
     return awaited<Result<QStringList>>(
@@ -301,8 +301,9 @@ private:
     {
         const Containers containers = toBeStarted();
         const auto describe = [&] {
-            return awaited<Result<QList<ContainerNeeds>>>(
-                [&](const auto &then) { m_docker.describe(containers, kAnswerWithin, then); });
+            return awaited<Result<QList<ContainerNeeds>>>([&](const auto &then) {
+                m_docker.describe(containers, kDockerAnswersWithin, then);
+            });
         };
         Result<QList<ContainerNeeds>> all = describe();
         const bool isAnyLost = all

@@ -57,7 +57,8 @@ private Q_SLOTS:
         status.quorum.reachable = 1;
         status.master.reset();
         row("nobody", {.occasion = Occasion::NoMaster, .standing = 15s}, status,
-            "web: no master since 2026-01-01 12:04:45Z: cm-1 reaches 1 of 3 voters; restore or "
+            "web: no master since 2026-01-01 12:04:45Z, unless the others have one: cm-1 reaches 1 "
+            "of 3 voters; restore or "
             "reconnect at least 1 of: cm-2, cm-3");
         const control::AlarmRow disk{u"slow-disk"_s, u"cm-3"_s, u"slow; use a faster one"_s, {}};
         row("an alarm", {.occasion = Occasion::Alarm, .alarms = {disk}, .standing = 60s}, status,
