@@ -1,6 +1,7 @@
 #include "commands/join_request.h"
 
 #include "commands/new_config_file.h"
+#include "config/host.h"
 #include "output.h"
 #include "util/trusted_file.h"
 
