@@ -1,5 +1,7 @@
 #include "etcd/values.h"
 
+#include "election/timing.h"
+
 #include <QJsonDocument>
 #include <QJsonObject>
 
