@@ -122,7 +122,10 @@ def set_up(first):
         good(box, IMAGE)
         box.write("exchange/compose.yml", PROJECT)
         good(box, "cp /exchange/compose.yml /srv/web/docker-compose.yml; cd /srv/web && docker-compose up --no-start")
+    process = "docker inspect -f '{{.State.Pid}}' web_app_1"
+    before = good(first, f"cd /srv/web && docker-compose up -d >&2 && {process}")
     made = good(first, f"clustd init --vip {NET}.100/24 --compose /srv/web")
+    check("what ran was restarted", good(first, process) == before)
     for box, line in zip(hosts[1:], [line.strip() for line in made.splitlines() if "clustd join" in line], strict=True):
         good(box, line)
     await_master()
