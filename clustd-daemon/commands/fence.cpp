@@ -6,6 +6,7 @@
 #include "plan_directory.h"
 
 #include <QFile>
+#include <QFileInfo>
 
 namespace clustd::daemon {
 namespace {
