@@ -9,6 +9,7 @@
 #include <QPainter>
 #include <QPixmapCache>
 #include <QSvgRenderer>
+#include <QTextDocument>
 #include <QWidget>
 
 #include <algorithm>
