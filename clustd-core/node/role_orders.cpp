@@ -54,6 +54,8 @@ void RoleOrders::handOver(
     if (to && request.to != self && m_parts.peers.find(*to) == nullptr)
         return refuse(
             reply, u"not-found"_s, u"there is no machine '%1' in this cluster"_s.arg(request.to));
+    if (refuseIfOutOfReach(to, reply))
+        return;
     election::HandOverAsked asked{0, HandOverReason::Switchover, to};
     asked.isTrial = request.dryRun;
     if (request.dryRun) {
@@ -82,6 +84,29 @@ void RoleOrders::handOver(
         if (request.waitMs <= 0)
             m_switchover.finishUnseen();
     });
+}
+
+/// The election goes on counting a machine for a moment after its connection has ended. People know
+/// better by then, from `status`, and their order must not stop a service that nobody can take.
+bool RoleOrders::refuseIfOutOfReach(
+    const std::optional<NodeId> &to, const serving::Reply &reply) const
+{
+    const auto isThere = [this](const NodeId &machine) {
+        return machine == m_parts.self.nodeId() || m_parts.peers.isUp(machine);
+    };
+    const election::View view = m_parts.election.view();
+    const auto there = std::count_if(view.heardVoters.begin(), view.heardVoters.end(), isThere);
+    if (to && !isThere(*to)) {
+        refuse(reply, u"refused"_s, u"%1 is not reachable"_s.arg(text(*to)));
+        return true;
+    }
+    if (view.set && std::cmp_less(there, view.set->majority())) {
+        refuse(reply, u"no-quorum"_s,
+            u"this machine reaches %1 of %2 voters, too few to elect another master"_s.arg(there)
+                .arg(view.set->size()));
+        return true;
+    }
+    return false;
 }
 
 /// D6: nobody can be elected, since the newest data are gone.
@@ -146,6 +171,8 @@ void RoleOrders::maintenance(
     const bool isOnItsWay = situation.phase == Phase::Stopping || situation.phase == Phase::Fencing;
     if (!request.on || situation.role != election::Role::Master || isOnItsWay)
         return setMaintenance(request, reply);
+    if (refuseIfOutOfReach(std::nullopt, reply))
+        return;
     // The role goes first: a master that may not be master would be a contradiction for everyone
     // who looks.
     m_parts.policy.askHandOver({0, HandOverReason::Maintenance, {}},

@@ -41,6 +41,8 @@ public:
 
 private:
     void handOver(const serving::SwitchoverRequest &request, serving::Reply reply, Term token);
+    [[nodiscard]] bool refuseIfOutOfReach(
+        const std::optional<NodeId> &to, const serving::Reply &reply) const;
     void standWithLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
     void setMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
     void watchOthers();

@@ -365,6 +365,20 @@ private Q_SLOTS:
         QVERIFY2(line.contains(said), qPrintable(line));
     }
 
+    /// The election still counts it for some heartbeats.
+    void nothingIsStoppedForAMachineWhoseConnectionHasJustEnded()
+    {
+        DaemonCluster cluster({});
+        QCOMPARE(cluster.startOnFirst(), QString());
+        const QJsonValue token = cluster.status(0)[u"token"_s];
+        cluster.cutPower(1);
+        QVERIFY(isSeen([&] { return cluster.status(0)[u"nodes"_s][1][u"link"_s] != u"up"_s; }));
+        const CommandResult refused = cluster.command(0, {u"switchover"_s, u"--to"_s, u"cm-2"_s});
+        QVERIFY2(refused.err.contains("cm-2 is not reachable"), refused.out + refused.err);
+        QCOMPARE(cluster.activeMaster(0), u"cm-1"_s);
+        QCOMPARE(cluster.status(0)[u"token"_s], token);
+    }
+
     void withoutAMajorityStatusSaysWhatToDo()
     {
         DaemonCluster cluster({});
