@@ -142,7 +142,10 @@ bool activate(GuardClient &client, const std::string &story, Duration lease)
     }
     if (story == "slow plan")
         isFilled = isFilled
-            && shell("slow", "echo begins >> $JOURNAL; sleep 2; echo ends >> $JOURNAL", 60s, true);
+            && shell("slow",
+                "echo begins with $CLUSTD_DEADLINE_MS ms >> $JOURNAL; sleep 2; echo ends >> "
+                "$JOURNAL",
+                60s, true);
     if (story == "overrun" || story == "stubborn")
         isFilled = isFilled
             && shell("overrun", "echo fails >> $JOURNAL; test -e $DIR/permit", 60s, true);

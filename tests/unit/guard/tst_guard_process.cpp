@@ -139,7 +139,9 @@ private Q_SLOTS:
                                      .contains("critical: lease of term 7 has ended"),
             kWait);
         QVERIFY(journal().filter(u"next incarnation"_s).isEmpty());
-        QCOMPARE(reset.readAll(), "b"); // what would have reset the machine, once
+        // What would have reset the machine: once, and once by the fencer if the guard was held up.
+        const QByteArray written = reset.readAll();
+        QVERIFY2(written == "b" || written == "bb", written);
         QFile permit(m_directory->filePath(u"permit"_s));
         QVERIFY(permit.open(QIODevice::WriteOnly));
         QCOMPARE(exitCode(), 0);
@@ -275,10 +277,13 @@ private Q_SLOTS:
             QTest::qWait(30);
         }
         QCOMPARE(exitCode(), 0);
-        // It may change hands, but then it is left there until it is done.
-        const qsizetype begun = journal().filter(u"begins"_s).size();
-        QVERIFY2(begun <= 2, qPrintable(journal().join(u'\n')));
-        QCOMPARE(journal().filter(u"ends"_s).size(), 1);
+        // It may change hands, but then it is left there until it is done. Attempts within the last
+        // moments of the lease end by their own time limit.
+        const qsizetype begun = journal().filter(u"begins with 60000 ms"_s).size();
+        // It is done twice where a command of the guard was still about.
+        const qsizetype ended = journal().filter(u"ends"_s).size();
+        QVERIFY2(ended >= 1 && ended <= 2 && begun >= ended && begun <= ended + 1,
+            qPrintable(journal().join(u'\n')));
     }
 
     /// journald has a time of its own.
