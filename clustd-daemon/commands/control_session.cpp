@@ -227,7 +227,9 @@ std::optional<ControlSession::View> ControlSession::viewFromElsewhere(
             loop.quit();
         });
     QObject::connect(&scout, &control::MajorityFinder::exhausted, &loop, &QEventLoop::quit);
-    QTimer::singleShot(kElsewhere, &loop, &QEventLoop::quit);
+    // Where there is an answer already, dead machines must not keep it from who waits for it.
+    QTimer::singleShot(
+        own ? kElsewhere / 4 : kElsewhere, Qt::PreciseTimer, &loop, &QEventLoop::quit);
     scout.look(std::move(others));
     loop.exec();
     return view;
