@@ -61,8 +61,12 @@ void StoryBuilder::add(const TimelineEvent &event)
     const std::optional<Gap> gap = m_state.gaps.take(event);
     if (story != kNone)
         learn(m_stories[story], event, gap);
-    if (event.kind == EventKind::Active)
+    if (event.kind == EventKind::Active) {
         m_state.term = event.term;
+        m_state.restartedMaster.clear();
+    } else if (event.kind == EventKind::Started && event.node == m_state.gaps.serving()) {
+        m_state.restartedMaster = event.node;
+    }
     if (event.kind == EventKind::LinkUp || event.kind == EventKind::Started) {
         // Whichever story tells of it: no later return counts from an absence before.
         for (const QString &machine : {event.node, event.word("peer"_L1)}) {

@@ -42,6 +42,7 @@ private:
         std::uint64_t term = 0; ///< Of the newest change of role that is complete
         QHash<QString, std::int64_t> downSince; ///< Machines that a closed story left unreachable
         QHash<QString, std::int64_t> backAt; ///< When each machine last started or was connected
+        QString restartedMaster; ///< The last one that served, if its daemon has started since
         std::vector<std::uint32_t> open; ///< Stories that may go on, the oldest first
     };
     /// To go back to.

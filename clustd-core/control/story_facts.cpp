@@ -136,7 +136,8 @@ void StoryBuilder::learnCause(Story &story, const TimelineEvent &event)
         take(Cause::Stopped, {}, event.word("reason"_L1));
     } else if (event.kind == K::MasterDied) {
         take(Cause::DaemonDied);
-    } else if ((event.kind == K::Fencing || event.kind == K::QuorumLost) && isOwn) {
+    } else if ((event.kind == K::Fencing || event.kind == K::QuorumLost) && isOwn
+        && event.node != m_state.restartedMaster) { // It hears nobody yet, but is master no more.
         take(Cause::CutOff);
     } else if (event.kind == K::Started && isOwn && story.wentDown
         && hasBooted(event, story.beginMs)) {

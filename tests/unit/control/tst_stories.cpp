@@ -137,6 +137,20 @@ private Q_SLOTS:
             (QStringList{u"cm-1 master-elected"_s, u"cm-3 fencing"_s}));
     }
 
+    void aKilledMasterThatComesBackAloneWasNotCutOff()
+    {
+        Timeline timeline;
+        timeline.at(0, "cm-1", 1, EventKind::Active);
+        timeline.at(60'000, "cm-2", 1, EventKind::LinkDown, {{u"peer"_s, u"cm-1"_s}});
+        timeline.at(60'400, "cm-1", 1, EventKind::Started);
+        timeline.at(61'000, "cm-1", 1, EventKind::QuorumLost);
+        timeline.at(61'200, "cm-2", 1, EventKind::MasterLost, {{u"node"_s, u"cm-1"_s}});
+        timeline.at(61'300, "cm-2", 2, EventKind::Active);
+        const QString story = timeline.told().last();
+        QVERIFY2(story.startsWith(u"Failover cm-1 → cm-2"), qPrintable(story));
+        QVERIFY2(!story.contains(u"cut off"), qPrintable(story));
+    }
+
     void journalsBecomeStories_data()
     {
         QTest::addColumn<QString>("name");
