@@ -4,6 +4,7 @@
 
 #include <QCommandLineParser>
 #include <QDateTime>
+#include <QFileInfo>
 
 #include <array>
 
@@ -58,6 +59,8 @@ Result<Options> parseOptions(const QStringList &arguments)
     QCommandLineParser parser;
     parser.setApplicationDescription(description());
     parser.addOptions(optionTable());
+    parser.addPositionalArgument(
+        u"what"_s, u"An address for --connect, or a file for --open."_s, u"[URI|FILE...]"_s);
 
     const auto wrong = [](const QString &what) {
         return fail(ErrorCode::Usage, {}, what, u"see clustd-monitor --help"_s);
@@ -74,11 +77,12 @@ Result<Options> parseOptions(const QStringList &arguments)
         options.toPrint = QStringLiteral("clustd-monitor " CLUSTD_VERSION "\n");
         return options;
     }
-    if (!parser.positionalArguments().isEmpty())
-        return wrong(u"unexpected argument '%1'"_s.arg(parser.positionalArguments().constFirst()));
     options.uris = parser.values(u"connect"_s);
     options.tokenFiles = parser.values(u"token-file"_s);
     options.journals = parser.values(u"open"_s);
+    for (const QString &word : parser.positionalArguments())
+        (word.endsWith(u".jsonl") || QFileInfo(word).isFile() ? options.journals : options.uris)
+            << word;
     options.screenshot = parser.value(u"screenshot"_s);
     options.select = parser.value(u"select"_s);
     options.settings = parser.value(u"settings"_s);

@@ -1,5 +1,7 @@
 #include "model/cluster.h"
 
+#include "model/story_words.h"
+
 #include <QDateTime>
 
 #include <algorithm>
@@ -40,7 +42,7 @@ void Cluster::wire()
         const bool isOfMastership = std::any_of(fresh.begin(), fresh.end(),
             [](const Event &event) { return groupOf(event.kind) == EventGroup::Mastership; });
         if (isOfMastership)
-            m_gaps = gapsOf(m_events);
+            readChanges();
         for (const Event &event : fresh) {
             if (m_connection && event.timeMs >= m_openedMs)
                 Q_EMIT happened(event);
@@ -119,6 +121,26 @@ void Cluster::setCursor(std::optional<qint64> timeMs)
     m_cursor = timeMs;
     show();
     Q_EMIT cursorChanged();
+}
+
+void Cluster::readChanges()
+{
+    m_gaps = gapsOf(m_events);
+    const std::vector<Event> &events = m_events.events();
+    const auto active = std::find_if(events.rbegin(), events.rend(),
+        [](const Event &event) { return event.kind == EventKind::Active; });
+    if (active == events.rend())
+        return;
+    m_lastChange = storyEndingWith(m_events, *active);
+    m_lastChangeTerm = active->term;
+}
+
+QString Cluster::whyMaster() const
+{
+    if (!m_shown)
+        return {};
+    const bool isTold = m_shown->active && m_shown->term == m_lastChangeTerm;
+    return isTold && !m_lastChange.isEmpty() ? m_lastChange : m_shown->why;
 }
 
 std::optional<qint64> Cluster::lastGapMs() const

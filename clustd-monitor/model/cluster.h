@@ -70,6 +70,9 @@ public:
     [[nodiscard]] const std::optional<Lease> &lease() const { return m_lease; }
     /// How long the last change of master took that was known at the moment shown, in milliseconds.
     [[nodiscard]] std::optional<qint64> lastGapMs() const;
+    /// Why the master that is shown is master: in the person's language where the events tell it,
+    /// else in the daemon's words.
+    [[nodiscard]] QString whyMaster() const;
 
 Q_SIGNALS:
     void stateChanged();
@@ -85,6 +88,7 @@ Q_SIGNALS:
 
 private:
     void wire();
+    void readChanges();
     void show();
 
     QString m_title;
@@ -99,6 +103,8 @@ private:
     std::optional<qint64> m_cursor;
     std::optional<Lease> m_lease;
     std::vector<Gap> m_gaps; ///< The oldest first
+    QString m_lastChange; ///< The story of the newest change of master
+    quint64 m_lastChangeTerm = 0;
     QString m_selected;
     qint64 m_openedMs = 0;
 };

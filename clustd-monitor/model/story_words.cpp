@@ -1,5 +1,7 @@
 #include "model/story_words.h"
 
+#include "control/story_builder.h"
+
 #include <QCoreApplication>
 
 #include <array>
@@ -59,6 +61,22 @@ QString storyWords(const control::Story &story)
 {
     return printable(control::storyText(story,
         [](const char *sentence) { return QCoreApplication::translate("Story", sentence); }));
+}
+
+QString storyEndingWith(const EventStore &store, const Event &active)
+{
+    constexpr std::size_t kLookBackMax = 400;
+    const std::size_t end = store.after(active.timeMs);
+    control::StoryBuilder stories;
+    std::optional<std::size_t> own;
+    for (std::size_t i = end - std::min(end, kLookBackMax); i < end; ++i) {
+        const Event &event = store.events()[i];
+        if (event.kind == EventKind::Active && event.node == active.node)
+            own = stories.size();
+        stories.add(timelineEventOf(store, event));
+    }
+    const control::Story *story = own ? stories.storyOf(*own) : nullptr;
+    return story ? storyWords(*story) : QString();
 }
 
 std::span<const char *const> translatedSentences()

@@ -15,6 +15,8 @@ namespace clustd::monitor {
 
 /// A story in the person's language, printable.
 [[nodiscard]] QString storyWords(const control::Story &story);
+/// The same of the change of master that ends with @p active; empty where it has no story.
+[[nodiscard]] QString storyEndingWith(const EventStore &store, const Event &active);
 /// The sentences that have translations: all of control::storySentences().
 [[nodiscard]] std::span<const char *const> translatedSentences();
 

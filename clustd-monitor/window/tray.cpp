@@ -2,7 +2,6 @@
 
 #include "common/headline.h"
 #include "common/theme.h"
-#include "control/story_builder.h"
 #include "model/short_names.h"
 #include "model/story_words.h"
 #include "window/sidebar.h"
@@ -34,19 +33,8 @@ bool isMasterLost(EventKind kind)
 /// left.
 QString storyOfChange(const Cluster &cluster, const Event &active)
 {
-    constexpr std::size_t kLookBackMax = 400;
     const EventStore &store = cluster.events();
-    const std::size_t end = store.after(active.timeMs);
-    control::StoryBuilder stories;
-    std::optional<std::size_t> own;
-    for (std::size_t i = end - std::min(end, kLookBackMax); i < end; ++i) {
-        const Event &event = store.events()[i];
-        if (event.kind == EventKind::Active && event.node == active.node)
-            own = stories.size();
-        stories.add(timelineEventOf(store, event));
-    }
-    const control::Story *story = own ? stories.storyOf(*own) : nullptr;
-    QStringList parts{story ? withShortNames(storyWords(*story), store.nodes()) : QString()};
+    QStringList parts{withShortNames(storyEndingWith(store, active), store.nodes())};
     if (const auto &status = cluster.liveStatus(); status && status->master == store.nodeOf(active))
         parts << Margin::of(*status).text;
     parts.removeAll(QString());

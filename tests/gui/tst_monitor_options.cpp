@@ -24,7 +24,6 @@ private Q_SLOTS:
         QTest::addColumn<QStringList>("words");
         QTest::addColumn<QString>("says");
         QTest::newRow("no such option") << QStringList{u"--conect"_s, u"x"_s} << u"conect"_s;
-        QTest::newRow("a stray word") << QStringList{u"journal.jsonl"_s} << u"journal.jsonl"_s;
         QTest::newRow("no token, and nobody to ask") << QStringList{u"--connect"_s, u"ws://a:1"_s,
             u"--screenshot"_s, u"p.png"_s} << u"--token-file"_s;
         QTest::newRow("a token for nobody")
@@ -49,6 +48,15 @@ private Q_SLOTS:
         QCOMPARE(options.error().code, ErrorCode::Usage);
         QVERIFY2(options.error().what.contains(says), qPrintable(options.error().what));
         QVERIFY(!options.error().remedy.isEmpty());
+    }
+
+    void aBareWordIsAnAddressOrAJournal()
+    {
+        const Result<Options> options
+            = parseOptions({u"clustd-monitor"_s, u"10.0.0.4"_s, u"events.jsonl"_s});
+        QVERIFY(options);
+        QCOMPARE(options->uris, QStringList{u"10.0.0.4"_s});
+        QCOMPARE(options->journals, QStringList{u"events.jsonl"_s});
     }
 
     void optionsAreRead()

@@ -323,7 +323,7 @@ void MachinePane::refreshFacts(const ClusterStatus &status, const NodeRow &node)
         });
     setRow(Fencing, isGuardSilent ? tr("the guard does not respond") : fencingWords(node.fencing),
         isGuardSilent ? Tone::Bad : Tone::Text);
-    setRow(Why, isMaster ? wrappable(withShortNames(status.why, status)) : QString());
+    setRow(Why, isMaster ? wrappable(withShortNames(m_cluster->whyMaster(), status)) : QString());
     setRow(Role, tr("%1, priority %2").arg(printable(roleWord(node.role))).arg(node.priority));
     setRow(Term, node.term > 0 ? QString::number(node.term) : QString());
     const QString link = node.rttUs > 0
