@@ -456,7 +456,8 @@ drivers::ProcessScope scopeOf(const Config &config)
         .sharesNetwork = isOnLoopback(config.server.remoteAddress),
         .salt = readTrustedFile(
             config.stateDir + u'/' + QLatin1StringView(drivers::ProcessScope::kSaltName), kSaltMax)
-                    .value_or(QByteArray())};
+                    .value_or(QByteArray()),
+        .port = config.server.bindPort};
 }
 
 Duration watchdogTimeout(const election::Timing &timing)

@@ -111,6 +111,8 @@ QString summary(const config::Config &config)
     for (const drivers::DriverConfig &driver : config.drivers)
         line(u"driver"_s,
             u"%1, %2, %3"_s.arg(driver.name, driver.type->name(), driver.type->describe(driver)));
+    if (!config.drivers.empty())
+        line({}, u"'clustd doctor' says whether this machine can run them"_s);
     line(u"state"_s, config.stateDir);
     return text;
 }

@@ -72,6 +72,7 @@ public:
         , m_docker(m_own)
         , m_policies(scope, driver.name)
         , m_lock(m_own)
+        , m_ownPort(scope.port)
     {
     }
 
@@ -332,7 +333,10 @@ private:
     void examineNeeds(const ContainerNeeds &needs)
     {
         for (const ContainerNeeds::Port &port : needs.ports) {
-            if (port.isInUse())
+            if (port.protocol == u"tcp" && port.number == m_ownPort)
+                fault(u"port %1/tcp is that of clustd itself"_s.arg(port.number),
+                    u"publish another one, or change the port in cluster.machines"_s);
+            else if (port.isInUse())
                 fault(u"port %1/%2 is already in use"_s.arg(port.number).arg(port.protocol),
                     u"stop what 'ss -lp --%1 sport = %2' shows"_s.arg(port.protocol)
                         .arg(port.number))
@@ -363,6 +367,7 @@ private:
     Docker m_docker;
     const RestartPolicies m_policies;
     ProjectLock m_lock;
+    const quint16 m_ownPort;
     bool m_isInSwarm = false;
     ComposeProject m_project; ///< Without services that are not known to be started
     bool m_hasProfiles = false; ///< Some were left out, whose profile may be on

@@ -31,6 +31,8 @@ struct ProcessScope
     /// Kept in `place`, so that no other user can guess a mark and pose as a leftover. May be
     /// empty.
     QByteArray salt = {};
+    /// On which the daemon listens, also while it does not run: no service can have it.
+    quint16 port = 0;
 
     /// "cluster/node@1f2e3d4c/driver/": what the mark of each process of @p driver begins with.
     [[nodiscard]] QByteArray mark(const QString &driver) const;

@@ -231,6 +231,10 @@ private Q_SLOTS:
             lacking().startsWith(u"web: port %1/tcp is already in use"_s.arg(other.serverPort())));
         // A driver that stops first may have it.
         QCOMPARE(lackingFor({m_hand->config}, m_hand->driver->scope(), true).what, QString());
+        // Not so clustd, which need not even run yet.
+        ProcessScope scope = m_hand->driver->scope();
+        scope.port = other.serverPort();
+        QVERIFY(lackingFor({m_hand->config}, scope, true).what.contains(u"that of clustd itself"));
         publishAt("127.0.0.2");
         QCOMPARE(lacking(), QString());
         write(
