@@ -5,7 +5,8 @@
 
 namespace clustd::control {
 
-/// One alarm as docs/STATUS.md explains it. The texts have Markdown's marks and no last full stop.
+/// One alarm as clustd-alarms(7) explains it. The texts have Markdown's marks and no last full
+/// stop.
 struct AlarmText
 {
     QString code; ///< A contract: scripts depend on it

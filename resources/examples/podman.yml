@@ -1,6 +1,8 @@
 # A container of Podman on the master only. With Quadlet it is a unit: /etc/containers/systemd/bot.container on every machine, without [Install], holds
 #   [Container]
 #   Image=docker.io/library/nginx:1.27
+#   [Service]
+#   Restart=no
 cluster:
   name: bot
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'

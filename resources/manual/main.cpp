@@ -86,6 +86,7 @@ int main(int argc, char **argv)
         configPage(
             readText(QString::fromLocal8Bit(argv[2])), readText(QString::fromLocal8Bit(argv[3])))
             .bytes());
+    daemon.write(u"man/man7/clustd-alarms.7"_s, alarmsPage().bytes());
     daemon.writeCompletions(clustd);
 
     const Share docs(folder + u"/tables"_s);

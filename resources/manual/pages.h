@@ -11,6 +11,8 @@ namespace clustd::manual {
 [[nodiscard]] Page overviewPage(const Program &clustd);
 /// clustd-NAME(1), for one of its commands.
 [[nodiscard]] Page commandPage(const Program &clustd, const Subcommand &command);
+/// clustd-alarms(7).
+[[nodiscard]] Page alarmsPage();
 /// clustd-monitor(1).
 [[nodiscard]] Page monitorPage(const Program &monitor, const QString &description);
 

@@ -1,4 +1,5 @@
 #include "command_line.h"
+#include "control/alarm_table.h"
 #include "markup.h"
 #include "pages.h"
 
@@ -73,8 +74,8 @@ Page overviewPage(const Program &clustd)
         prose(u"Vote, settings and journal, if `state_dir` says so. Never copy it to another "
               u"machine, never restore it from a backup."_s));
     page.heading(u"SEE ALSO"_s);
-    page.paragraph(reference(u"clustd.yml"_s, 5) + ", " + reference(u"clustd-monitor"_s, 1) + ", "
-        + plain(u"/usr/share/doc/clustd/OPERATE.md"_s));
+    page.paragraph(reference(u"clustd.yml"_s, 5) + ", " + reference(u"clustd-alarms"_s, 7) + ", "
+        + reference(u"clustd-monitor"_s, 1) + ", " + plain(u"/usr/share/doc/clustd/OPERATE.md"_s));
     return page;
 }
 
@@ -97,11 +98,28 @@ Page commandPage(const Program &clustd, const Subcommand &command)
     return page;
 }
 
+Page alarmsPage()
+{
+    Page page(u"clustd-alarms"_s, 7, u"what the alarms of clustd mean, and what to do"_s);
+    page.heading(u"DESCRIPTION"_s);
+    page.paragraph(prose(u"`clustd status` shows the alarms of all machines, each with a text that "
+                         u"names the facts."_s));
+    for (const control::AlarmText &alarm : control::alarmTable()) {
+        page.entry(
+            bold(alarm.code), prose(alarm.meaning + u".\n*What to do:* "_s + alarm.remedy + u'.'));
+    }
+    page.heading(u"SEE ALSO"_s);
+    page.paragraph(
+        reference(u"clustd-status"_s, 1) + ", " + plain(u"/usr/share/doc/clustd/OPERATE.md"_s));
+    return page;
+}
+
 Page monitorPage(const Program &monitor, const QString &description)
 {
     Page page(monitor.name, 1, u"show clustd clusters live"_s);
     page.heading(u"SYNOPSIS"_s);
-    page.paragraph(bold(monitor.name) + " [" + italic(u"options"_s) + ']');
+    page.paragraph(
+        bold(monitor.name) + " [" + italic(u"options"_s) + "] [" + italic(u"URI|FILE"_s) + "...]");
     page.heading(u"DESCRIPTION"_s);
     page.paragraph(prose(description));
     page.paragraph(

@@ -39,12 +39,15 @@ QString code(const QString &text)
     return u'`' + text + u'`';
 }
 
+/// Their codes alone: clustd-alarms(7) has the rest.
 QString alarms()
 {
-    Table table({u"code"_s, u"meaning"_s, u"what to do"_s});
+    QStringList codes;
+    codes.reserve(control::alarmTable().size());
     for (const control::AlarmText &alarm : control::alarmTable())
-        table.add({code(alarm.code), alarm.meaning, alarm.remedy});
-    return table.text();
+        codes += code(alarm.code);
+    codes.sort();
+    return codes.join(u", "_s) + u'\n';
 }
 
 QString keys()
@@ -67,18 +70,12 @@ QString driverKeys(const QList<drivers::KeyText> &keys)
 
 QString commands()
 {
-    Table table({u"command"_s, u"what it does"_s, u"options"_s});
+    Table table({u"command"_s, u"what it does"_s});
     for (const daemon::Command &command : daemon::commandTable()) {
-        QStringList options;
-        for (const QCommandLineOption &option : command.options) {
-            if (!option.flags().testFlag(QCommandLineOption::HiddenFromHelp))
-                options += code(
-                    (u"--"_s + option.names().constLast() + u' ' + option.valueName()).trimmed());
-        }
         QStringList forms;
         for (const QString &form : command.argumentsSyntax.split(u", "_s))
             forms += code((command.name + u' ' + form).trimmed());
-        table.add({forms.join(u", "_s), command.summary, options.join(u", "_s)});
+        table.add({forms.join(u", "_s), command.summary});
     }
     return table.text();
 }

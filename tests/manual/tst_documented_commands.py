@@ -66,7 +66,6 @@ BY_HAND = {
     "clustd init --vip 10.0.0.100/24 --service nginx --everywhere --replace-keepalived": "needs keepalived",
     "systemctl disable --now keepalived": "as above",
     "systemctl enable --now keepalived": "as above",
-    "apt-get install curl": "belongs to Debian",
     "docs/pictures/make.py build/release": "takes minutes",
     "loginctl enable-linger": "needs a login manager",
     "systemctl --user": "as above",
@@ -75,7 +74,6 @@ BY_HAND = {
     "systemctl mask nfsdcld": "needs an NFS server, and with it a kernel of its own",
     "systemctl edit clustd@db": "as the line for clustd itself, which is run",
     "journalctl -u clustd@db": "as above",
-    "curl took longer than": "a message, no command",
 }
 
 

@@ -32,7 +32,7 @@ def main():
         print("skipped: neither mandoc nor groff is here")
         return SKIP
     found = {page.name: page for page in share.glob("*/man/man*/*")}
-    expected = {"clustd.1", "clustd.yml.5", *(f"clustd-{name}.1" for name in commands(program))}
+    expected = {"clustd.1", "clustd.yml.5", "clustd-alarms.7", *(f"clustd-{name}.1" for name in commands(program))}
     failed = False
     if missing := expected - set(found):
         failed = True
