@@ -2,6 +2,7 @@
 
 #include "commands/neighbours.h"
 #include "config/host.h"
+#include "drivers/container/container_examination.h"
 #include "util/words.h"
 
 #include <QFileInfo>
@@ -55,6 +56,8 @@ Result<void> readService(NewCluster &cluster, const Arguments &arguments, Questi
     if (cluster.others.isEmpty() && cluster.address.isEmpty() && cluster.services.isEmpty()
         && cluster.postgresql.isEmpty() && cluster.compose.isEmpty())
         askForService(cluster, questions);
+    if (!cluster.compose.isEmpty())
+        cluster.composeOptions = drivers::composeOptionsIn(cluster.compose);
     cluster.areServicesEverywhere = arguments.isSet(u"everywhere"_s);
     if (cluster.areServicesEverywhere && arguments.isSet(u"once"_s))
         return fail(ErrorCode::Usage, u"init"_s, u"--once and --everywhere contradict each other"_s,

@@ -147,6 +147,12 @@ QByteArray configTextOf(const NewCluster &cluster)
     // After the address, to which its ports may be bound.
     if (!cluster.compose.isEmpty())
         text += kCompose.arg(single(cluster.compose));
+    if (!cluster.composeOptions.isEmpty()) {
+        QStringList words = cluster.composeOptions;
+        for (QString &word : words)
+            word = single(word);
+        text += u"    options: [%1]\n"_s.arg(words.join(u", "_s));
+    }
     return text.toUtf8();
 }
 

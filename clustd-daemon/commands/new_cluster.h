@@ -35,6 +35,7 @@ struct NewCluster
     QStringList services; ///< The systemd units behind it
     bool areServicesEverywhere = false; ///< Else on the master alone
     QString compose; ///< Folder of the Docker Compose project behind it; empty: none
+    QStringList composeOptions; ///< With which it was brought up
     /// The database behind it, by Debian's name ("15/main") or its data directory; empty: none
     QString postgresql;
     QStringList preferred; ///< Machines that should be master, the best first

@@ -287,9 +287,25 @@ def is_known_by_its_name(_):
     until("only the other project is left", lambda: running(other) == ["staging_helper_1"])
 
 
+def begins_anew_with_further_files(first):
+    """Only the options say what it needs; no other machine has ever seen them."""
+    project = ('version: "2.4"\nservices:\n  app: {image: tiny, command: "sleep ${NAP:?}", stop_signal: SIGKILL, network_mode: none, '
+        'volumes: ["/usr:/usr:ro"]}\n')
+    for box in hosts:
+        box.write("exchange/compose.yml", project)
+        good(box, "systemctl stop clustd; rm -rf /etc/clustd /var/lib/clustd/*; docker ps -aq | xargs -r docker rm -f; mkdir /srv/shop; "
+            "cp /exchange/compose.yml /srv/shop/live.yml; echo NAP=4711 >/srv/shop/live.env")
+    good(first, "cd /srv/shop && docker-compose -f live.yml --env-file live.env up -d")
+    made = good(first, "clustd init --compose /srv/shop")
+    for box, line in zip(hosts[1:], [line.strip() for line in made.splitlines() if "clustd join" in line], strict=True):
+        good(box, line)
+    until("it moves", lambda: run(first, "clustd switchover --to cm-2").returncode == 0 or is_master(1))
+    check("another project runs", "sleep 4711" in good(hosts[1], "docker ps --no-trunc") and running(first) == [])
+
+
 STORY = [set_up, moves_by_order, one_that_crashes_is_started_again, is_replaced_by_hand, is_killed_whole, is_killed_whole_while_docker_hangs,
     is_killed_while_it_starts, is_cut_off, engine_comes_back, is_rebooted, cannot_be_started_elsewhere, is_cleaned_away,
-    engine_stays_stopped, is_started_where_it_must_not, is_known_by_its_name]
+    engine_stays_stopped, is_started_where_it_must_not, is_known_by_its_name, begins_anew_with_further_files]
 
 
 if __name__ == "__main__":

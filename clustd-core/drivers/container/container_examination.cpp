@@ -151,7 +151,7 @@ private:
         else if (!there.isDir() || !there.isReadable())
             fault(u"clustd cannot read the folder %1"_s.arg(m_own.folder),
                 u"copy it to this machine; if it is there, add container.conf to clustd's unit "
-                u"(/usr/share/doc/clustd/drivers/container.md)"_s)
+                u"(/usr/share/doc/clustd/SYSTEMD.md)"_s)
                 .isOfFile
                 = true;
         return m_found.isEmpty();
@@ -376,6 +376,14 @@ private:
 };
 
 } // namespace
+
+QStringList composeOptionsIn(const QString &folder)
+{
+    ContainerSettings settings;
+    settings.folder = QDir::cleanPath(folder);
+    Docker docker(settings);
+    return awaited<QStringList>([&docker](const auto &then) { docker.findOptions(then); });
+}
 
 QList<Finding> examineContainers(const DriverConfig &driver, const ProcessScope &scope)
 {

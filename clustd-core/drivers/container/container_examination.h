@@ -14,4 +14,8 @@ namespace clustd::drivers {
 [[nodiscard]] QList<Finding> examineContainers(
     const DriverConfig &driver, const ProcessScope &scope);
 
+/// The `options` with which the project in @p folder was brought up, as far as its containers tell.
+/// Blocks.
+[[nodiscard]] QStringList composeOptionsIn(const QString &folder);
+
 } // namespace clustd::drivers

@@ -2,7 +2,7 @@
 
 #include "drivers/checks/service_check.h"
 
-#include <QString>
+#include <QStringList>
 
 namespace clustd::drivers {
 
@@ -10,6 +10,7 @@ namespace clustd::drivers {
 struct ContainerSettings
 {
     QString folder; ///< Of a Compose project, absolute
+    QStringList options; ///< For each command of Compose; empty: those of the newest container
     QString container; ///< The name of a single one
     ServiceCheck check;
     bool isStopTimeGiven

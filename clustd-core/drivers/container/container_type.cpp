@@ -27,6 +27,8 @@ public:
     {
         return {{u"compose"_s, u"folder"_s, u"this or `container` is needed"_s,
                     u"where you type `docker compose up`"_s},
+            {u"options"_s, u"list"_s, u"none"_s,
+                u"what you type before `up`: `[--env-file, prod.env, --profile, web]`"_s},
             {u"container"_s, u"name"_s, u"none"_s, u"one container, as `docker ps -a` shows it"_s},
             {u"check"_s, u"command or address"_s, u"none"_s,
                 u"succeeds while the service is healthy; an address: `http://127.0.0.1/`, "
@@ -39,6 +41,7 @@ public:
         ContainerSettings own;
         if (const std::optional<QString> folder = section.text(u"compose"_s))
             own.folder = readFolder(section, *folder);
+        own.options = readOptions(section, reading);
         if (const std::optional<QString> container = section.text(u"container"_s)) {
             static const QRegularExpression form(u"^[a-zA-Z0-9][a-zA-Z0-9_.-]*$"_s);
             own.container = *container;
@@ -71,7 +74,8 @@ public:
     {
         const auto &before = running.as<ContainerSettings>();
         const auto &after = fresh.as<ContainerSettings>();
-        return before.folder == after.folder && before.container == after.container;
+        return before.folder == after.folder && before.options == after.options
+            && before.container == after.container;
     }
 
     [[nodiscard]] QList<ExclusiveResource> owned(const Settings &settings) const override
@@ -108,6 +112,24 @@ public:
     }
 
 private:
+    static QStringList readOptions(const yaml::Section &section, yaml::Reading &reading)
+    {
+        const QString key = u"options"_s;
+        const QString remedy = u"write each word by itself: [--env-file, prod.env]"_s;
+        QStringList words;
+        for (const yaml::YamlNode &element : section.list(key)) {
+            if (const auto word
+                = yaml::elementText(element, section.path(key), u"a word"_s, reading))
+                words += *word;
+        }
+        static const QRegularExpression option(u"^-[^ =]+(=.*)?$"_s);
+        if (!words.isEmpty() && !section.has(u"compose"_s))
+            section.fault(key, u"are those of Compose"_s, u"remove them, or name 'compose'"_s);
+        else if (!words.isEmpty() && !option.match(words.constFirst()).hasMatch())
+            section.fault(key, u"'%1' is no option"_s.arg(words.constFirst()), remedy);
+        return words;
+    }
+
     static QString readFolder(const yaml::Section &section, const QString &text)
     {
         const QFileInfo file(text);

@@ -114,6 +114,14 @@ Containers readContainers(const QStringList &lines)
     return all;
 }
 
+/// One that is removed meanwhile is no fault, but an engine that does not answer is.
+ChildSpec listCommand()
+{
+    return dockerScript(u"ids=$(docker ps -aq --no-trunc) || exit\n"
+                        u"[ -z \"$ids\" ] || docker inspect --format \"$1\" $ids || docker ps -q"_s,
+        {kFormat});
+}
+
 /// @param named as a label of @p one has them. Their folder may have been moved since.
 QStringList filesOf(const Container &one, const QString &named)
 {
@@ -206,14 +214,22 @@ bool Docker::isUndeclared(const Container &one) const
         && isSameFolder(one.folder, m_settings.folder);
 }
 
+void Docker::findOptions(const std::function<void(const QStringList &)> &then)
+{
+    run(listCommand(), kDockerWithin, [this, then](const Result<QStringList> &lines) {
+        Containers here = servicesOf(readContainers(lines.value_or(QStringList())));
+        here.removeIf(
+            [this](const Container &one) { return !isSameFolder(one.folder, m_settings.folder); });
+        if (const Containers running = runningOf(here); !running.isEmpty())
+            here = running;
+        const bool hasAny = !here.isEmpty() && hasFurtherFiles(here.constLast(), m_settings.folder);
+        then(hasAny ? sameFiles(here.constLast()) : QStringList());
+    });
+}
+
 void Docker::list(const QStringList &known, const Listed &then)
 {
-    // One that is removed meanwhile is no fault, but an engine that does not answer is.
-    ChildSpec spec
-        = dockerScript(u"ids=$(docker ps -aq --no-trunc) || exit\n"
-                       u"[ -z \"$ids\" ] || docker inspect --format \"$1\" $ids || docker ps -q"_s,
-            {kFormat});
-    run(std::move(spec), kDockerWithin, [this, known, then](const Result<QStringList> &lines) {
+    run(listCommand(), kDockerWithin, [this, known, then](const Result<QStringList> &lines) {
         if (!lines) {
             then(fail(lines.error()));
             return;
@@ -245,7 +261,7 @@ void Docker::list(const QStringList &known, const Listed &then)
 /// Compose can tell. Another folder may have a project of the same name, with other services.
 void Docker::askCompose(const Containers &all, const std::function<void()> &then)
 {
-    run(composeList(m_settings.folder, {}), kComposeWithin,
+    run(composeList(m_settings.folder, m_settings.options), kComposeWithin,
         [this, all, then](const Result<QStringList> &ids) {
             if (!ids) {
                 m_unsure.start(kUnsureFor);
@@ -284,7 +300,8 @@ void Docker::askForFurther(const Containers &all, const std::function<void()> &t
 
 ChildSpec Docker::compose(const QStringList &arguments) const
 {
-    return composeCommand(m_settings.folder, m_options + arguments);
+    const QStringList &options = m_settings.options.isEmpty() ? m_options : m_settings.options;
+    return composeCommand(m_settings.folder, options + arguments);
 }
 
 void Docker::start(const Containers &containers, Duration within, const Then &then)

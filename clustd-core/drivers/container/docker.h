@@ -39,6 +39,8 @@ public:
     /// `depends_on`. @param known ids of an earlier list: while one of them runs it is still ours,
     /// whatever its name or that of its project is by now
     void list(const QStringList &known, const Listed &then);
+    /// How Compose was told the files of what is there of the project; empty: it finds them itself.
+    void findOptions(const std::function<void(const QStringList &)> &then);
     /// Makes those that a project lacks. Leaves the others as they are.
     void create(Images images, Duration within, const Then &then);
     void describe(const Containers &containers, Duration within, const Described &then);
@@ -58,7 +60,8 @@ public:
     /// Docker starts none of them by itself any more.
     void takePolicyOff(const Containers &containers, const Then &then);
 
-    /// A command of Compose, with the files that the containers of the last list() were made of.
+    /// A command of Compose, with `options`, or else the files of the containers of the last
+    /// list().
     [[nodiscard]] ChildSpec compose(const QStringList &arguments) const;
 
     /// Drops all calls that are under way. What Docker has accepted it finishes all the same.
