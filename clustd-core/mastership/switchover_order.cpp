@@ -52,7 +52,8 @@ void SwitchoverOrder::noteActiveHere(Term token, Instant now)
     if (!m_order || m_order->token == token)
         return;
     if (m_order->from.isEmpty()) {
-        noteActive(m_order->to, token);
+        const QString self = m_order->to; // The order ends in there.
+        noteActive(self, token);
         return;
     }
     m_isBack = true;

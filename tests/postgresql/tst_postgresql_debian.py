@@ -99,6 +99,8 @@ class TestFirstStart(TestDebian):
             machine.run("sh", "-c", f"echo 'host all app 10.99.77.0 255.255.255.0 trust' >>{rules}")
         self.await_replicas()
         until("the end of the alarm", lambda: "differs-from-primary" not in first.command("status").stdout)
+        login = first.enter(str(first.programs / "psql"), "-w", "-h", Network.address(1), "-U", "app", "-d", "postgres", "-c", "SELECT")
+        until("the rule counts without a reload by hand", lambda: "pg_hba.conf" not in subprocess.run(login, capture_output=True, text=True, check=False).stderr)
 
         # In a pause, a stop leaves the primary where and what it is.
         first.command("pause")
@@ -115,6 +117,7 @@ class TestFirstStart(TestDebian):
         until("the question", lambda: "hold different databases" in second.command("status").stdout)
         self.assertIsNone(self.primary())
         decided = first.command("switchover", "--to", second.id, "--accept-loss", "--wait", "30s")
+        self.assertIn(f"{second.id} has become master", decided.stdout)
         self.assertEqual(decided.returncode, 0, decided.stderr)
         self.await_replicas()
         self.assertIs(self.primary(), second)

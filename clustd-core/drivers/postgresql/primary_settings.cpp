@@ -146,10 +146,13 @@ void PrimarySettings::take(const QString &master, const QByteArray &file)
 
 void PrimarySettings::compare(const QStringList &theirs, const QStringList &own)
 {
+    // These are the rules of the file, not those in force. And no unit reloads this server.
+    if (const QStringList rules = rulesBeyond(own, {}); std::exchange(m_rules, rules) != rules)
+        m_server.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     QStringList texts;
     if (const QStringList lacking = rulesBeyond(theirs, own); !lacking.isEmpty())
         texts += u"pg_hba.conf here lacks the primary's %1, so clients may be refused after a "
-                 u"failover -> copy the lines here, and reload the server"_s.arg(someOf(lacking));
+                 u"failover -> copy the lines here"_s.arg(someOf(lacking));
     static const QRegularExpression refusal(u" reject'$"_s);
     if (const QStringList more = rulesBeyond(own, theirs).filter(refusal); !more.isEmpty())
         texts += u"pg_hba.conf has %1 here and not on the primary -> make the files alike"_s.arg(
@@ -164,7 +167,7 @@ void PrimarySettings::compare(const QStringList &theirs, const QStringList &own)
     }
     if (!settings.isEmpty())
         texts += settings.join(u", "_s)
-            + u" -> make postgresql.conf alike on all machines, then reload clustd and the server"_s;
+            + u" -> make postgresql.conf alike on all machines, then run 'clustd reload' and 'SELECT pg_reload_conf()'"_s;
     tell(texts.join(u"; "_s));
 }
 

@@ -49,6 +49,7 @@ private:
     const QString m_driver;
     /// A master's name in one line, then its postgresql.auto.conf as it was seen last
     const DriverNote m_seen;
+    QStringList m_rules; ///< Of pg_hba.conf here, when the server last had to read it
     QString m_told;
 };
 
