@@ -194,6 +194,33 @@ QString quorumRemedy(const ClusterStatus &status)
                .arg(missing.join(u", "_s));
 }
 
+QString electionRemedy(const ClusterStatus &status)
+{
+    if (status.master || status.hearsay || status.paused || !hasQuorum(status))
+        return {};
+    QStringList missing;
+    bool hasData = false;
+    for (const NodeRow &node : status.nodes) {
+        if (node.role == u"witness")
+            continue;
+        const bool isThere = node.link == u"self" || node.link == u"up";
+        if (isThere && node.maintenance)
+            return u"'clustd maintenance off %1'"_s.arg(node.id);
+        if (!isThere)
+            missing << (node.id.isEmpty() ? node.uri : node.id);
+        hasData |= std::any_of(node.drivers.begin(), node.drivers.end(),
+            [](const DriverRow &driver) { return driver.type == u"postgresql"; });
+    }
+    // Nobody is to give up data while an ordinary election is under way.
+    const bool isOverdue = status.outage && status.outage->forMs > 2 * status.failoverWithinMs;
+    if (!isOverdue || missing.isEmpty())
+        return {};
+    return u"start or reconnect %1"_s.arg(missing.join(u", "_s))
+        + (hasData ? u"; if the newest data are gone for good: 'clustd switchover --to ID "
+                     u"--accept-loss'"_s
+                   : QString());
+}
+
 QString orderText(const OrderRow &order)
 {
     QStringList parts;
@@ -230,7 +257,7 @@ QString statusDetails(const ClusterStatus &status)
     if (!status.brokenLinks.empty())
         text += u"links   %1; see 'clustd links'\n"_s.arg(
             printable(brokenLinksText(status.brokenLinks)));
-    if (const QString remedy = quorumRemedy(status); !remedy.isEmpty())
+    if (const QString remedy = quorumRemedy(status) + electionRemedy(status); !remedy.isEmpty())
         text += u"remedy  "_s + printable(remedy) + u'\n';
     if (!status.waitingFor.isEmpty())
         text += u"waiting for %1 (V4); the alarm says what to do if they are gone for good\n"_s.arg(
@@ -255,7 +282,7 @@ QString statusLine(const ClusterStatus &status, const QDateTime &now)
     const bool isEnding = verdict == Verdict::Starting && isStopping(status);
     QString line = verdictWord(status) + u": "_s;
     if (verdict == Verdict::NotServed && status.outage) {
-        line += u"%1 has been down%2: %3"_s.arg(
+        line += u"the service of %1 has been down%2: %3"_s.arg(
             status.cluster, sinceText(status.outage->since, now), outageText(status));
         if (status.paused)
             line += u"; "_s + toleranceText(status);

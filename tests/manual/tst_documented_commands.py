@@ -376,7 +376,7 @@ def units(first):
 def without_systemd(first):
     """Started by hand, by root and by another user."""
     box = hosts[2]
-    check("clustd does not stop", run(box, "systemctl stop clustd").returncode == 0)
+    does(box, "systemctl stop clustd")
     for command in ("clustd run", "clustd run --advise"):
         does(box, command, 124, says="asked to end", seconds=3)
     does(box, "clustd fence", says="nothing")

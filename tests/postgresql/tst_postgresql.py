@@ -252,6 +252,7 @@ class TestWitness(TestPostgresql):
         until("what it lacks", lambda: any(driver.get("lag_bytes", 0) > 40 << 20 for node in replica.status()["nodes"] for driver in node["drivers"]))
         primary.cut_power()
         until("the reason", lambda: "its data are further behind than max_lag" in replica.command("status").stdout)
+        until("the remedy", lambda: "--accept-loss'" in replica.command("status").stdout)
         self.assertEqual(replica.ask("SELECT pg_is_in_recovery()"), "t")
         primary.refuse(None)
         primary.start()

@@ -141,7 +141,8 @@ private Q_SLOTS:
             qPrintable(outage()[u"since"_s].toString()));
         QVERIFY(isSeen([&] {
             const CommandResult told = forPlugin(cluster, 0);
-            return told.code == 2 && told.out.startsWith("NOT SERVED: clustd has been down since ")
+            return told.code == 2
+                && told.out.startsWith("NOT SERVED: the service of clustd has been down since ")
                 && told.out.contains("web failed on cm-") && told.out.count('\n') == 1;
         }));
         QVERIFY(broken.remove());

@@ -1,5 +1,6 @@
 // Does the first word of a status say the worst of what is so?
 
+#include "control/status_text.h"
 #include "control/verdict.h"
 #include "unit/control/sample_status.h"
 
@@ -102,6 +103,21 @@ private Q_SLOTS:
         QVERIFY(!isActiveMaster(status));
         status.master.reset();
         QVERIFY(!isActiveMaster(status));
+    }
+
+    void withoutAMasterTheRemedyNamesTheMachine()
+    {
+        ClusterStatus status = sampleStatus();
+        status.master.reset();
+        status.active = false;
+        status.nodes[0].drivers[0].type = u"postgresql"_s;
+        status.nodes[2].link = u"down"_s;
+        status.outage = OutageRow{status.since, 1000, {}, {}};
+        QVERIFY(!statusDetails(status).contains(u"remedy")); // An election may be under way.
+        status.outage->forMs = 5000;
+        QVERIFY(statusDetails(status).contains(u"remedy  start or reconnect cm-3; if the newest"));
+        status.nodes[1].maintenance = true;
+        QVERIFY(statusDetails(status).contains(u"remedy  'clustd maintenance off cm-2'"));
     }
 };
 
