@@ -95,6 +95,9 @@ bool FirstStart::lookAtKeepalived(const config::Config &config, bool mayAsk)
         m_addressOfKeepalived.clear();
         return true;
     }
+    if (const QStringList extras = keepalivedExtras(); !extras.isEmpty())
+        printNote(u"clustd does not take over keepalived's %1; see what to write instead, such as "
+                  u"'check', in /usr/share/doc/clustd/KEEPALIVED.md"_s.arg(extras.join(u", "_s)));
     if (m_startsClustd && (mayAsk || m_arguments.isSet(u"replace-keepalived"_s)))
         return true;
     printNote(u"keepalived moves %1 here, and would fight with clustd for it. Run 'systemctl "

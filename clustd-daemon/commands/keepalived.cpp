@@ -58,6 +58,17 @@ QString addressOfKeepalived(const config::Config &config)
     return {};
 }
 
+QStringList keepalivedExtras()
+{
+    static const QRegularExpression extra(
+        u"\\b(vrrp_script|track_(process|file)|notify(_[a-z]+)?|virtual_(routes|server))(?=\\s)"_s);
+    QStringList found;
+    for (const QRegularExpressionMatch &match : extra.globalMatch(configurationText()))
+        found += match.captured();
+    found.removeDuplicates();
+    return found;
+}
+
 bool isKeepalivedOn()
 {
     return systemctl({u"is-active"_s, kKeepalived}) || systemctl({u"is-enabled"_s, kKeepalived});

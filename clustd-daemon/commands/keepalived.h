@@ -16,6 +16,9 @@ namespace clustd::daemon {
 /// The first floating address of @p config that the files of keepalived name too; empty: none.
 [[nodiscard]] QString addressOfKeepalived(const config::Config &config);
 
+/// Those of its keywords that check a service or run a script, and are in its files.
+[[nodiscard]] QStringList keepalivedExtras();
+
 /// Whether it runs, or would after a boot.
 [[nodiscard]] bool isKeepalivedOn();
 

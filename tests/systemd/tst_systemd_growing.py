@@ -19,6 +19,7 @@ from tst_systemd_init import FILE, NET, refused
 
 INIT = f"clustd init --vip {NET}.100/24 --service web --service job.timer"
 UNITS = {
+    "keepalived.service": "[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sleep infinity\n",
     "job.service": "[Unit]\nDefaultDependencies=no\n[Service]\nType=oneshot\nExecStart=/bin/sh -c 'echo ran >>/exchange/runs'\n",
     "job.timer": "[Unit]\nDefaultDependencies=no\n[Timer]\nOnCalendar=*-02-29 03:00\nPersistent=true\n",
 }
@@ -52,6 +53,10 @@ def begins_with_what_runs(first):
         good(box, f"hostname queue-{number}; systemctl start dbus")
     good(first, "systemctl enable --now web && systemctl start job.timer")
     before = worker(first)
+    good(first, f"mkdir -p /etc/keepalived; systemctl start keepalived; echo 'vrrp_script up {{}} virtual_ipaddress {{ {NET}.100 }}' "
+        ">/etc/keepalived/keepalived.conf")
+    refused(first, INIT, 1, "does not take over keepalived's vrrp_script")
+    good(first, "systemctl stop keepalived; rm -r /etc/keepalived")
     said = good(first, INIT)
     check(f"init says: {said}", f"queue-1 serves web, job.timer at {NET}.100" in said)
     check("the worker was restarted", worker(first) == before)
