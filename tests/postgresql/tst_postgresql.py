@@ -201,7 +201,13 @@ class TestAsynchronous(TestPostgresql):
         replica = self.replica_without_power()
         for segment in (replica.data / "pg_wal").glob("[0-9A-F]" * 24):
             segment.unlink()
+        # Its server starts before it has heard of a master.
+        index, log = self.machines.index(replica), replica.folder / "log"
+        self.network.drop("late", [pair for i in range(3) if i != index for pair in ((i, index), (index, i))])
+        log.write_text("")
         replica.start()
+        until("its start", lambda: "entering standby mode" in log.read_text())
+        self.network.heal("late")
         self.await_replicas(2)
         self.assert_nothing_is_lost()
 

@@ -234,6 +234,7 @@ private:
     std::optional<quint64> m_walEnd; ///< Of what lay on disk before its last start
     QStringList m_options; ///< Of its last start, beside those of the file
     QString m_slot; ///< At the master, by slotName() at its last start
+    bool m_needsMaster = false; ///< Its last start could end only with WAL of the master
     bool m_isEnlarged = false; ///< Its last start outweighed settings that were below the primary's
     QString m_differenceTold;
     Instant m_comparedAt{}; ///< When the settings were compared with the primary's

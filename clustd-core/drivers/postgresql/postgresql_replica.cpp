@@ -47,8 +47,8 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     if (m_step == Step::Replica && settings().isSynchronous && topology.master != scope().node)
         m_replay.begin(topology.host);
     m_wasRewound = false;
-    // What a power cut has left of a mended copy starts only with WAL of the master.
-    const bool isWaiting = m_step == Step::Launching && m_memory.role() == CopyMemory::Role::Mended
+    // Its start may have begun before the master was known.
+    const bool isWaiting = m_step == Step::Launching && m_needsMaster && servicePid() > 0
         && topology.master != scope().node;
     if (isWaiting && m_folder.writePassword(topology.password)
         && m_folder.setOwn({{u"primary_conninfo"_s, replicationAs(u"clustd-mending"_s)}}))

@@ -243,11 +243,11 @@ Result<void> PostgresqlDriver::writeFiles(StartAs as)
     const bool isReplica = as == StartAs::Replica;
     // What was rewound or fetched starts only with the WAL of its master, like what has lost its
     // own.
-    const bool isMended = isReplica
+    m_needsMaster = isReplica
         && (m_memory.role() == CopyMemory::Role::Mended
             || !WalFile::last(m_folder.path() + u"/pg_wal"_s, m_control->segmentSize));
     const QString from
-        = isMended && !m_topology.master.isEmpty() && m_topology.master != scope().node
+        = m_needsMaster && !m_topology.master.isEmpty() && m_topology.master != scope().node
         ? replicationAs(u"clustd-mending"_s)
         : QString();
     DataFolder::Own own = parameterLines(settings());
