@@ -20,9 +20,14 @@ QString reasonIn(const QStringList &said, const QString &otherwise)
     // "pg_rewind: error: ...", "ERROR: ...", "Error response from daemon: ..."
     static const QRegularExpression form(
         u"\\b(error|fatal)( \\w+){0,3}: "_s, QRegularExpression::CaseInsensitiveOption);
-    const auto reason = std::find_if(
-        said.begin(), said.end(), [](const QString &line) { return form.match(line).hasMatch(); });
-    return reason != said.end() ? *reason : said.isEmpty() ? otherwise : said.last();
+    // "WARNING: Error loading config file: ...", before whatever Docker has to say
+    static const QRegularExpression warning(
+        u"^\\W*warn|\\blevel=warn"_s, QRegularExpression::CaseInsensitiveOption);
+    QStringList lines = said;
+    lines.removeIf([](const QString &line) { return warning.match(line).hasMatch(); });
+    const auto reason = std::find_if(lines.cbegin(), lines.cend(),
+        [](const QString &line) { return form.match(line).hasMatch(); });
+    return reason != lines.cend() ? *reason : lines.isEmpty() ? otherwise : lines.constLast();
 }
 
 void ToolRun::start(

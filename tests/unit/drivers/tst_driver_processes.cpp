@@ -93,6 +93,14 @@ class TestDriverProcesses : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void aWarningIsNotTheReason()
+    {
+        const QString warning = u"WARNING: Error loading config file: permission denied"_s;
+        const QString reason = u"Error response from daemon: no such device"_s;
+        QCOMPARE(reasonIn({warning, reason, u"Error: failed to start"_s}, {}), reason);
+        QCOMPARE(reasonIn({warning}, u"took too long"_s), u"took too long"_s);
+    }
+
     void leftoversAreTheirOwners_data()
     {
         QTest::addColumn<int>("sees");
