@@ -206,7 +206,7 @@ class TestAsynchronous(TestPostgresql):
         self.network.drop("late", [pair for i in range(3) if i != index for pair in ((i, index), (index, i))])
         log.write_text("")
         replica.start()
-        until("its start", lambda: "entering standby mode" in log.read_text())
+        until("its start", lambda: "starting PostgreSQL" in log.read_text())
         self.network.heal("late")
         self.await_replicas(2)
         self.assert_nothing_is_lost()

@@ -55,7 +55,7 @@ class TestDebian(unittest.TestCase):
         """All until now; a replica that follows has it already."""
         for _ in range(4):
             end = primary.ask("SELECT pg_switch_wal()")
-            until("that on a replica", lambda: primary.ask(f"SELECT bool_or(flush_lsn >= '{end}') FROM pg_stat_replication") == "t")  # pylint: disable=cell-var-from-loop
+            until("that on the replicas", lambda: primary.ask(f"SELECT bool_and(flush_lsn >= '{end}') FROM pg_stat_replication") == "t")  # pylint: disable=cell-var-from-loop
             primary.ask("CHECKPOINT")
 
     @staticmethod
