@@ -25,7 +25,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kDockerAnswersWithin = 5s;
 constexpr Duration kProjectWithin = 20s;
 
 /// Waits until @p ask has called what it is given, from the event loop.
@@ -41,7 +40,7 @@ template <typename Answer, typename Ask> Answer awaited(const Ask &ask)
     return answer;
 }
 
-Result<QStringList> answerOf(const ChildSpec &command, Duration within = kDockerAnswersWithin)
+Result<QStringList> answerOf(const ChildSpec &command, Duration within)
 {
     ToolRun tool;
     return awaited<Result<QStringList>>(
@@ -74,6 +73,7 @@ public:
         , m_lock(m_own)
         , m_ownPort(scope.port)
     {
+        m_docker.setPatience(driver.timeouts.check);
     }
 
     QList<Finding> run()
@@ -127,7 +127,8 @@ private:
             = answerOf(dockerScript(u"docker --version; docker info --format '{{.SecurityOptions}} "
                                     u"{{.Swarm.LocalNodeState}}' "
                                     u"|| true"_s,
-                {}));
+                           {}),
+                m_docker.patience());
         if (!said)
             return noteSilence(said.error());
         // Some releases of `docker info` succeed without an engine: list() finds that out.
@@ -226,9 +227,10 @@ private:
         return m_found.isEmpty();
     }
 
-    [[nodiscard]] static bool isThere(const QString &kind, const QString &name)
+    [[nodiscard]] bool isThere(const QString &kind, const QString &name) const
     {
-        return answerOf(dockerCommand({kind, u"inspect"_s, u"--format"_s, u"there"_s, name}))
+        return answerOf(dockerCommand({kind, u"inspect"_s, u"--format"_s, u"there"_s, name}),
+            m_docker.patience())
             .has_value();
     }
 
@@ -256,8 +258,9 @@ private:
         for (const ComposeProject::Service &one : std::as_const(m_project.services)) {
             if (!one.isBuilt || !one.image.isEmpty() || isMade(one))
                 continue;
-            const Result<QStringList> ids = answerOf(
-                dockerCommand({u"images"_s, u"-q"_s, u"*[_\\-]"_s + one.name.toLower()}));
+            const Result<QStringList> ids
+                = answerOf(dockerCommand({u"images"_s, u"-q"_s, u"*[_\\-]"_s + one.name.toLower()}),
+                    m_docker.patience());
             if (ids && ids->isEmpty()) {
                 fault(u"the image of %1 has not been built"_s.arg(one.name), howToGetImages());
                 return false;
@@ -303,7 +306,7 @@ private:
         const Containers containers = toBeStarted();
         const auto describe = [&] {
             return awaited<Result<QList<ContainerNeeds>>>([&](const auto &then) {
-                m_docker.describe(containers, kDockerAnswersWithin, then);
+                m_docker.describe(containers, m_docker.patience(), then);
             });
         };
         Result<QList<ContainerNeeds>> all = describe();

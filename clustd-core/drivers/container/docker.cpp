@@ -16,7 +16,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kDockerWithin = 5s;
 constexpr Duration kComposeWithin = 20s;
 constexpr std::chrono::milliseconds kUnsureFor = 10s;
 
@@ -216,7 +215,7 @@ bool Docker::isUndeclared(const Container &one) const
 
 void Docker::findOptions(const std::function<void(const QStringList &)> &then)
 {
-    run(listCommand(), kDockerWithin, [this, then](const Result<QStringList> &lines) {
+    run(listCommand(), m_answerWithin, [this, then](const Result<QStringList> &lines) {
         Containers here = servicesOf(readContainers(lines.value_or(QStringList())));
         here.removeIf(
             [this](const Container &one) { return !isSameFolder(one.folder, m_settings.folder); });
@@ -229,7 +228,7 @@ void Docker::findOptions(const std::function<void(const QStringList &)> &then)
 
 void Docker::list(const QStringList &known, const Listed &then)
 {
-    run(listCommand(), kDockerWithin, [this, known, then](const Result<QStringList> &lines) {
+    run(listCommand(), m_answerWithin, [this, known, then](const Result<QStringList> &lines) {
         if (!lines) {
             then(fail(lines.error()));
             return;
@@ -352,7 +351,7 @@ void Docker::stop(const Containers &containers, Duration within, const Then &the
 void Docker::takePolicyOff(const Containers &containers, const Then &then)
 {
     order(dockerCommand(QStringList{u"update"_s, u"--restart=no"_s} + idsOf(containers)),
-        kDockerWithin, then);
+        m_answerWithin, then);
 }
 
 bool isProjectNewer(const QString &folder, const Containers &containers)

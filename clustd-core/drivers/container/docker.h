@@ -12,6 +12,7 @@
 #include <QSet>
 #include <QTimer>
 
+#include <algorithm>
 #include <functional>
 
 namespace clustd::drivers {
@@ -34,6 +35,10 @@ public:
     };
 
     explicit Docker(const ContainerSettings &settings, QObject *parent = nullptr);
+
+    /// How long the engine may take for a question: `timeouts.check`, but never less than at first.
+    void setPatience(Duration check) { m_answerWithin = std::max(check, kAnswerWithin); }
+    [[nodiscard]] Duration patience() const { return m_answerWithin; }
 
     /// Those that run and those that do not, in the order in which they were made: that of their
     /// `depends_on`. @param known ids of an earlier list: while one of them runs it is still ours,
@@ -84,7 +89,10 @@ private:
     [[nodiscard]] bool isUndeclared(const Container &one) const;
     [[nodiscard]] bool isOurs(const Container &one, const QStringList &known) const;
 
+    static constexpr Duration kAnswerWithin = std::chrono::seconds(5);
+
     const ContainerSettings m_settings;
+    Duration m_answerWithin = kAnswerWithin;
     QSet<QString> m_judged; ///< Ids of which Compose has said whether they are the project's
     QSet<QString> m_declared; ///< Those of the services that its files have
     QString m_project; ///< The name; empty: not known, or it has no container
