@@ -8,12 +8,13 @@ One machine with a kernel of its own, emulated, and two of tests/package; the se
 Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
 import argparse
+import json
 import re
 import shutil
 import subprocess
 import sys
 
-from virtual import VirtualMachine, image, lab
+from virtual import Machine, VirtualMachine, image, lab
 from cluster import CONFIG, DRIVERS, SKIP, all_at_once, config_of, play
 
 KEYS = "  failover_within: 10s\n"  # An emulated machine is held up for seconds
@@ -31,7 +32,11 @@ def lead(cluster):
     """Makes the emulated machine master."""
     machine = emulated(cluster)
     if cluster.settled() is not machine:
-        machine.done("switchover", "--to", machine.name)
+        lab.until("the waiting after its start is over", lambda: any(node["id"] == machine.name and node["uptime_s"] > 25
+            for node in json.loads(cluster.machines[0].done("status", "--json"))["nodes"]), 60)
+        lab.until("it has cleaned up", lambda: cluster.machines[0].clustd("switchover", "--to", machine.name, "--dry-run").returncode == 0,
+            machine.settles_within)
+        cluster.machines[0].done("switchover", "--to", machine.name, "--wait", "110s")
     lab.until(f"{machine.name} serves", lambda: cluster.settled() is machine, 60)
     return machine
 
@@ -131,8 +136,9 @@ def hangs(cluster):
 STORY = [starts_as_packaged, bears_a_busy_systemd, uses_a_new_library, is_rebooted, loses_its_power, panics, hangs]
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+def main(doc, story, more=(), kind=Machine):
+    """@param more packages for the emulated machine @param kind of the two others"""
+    parser = argparse.ArgumentParser(description=doc.splitlines()[0])
     parser.add_argument("--packages", required=True, help="folder with clustd_*.deb")
     parser.add_argument("--release", default="bookworm", help="of Debian, for which they are")
     options = parser.parse_args()
@@ -143,10 +149,10 @@ def main():
 
     def with_a_kernel(package, cables):
         address = cables.address(2)
-        return VirtualMachine("cm-3", image(options.release, package, address), cables.bridge, address)
+        return VirtualMachine("cm-3", image(options.release, package, address, more), cables.bridge, address)
 
-    return play(STORY, options.packages, options.release, last=with_a_kernel)
+    return play(story, options.packages, options.release, last=with_a_kernel, kind=kind)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(__doc__, STORY))

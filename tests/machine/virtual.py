@@ -19,7 +19,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "package"))
 from machines import Machine, lab, needs_of, run  # noqa: E402
 
 ALWAYS = ["systemd-sysv", "udev", "dbus", "linux-image-amd64", "initramfs-tools", "zstd", "openssh-server", "iproute2", "kmod", "needrestart"]
-BOOT_S = 300  # Without KVM, beside other work
+BOOT_S = 300  # Beside other work, and without KVM: hosts that are guests themselves offer one in which nothing boots
 # In the new root, beside a file `address`.
 CUSTOMIZE = """\
 set -e
@@ -37,10 +37,10 @@ cp "$1"/boot/initrd.img-* initrd
 """
 
 
-def image(release, package, address):
+def image(release, package, address, more=()):
     """The folder with a disk, its kernel and the key to it: Debian, and what the package needs, but not the package. Made once and
     kept in build/."""
-    include = ",".join(ALWAYS + needs_of(package))
+    include = ",".join(ALWAYS + needs_of(package) + list(more))
     folder = os.path.join(HERE, "../../build", f"machine-{release}-{hashlib.sha256((include + CUSTOMIZE).encode()).hexdigest()[:12]}")
     if os.path.exists(folder):
         return folder
@@ -66,6 +66,8 @@ def image(release, package, address):
 
 
 class VirtualMachine(Machine):
+    settles_within = 240  # Docker is late after a boot, and a slow machine is examined once a minute
+
     def __init__(self, name, base, bridge, address):
         """@param base see image() @param bridge the network namespace that has the bridge br0"""
         self.name = name
@@ -87,7 +89,7 @@ class VirtualMachine(Machine):
         """Until it can be asked. Whatever resets it ends the emulator: one that goes on boots several times more slowly."""
         stamps = self.path("stamps")
         self.process = subprocess.Popen(["nsenter", f"--net=/run/netns/{self.bridge}", "--", "qemu-system-x86_64", "-no-reboot",
-            "-machine", "q35", "-accel", "kvm" if os.access("/dev/kvm", os.W_OK) else "tcg", "-cpu", "max,la57=off", "-m", "1024",
+            "-machine", "q35", "-accel", "tcg", "-cpu", "max,la57=off", "-smp", "2", "-m", "1024",
             "-display", "none", "-nodefaults", "-kernel", f"{self.base}/vmlinuz", "-initrd", f"{self.base}/initrd",
             "-append", f"root=/dev/vda rw console=ttyS0 net.ifnames=0 mitigations=off systemd.hostname={self.name}",
             "-drive", f"file={self.path('disk')},format=raw,if=virtio", "-device", "virtio-rng-pci", "-serial", f"file:{self.path('log')}",

@@ -97,7 +97,8 @@ class Cluster:
 
     def settled(self):
         """Waits until one more machine may fail, as anyone does before the next piece of work. @return the master"""
-        lab.until("the cluster is healthy", lambda: any(m.clustd("status").stdout.startswith("OK") for m in self.machines), 60)
+        lab.until("the cluster is healthy", lambda: any(m.clustd("status").stdout.startswith("OK") for m in self.machines),
+            max(machine.settles_within for machine in self.machines))
         return lab.until("the service runs", self.master)
 
     def moves(self, what, work):

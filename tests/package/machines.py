@@ -45,6 +45,7 @@ class Machine(lab.Sandbox):
 
     packages = "clustd_*.deb"
     program = "/usr/bin/clustd"
+    settles_within = 60  # Seconds
 
     @staticmethod
     def needs(package):
