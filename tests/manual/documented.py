@@ -1,4 +1,4 @@
-"""The commands that README and docs tell people to type."""
+"""The commands that README, docs and clustd-alarms(7) tell people to type."""
 
 import glob
 import os
@@ -44,11 +44,19 @@ def commands_in(text):
             yield prose.count("\n", 0, span.start()) + 1, " ".join(words).replace(r"\|", "|")
 
 
+def text_of(page):
+    """Of a source, its texts: one a line, however they are wrapped."""
+    with open(page, encoding="utf-8") as file:
+        text = file.read()
+    if not page.endswith(".cpp"):
+        return text
+    return "\n".join(re.findall(r'u"(.*?)"_s', re.sub(r'"\s*\n\s*u?"', "", text)))
+
+
 def documented():
     """{command: where it stands first}"""
     found = {}
-    for page in pages():
-        with open(page, encoding="utf-8") as file:
-            for number, command in commands_in(file.read()):
-                found.setdefault(command, f"{os.path.relpath(page, TOP)}:{number}")
+    for page in [*pages(), os.path.join(TOP, "clustd-core/control/alarm_table.cpp")]:
+        for number, command in commands_in(text_of(page)):
+            found.setdefault(command, f"{os.path.relpath(page, TOP)}:{number}")
     return found
