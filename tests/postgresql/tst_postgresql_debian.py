@@ -51,10 +51,11 @@ class TestDebian(unittest.TestCase):
         until("two replicas", lambda: (machine := self.primary()) and are_whole(machine))
 
     @staticmethod
-    def drop_wal(primary):
+    def drop_wal(primary, files=4):
         """All until now; a replica that follows has it already."""
-        for _ in range(4):
-            end = primary.ask("SELECT pg_switch_wal()")
+        for _ in range(files):
+            primary.ask("SELECT pg_switch_wal()")  # Says where its record ends, but the rest of the file is sent too
+            end = primary.ask("SELECT pg_current_wal_flush_lsn()")
             until("that on the replicas", lambda: primary.ask(f"SELECT bool_and(flush_lsn >= '{end}') FROM pg_stat_replication") == "t")  # pylint: disable=cell-var-from-loop
             primary.ask("CHECKPOINT")
 
@@ -206,7 +207,8 @@ class TestCopies(TestDebian):
         backup.mkdir()
         shutil.chown(backup, "postgres", "postgres")
         self.machines[0].create()
-        self.start("    parameters: {wal_keep_size: 0, max_wal_size: 32MB, min_wal_size: 32MB}\n"
+        # Each backup ends files of WAL and makes a checkpoint: with none kept, a replica that is a moment behind would be lost, too.
+        self.start("    parameters: {wal_keep_size: 48MB, max_wal_size: 32MB, min_wal_size: 32MB}\n"
                    f"    timeouts: {{start: 5s}}\n    copy: 'cp -a {backup}/data $CLUSTD_DATA_DIR'\n")
         self.await_replicas()
         primary = self.primary()
@@ -215,7 +217,7 @@ class TestCopies(TestDebian):
             shutil.rmtree(backup / "data", ignore_errors=True)
             subprocess.run(primary.enter(primary.programs / "pg_basebackup", "-D", backup / "data", "-c", "fast", "-X", wal, user="postgres"),
                            check=True, capture_output=True)
-            self.drop_wal(primary)
+            self.drop_wal(primary, 7)
             until("its lag", lambda: any("lag_bytes" in driver for node in replica.status()["nodes"] if node["id"] == replica.id for driver in node["drivers"]))
             mended = (replica.folder / "log").read_text().count("-> mend the copy")
             self.assertEqual(primary.command("rebuild", replica.id).returncode, 0)
