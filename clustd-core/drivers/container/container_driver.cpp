@@ -168,7 +168,7 @@ void ContainerDriver::stopAfterUs()
 
 void ContainerDriver::list(const Docker::Listed &then)
 {
-    m_docker.setPatience(config().timeouts.check);
+    m_docker.setTimeout(config().timeouts.check);
     m_docker.list(m_policies.ids(), m_asked.whileOn(then));
 }
 

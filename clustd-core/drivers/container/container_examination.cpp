@@ -73,7 +73,7 @@ public:
         , m_lock(m_own)
         , m_ownPort(scope.port)
     {
-        m_docker.setPatience(driver.timeouts.check);
+        m_docker.setTimeout(driver.timeouts.check);
     }
 
     QList<Finding> run()
@@ -128,7 +128,7 @@ private:
                                     u"{{.Swarm.LocalNodeState}}' "
                                     u"|| true"_s,
                            {}),
-                m_docker.patience());
+                m_docker.timeout());
         if (!said)
             return noteSilence(said.error());
         // Some releases of `docker info` succeed without an engine: list() finds that out.
@@ -230,7 +230,7 @@ private:
     [[nodiscard]] bool isThere(const QString &kind, const QString &name) const
     {
         return answerOf(dockerCommand({kind, u"inspect"_s, u"--format"_s, u"there"_s, name}),
-            m_docker.patience())
+            m_docker.timeout())
             .has_value();
     }
 
@@ -260,7 +260,7 @@ private:
                 continue;
             const Result<QStringList> ids
                 = answerOf(dockerCommand({u"images"_s, u"-q"_s, u"*[_\\-]"_s + one.name.toLower()}),
-                    m_docker.patience());
+                    m_docker.timeout());
             if (ids && ids->isEmpty()) {
                 fault(u"the image of %1 has not been built"_s.arg(one.name), howToGetImages());
                 return false;
@@ -305,9 +305,8 @@ private:
     {
         const Containers containers = toBeStarted();
         const auto describe = [&] {
-            return awaited<Result<QList<ContainerNeeds>>>([&](const auto &then) {
-                m_docker.describe(containers, m_docker.patience(), then);
-            });
+            return awaited<Result<QList<ContainerNeeds>>>(
+                [&](const auto &then) { m_docker.describe(containers, m_docker.timeout(), then); });
         };
         Result<QList<ContainerNeeds>> all = describe();
         const bool isAnyLost = all

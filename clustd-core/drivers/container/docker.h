@@ -36,9 +36,9 @@ public:
 
     explicit Docker(const ContainerSettings &settings, QObject *parent = nullptr);
 
-    /// How long the engine may take for a question: `timeouts.check`, but never less than at first.
-    void setPatience(Duration check) { m_answerWithin = std::max(check, kAnswerWithin); }
-    [[nodiscard]] Duration patience() const { return m_answerWithin; }
+    /// How long the engine may take for a question: `timeouts.check`, and at least 5 s.
+    void setTimeout(Duration check) { m_answerWithin = std::max(check, kAnswerWithin); }
+    [[nodiscard]] Duration timeout() const { return m_answerWithin; }
 
     /// Those that run and those that do not, in the order in which they were made: that of their
     /// `depends_on`. @param known ids of an earlier list: while one of them runs it is still ours,
