@@ -7,6 +7,7 @@
 #include "config/config_checks.h"
 #include "config/config_text.h"
 #include "control/control_api.h"
+#include "drivers/chain/machine_examination.h"
 #include "output.h"
 #include "util/duration_text.h"
 #include "util/words.h"
@@ -68,7 +69,17 @@ QString failoverText(const election::Timing &timing)
         roughly(timing.worstCaseFailover()), durationText(timing.failoverWithin));
 }
 
-QString summary(const config::Config &config)
+/// What this machine lacks for the drivers, as its daemon would say. None: not looked at.
+using Lacks = std::optional<QString>;
+
+Lacks lacksOf(const config::Config &config)
+{
+    if (config.drivers.empty() || config.cluster.role == election::MachineRole::Witness)
+        return {};
+    return drivers::lackingFor(config.drivers, config::scopeOf(config)).what;
+}
+
+QString summary(const config::Config &config, const Lacks &lacks)
 {
     QString text;
     const auto line = [&text](const QString &label, const QString &value) {
@@ -111,8 +122,9 @@ QString summary(const config::Config &config)
     for (const drivers::DriverConfig &driver : config.drivers)
         line(u"driver"_s,
             u"%1, %2, %3"_s.arg(driver.name, driver.type->name(), driver.type->describe(driver)));
-    if (!config.drivers.empty())
-        line({}, u"'clustd doctor' says whether this machine can run them"_s);
+    if (lacks)
+        line(u"machine"_s,
+            lacks->isEmpty() ? u"can run the service"_s : u"CANNOT run the service: "_s + *lacks);
     line(u"state"_s, config.stateDir);
     return text;
 }
@@ -205,6 +217,8 @@ ExitCode executeCheck(const Arguments &arguments)
     std::vector<PeerReport> peers;
     if (loaded.config && arguments.isSet(u"peers"_s))
         peers = askPeers(*loaded.config);
+    const Lacks lacks
+        = loaded.config && !arguments.isSet(u"file-only"_s) ? lacksOf(*loaded.config) : Lacks();
     const ExitCode exitCode = loaded.config ? exitCodeOf(peers) : ExitCode::Config;
     if (arguments.isJson()) {
         QJsonObject object = loaded.config ? toJson(*loaded.config) : faultsJson(loaded);
@@ -215,11 +229,13 @@ ExitCode executeCheck(const Arguments &arguments)
         object.insert(u"errors"_s, findingsJson(loaded.findings.faults));
         object.insert(u"faults"_s, findingsJson(loaded.findings.faults)); // Their earlier name
         object.insert(u"warnings"_s, findingsJson(loaded.findings.warnings));
+        if (lacks)
+            object.insert(u"lacks"_s, *lacks);
         if (!peers.empty())
             object.insert(u"peers"_s, peersJson(peers));
         printJson(object);
     } else if (loaded.config) {
-        printOut(u"%1 is valid\n"_s.arg(loaded.file) + summary(*loaded.config));
+        printOut(u"%1 is valid\n"_s.arg(loaded.file) + summary(*loaded.config, lacks));
         if (!peers.empty())
             printOut(u'\n' + peersText(peers));
     }
@@ -233,13 +249,18 @@ Command checkCommand()
     return {.name = u"check"_s,
         .summary = u"Validate a configuration without starting"_s,
         .details
-        = u"Prints every error and warning, the times derived from failover_within, and how many "
-          u"machines may fail."_s,
+        = u"Prints every error and warning, the times derived from failover_within, how many "
+          u"machines may fail, and whether this one can run the service. The last does not "
+          u"change the exit code."_s,
         .argumentsSyntax = u"[FILE]"_s,
         .argumentsMax = 1,
-        .options = {{u"peers"_s,
-            u"Also ask the configured machines, and show where they differ from this file. Exit "
-            u"code 1: something differs, 4: a machine could not be asked."_s}},
+        .options
+        = {{u"peers"_s,
+               u"Also ask the configured machines, and show where they differ from this file. Exit "
+               u"code 1: something differs, 4: a machine could not be asked."_s},
+            {u"file-only"_s,
+                u"Do not find out whether this machine can run the service, which asks systemd or "
+                u"Docker, and creates a project's missing containers."_s}},
         .isLocal = true,
         .run = executeCheck};
 }

@@ -16,7 +16,7 @@ inline constexpr const char *kPrintMachines
     = "timeout 2 clustd status 2>/dev/null | awk '/^MACHINE /{row=1; next} !NF{row=0} row{print "
       "$1}'";
 inline constexpr const char *kPrintDrivers
-    = "timeout 2 clustd check 2>/dev/null | sed -n 's/^driver  *\\([^,]*\\),.*/\\1/p'";
+    = "timeout 2 clustd check --file-only 2>/dev/null | sed -n 's/^driver  *\\([^,]*\\),.*/\\1/p'";
 
 inline constexpr const char *kPrintInstances = "ls /etc/clustd 2>/dev/null | sed -n 's/\\.yml$//p'";
 

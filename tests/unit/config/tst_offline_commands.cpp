@@ -31,6 +31,24 @@ private Q_SLOTS:
         QVERIFY(!good.out.contains(kGoodSecret));
     }
 
+    void checkSaysWhetherThisMachineCanServe()
+    {
+        Folder folder;
+        const QString program = folder.write(u"web"_s, "#!/bin/sh\n");
+        const QString path = folder.write(u"a.yml"_s,
+            QByteArray(kSample) + "drivers: [{name: web, type: exec, run: ['" + program.toUtf8()
+                + "']}]\n");
+        const Outcome lacking = folder.clustd({u"check"_s, path});
+        QCOMPARE(lacking.exitCode, 0);
+        QVERIFY2(lacking.out.contains("CANNOT run the service: web: "), lacking.out.constData());
+        QVERIFY(json(folder.clustd({u"check"_s, path, u"--json"_s}))[u"lacks"].toString().contains(
+            program));
+        QVERIFY(!folder.clustd({u"check"_s, path, u"--file-only"_s}).out.contains("the service"));
+
+        QVERIFY(QFile::setPermissions(program, QFileDevice::ReadOwner | QFileDevice::ExeOwner));
+        QVERIFY(folder.clustd({u"check"_s, path}).out.contains("can run the service"));
+    }
+
     void checkPrintsEveryFault()
     {
         Folder folder;
