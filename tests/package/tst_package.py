@@ -8,9 +8,12 @@ Three clean machines, each with a systemd of its own; the service stamps the tim
 Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
 import argparse
+import pathlib
 import re
 import signal
+import subprocess
 import sys
+import tempfile
 import time
 
 from cluster import CONFIG, COUNT, DRIVERS, DROP_IN, all_at_once, lab, network, play, repacked
@@ -31,6 +34,16 @@ def installs(cluster):
         machine.systemctl("reset-failed", "clustd")
 
     all_at_once(cluster.machines, work)
+
+
+def pages_lead_somewhere(cluster):
+    """The manual is read on the server, where the sources are not."""
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run(["dpkg-deb", "-x", cluster.package, folder], check=True)
+        pages = list(pathlib.Path(folder, "usr/share/doc/clustd").rglob("*.md"))
+        broken = [f"{page.name}: {link}" for page in pages for link in re.findall(r"\]\((?!https?:)([^)#]+)", page.read_text(encoding="utf-8"))
+                  if not (page.parent / link).exists()]
+        lab.check(f"links that lead nowhere: {broken}", pages and not broken)
 
 
 def starts(cluster):
@@ -169,8 +182,8 @@ def removed(cluster):
     lab.check("something is left", not old.enter("sh", "-c", "ls -d /etc/clustd /var/lib/clustd /usr/lib/systemd/system/clustd*").stdout)
 
 
-STORY = [installs, starts, members_of_the_group_are_let_in, all_killed, restarted_with_a_faulty_file, upgraded_with_a_faulty_file,
-    has_more_instances, upgraded, run_as_another_user, upgraded_as_another_user, removed]
+STORY = [pages_lead_somewhere, installs, starts, members_of_the_group_are_let_in, all_killed, restarted_with_a_faulty_file,
+    upgraded_with_a_faulty_file, has_more_instances, upgraded, run_as_another_user, upgraded_as_another_user, removed]
 
 
 if __name__ == "__main__":
