@@ -65,6 +65,14 @@ QString outageText(const ClusterStatus &status)
     return parts.join(u", "_s);
 }
 
+/// An unreachable one is known to be so only after some heartbeats; its link says it sooner.
+bool isMasterHeard(const ClusterStatus &status)
+{
+    return std::any_of(status.nodes.begin(), status.nodes.end(), [&status](const NodeRow &node) {
+        return node.id == status.master && (node.link == u"up" || node.link == u"self");
+    });
+}
+
 QString verdictText(Verdict verdict)
 {
     switch (verdict) {
@@ -296,11 +304,13 @@ QString statusLine(const ClusterStatus &status, const QDateTime &now)
     } else if (!status.master) {
         line += u"%1 has no master%2; %3"_s.arg(
             status.cluster, sinceText(status.since, now), toleranceText(status));
+    } else if (isMasterLost(status) || (verdict == Verdict::NoQuorum && !isMasterHeard(status))) {
+        line += u"%1 was master of %2, term %3, but cannot be reached; %4"_s.arg(
+            *status.master, status.cluster, QString::number(status.term), toleranceText(status));
     } else {
         line += u"%1 is master of %2%3, term %4%5; %6"_s.arg(*status.master, status.cluster,
             sinceText(status.since, now), QString::number(status.term),
             verdict == Verdict::NotServed ? u", but the service fails"_s
-                : isMasterLost(status)    ? u", but cannot be reached"_s
                 : status.active           ? QString()
                 : isEnding                ? u", stopping"_s
                                           : u", not active yet"_s,

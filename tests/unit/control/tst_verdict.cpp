@@ -105,6 +105,21 @@ private Q_SLOTS:
         QVERIFY(!isActiveMaster(status));
     }
 
+    void aMasterThatIsNotHeardWasOne()
+    {
+        ClusterStatus status = sampleStatus();
+        status.self = u"cm-3"_s;
+        status.quorum.reachable = 1;
+        status.nodes[0].link = u"up"_s;
+        QVERIFY(statusLine(status, {}).startsWith(u"NO QUORUM: cm-1 is master"));
+        status.nodes[0].link = u"suspect"_s;
+        QVERIFY(statusLine(status, {}).startsWith(u"NO QUORUM: cm-1 was master"));
+        status.quorum.reachable = 2;
+        status.nodes[0].state = u"unreachable"_s;
+        QVERIFY(statusLine(status, {}).startsWith(u"NO MASTER: cm-1 was master"));
+        QVERIFY(!statusLine(status, {}).contains(u"since"));
+    }
+
     void withoutAMasterTheRemedyNamesTheMachine()
     {
         ClusterStatus status = sampleStatus();
