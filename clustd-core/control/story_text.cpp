@@ -2,6 +2,8 @@
 #include "control/text_table.h"
 #include "util/duration_text.h"
 
+#include <QLocale>
+
 #include <array>
 #include <cmath>
 #include <utility>
@@ -159,6 +161,11 @@ private:
             return text;
     }
 
+    [[nodiscard]] QString duration(std::int64_t ms) const
+    {
+        return m_say ? durationText(ms).replace(u'.', QLocale().decimalPoint()) : durationText(ms);
+    }
+
     [[nodiscard]] QString role() const
     {
         const QString &elected = m_story.elected;
@@ -173,7 +180,7 @@ private:
             : isOrdered                       ? said(Phrase::Switchover, m_machine, m_story.to)
                                               : said(Phrase::Failover, m_machine, m_story.to);
         if (m_story.gapMs)
-            text += u", "_s + said(Phrase::Gap, durationText(*m_story.gapMs));
+            text += u", "_s + said(Phrase::Gap, duration(*m_story.gapMs));
         if (m_story.cause == Cause::Requested)
             return text + askedBy();
         return text + because(m_machine.isEmpty() ? QString() : cause());
@@ -200,7 +207,7 @@ private:
 
     [[nodiscard]] QString connection() const
     {
-        const QString away = m_story.awayMs > 0 ? durationText(m_story.awayMs) : QString();
+        const QString away = m_story.awayMs > 0 ? duration(m_story.awayMs) : QString();
         QString machine = m_machine;
         if (m_story.machines.size() == 2) {
             // Who lost the connection says so; who was lost does not.
@@ -227,7 +234,7 @@ private:
             return away.isEmpty() ? said(Phrase::BackAgain, machine)
                                   : said(Phrase::BackAfter, machine, away);
         if (m_story.stalledMs > 0)
-            return said(Phrase::Stalled, machine, durationText(m_story.stalledMs));
+            return said(Phrase::Stalled, machine, duration(m_story.stalledMs));
         const QString text = away.isEmpty() ? said(Phrase::Unreachable, machine)
                                             : said(Phrase::UnreachableFor, machine, away);
         return m_story.cause == Cause::Crashed ? text + u": "_s + said(Phrase::HasCrashed, machine)

@@ -4,6 +4,7 @@
 
 #include <QCoreApplication>
 #include <QFontMetricsF>
+#include <QLocale>
 #include <QPainter>
 #include <QPainterPath>
 #include <QPainterPathStroker>
@@ -83,7 +84,8 @@ QString LinkItem::label() const
             return {};
         QString text = rttWords(m_picture.rttUs);
         if (m_picture.lossPpm >= kLossShownPpm)
-            text += Words::tr(", %1 % lost").arg(double(m_picture.lossPpm) / 10'000.0, 0, 'f', 1);
+            text += Words::tr(", %1 % lost")
+                        .arg(QLocale().toString(double(m_picture.lossPpm) / 10'000.0, 'f', 1));
         return text;
     }
     case LinkKind::Suspect:

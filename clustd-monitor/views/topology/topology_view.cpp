@@ -2,6 +2,7 @@
 
 #include <QDateTime>
 #include <QKeyEvent>
+#include <QLocale>
 #include <QWheelEvent>
 
 #include <algorithm>
@@ -103,8 +104,8 @@ void TopologyView::refreshLease()
     const qint64 left = isRunningDown ? std::max<qint64>(0, lease->leftMs - age) : lease->leftMs;
     m_scene.setLease(double(left) / double(lease->leaseMs),
         tr("lease %1 s of %2 s")
-            .arg(double(left) / 1000, 0, 'f', 1)
-            .arg(double(lease->leaseMs) / 1000, 0, 'f', 1));
+            .arg(QLocale().toString(double(left) / 1000, 'f', 1),
+                QLocale().toString(double(lease->leaseMs) / 1000, 'f', 1)));
     if (!isRunningDown)
         m_runDown.start(std::chrono::milliseconds(kLeaseFreshMs + 1));
     else if (left > 0)

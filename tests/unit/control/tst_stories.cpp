@@ -438,6 +438,19 @@ private Q_SLOTS:
         QCOMPARE(text(), u"b became master, but web failed on a, b: start exited with code 1"_s);
     }
 
+    void onlyATranslationHasTheNumbersOfItsLanguage()
+    {
+        Story story;
+        story.kind = Story::Kind::Role;
+        story.to = u"a"_s;
+        story.gapMs = 1300;
+        QLocale::setDefault(QLocale(QLocale::German));
+        const QString plain = storyText(story);
+        const QString other = storyText(story, [](const char *s) { return QString::fromUtf8(s); });
+        QLocale::setDefault(QLocale::c());
+        QVERIFY2(plain.contains(u"1.3 s") && other.contains(u"1,3 s"), qPrintable(plain + other));
+    }
+
     /// A journal may begin anywhere, and lack events of machines that nobody reached.
     void noSentenceHasAHole()
     {
