@@ -64,7 +64,7 @@ struct DataKept
     bool isSynchronous = false;
     quint64 maxLag = 0; ///< Bytes
     bool saysLag = false; ///< `lag_bytes` is there wherever a replica can be read
-    bool canRebuild = false; ///< Driver::rebuild() makes a new copy
+    bool canRebuild = false; ///< It heeds the order RebuildCopy
 
     friend bool operator==(const DataKept &, const DataKept &) = default;
 };
