@@ -154,8 +154,8 @@ QVariant LinkModel::data(const QModelIndex &index, int role) const
             return tr("%1 does not hear %2").arg(from, to);
         return own.rttUs > 0
             ? tr("%1 hears %2, round trip %3 ms")
-                  .arg(from, to)
-                  .arg(QLocale().toString(static_cast<double>(own.rttUs) / 1000.0, 'f', 2))
+                  .arg(
+                      from, to, QLocale().toString(static_cast<double>(own.rttUs) / 1000.0, 'f', 2))
             : tr("%1 hears %2").arg(from, to);
     case StateRole:
         return own.state;

@@ -146,7 +146,7 @@ private Q_SLOTS:
         timeline.at(61'000, "cm-1", 1, EventKind::QuorumLost);
         timeline.at(61'200, "cm-2", 1, EventKind::MasterLost, {{u"node"_s, u"cm-1"_s}});
         timeline.at(61'300, "cm-2", 2, EventKind::Active);
-        const QString story = timeline.told().last();
+        const QString story = timeline.told().constLast();
         QVERIFY2(story.startsWith(u"Failover cm-1 → cm-2"), qPrintable(story));
         QVERIFY2(!story.contains(u"cut off"), qPrintable(story));
     }
