@@ -14,6 +14,9 @@ namespace {
 constexpr std::array<std::int64_t, 12> kAdvisedMs{
     200, 300, 500, 750, 1000, 1500, 2000, 3000, 5000, 10'000, 20'000, 30'000};
 constexpr std::int64_t kObservedSecondsMin = 300;
+/// A machine that is quiet for hours may still stall for a tenth of a second in its busiest one.
+constexpr std::int64_t kDaySeconds = 86'400;
+constexpr std::int64_t kAdvisedBeforeADayMsMin = 500;
 /// Of F, lease - fence - heartbeat is a quarter: so late a round may be (election/timing.h).
 constexpr std::int64_t kPerDelay = 4;
 constexpr std::int64_t kPerWrite = 30; ///< W is that part of F
@@ -21,7 +24,7 @@ constexpr std::int64_t kPerWrite = 30; ///< W is that part of F
 /// The shorter the observation, the more of the rare delays it has missed.
 std::int64_t reserveAfter(std::int64_t seconds)
 {
-    return seconds < 3600 ? 5 : seconds < 86'400 ? 3 : 2;
+    return seconds < 3600 ? 5 : seconds < kDaySeconds ? 3 : 2;
 }
 
 QString delayText(std::int64_t us)
@@ -62,7 +65,8 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
 
     const std::int64_t reserve = reserveAfter(seconds);
     const auto bears = [&](std::int64_t ms) {
-        return latest.delays->worstUs <= ms * 1000 / (kPerDelay * reserve)
+        return (seconds >= kDaySeconds || ms >= kAdvisedBeforeADayMsMin)
+            && latest.delays->worstUs <= ms * 1000 / (kPerDelay * reserve)
             && slowest.delays->writeUs <= ms * 1000 / kPerWrite;
     };
     const QString seen
@@ -73,7 +77,9 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
     const auto *const smallest = std::find_if(kAdvisedMs.begin(), kAdvisedMs.end(), bears);
     if (smallest == kAdvisedMs.end() || *smallest >= status.failoverWithinMs)
         return {{}, seen + u", which leaves no room for a smaller value"_s};
-    return {*smallest, u"%1; it bears %2 times that delay"_s.arg(seen, QString::number(reserve))};
+    return {*smallest,
+        u"%1; it bears %2 times that delay%3"_s.arg(seen, QString::number(reserve),
+            seconds < kDaySeconds ? u" (ask again after a busy day)"_s : QString())};
 }
 
 } // namespace clustd::control

@@ -26,7 +26,8 @@ private Q_SLOTS:
     {
         QTest::addColumn<DelayRow>("third");
         QTest::addColumn<int>("advisedMs");
-        QTest::newRow("quiet") << DelayRow{2000, 1000, 600} << 200;
+        QTest::newRow("quiet for minutes") << DelayRow{2000, 1000, 600} << 500;
+        QTest::newRow("quiet for days") << DelayRow{2000, 1000, 200'000} << 200;
         QTest::newRow("late, seen for minutes") << DelayRow{40'000, 1000, 600} << 1000;
         QTest::newRow("late, seen for days") << DelayRow{40'000, 1000, 200'000} << 500;
         QTest::newRow("slow disk") << DelayRow{2000, 20'000, 600} << 750;
