@@ -7,9 +7,11 @@
 #include "version.h"
 
 #include <QCoreApplication>
+#include <QFileInfo>
 #include <QNetworkProxyFactory>
 
 #include <cstdio>
+#include <dlfcn.h>
 
 namespace {
 
@@ -18,6 +20,18 @@ namespace {
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
 [[gnu::section(".preinit_array"), gnu::used]] void (*const s_first)() = clustd::holdHarmlessSignals;
 #endif
+
+/// The portable packages have Qt's plugins beside its library. Those of the system are for another
+/// Qt, and the program's own folder is not known once an upgrade has replaced its file.
+void useBundledPlugins()
+{
+    Dl_info library{};
+    if (::dladdr(qVersion(), &library) == 0)
+        return;
+    const QString folder = QFileInfo(QFile::decodeName(library.dli_fname)).path();
+    if (QFileInfo::exists(folder + QLatin1StringView("/tls/libqopensslbackend.so")))
+        QCoreApplication::setLibraryPaths({folder});
+}
 
 } // namespace
 
@@ -42,6 +56,7 @@ int main(int argc, char **argv) // NOLINT(bugprone-exception-escape)
 
     const Arguments &arguments = std::get<Arguments>(parsed);
     setUpLogging();
+    useBundledPlugins();
     if (!arguments.command().holdsSignals)
         clustd::releaseSignals();
     // Machines reach each other directly, whatever the environment says of the way out.

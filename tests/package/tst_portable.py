@@ -11,6 +11,7 @@ import argparse
 import os
 import re
 import shutil
+import signal
 import sys
 
 from cluster import CONFIG, COUNT, network, play
@@ -132,6 +133,19 @@ def upgraded(cluster):
     lab.check("a file of the earlier version is left", old.enter("ls", "/usr/share/clustd-earlier").returncode != 0)
 
 
+def begins_anew_after_the_upgrade(cluster):
+    """The guard is still that of before, and the folder of its file is gone."""
+    master = cluster.settled()
+    machine = next(one for one in cluster.machines if one is not master and not one.has_rpm())
+    guard = machine.show("MainPID")
+    runners = machine.enter("cat", f"/proc/{guard}/task/{guard}/children").stdout.split()
+    machine.kill(signal.SIGKILL, runners)
+    lab.until("it answers again", lambda: machine.clustd("status").returncode == 0)
+    said = machine.enter("journalctl", "-u", "clustd", "--no-pager").stdout
+    lab.check(f"not by the same guard: {said[-2000:]}", runners and machine.show("MainPID") == guard)
+    lab.check(f"Qt or the loader complain: {said[-2000:]}", not re.search("shared libraries|locale|TLS backend", said))
+
+
 def removed(cluster):
     cluster.moves("removal on the master", lambda master: master.remove())
     for machine in cluster.machines:
@@ -139,7 +153,8 @@ def removed(cluster):
             machine.remove()
 
 
-STORY = [installs, starts, members_of_the_group_are_let_in, runs_the_systems_own_programs, power_cut, all_killed, has_more_instances, has_a_database, upgraded, removed]
+STORY = [installs, starts, members_of_the_group_are_let_in, runs_the_systems_own_programs, power_cut, all_killed, has_more_instances, has_a_database, upgraded,
+    begins_anew_after_the_upgrade, removed]
 
 
 if __name__ == "__main__":
