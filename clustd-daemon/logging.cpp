@@ -89,6 +89,9 @@ void writeWithoutWaiting(QByteArray line)
 
 void writeLine(QtMsgType type, const QMessageLogContext &context, const QString &text)
 {
+    // Qt 6.5 and later, in every script without LANG; it has helped itself.
+    if (text.startsWith(u"Detected locale \"C\""))
+        return;
     const QString category = QString::fromUtf8(context.category);
     const QString time
         = s_style.hasTime ? QTime::currentTime().toString(u"HH:mm:ss.zzz") : QString();
