@@ -1,6 +1,7 @@
 #include "commands/check_peers.h"
 #include "commands/command_table.h"
 #include "commands/control_session.h"
+#include "commands/doctor_checks.h"
 #include "commands/instance_conflicts.h"
 #include "commands/load_config.h"
 #include "config/certificates.h"
@@ -69,14 +70,20 @@ QString failoverText(const election::Timing &timing)
         roughly(timing.worstCaseFailover()), durationText(timing.failoverWithin));
 }
 
-/// What this machine lacks for the drivers, as its daemon would say. None: not looked at.
+/// What this machine lacks for the drivers and for fencing them. None: not looked at.
 using Lacks = std::optional<QString>;
 
 Lacks lacksOf(const config::Config &config)
 {
     if (config.drivers.empty() || config.cluster.role == election::MachineRole::Witness)
         return {};
-    return drivers::lackingFor(config.drivers, config::scopeOf(config)).what;
+    QStringList lacks{drivers::lackingFor(config.drivers, config::scopeOf(config)).what};
+    for (const Finding &one : examineLastNets(config)) {
+        if (one.health == Health::Fault)
+            lacks += one.remedy.isEmpty() ? one.what : one.what + u"; "_s + one.remedy;
+    }
+    lacks.removeAll(QString());
+    return lacks.join(u"; "_s);
 }
 
 QString summary(const config::Config &config, const Lacks &lacks)

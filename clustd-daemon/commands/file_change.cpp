@@ -79,6 +79,12 @@ Result<QJsonObject> FileChange::check()
                 return fail(ErrorCode::Refused, {}, one.what, one.remedy);
         }
     }
+    if (fresh.lastResort != former.lastResort || fresh.watchdog != former.watchdog) {
+        for (const Finding &one : examineLastNets(fresh)) {
+            if (one.health == Health::Fault)
+                return fail(ErrorCode::Refused, {}, one.what, one.remedy);
+        }
+    }
     QStringList lines;
     for (const config::Difference &one : config::configDifferences(former, fresh))
         lines += u"%1: %2%3"_s.arg(one.key, one.what,

@@ -47,6 +47,14 @@ private Q_SLOTS:
 
         QVERIFY(QFile::setPermissions(program, QFileDevice::ReadOwner | QFileDevice::ExeOwner));
         QVERIFY(folder.clustd({u"check"_s, path}).out.contains("can run the service"));
+
+        // Without it the daemon does not start.
+        const QString watched = folder.write(u"b.yml"_s,
+            QByteArray(kSample) + "  failover_within: 10s\nwatchdog: /dev/no-such-watchdog\n"
+                + "drivers: [{name: web, type: exec, run: [/bin/true]}]\n");
+        QVERIFY(
+            json(folder.clustd({u"check"_s, watched, u"--json"_s}))[u"lacks"].toString().contains(
+                u"/dev/no-such-watchdog"));
     }
 
     void checkPrintsEveryFault()
