@@ -197,7 +197,7 @@ const QList<AlarmText> &alarmTable()
             u"a machine has the state of another cluster, because of a moved disk, a copied "
             u"`state_dir` or a wrong address. It is ignored"_s,
             u"usually nothing: it sets that state aside (`vote.foreign`) and joins. Without a "
-            u"master: stop it, delete its `vote`, start it"_s},
+            u"master, or if it has its own: stop it, delete its `vote`, start it"_s},
         {u"unknown-key"_s, u"a machine uses another secret"_s, u"use the same secret on both"_s},
         {u"not-authentic"_s, u"a machine failed to authenticate, or somebody is trying"_s,
             u"check its secret and address"_s},

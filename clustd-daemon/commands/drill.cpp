@@ -37,7 +37,8 @@ std::optional<ResponseError> objection(const ClusterStatus &status)
     for (const control::AlarmRow &alarm : status.alarms) {
         // This one stands as long as the mode is on, and says nothing of today.
         if (!isNaive || alarm.code != u"naive-election")
-            return refused(u"there is an alarm: %1 (%2)"_s.arg(alarm.code, alarm.node));
+            return refused(u"there is an alarm: %1 (%2); 'clustd status' has its remedy"_s.arg(
+                alarm.code, alarm.node));
     }
     return std::nullopt;
 }

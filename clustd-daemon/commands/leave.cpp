@@ -202,6 +202,7 @@ ExitCode executeLeave(const Arguments &arguments)
     else
         keepServicesStopped(*config);
     const QString kept = config->file + u".left"_s;
+    const QString earlier = config->file + u".old"_s;
     QFile::remove(kept);
     QFile::remove(NewConfigFile::joinNoteOf(config->file));
     Result<void> gone = QFile::rename(config->file, kept)
@@ -214,8 +215,8 @@ ExitCode executeLeave(const Arguments &arguments)
             {u"file"_s, kept}});
     else
         printOut(
-            u"This machine has left. Its configuration, with the secret, is kept as %1\n"_s.arg(
-                kept));
+            u"This machine has left. Its configuration, with the secret, is kept as %1%2\n"_s.arg(
+                kept, QFile::exists(earlier) ? u", an earlier one as "_s + earlier : QString()));
     return isWell ? ExitCode::Done : ExitCode::Failed;
 }
 

@@ -105,11 +105,18 @@ private:
         return false;
     }
 
+    /// As a person types it here.
+    [[nodiscard]] QString typed(const QString &command) const
+    {
+        const QStringList compose{hasComposePlugin() ? u"docker compose"_s : u"docker-compose"_s};
+        return (compose + m_own.options + QStringList{command}).join(u' ');
+    }
+
     /// What Compose says stays out of the fault: it repeats what it cannot read, such as a password
     /// with a $ in it.
     bool noteRefusal(const QString &what, const QString &command, const Error &error, Instant since)
     {
-        Finding &refused = fault(what, u"see what 'docker compose %1' says there"_s.arg(command));
+        Finding &refused = fault(what, u"see what '%1' says there"_s.arg(typed(command)));
         refused.output = error.text();
         refused.isOfFile = true;
         refused.isSilence = clusterNow() - since >= kProjectWithin;
@@ -236,8 +243,8 @@ private:
 
     [[nodiscard]] QString howToGetImages() const
     {
-        return u"run 'docker compose up --no-start' in %1, or bring it with 'docker save'"_s.arg(
-            m_own.folder);
+        return u"run '%1' in %2, or bring it with 'docker save'"_s.arg(
+            typed(u"up --no-start"_s), m_own.folder);
     }
 
     /// Compose 1 cannot be told to fetch none.
