@@ -134,12 +134,12 @@ def upgraded(cluster):
 
 
 def begins_anew_after_the_upgrade(cluster):
-    """The guard is still that of before, and the folder of its file is gone."""
-    master = cluster.settled()
-    machine = next(one for one in cluster.machines if one is not master and not one.has_rpm())
+    """The master's guard is still that of before, and the folder of its file is gone."""
+    machine = cluster.settled()
     guard = machine.show("MainPID")
-    runners = machine.enter("cat", f"/proc/{guard}/task/{guard}/children").stdout.split()
+    runners = machine.enter("sh", "-c", "grep -lx clustd-runner /proc/[0-9]*/comm | cut -d/ -f3").stdout.split()
     machine.kill(signal.SIGKILL, runners)
+    lab.until("the guard has noticed", lambda: "restart the runner" in machine.enter("journalctl", "-u", "clustd", "--since=-20s").stdout)
     lab.until("it answers again", lambda: machine.clustd("status").returncode == 0)
     said = machine.enter("journalctl", "-u", "clustd", "--no-pager").stdout
     lab.check(f"not by the same guard: {said[-2000:]}", runners and machine.show("MainPID") == guard)
