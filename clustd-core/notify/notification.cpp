@@ -36,7 +36,9 @@ QStringList inTrouble(const ClusterStatus &status)
 {
     QStringList ids;
     for (const NodeRow &node : status.nodes) {
-        if (node.link == u"down" || node.link == u"refused" || !node.healthy)
+        // A silent one is only suspect yet when another has taken over.
+        if (node.link == u"down" || node.link == u"suspect" || node.link == u"refused"
+            || !node.healthy)
             ids += node.id.isEmpty() ? node.uri : node.id;
     }
     return ids;

@@ -38,6 +38,11 @@ private Q_SLOTS:
         row("protected again", {.occasion = Occasion::ProtectionRegained, .standing = 10s}, status,
             "web: can lose 1 more machine again since 2026-01-01 12:04:50Z; nothing to do");
         status.why = u"cm-1 was elected: the daemon of cm-3 had died"_s;
+        status.nodes[2].link = u"suspect"_s;
+        row("a failover, whose former master is only silent yet",
+            {.occasion = Occasion::NewMaster, .master = u"cm-1"_s, .former = {u"cm-3"_s}}, status,
+            "web: cm-1 took over from cm-3 at 2026-01-01 12:00:00Z: the daemon of cm-3 had died; "
+            "check cm-3");
         status.nodes[2].link = u"down"_s;
         row("a failover",
             {.occasion = Occasion::NewMaster, .master = u"cm-1"_s, .former = {u"cm-3"_s}}, status,
