@@ -235,6 +235,7 @@ def what_to_do_when(first):
     settles()
     does(first, "clustd drill", says=" ms")
     settles()
+    does(first, "systemctl reset-failed")
     does(first, "clustd events --event two-masters")
     does(first, "ip address show dev eth0", says="10.0.0.1/24")
     does(first, "ip neigh", says="10.0.0.2")
