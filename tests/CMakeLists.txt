@@ -1,4 +1,5 @@
 set(CMAKE_UNITY_BUILD OFF)
+add_custom_target(everyday) # See clustd_everyday().
 # The tests of each of these folders are one program, so that what they share is compiled once.
 set(joined unit/mesh unit/runner unit/node unit/util unit/election unit/etcd unit/guard unit/crypto unit/config unit/wire unit/link unit/drivers unit/storage unit/serving unit/notify
     unit/mastership unit/control unit/http unit/daemon)
@@ -12,6 +13,7 @@ foreach(area unit/util unit/election unit/etcd unit/guard unit/crypto unit/confi
     endif()
 endforeach()
 
-# What breaks the demo's build, which compiles several files as one, without that build.
+# What breaks the daily build, which compiles several files as one, without that build.
 add_test(NAME unity_names COMMAND ${CMAKE_SOURCE_DIR}/resources/unity-names)
 set_tests_properties(unity_names PROPERTIES LABELS unit TIMEOUT 30)
+clustd_everyday(TESTS unity_names)

@@ -70,14 +70,26 @@ function(clustd_qt_target target)
         # The header was compiled for a library, and a program's -fPIE would not fit: from 6.5 on, Qt no longer asks for -fPIC.
         target_compile_options(${target} PRIVATE $<$<VERSION_GREATER_EQUAL:${Qt6_VERSION},6.5>:-fPIC> -fpch-preprocess -Winvalid-pch)
         target_precompile_headers(${target} REUSE_FROM clustd_pch)
+        target_include_directories(${target} PRIVATE ${CMAKE_SOURCE_DIR}/clustd-core) # The header includes some of ours.
+    endif()
+endfunction()
+
+# clustd_everyday(TESTS name... [TARGETS target...])
+# Puts tests into the everyday suite, `./dev test`, which builds only the TARGETS named here.
+function(clustd_everyday)
+    cmake_parse_arguments(E "" "" "TESTS;TARGETS" ${ARGN})
+    set_property(TEST ${E_TESTS} APPEND PROPERTY LABELS everyday)
+    if(E_TARGETS)
+        add_dependencies(everyday ${E_TARGETS})
     endif()
 endfunction()
 
 # clustd_test(NAME tst_x LABEL unit TIMEOUT 60 SOURCES tst_x.cpp LIBS clustd_election)
 # One QtTest. A fixed TIMEOUT bounds every wait in it.
+# Integration tests are in the everyday suite only with EVERYDAY. All others are in it unless they say NEEDS_SERVER.
 # It is a program of its own or, where CLUSTD_TEST_PROGRAM names one, another name of that: see support/test_program.h.
 function(clustd_test)
-    cmake_parse_arguments(T "" "NAME;LABEL;TIMEOUT" "SOURCES;LIBS;DEPENDS" ${ARGN})
+    cmake_parse_arguments(T "EVERYDAY;NEEDS_SERVER" "NAME;LABEL;TIMEOUT" "SOURCES;LIBS;DEPENDS" ${ARGN})
     if(NOT T_TIMEOUT)
         set(T_TIMEOUT 120)
     endif()
@@ -99,7 +111,7 @@ function(clustd_test)
         if(CLUSTD_TEST_PROGRAM)
             target_sources(${program} PRIVATE ${CMAKE_SOURCE_DIR}/tests/support/test_program.cpp)
             # Lint looks at each file by itself, and has no such header either.
-            set_target_properties(${program} PROPERTIES UNITY_BUILD ${CLUSTD_PCH} UNITY_BUILD_BATCH_SIZE 30
+            set_target_properties(${program} PROPERTIES UNITY_BUILD ${CLUSTD_PCH} UNITY_BUILD_BATCH_SIZE 40
                 UNITY_BUILD_CODE_BEFORE_INCLUDE "#include \"support/test_program.h\"")
         endif()
     endif()
@@ -123,5 +135,8 @@ function(clustd_test)
         file(CREATE_LINK ${program} ${folder}/${T_NAME} SYMBOLIC)
     endif()
     add_test(NAME ${T_NAME} COMMAND ${folder}/${T_NAME})
-    set_tests_properties(${T_NAME} PROPERTIES LABELS "${T_LABEL}" TIMEOUT ${T_TIMEOUT})
+    set_tests_properties(${T_NAME} PROPERTIES LABELS "${T_LABEL};${CLUSTD_TEST_PROGRAM}" TIMEOUT ${T_TIMEOUT})
+    if(T_EVERYDAY OR NOT (T_NEEDS_SERVER OR T_LABEL STREQUAL "integration"))
+        clustd_everyday(TESTS ${T_NAME} TARGETS ${program})
+    endif()
 endfunction()

@@ -1,6 +1,7 @@
 # Chaos in network namespaces: real daemons, real faults. Here a bounded run; `./dev chaos --minutes M` for longer ones.
 add_test(NAME tst_chaos_judge COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_judge.py)
 set_tests_properties(tst_chaos_judge PROPERTIES LABELS unit TIMEOUT 60)
+clustd_everyday(TESTS tst_chaos_judge)
 
 # A sanitizer makes the daemons several times slower, so they get a longer failover_within and the host more slack.
 set(chaos_options --seed 1570 --minutes 1 --machines 5)

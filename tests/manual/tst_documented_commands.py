@@ -58,7 +58,8 @@ ELSEWHERE = {
 }
 # Run by hand, and why.
 BY_HAND = {
-    "./dev test": "runs this",
+    "./dev test": "continuous integration runs it before this",
+    "./dev test --all": "runs this",
     "./dev package": "builds everything a second time; './dev package --test' tries the result on clean machines",
     "./dev package --portable": "as above",
     "apt install ./clustd_*.deb": "as above",

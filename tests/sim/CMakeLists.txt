@@ -1,7 +1,7 @@
 # The simulator: the election with the deviations of mutation.h switchable, in virtual time.
 add_library(clustd_sim STATIC drifting_clock.h faults.cpp families.cpp family_sets.cpp family_failing.cpp family_register.cpp family_single.cpp going_on_stories.cpp judge.cpp machine.cpp machine_host.cpp machine_policy.cpp mutations.cpp
     network.cpp plan.cpp replicated_data.cpp runner.cpp scheduler.cpp service_stories.cpp sim_cluster.cpp sim_register.cpp stranger.cpp)
-set_target_properties(clustd_sim PROPERTIES UNITY_BUILD ${CLUSTD_PCH} UNITY_BUILD_BATCH_SIZE 10)
+set_target_properties(clustd_sim PROPERTIES UNITY_BUILD ${CLUSTD_PCH} UNITY_BUILD_BATCH_SIZE 40)
 target_include_directories(clustd_sim PUBLIC ${CMAKE_SOURCE_DIR}/tests)
 target_link_libraries(clustd_sim PUBLIC clustd_policy_mutable clustd_guard Threads::Threads PRIVATE clustd_warnings)
 
@@ -13,6 +13,10 @@ endforeach()
 add_executable(clustd-sim main.cpp)
 clustd_qt_target(clustd-sim WITHOUT_MOC)
 target_link_libraries(clustd-sim PRIVATE clustd_sim Qt6::Core)
+
+add_test(NAME sim_short COMMAND clustd-sim --seeds 100 --jobs 1)
+set_tests_properties(sim_short PROPERTIES LABELS sim TIMEOUT 300)
+clustd_everyday(TESTS sim_short TARGETS clustd-sim)
 
 # A bounded part of what `./dev sim` does; the sanitizers make it some ten times slower. Other tests wait most of the time: it
 # takes what they leave of the processors, and nothing that they want.

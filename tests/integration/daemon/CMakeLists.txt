@@ -25,7 +25,11 @@ target_compile_definitions(clustd_daemon_cluster PRIVATE CLUSTD_BINARY_DIR="${CM
     CLUSTD_PRELOADED_FIRST="${preloaded_first}")
 add_dependencies(clustd_daemon_cluster stamp_service hung_disk clustd)
 
-clustd_test(NAME tst_daemon_failover LABEL integration TIMEOUT 900 SOURCES tst_daemon_failover.cpp LIBS clustd_daemon_cluster)
+# A program of its own, so that the everyday suite does not compile the others.
+set(CLUSTD_TEST_PROGRAM)
+clustd_test(NAME tst_daemon_failover LABEL integration EVERYDAY TIMEOUT 900 SOURCES tst_daemon_failover.cpp LIBS clustd_daemon_cluster)
+set_tests_properties(tst_daemon_failover PROPERTIES COST 100) # The longest of that suite starts first.
+set(CLUSTD_TEST_PROGRAM integration_daemon)
 clustd_test(NAME tst_daemon_truth LABEL integration TIMEOUT 600 SOURCES tst_daemon_truth.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_replaced LABEL integration TIMEOUT 900 SOURCES tst_daemon_replaced.cpp LIBS clustd_daemon_cluster)
 add_executable(hostile_daemon ${CMAKE_SOURCE_DIR}/tests/support/hostile_daemon.cpp)
@@ -65,3 +69,4 @@ clustd_test(NAME tst_daemon_cut LABEL integration TIMEOUT 900 SOURCES tst_daemon
 add_test(NAME demo_auto COMMAND clustd demo --auto)
 set_tests_properties(demo_auto PROPERTIES LABELS integration TIMEOUT 240 PROCESSORS 3
     ENVIRONMENT "http_proxy=http://127.0.0.1:9;all_proxy=socks5://127.0.0.1:9") # As in many a company, where none leads to the machines
+clustd_everyday(TESTS demo_auto TARGETS clustd)
