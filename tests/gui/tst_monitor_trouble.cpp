@@ -83,7 +83,7 @@ private Q_SLOTS:
         open(later);
         QTRY_VERIFY_WITH_TIMEOUT(later.header()->headline().contains(u"cm-1 is master"), kWait);
 
-        QCOMPARE(daemons.command(0, {u"switchover"_s}).code, 0);
+        QCOMPARE(daemons.command(0, {u"switchover"_s, u"--to"_s, u"cm-2"_s}).code, 0);
         QTRY_VERIFY_WITH_TIMEOUT(notices.join(u'\n').contains(u"Switchover cm-1 → cm-2"), kWait);
     }
 

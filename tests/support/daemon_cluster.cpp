@@ -442,24 +442,39 @@ QString DaemonCluster::activeMaster(int i) const
     return now[u"active"_s].toBool() ? now[u"master"_s].toString() : QString();
 }
 
+int DaemonCluster::agreedMaster(int unasked) const
+{
+    QStringList masters;
+    for (int i = 0; i < m_options.machines; ++i) {
+        if (i != unasked && isRunning(i))
+            masters << activeMaster(i);
+    }
+    masters.removeDuplicates();
+    for (int i = 0; i < m_options.machines; ++i) {
+        if (masters == QStringList(id(i)))
+            return i;
+    }
+    return -1;
+}
+
 int DaemonCluster::waitForMaster(std::chrono::milliseconds atMost, int notThis) const
 {
     int found = -1;
     const auto areAgreed = [&] {
-        QStringList masters;
-        for (int i = 0; i < m_options.machines; ++i) {
-            if (isRunning(i))
-                masters << activeMaster(i);
-        }
-        masters.removeDuplicates();
-        found = -1;
-        for (int i = 0; i < m_options.machines; ++i) {
-            if (i != notThis && masters == QStringList(id(i)))
-                found = i;
-        }
-        return found >= 0;
+        found = agreedMaster();
+        return found >= 0 && found != notThis;
     };
     return QTest::qWaitFor(areAgreed, int(atMost.count())) ? found : -1;
+}
+
+int DaemonCluster::waitForSuccessor(int previous) const
+{
+    int found = -1;
+    const auto areAgreed = [&] {
+        found = agreedMaster(previous);
+        return found >= 0 && found != previous;
+    };
+    return QTest::qWaitFor(areAgreed, kWait) ? found : -1;
 }
 
 QString DaemonCluster::log(int i) const

@@ -45,7 +45,8 @@ public:
         /// All machines read one and the same file, which lists them all; each is told its id by
         /// CLUSTD_ID.
         bool hasOneFile = false;
-        QString failoverWithin = QStringLiteral("%1s").arg(2 * kPatience);
+        /// The master keeps its lease through a stall of a quarter of this time.
+        QString failoverWithin = QStringLiteral("%1s").arg(4 * kPatience);
         /// Added to `cluster:` of machine @p i (0 is the first), indented by two blanks; may be
         /// empty.
         std::function<QString(int i)> clusterExtra = {};
@@ -115,6 +116,10 @@ public:
     /// Polls (bounded) until every running machine names the same active master; its index, or -1.
     int waitForMaster(std::chrono::milliseconds atMost = std::chrono::milliseconds(kWait),
         int notThis = -1) const;
+    /// Polls (bounded) until the running machines other than @p previous name the same active
+    /// master among themselves. Returns its index, or -1. Any eligible machine may win, because a
+    /// machine that misses its turn is passed over (C1).
+    [[nodiscard]] int waitForSuccessor(int previous) const;
 
     [[nodiscard]] QString id(int i) const { return QStringLiteral("cm-%1").arg(i + 1); }
     [[nodiscard]] QString configFile(int i) const;
@@ -151,6 +156,8 @@ public:
 
 private:
     [[nodiscard]] QString host(int i) const;
+    /// The active master that all running machines except @p unasked name, or -1.
+    [[nodiscard]] int agreedMaster(int unasked = -1) const;
     [[nodiscard]] QList<qint64> fencersOf(int i) const;
     [[nodiscard]] std::optional<QJsonObject> askSocket(int i) const;
     void launch(QProcess &process, int i, const QStringList &arguments) const;

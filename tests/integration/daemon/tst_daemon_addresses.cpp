@@ -60,10 +60,11 @@ private Q_SLOTS:
         QVERIFY(hasBoth(0) && !hasAny(1) && !hasAny(2));
 
         cluster.strike(0, fault);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-2"_s, kWait);
-        QVERIFY(hasBoth(1) && !hasAny(2));
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
+        QVERIFY(hasBoth(next) && !hasAny(3 - next));
         QTRY_VERIFY_WITH_TIMEOUT(!hasAny(0), kWait);
-        QVERIFY(hasBoth(1));
+        QVERIFY(hasBoth(next));
     }
 
     void oneThatIsTakenAwayIsAFailure()

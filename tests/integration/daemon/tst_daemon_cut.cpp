@@ -57,23 +57,15 @@ private Q_SLOTS:
         }
         if (cut == u"cable")
             QVERIFY(m_network->setCable(0, false));
-        // A machine that hears nobody gets no acknowledgements either, so its Released may reach
-        // one of the others long before the other (TCP): then that one is first, whatever its rank.
-        const auto successor = [&] {
-            const QString one = cluster.activeMaster(1);
-            return one != u"cm-1" && one == cluster.activeMaster(2) ? one : QString();
-        };
-        QTRY_VERIFY_WITH_TIMEOUT(!successor().isEmpty(), kWait);
-        const QString master = successor();
-        if (cut != u"deaf")
-            QCOMPARE(master, u"cm-2"_s);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.runs().size(), size_t(2), kWait);
         QCOMPARE(cluster.judge(), QString());
         QTRY_VERIFY_WITH_TIMEOUT(cluster.status(0)[u"master"_s].isNull(), kWait);
         const int term = cluster.status(1)[u"term"_s].toInt();
 
         QVERIFY(m_network->heal());
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), master, kWait);
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), cluster.id(next), kWait);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.runs().size(), size_t(2), kWait);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.status(0)[u"term"_s].toInt(), term, kWait);
         QCOMPARE(cluster.judge(), QString());
@@ -87,9 +79,13 @@ private Q_SLOTS:
             = [&from, inside = options.enter](int i) { return from.isEmpty() ? inside(i) : from; };
         DaemonCluster cluster(options);
         QCOMPARE(cluster.startOnFirst(), QString());
+        const int firstTerm = cluster.status(0)[u"term"_s].toInt();
         for (const int other : {1, 2})
             QVERIFY(m_network->deafen(0, other) && m_network->mute(0, other));
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-2"_s, kWait);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
+        const QByteArray successor = cluster.id(next).toUtf8();
+        const int term = cluster.status(next)[u"term"_s].toInt();
         QTRY_VERIFY_WITH_TIMEOUT(cluster.status(0)[u"master"_s].isNull(), kWait);
 
         from = m_network->outside();
@@ -97,17 +93,20 @@ private Q_SLOTS:
             u"--connect"_s, u"ws://%1:%2"_s.arg(TestNetwork::address(0)).arg(cluster.port(0))};
         const CommandResult status = cluster.command(0, QStringList{u"status"_s} + asked);
         QCOMPARE(status.code, 6);
-        QVERIFY2(status.out.contains("cm-2 is master"), status.out.constData());
-        QVERIFY2(status.out.indexOf("cm-2 is master") < status.out.indexOf("As cm-1 sees it"),
+        QVERIFY2(status.out.contains(successor + " is master"), status.out.constData());
+        QVERIFY2(
+            status.out.indexOf(successor + " is master") < status.out.indexOf("As cm-1 sees it"),
             status.out.constData());
         const CommandResult events = cluster.command(0, QStringList{u"events"_s} + asked);
         QCOMPARE(events.code, 0);
-        QVERIFY2(events.out.contains("cm-2      term 2"), events.out.constData());
-        QVERIFY2(events.out.contains("cm-1      term 1"), events.out.constData());
+        QVERIFY2(events.out.contains(successor + "      term " + QByteArray::number(term)),
+            events.out.constData());
+        QVERIFY2(events.out.contains("cm-1      term " + QByteArray::number(firstTerm)),
+            events.out.constData());
         // It goes on until it is ended, and moves to a machine that sees more.
         const CommandResult watched
             = cluster.command(0, QStringList{u"watch"_s} + asked, 3000 * kPatience);
-        QVERIFY2(watched.out.contains("cm-2 is master"), watched.out.constData());
+        QVERIFY2(watched.out.contains(successor + " is master"), watched.out.constData());
         // What a script reads is what it asked.
         QVERIFY(cluster.command(0, QStringList{u"status"_s, u"--json"_s} + asked)
                     .json()[u"master"_s]
@@ -129,6 +128,7 @@ private Q_SLOTS:
         QFETCH(int, other);
         DaemonCluster cluster(m_network->options());
         QCOMPARE(cluster.startOnFirst(), QString());
+        const int term = cluster.status(0)[u"term"_s].toInt();
 
         QVERIFY(m_network->deafen(one, other) && m_network->mute(one, other));
         const QString peer = cluster.id(other);
@@ -146,7 +146,7 @@ private Q_SLOTS:
         QVERIFY(m_network->heal());
         QTRY_VERIFY_WITH_TIMEOUT(isHeard(), kWait);
         QCOMPARE(cluster.waitForMaster(), 0);
-        QCOMPARE(cluster.status(0)[u"term"_s].toInt(), 1);
+        QCOMPARE(cluster.status(0)[u"term"_s].toInt(), term);
         QCOMPARE(cluster.runs().size(), size_t(1));
     }
 
@@ -170,7 +170,7 @@ private Q_SLOTS:
         QTRY_VERIFY_WITH_TIMEOUT(knowsTheStory(), kWait);
 
         cluster.strike(0, DaemonCluster::Fault::CutPower);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(2), u"cm-2"_s, kWait);
+        QVERIFY(cluster.waitForSuccessor(0) > 0);
         for (const int i : {1, 2})
             QVERIFY2(!cluster.log(i).contains(u"nothing received"_s), qPrintable(cluster.log(i)));
         QCOMPARE(cluster.judge(), QString());

@@ -61,8 +61,8 @@ private Q_SLOTS:
         QCOMPARE(cluster.startOnFirst(), QString());
 
         cluster.strike(0, fault);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-2"_s, kWait);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(2), u"cm-2"_s, kWait);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.runs().size(), size_t(2), kWait);
         QCOMPARE(cluster.judge(), QString());
 
@@ -72,12 +72,11 @@ private Q_SLOTS:
         }
         // It is told why, and of whom, though something else may have happened to another
         // meanwhile.
-        QTRY_VERIFY_WITH_TIMEOUT(
-            cluster.status(1)[u"why"_s].toString().startsWith(u"cm-2 was elected: "_s), kWait);
-        QVERIFY2(cluster.status(1)[u"why"_s].toString().contains(u"cm-1"_s),
-            qPrintable(cluster.status(1)[u"why"_s].toString()));
+        const auto why = [&] { return cluster.status(next)[u"why"_s].toString(); };
+        QTRY_VERIFY_WITH_TIMEOUT(why().startsWith(cluster.id(next) + u" was elected: "_s), kWait);
+        QVERIFY2(why().contains(u"cm-1"_s), qPrintable(why()));
         // Back again, it follows and disturbs nobody.
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), u"cm-2"_s, kWait);
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), cluster.id(next), kWait);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.runs().size(), size_t(2), kWait);
         QCOMPARE(cluster.judge(), QString());
     }
@@ -92,12 +91,14 @@ private Q_SLOTS:
         DaemonCluster cluster(options);
         QCOMPARE(cluster.startOnFirst(), QString());
         cluster.strike(0, Fault::CutPower);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-2"_s, kWait);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(2), u"cm-2"_s, kWait);
-        QCOMPARE(cluster.command(1, {u"switchover"_s, u"--to"_s, u"cm-3"_s}).code, 0);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
+        const QString last = cluster.id(3 - next);
+        QCOMPARE(cluster.command(next, {u"switchover"_s, u"--to"_s, last}).code, 0);
         QFile told(cluster.folder() + u"/told"_s);
         QVERIFY(told.open(QIODevice::ReadOnly));
-        QCOMPARE(told.readAll(), "cm-1 after\ncm-2 after cm-1\ncm-3 after cm-2\n"_ba);
+        QCOMPARE(QString::fromUtf8(told.readAll()),
+            u"cm-1 after\n%1 after cm-1\n%2 after %1\n"_s.arg(cluster.id(next), last));
     }
 
     void aDaemonThatIsToldToEndEndsInOrder()
@@ -106,7 +107,7 @@ private Q_SLOTS:
         QCOMPARE(cluster.startOnFirst(), QString());
         cluster.signalGuard(0, SIGTERM);
         QCOMPARE(cluster.waitEnded(0, 15s * kPatience), std::optional<int>(0));
-        QCOMPARE(cluster.waitForMaster(), 1);
+        QVERIFY(cluster.waitForSuccessor(0) > 0);
         QCOMPARE(cluster.judge(), QString());
     }
 
@@ -130,18 +131,22 @@ private Q_SLOTS:
         const auto on
             = cluster.command(0, {u"maintenance"_s, u"on"_s, u"--reason"_s, u"new disk"_s});
         QVERIFY2(on.code == 0, on.err);
-        QCOMPARE(cluster.waitForMaster(), 1);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
 
         cluster.cutPower(0);
         cluster.start(0);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), u"cm-2"_s, kWait);
-        cluster.cutPower(1);
-        QCOMPARE(cluster.waitForMaster(), 2);
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), cluster.id(next), kWait);
+        QVERIFY(cluster.status(0)[u"nodes"_s][0][u"maintenance"_s].toBool());
+        cluster.cutPower(next);
+        const int last = 3 - next;
+        QCOMPARE(cluster.waitForSuccessor(next), last);
         const auto off = cluster.command(0, {u"maintenance"_s, u"off"_s});
         QVERIFY2(off.code == 0, off.err);
-        cluster.start(1);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.status(1)[u"can_lose"_s].toInt(), 1, kWait);
-        cluster.cutPower(2);
+        const QStringList back{u"switchover"_s, u"--to"_s, u"cm-1"_s};
+        QTRY_COMPARE_WITH_TIMEOUT(
+            cluster.command(last, back + QStringList{u"--dry-run"_s}).code, 0, kWait);
+        QCOMPARE(cluster.command(last, back).code, 0);
         QCOMPARE(cluster.waitForMaster(), 0);
         QCOMPARE(cluster.judge(), QString());
     }
@@ -243,7 +248,7 @@ private Q_SLOTS:
         QCOMPARE(cluster.startOnFirst(), QString());
         QTRY_COMPARE_WITH_TIMEOUT(cluster.runs().size(), size_t(1), kWait);
         cluster.strike(0, fault);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-2"_s, kWait);
+        QVERIFY(cluster.waitForSuccessor(0) > 0);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.runs().size(), size_t(2), kWait);
         QCOMPARE(cluster.judge(), QString());
     }

@@ -73,7 +73,8 @@ private Q_SLOTS:
 
         const qint64 daemon = cluster.childPid(0);
         cluster.signalGuard(0, SIGSTOP);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-2"_s, kWait);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
         QVERIFY(cluster.alarms(0).contains(u"guard-unresponsive"_s));
         QTRY_VERIFY_WITH_TIMEOUT(cluster.alarms(2).contains(u"guard-unresponsive"_s), kWait);
         const auto back = cluster.command(1, {u"switchover"_s, u"--to"_s, u"cm-1"_s});
@@ -84,7 +85,7 @@ private Q_SLOTS:
         // It finds the lease long over, and that the daemon has stopped everything by itself.
         QCOMPARE(cluster.childPid(0), daemon);
         QVERIFY(!cluster.log(0).contains(u"has ended, but not everything has stopped"_s));
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), u"cm-2"_s, kWait);
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), cluster.id(next), kWait);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.runs().size(), size_t(2), kWait);
         QCOMPARE(cluster.judge(), QString());
     }
@@ -97,12 +98,13 @@ private Q_SLOTS:
 
         cluster.signalGuard(0, SIGSTOP);
         cluster.signalChild(0, SIGSTOP);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-2"_s, kWait);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.runs().size(), size_t(2), kWait);
         QCOMPARE(cluster.judge(), QString());
 
         cluster.signalGuard(0, SIGCONT);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), u"cm-2"_s, kWait);
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), cluster.id(next), kWait);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.runs().size(), size_t(2), kWait);
         QCOMPARE(cluster.judge(), QString());
     }
@@ -129,7 +131,7 @@ private Q_SLOTS:
         else
             QCOMPARE(cluster.command(1, {u"switchover"_s, u"--to"_s, u"cm-2"_s}).code, 0);
 
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-2"_s, kWait);
+        QVERIFY(cluster.waitForSuccessor(0) > 0);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.runs().size(), size_t(2), kWait);
         QCOMPARE(cluster.judge(), QString());
         QVERIFY(DaemonCluster::processesOf(cluster.folder() + u"/stamps-cm-1"_s).isEmpty());
@@ -153,7 +155,7 @@ private Q_SLOTS:
 
         QFile mended(cluster.folder() + u"/mended"_s);
         QVERIFY(mended.open(QIODevice::WriteOnly));
-        QCOMPARE(cluster.waitForMaster(), 1);
+        QVERIFY(cluster.waitForSuccessor(0) > 0);
         QTRY_VERIFY_WITH_TIMEOUT(!cluster.alarms(1).contains(u"stop-failed"_s), kWait);
     }
 
@@ -197,10 +199,12 @@ private Q_SLOTS:
         QFile filler(u"/proc/%1/root%2/filler"_s.arg(daemon).arg(state));
         QVERIFY(filler.open(QIODevice::WriteOnly | QIODevice::Unbuffered));
         while (filler.write(QByteArray(4096, 'x')) > 0) { }
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-2"_s, kWait);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
         QTRY_VERIFY_WITH_TIMEOUT(cluster.alarms(2).contains(u"state-disk"_s), kWait);
         // It goes on voting: room for one more vote is always kept.
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.status(0)[u"master"_s].toString(), u"cm-2"_s, kWait);
+        QTRY_COMPARE_WITH_TIMEOUT(
+            cluster.status(0)[u"master"_s].toString(), cluster.id(next), kWait);
         QCOMPARE(cluster.childPid(0), daemon);
         const auto refused = cluster.command(1, {u"switchover"_s, u"--to"_s, u"cm-1"_s});
         QCOMPARE(refused.code, 1);
@@ -229,11 +233,12 @@ private Q_SLOTS:
 
         QVERIFY(
             inNamespace({u"mount"_s, u"-t"_s, u"tmpfs"_s, u"-o"_s, u"ro"_s, u"tmpfs"_s, state}));
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-2"_s, kWait);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
         QVERIFY(cluster.command(1, {u"events"_s, u"--json"_s}).out.contains("\"state-disk\""));
 
         QVERIFY(inNamespace({u"umount"_s, state}));
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), u"cm-2"_s, kWait);
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), cluster.id(next), kWait);
         QTRY_VERIFY_WITH_TIMEOUT(!cluster.alarms(1).contains(u"state-disk"_s), kWait);
         QTRY_VERIFY_WITH_TIMEOUT(isObeyed(cluster, 1, u"cm-1"_s), kWait);
         QCOMPARE(cluster.judge(), QString());
@@ -259,9 +264,11 @@ private Q_SLOTS:
 
         QFile hung(state + u".hung"_s);
         QVERIFY(hung.open(QIODevice::WriteOnly));
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-2"_s, kWait);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
         QTRY_VERIFY_WITH_TIMEOUT(cluster.alarms(2).contains(u"state-disk"_s), kWait);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.status(0)[u"master"_s].toString(), u"cm-2"_s, kWait);
+        QTRY_COMPARE_WITH_TIMEOUT(
+            cluster.status(0)[u"master"_s].toString(), cluster.id(next), kWait);
         // It cannot acknowledge in a term that it cannot store, so it is no vote to count on.
         QTRY_COMPARE_WITH_TIMEOUT(cluster.status(1)[u"quorum"_s][u"reachable"_s].toInt(), 2, kWait);
         const auto refused = cluster.command(1, {u"switchover"_s, u"--to"_s, u"cm-1"_s});
@@ -332,10 +339,11 @@ private Q_SLOTS:
         QVERIFY(reader >= 0);
         QVERIFY(::fcntl(reader, F_SETPIPE_SZ, 4096) > 0);
         QCOMPARE(cluster.startOnFirst(), QString());
+        const int term = cluster.status(0)[u"term"_s].toInt();
         // Far more lines than fit, since each command is one and the log is at debug level.
         for (int i = 0; i < 20; ++i)
             QCOMPARE(cluster.activeMaster(0), u"cm-1"_s);
-        QCOMPARE(cluster.status(1)[u"term"_s].toInt(), 1);
+        QCOMPARE(cluster.status(1)[u"term"_s].toInt(), term);
         QCOMPARE(cluster.runs().size(), size_t(1));
         QCOMPARE(cluster.waitForMaster(), 0);
 

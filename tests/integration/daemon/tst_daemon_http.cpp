@@ -140,15 +140,17 @@ private Q_SLOTS:
         }
 
         machines.cluster.strike(0, fault);
-        QTRY_COMPARE_WITH_TIMEOUT(machines.status(1, u"/master"_s), 200, kWait);
+        const int next = machines.cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
+        QTRY_COMPARE_WITH_TIMEOUT(machines.status(next, u"/master"_s), 200, kWait);
         // Asked after its successor has said yes, the previous master never does.
         for (int i = 0; i < 10; ++i) {
             QVERIFY(machines.status(0, u"/master"_s) != 200);
-            QCOMPARE(machines.status(1, u"/master"_s), 200);
+            QCOMPARE(machines.status(next, u"/master"_s), 200);
         }
-        QCOMPARE(machines.agent(1), "ready up\n"_ba);
+        QCOMPARE(machines.agent(next), "ready up\n"_ba);
         QVERIFY(machines.agent(0) != "ready up\n"_ba);
-        QCOMPARE(machines.status(1, u"/replica"_s), 503);
+        QCOMPARE(machines.status(next, u"/replica"_s), 503);
     }
 
     /// The request waits in the kernel while the machine is paused, and is read when it goes on.
@@ -168,7 +170,7 @@ private Q_SLOTS:
         QVERIFY(early.waitForConnected(kWait));
         early.write("GET /master HTTP/1.0\r\n\r\n");
         QVERIFY(early.waitForBytesWritten(kWait));
-        QTRY_COMPARE_WITH_TIMEOUT(machines.status(1, u"/master"_s), 200, kWait);
+        QVERIFY(machines.cluster.waitForSuccessor(0) > 0);
         QCOMPARE(early.readAll(), QByteArray());
         for (const qint64 pid : paused)
             ::kill(pid_t(pid), SIGCONT);
@@ -184,8 +186,7 @@ private Q_SLOTS:
         Balanced machines(3, [](int) {
             return u"drivers:\n  - {name: slow, type: exec, start: 'true', stop: 'sleep 1'}\n"_s;
         });
-        machines.cluster.startAll();
-        QCOMPARE(machines.cluster.waitForMaster(), 0);
+        QCOMPARE(machines.cluster.startOnFirst(), QString());
         QTRY_COMPARE_WITH_TIMEOUT(machines.agent(0), "ready up\n"_ba, kWait);
         QTRY_COMPARE_WITH_TIMEOUT(machines.cluster.status(0)[u"can_lose"_s].toInt(), 1, kWait);
         QProcess order;

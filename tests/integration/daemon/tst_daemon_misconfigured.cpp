@@ -86,7 +86,8 @@ private Q_SLOTS:
         QTRY_COMPARE_WITH_TIMEOUT(check().code, 0, kWait);
         QCOMPARE(check().json()[u"peers"_s].toArray().size(), 3);
 
-        cluster.replaceInConfig(0, u"failover_within: "_s, u"priority: 7\n  failover_within: 1"_s);
+        cluster.replaceInConfig(
+            0, u"failover_within: "_s, u"priority: 7\n  failover_within: 50s # "_s);
         cluster.replaceInConfig(0, u"name: stamp"_s, u"name: other"_s);
         cluster.replaceInConfig(0, u"    - ws://127.0.0.1:%1\n"_s.arg(cluster.port(2)),
             u"    - {uri: 'ws://127.0.0.1:%1', role: witness}\n"_s.arg(cluster.port(2)));

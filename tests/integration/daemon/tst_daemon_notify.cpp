@@ -179,15 +179,18 @@ private Q_SLOTS:
 
     void theNewMasterTellsOfAFailover()
     {
-        QVERIFY(isSettled(1));
+        QVERIFY(isSettled(1) && isSettled(2));
         m_cluster->cutPower(0);
+        m_master = m_cluster->waitForSuccessor(0);
+        QVERIFY(m_master > 0);
         QTRY_COMPARE_WITH_TIMEOUT(heard(u"took over"_s).size(), 3, kWait);
-        QCOMPARE(heard(u"took over"_s), byEachWay({tookOver(u"cm-2"_s, u"cm-1"_s)}));
+        QCOMPARE(heard(u"took over"_s), byEachWay({tookOver(m_cluster->id(m_master), u"cm-1"_s)}));
         QCOMPARE(m_post.mails.first().to, QByteArrayList{"ops@example.com"});
     }
 
     void whatADyingMasterCouldNotTellIsToldByTheNext()
     {
+        const QString first = tookOver(m_cluster->id(m_master), u"cm-1"_s);
         m_cluster->start(0);
         QVERIFY(isSettled(0));
         hang(true);
@@ -201,8 +204,7 @@ private Q_SLOTS:
         QTRY_COMPARE_WITH_TIMEOUT(heard(u"took over"_s).size(), 6, kWait);
         m_master = m_cluster->waitForMaster();
         QVERIFY(m_master > 0);
-        const QStringList both{
-            tookOver(u"cm-2"_s, u"cm-1"_s), tookOver(m_cluster->id(m_master), u"cm-1"_s)};
+        const QStringList both{first, tookOver(m_cluster->id(m_master), u"cm-1"_s)};
         // What is told later shows that nobody had more to say of it.
         QTRY_COMPARE_WITH_TIMEOUT(heard(u"can lose no more"_s).size(), 3, kWait);
         QCOMPARE(heard(u"took over"_s), byEachWay(both));

@@ -107,16 +107,19 @@ private Q_SLOTS:
         QCOMPARE(cluster.awaitPromoted(0), QString());
 
         cluster.strike(0, fault);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
         // The old one comes back, and stays what it is then.
         if (fault != Fault::KillDaemon && fault != Fault::HangDaemon) {
-            QTRY_COMPARE_WITH_TIMEOUT(cluster.role(1), u"promoted"_s, kWait);
+            QTRY_COMPARE_WITH_TIMEOUT(cluster.role(next), u"promoted"_s, kWait);
             QVERIFY(cluster.role(0) != u"promoted");
             (void)cluster.waitEnded(0, std::chrono::milliseconds(kWait));
             cluster.start(0);
         }
-        QCOMPARE(cluster.awaitPromoted(1), QString());
-        QTRY_COMPARE_WITH_TIMEOUT(
-            cluster.shown(2), (QStringList{u"started"_s, u"promoted"_s, u"started"_s}), kWait);
+        QCOMPARE(cluster.awaitPromoted(next), QString());
+        QStringList roles(3, u"started"_s);
+        roles[next] = u"promoted"_s;
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.shown(3 - next), roles, kWait);
     }
 
     void aSwitchoverStopsNothing()

@@ -59,7 +59,7 @@ private Q_SLOTS:
         QVERIFY(cluster.status(2)[u"master"_s].isNull());
 
         QCOMPARE(cluster.command(1, {u"resume"_s}).code, 0);
-        QCOMPARE(cluster.waitForMaster(), 1);
+        QVERIFY(cluster.waitForSuccessor(0) > 0);
         QCOMPARE(cluster.judge(), QString());
     }
 
@@ -82,11 +82,12 @@ private Q_SLOTS:
         QCOMPARE(cluster.startOnFirst(), QString());
         const QStringList order{u"maintenance"_s, u"on"_s, u"cm-1"_s, u"--for"_s, seconds(4)};
         QCOMPARE(cluster.command(1, order).code, 0);
-        QCOMPARE(cluster.waitForMaster(), 1);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
         const auto isMaintained
             = [&] { return cluster.status(1)[u"nodes"_s][0][u"maintenance"_s].toBool(); };
         QTRY_VERIFY_WITH_TIMEOUT(!isMaintained(), kWait);
-        QCOMPARE(cluster.activeMaster(0), u"cm-2"_s);
+        QCOMPARE(cluster.activeMaster(0), cluster.id(next));
     }
 
     void anOrderThatWasRefusedIsNoCause()
@@ -103,8 +104,9 @@ private Q_SLOTS:
         for (const int i : {1, 2})
             QCOMPARE(cluster.command(i, {u"maintenance"_s, u"off"_s}).code, 0);
         cluster.cutPower(0);
-        QCOMPARE(cluster.waitForMaster(), 1);
-        const QString why = cluster.status(1)[u"why"_s].toString();
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
+        const QString why = cluster.status(next)[u"why"_s].toString();
         QVERIFY2(why.contains(u"was lost"_s), qPrintable(why));
     }
 

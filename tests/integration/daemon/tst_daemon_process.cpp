@@ -264,7 +264,7 @@ private Q_SLOTS:
         const QString folder = cluster.folder() + u"/state-cm-1"_s;
         const qint64 before = cluster.childPid(0);
         QVERIFY(QDir(folder).removeRecursively());
-        QCOMPARE(cluster.waitForMaster(std::chrono::milliseconds(kWait), 0), 1);
+        QVERIFY(cluster.waitForSuccessor(0) > 0);
         QTRY_VERIFY_WITH_TIMEOUT(QFile::exists(folder + u"/vote"_s), kWait);
         QVERIFY(cluster.childPid(0) != before);
         QVERIFY(isSeen([&] {

@@ -103,9 +103,10 @@ private Q_SLOTS:
         QCOMPARE(strike(cluster, 0, SIGKILL), QString());
         QCOMPARE(strike(cluster, 0, SIGKILL), QString());
         ::kill(pid_t(cluster.daemonPid(0)), SIGKILL);
-        QCOMPARE(cluster.waitForMaster(std::chrono::milliseconds(kWait), 0), 1);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.runs().size(), size_t(2), kWait);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), u"cm-2"_s, kWait);
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), cluster.id(next), kWait);
         QCOMPARE(cluster.judge(), QString());
     }
 };

@@ -54,7 +54,7 @@ private Q_SLOTS:
             .credentials = tokenOf(cluster, role, u"eve"_s),
             .answers = 50,
             .attack = Flood::asking(50, method, params)});
-        // A lease has 1.2 s, so three times failover_within would cost several.
+        // The flood lasts for more than two leases.
         // Another machine is asked, which answers at once.
         QVERIFY(!QTest::qWaitFor(
             [&] { return cluster.activeMaster(1) != u"cm-1"; }, 3 * 2000 * test::kPatience));

@@ -96,7 +96,9 @@ private Q_SLOTS:
 
         // One that hangs answers nobody, and has lost its lease by the time another one serves.
         m_cluster->strike(0, Fault::HangDaemon);
-        QTRY_COMPARE_WITH_TIMEOUT(isMaster(1), 0, kWait);
+        const int next = m_cluster->waitForSuccessor(0);
+        QVERIFY(next > 0);
+        QCOMPARE(isMaster(next), 0);
         QCOMPARE(isMaster(0), 1);
     }
 

@@ -82,11 +82,13 @@ private Q_SLOTS:
                 i, u"- "_s + address, u"- {uri: '%1', role: witness}"_s.arg(address));
         for (const int i : {2, 0, 1})
             QCOMPARE(cluster.command(i, {u"reload"_s}).code, 0);
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
         for (const int i : {0, 1, 2}) {
             QTRY_COMPARE_WITH_TIMEOUT(
                 cluster.status(i)[u"set"_s][u"voters"_s][u"cm-1"_s].toString(), u"witness"_s,
                 kWait);
-            QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(i), u"cm-2"_s, kWait);
+            QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(i), cluster.id(next), kWait);
             QTRY_COMPARE_WITH_TIMEOUT(cluster.alarms(i), QStringList(), kWait);
         }
         const auto refused = cluster.command(1, {u"switchover"_s, u"--to"_s, u"cm-1"_s});

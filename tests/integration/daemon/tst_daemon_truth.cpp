@@ -24,7 +24,7 @@ CommandResult forPlugin(const DaemonCluster &cluster, int i)
     return cluster.command(i, {u"status"_s, u"--nagios"_s});
 }
 
-/// Lets twice the time of a failover go by, on the clock of machine 0.
+/// Lets the time of a failover go by, on the clock of machine 0.
 bool hasServedOn(const DaemonCluster &cluster)
 {
     const auto uptime = [&] { return cluster.status(0)[u"nodes"_s][0][u"uptime_s"_s].toInt(); };

@@ -53,23 +53,25 @@ private Q_SLOTS:
         QFETCH(Fault, fault);
         DaemonCluster cluster(options());
         QCOMPARE(cluster.startOnFirst(), QString());
-        QVERIFY(isFoundAt(0));
+        QVERIFY(isFoundAtFirst());
 
         cluster.strike(0, fault);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-2"_s, kWait);
-        // Machine 2 asks nobody: it is told.
+        const int next = cluster.waitForSuccessor(0);
+        QVERIFY(next > 0);
+        // The follower has not asked who has the addresses now: the master announces it.
         for (const QString &address : {kFloating4, kFloating6})
-            QTRY_COMPARE_WITH_TIMEOUT(m_network->neighbour(2, address), m_network->mac(1), kWait);
+            QTRY_COMPARE_WITH_TIMEOUT(
+                m_network->neighbour(3 - next, address), m_network->mac(next), kWait);
         QTRY_VERIFY_WITH_TIMEOUT(
             !m_network->hasAddress(0, kFloating4) && !m_network->hasAddress(0, kFloating6), kWait);
-        QVERIFY(m_network->hasAddress(1, kFloating4) && m_network->hasAddress(1, kFloating6));
+        QVERIFY(m_network->hasAddress(next, kFloating4) && m_network->hasAddress(next, kFloating6));
     }
 
     void anotherMachineWithItIsAnAlarm()
     {
         DaemonCluster cluster(options());
         QCOMPARE(cluster.startOnFirst(), QString());
-        QVERIFY(isFoundAt(0));
+        QVERIFY(isFoundAtFirst());
         const QString code = u"address-conflict"_s;
         QVERIFY(!cluster.alarms(0).contains(code));
         QVERIFY(outside(u"ip addr add %1/24 dev br0"_s.arg(kFloating4)));
@@ -105,14 +107,16 @@ private:
     {
         return outputOf(m_network->outside().join(u' ') + u' ' + command).has_value();
     }
-    /// Machine 2 learns who has the addresses.
-    [[nodiscard]] bool isFoundAt(int i) const
+    /// Machines 1 and 2 learn that machine 0 has the addresses.
+    [[nodiscard]] bool isFoundAtFirst() const
     {
-        for (const QString &address : {kFloating4, kFloating6}) {
-            if (!m_network->speak(2, address)
-                || !QTest::qWaitFor(
-                    [&] { return m_network->neighbour(2, address) == m_network->mac(i); }, kWait))
-                return false;
+        for (const int i : {1, 2}) {
+            for (const QString &address : {kFloating4, kFloating6}) {
+                const auto isKnown
+                    = [&] { return m_network->neighbour(i, address) == m_network->mac(0); };
+                if (!m_network->speak(i, address) || !QTest::qWaitFor(isKnown, kWait))
+                    return false;
+            }
         }
         return true;
     }

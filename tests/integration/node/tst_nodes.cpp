@@ -73,6 +73,22 @@ public:
         return master;
     }
 
+    /// Waits until all agree on a master other than machine @p previous. Returns its index, or -1.
+    /// Any eligible machine may win, because a machine that misses its turn is passed over (C1).
+    [[nodiscard]] int waitForMaster(int previous = -1) const
+    {
+        int found = -1;
+        const auto isElected = [&] {
+            found = master().mid(3).toInt() - 1;
+            return found >= 0 && found != previous;
+        };
+        return QTest::qWaitFor(isElected, kWait) ? found : -1;
+    }
+
+    /// Starts all three machines. Returns the index of their first master, or -1.
+    [[nodiscard]] int startAll() { return start(0) && start(1) && start(2) ? waitForMaster() : -1; }
+    [[nodiscard]] node::Node &at(int i) const { return *m_nodes.at(std::size_t(i)); }
+
 private:
     [[nodiscard]] QByteArray yaml(int i) const
     {
@@ -121,69 +137,67 @@ private Q_SLOTS:
     void threeInOneProcessElectAndReplaceTheirMaster()
     {
         Nodes nodes;
-        QVERIFY(nodes.start(0) != nullptr);
-        node::Node *second = nodes.start(1);
-        QVERIFY(second != nullptr && nodes.start(2) != nullptr);
-        QTRY_COMPARE_WITH_TIMEOUT(nodes.master(), u"cm-1"_s, kWait);
+        const int master = nodes.startAll();
+        QVERIFY(master >= 0);
         // Without a word, as by a crash: its lease has to run out.
-        nodes.destroy(0);
-        QTRY_COMPARE_WITH_TIMEOUT(nodes.master(), u"cm-2"_s, kWait);
-        QCOMPARE(lossSeenBy(*second), EventKind::MasterLost);
-        QVERIFY(nodes.start(0) != nullptr);
-        QTRY_COMPARE_WITH_TIMEOUT(nodes.master(), u"cm-2"_s, kWait);
+        nodes.destroy(master);
+        const int next = nodes.waitForMaster(master);
+        QVERIFY(next >= 0);
+        QCOMPARE(lossSeenBy(nodes.at(next)), EventKind::MasterLost);
+        QVERIFY(nodes.start(master) != nullptr);
+        QCOMPARE(nodes.waitForMaster(), next);
     }
 
     void aFollowerThatWasStartedAgainKnowsSinceWhenTheMasterIs()
     {
         Nodes nodes;
-        node::Node *first = nodes.start(0);
-        QVERIFY(first != nullptr);
-        for (int i = 1; i < 3; ++i)
-            QVERIFY(nodes.start(i) != nullptr);
-        QTRY_COMPARE_WITH_TIMEOUT(nodes.master(), u"cm-1"_s, kWait);
+        const int master = nodes.startAll();
+        QVERIFY(master >= 0);
+        node::Node *first = &nodes.at(master);
+        const int last = (master + 2) % 3;
         const auto since = [](const node::Node &node) {
             return QDateTime::fromString(node.requests().status().since, Qt::ISODateWithMs);
         };
         const QDateTime began = since(*first);
         // Long enough for a restart to be told from the beginning.
         QTRY_VERIFY_WITH_TIMEOUT(began.msecsTo(QDateTime::currentDateTimeUtc()) >= 300, kWait);
-        nodes.destroy(2);
-        const node::Node *third = nodes.start(2);
+        nodes.destroy(last);
+        const node::Node *third = nodes.start(last);
         QVERIFY(third != nullptr);
-        QTRY_COMPARE_WITH_TIMEOUT(nodes.master(), u"cm-1"_s, kWait);
+        QCOMPARE(nodes.waitForMaster(), master);
         QTRY_VERIFY_WITH_TIMEOUT(std::abs(since(*third).msecsTo(began)) < 100, kWait);
     }
 
     void oneThatLeavesHandsOver()
     {
         Nodes nodes;
-        node::Node *first = nodes.start(0);
-        node::Node *second = nodes.start(1);
-        QVERIFY(first != nullptr && second != nullptr && nodes.start(2) != nullptr);
-        QTRY_COMPARE_WITH_TIMEOUT(nodes.master(), u"cm-1"_s, kWait);
+        const int master = nodes.startAll();
+        QVERIFY(master >= 0);
+        node::Node *first = &nodes.at(master);
         QSignalSpy left(first, &node::Node::left);
         first->leave(u"the test says so"_s);
         QTRY_COMPARE_WITH_TIMEOUT(left.size(), 1, kWait);
-        nodes.destroy(0);
-        QTRY_COMPARE_WITH_TIMEOUT(nodes.master(), u"cm-2"_s, kWait);
-        QCOMPARE(lossSeenBy(*second), EventKind::MasterReleased);
+        nodes.destroy(master);
+        const int next = nodes.waitForMaster(master);
+        QVERIFY(next >= 0);
+        QCOMPARE(lossSeenBy(nodes.at(next)), EventKind::MasterReleased);
     }
 
     void whatCannotServeIsNoReserve()
     {
         Nodes nodes;
-        node::Node *first = nodes.start(0);
-        node::Node *second = nodes.start(1);
-        QVERIFY(first && second && nodes.start(2));
-        QTRY_COMPARE_WITH_TIMEOUT(nodes.master(), u"cm-1"_s, kWait);
+        const int master = nodes.startAll();
+        QVERIFY(master >= 0);
+        node::Node *first = &nodes.at(master);
+        const int last = (master + 2) % 3;
         QTRY_COMPARE_WITH_TIMEOUT(first->requests().status().canLose, 1, kWait);
         const auto rest = [](node::Node &node) {
             node.requests().maintenance({true, {}, {}, {}, u"admin/test"_s}, [](const auto &) {});
         };
-        rest(*second);
+        rest(nodes.at((master + 1) % 3));
         QTRY_COMPARE_WITH_TIMEOUT(first->requests().status().canLose, 1, kWait);
-        nodes.destroy(2);
-        nodes.start(2)->requests().maintenance(
+        nodes.destroy(last);
+        nodes.start(last)->requests().maintenance(
             {true, {}, {}, {}, u"admin/test"_s}, [](const auto &) {});
         // All three vote, and nobody could take over.
         QTRY_COMPARE_WITH_TIMEOUT(first->requests().status().quorum.reachable, 3, kWait);
@@ -194,16 +208,17 @@ private Q_SLOTS:
     void whatHasJustStartedIsNoReserve()
     {
         Nodes nodes;
-        node::Node *first = nodes.start(0);
-        QVERIFY(first && nodes.start(1) && nodes.start(2));
-        QTRY_COMPARE_WITH_TIMEOUT(nodes.master(), u"cm-1"_s, kWait);
+        const int master = nodes.startAll();
+        QVERIFY(master >= 0);
+        node::Node *first = &nodes.at(master);
+        const int last = (master + 2) % 3;
         QTRY_COMPARE_WITH_TIMEOUT(first->requests().status().canLose, 1, kWait);
-        nodes.destroy(2);
-        QVERIFY(nodes.start(2));
+        nodes.destroy(last);
+        QVERIFY(nodes.start(last));
         QStringList wrong;
         const auto isSettled = [&] {
             const control::ClusterStatus status = first->requests().status();
-            const QString state = status.nodes.at(2).state;
+            const QString state = status.nodes.at(last).state;
             if (state == u"starting" && status.canLose > 0)
                 wrong += state;
             return state == u"follower" && status.canLose == 1;
