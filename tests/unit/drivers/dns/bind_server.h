@@ -4,6 +4,7 @@
 
 #include <QFile>
 #include <QProcess>
+#include <QStandardPaths>
 #include <QTemporaryDir>
 #include <QTest>
 
@@ -14,6 +15,13 @@ namespace clustd::test {
 class BindServer
 {
 public:
+    [[nodiscard]] static bool isInstalled()
+    {
+        return QFile::exists(QStringLiteral("/usr/sbin/named"))
+            && !QStandardPaths::findExecutable(QStringLiteral("nsupdate")).isEmpty()
+            && !QStandardPaths::findExecutable(QStringLiteral("dig")).isEmpty();
+    }
+
     BindServer()
     {
         const bool isWritten = write(QStringLiteral("clustd.key"), key("clustd", kSecret))

@@ -29,6 +29,8 @@ private:
 private Q_SLOTS:
     void initTestCase()
     {
+        if (!test::BindServer::isInstalled())
+            QSKIP("BIND is not installed (Debian: bind9, bind9-dnsutils)");
         m_bind = std::make_unique<test::BindServer>();
         QVERIFY2(m_bind->isReady(), qPrintable(m_bind->log()));
     }

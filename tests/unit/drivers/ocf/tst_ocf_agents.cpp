@@ -2,6 +2,7 @@
 // of them, however they end?
 
 #include "support/free_ports.h"
+#include "support/ocf_agents.h"
 #include "unit/drivers/driver_by_hand.h"
 
 #include <QDir>
@@ -79,6 +80,12 @@ private:
     };
 
 private Q_SLOTS:
+    void initTestCase()
+    {
+        if (!test::hasOcfAgents())
+            QSKIP(test::kNoOcfAgents);
+    }
+
     void nginx()
     {
         if (!QFile::exists(u"/usr/sbin/nginx"_s))

@@ -2,6 +2,7 @@
 
 #include "drivers/driver_types.h"
 #include "drivers/ocf/ocf_agent.h"
+#include "support/ocf_agents.h"
 #include "unit/drivers/driver_by_hand.h"
 
 #include <QDir>
@@ -253,6 +254,8 @@ private Q_SLOTS:
 
     void runsDummy()
     {
+        if (!test::hasOcfAgents())
+            QSKIP(test::kNoOcfAgents);
         const OcfAgent agent{u"heartbeat"_s, u"Dummy"_s};
         QVERIFY(ocfAgentNames().contains(agent.name()));
         const QByteArray state = m_hand->folder.filePath(u"dummy"_s).toUtf8();
@@ -273,6 +276,8 @@ private Q_SLOTS:
 
     void movesAnAddress()
     {
+        if (!test::hasOcfAgents())
+            QSKIP(test::kNoOcfAgents);
         if (::geteuid() != 0 || ::unshare(CLONE_NEWNET) != 0)
             QSKIP("needs root for a network namespace of its own");
         ip({u"link"_s, u"set"_s, u"lo"_s, u"up"_s});

@@ -4,6 +4,7 @@
 #include "drivers/chain/machine_drivers.h"
 #include "drivers/driver_factory.h"
 #include "support/heard.h"
+#include "support/ocf_agents.h"
 #include "unit/drivers/driver_by_hand.h"
 
 #include <QDir>
@@ -346,6 +347,8 @@ private Q_SLOTS:
     /// Pacemaker of each step.
     void stateful()
     {
+        if (!test::hasOcfAgents())
+            QSKIP(test::kNoOcfAgents);
         qunsetenv("OCF_ROOT");
         DriverByHand hand;
         const QString state = hand.folder.filePath(u"stateful"_s);
@@ -419,6 +422,8 @@ private Q_SLOTS:
     }
     void isRefusedWhereItCannotWork()
     {
+        if (!test::hasOcfAgents())
+            QSKIP(test::kNoOcfAgents);
         QFETCH(QByteArray, keys);
         QFETCH(QString, said);
         qunsetenv("OCF_ROOT");

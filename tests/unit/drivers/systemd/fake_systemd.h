@@ -12,6 +12,7 @@
 #include <QFile>
 #include <QHash>
 #include <QProcess>
+#include <QStandardPaths>
 #include <QTemporaryDir>
 #include <QTest>
 #include <QTimer>
@@ -70,6 +71,10 @@ public:
     }
     ~FakeSystemd() override { stopBus(); }
 
+    [[nodiscard]] static bool isBusInstalled()
+    {
+        return !QStandardPaths::findExecutable(QStringLiteral("dbus-daemon")).isEmpty();
+    }
     [[nodiscard]] bool startBus()
     {
         m_bus.start(QStringLiteral("dbus-daemon"),

@@ -17,6 +17,11 @@ class TestSystemdBus : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void initTestCase()
+    {
+        if (!FakeSystemd::isBusInstalled())
+            QSKIP("dbus-daemon is not installed (Debian: dbus)");
+    }
     /// Qt's own thread reads from the bus and may still bring signals for what is being deleted.
     void mayGoWhileSignalsArrive()
     {

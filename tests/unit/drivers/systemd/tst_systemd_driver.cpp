@@ -110,6 +110,11 @@ class TestSystemdDriver : public QObject
     QStringList m_intruders;
 
 private Q_SLOTS:
+    void initTestCase()
+    {
+        if (!FakeSystemd::isBusInstalled())
+            QSKIP("dbus-daemon is not installed (Debian: dbus)");
+    }
     void init()
     {
         m_ended.clear();
