@@ -5,7 +5,7 @@ add_library(clustd_pch STATIC util/precompiled.cpp)
 target_include_directories(clustd_pch PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(clustd_pch PRIVATE Qt6::Core tl::expected clustd_warnings clustd_qt_rules)
 if(CLUSTD_PCH)
-    target_compile_options(clustd_pch PRIVATE -fpch-preprocess)
+    target_compile_options(clustd_pch PRIVATE ${clustd_pch_options})
     target_precompile_headers(clustd_pch PRIVATE util/precompiled.h)
 endif()
 

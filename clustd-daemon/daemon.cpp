@@ -19,7 +19,6 @@
 namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
-using What = runner::TellManager::What;
 
 Daemon::Daemon(Setup setup)
     : m_setup(std::move(setup))
@@ -30,7 +29,7 @@ Daemon::Daemon(Setup setup)
     connect(&m_statusTimer, &QTimer::timeout, this, [this] {
         if (const QString line = m_node->statusLine(); line != m_lastStatus) {
             m_lastStatus = line;
-            tellManager(What::Status, line);
+            tellManager(runner::TellManager::What::Status, line);
         }
     });
 }
@@ -114,7 +113,7 @@ Result<void> Daemon::start()
     m_runner.say(runner::Up{});
     if (!begin.lastEnd.isEmpty())
         qCWarning(lcDaemon).noquote() << "the previous daemon ended:" << begin.lastEnd;
-    tellManager(What::Ready);
+    tellManager(runner::TellManager::What::Ready);
     onChanged();
     return {};
 }
@@ -126,11 +125,11 @@ void Daemon::giveUp(ExitCode code)
 
 void Daemon::leave()
 {
-    tellManager(What::Stopping);
+    tellManager(runner::TellManager::What::Stopping);
     m_node->leave(u"asked to end"_s);
 }
 
-void Daemon::tellManager(What what, const QString &status)
+void Daemon::tellManager(runner::TellManager::What what, const QString &status)
 {
     m_runner.say(runner::TellManager{what, status});
 }
@@ -193,7 +192,7 @@ void Daemon::onWorked()
     const Instant now = m_clock.now();
     if (now - m_lastWatchdog >= interval / 2) {
         m_lastWatchdog = now;
-        tellManager(What::Watchdog);
+        tellManager(runner::TellManager::What::Watchdog);
     }
 }
 
@@ -205,7 +204,7 @@ void Daemon::onChanged()
 
 void Daemon::onReload()
 {
-    tellManager(What::Reloading);
+    tellManager(runner::TellManager::What::Reloading);
     m_node->reload(false, [this](const Result<QStringList> &lines) {
         if (!lines) {
             qCWarning(lcDaemon).noquote()
@@ -216,7 +215,7 @@ void Daemon::onReload()
             for (const QString &line : *lines)
                 qCInfo(lcDaemon).noquote() << "reload:" << line;
         }
-        tellManager(What::Ready);
+        tellManager(runner::TellManager::What::Ready);
     });
 }
 

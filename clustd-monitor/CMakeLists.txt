@@ -7,7 +7,7 @@ configure_file(${CMAKE_SOURCE_DIR}/clustd-daemon/version.h.in ${CMAKE_CURRENT_BI
 add_library(clustd_monitor_pch STATIC precompiled.cpp)
 target_link_libraries(clustd_monitor_pch PUBLIC Qt6::Widgets Qt6::Svg PRIVATE clustd_warnings clustd_qt_rules)
 if(CLUSTD_PCH)
-    target_compile_options(clustd_monitor_pch PRIVATE -fpch-preprocess -Winvalid-pch)
+    target_compile_options(clustd_monitor_pch PRIVATE ${clustd_pch_options} -Winvalid-pch)
     target_precompile_headers(clustd_monitor_pch PRIVATE <QApplication> <QBoxLayout> <QComboBox> <QDateTime> <QDialog> <QHash> <QHeaderView>
         <QLabel> <QLineEdit> <QMenu> <QPainter> <QPointer> <QScrollBar> <QStyledItemDelegate> <QTableView> <QTimer> <QToolButton>
         <chrono> <map> <memory> <optional> <vector>)
@@ -21,7 +21,7 @@ function(clustd_monitor_library target)
     target_link_libraries(${target} PUBLIC Qt6::Widgets Qt6::Svg PRIVATE clustd_warnings clustd_qt_rules)
     clustd_moc(${target})
     if(CLUSTD_PCH)
-        target_compile_options(${target} PRIVATE -fpch-preprocess -Winvalid-pch)
+        target_compile_options(${target} PRIVATE ${clustd_pch_options} -Winvalid-pch)
         target_precompile_headers(${target} REUSE_FROM clustd_monitor_pch)
     endif()
 endfunction()

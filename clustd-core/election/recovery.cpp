@@ -65,12 +65,12 @@ void Recovery::noteSet(const SharedVoterSet &set)
 
 void Recovery::noteStranger(const NodeId &id, const SharedVoterSet &set)
 {
-    constexpr std::size_t kStrangersMax = 16;
+    constexpr std::size_t kOutsidersMax = 16;
     const auto known = std::find_if(m_strangers.begin(), m_strangers.end(),
         [&](const Stranger &stranger) { return stranger.id == id; });
     if (known != m_strangers.end())
         known->set = set;
-    else if (set && m_strangers.size() < kStrangersMax)
+    else if (set && m_strangers.size() < kOutsidersMax)
         m_strangers.push_back({id, set});
 }
 

@@ -47,7 +47,7 @@ template <typename Visit> bool forEachProcess(Visit visit)
     static constexpr std::size_t kNameAt = 19;
     alignas(Entry) static std::array<char, std::size_t{32} * 1024> buffer;
 
-    const int proc = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int proc = ::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (proc < 0)
         return false;
     long size = 0;
@@ -138,7 +138,7 @@ std::size_t killListed(const char *path)
 
 ssize_t readWhole(const char *path, std::span<char> buffer)
 {
-    const int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    const int file = ::open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (file < 0)
         return -1;
     const ssize_t size = readUntilEnd(file, buffer);
@@ -228,7 +228,7 @@ bool killCgroupOnce(std::string_view directory)
     static PathBuffer path;
     if (!join(path, directory, "cgroup.kill"))
         return false;
-    const int file = open(path.data(), O_WRONLY | O_CLOEXEC);
+    const int file = ::open(path.data(), O_WRONLY | O_CLOEXEC);
     const bool isKilled = file >= 0 && write(file, "1", 1) == 1;
     if (file >= 0)
         close(file);
@@ -252,7 +252,7 @@ int openOfProcess(pid_t pid, const char *name, int flags)
         errno = ENAMETOOLONG;
         return -1;
     }
-    const int file = open(path.data(), flags | O_CLOEXEC);
+    const int file = ::open(path.data(), flags | O_CLOEXEC);
     std::array<char, 64> folder{};
     std::snprintf(folder.data(), folder.size(), "/proc/%d", pid);
     struct stat info
@@ -265,7 +265,7 @@ int openOfProcess(pid_t pid, const char *name, int flags)
     const int isDumpable = prctl(PR_GET_DUMPABLE); // It ends with a change of the user.
     setfsgid(info.st_gid);
     setfsuid(info.st_uid);
-    const int asOwner = open(path.data(), flags | O_CLOEXEC);
+    const int asOwner = ::open(path.data(), flags | O_CLOEXEC);
     const int error = errno;
     setfsuid(self);
     setfsgid(getegid());

@@ -26,7 +26,7 @@ bool writeOomScore(int score)
 {
     std::array<char, 16> text{};
     const int size = std::snprintf(text.data(), text.size(), "%d", score);
-    const int file = open(kOomScore, O_WRONLY | O_CLOEXEC);
+    const int file = ::open(kOomScore, O_WRONLY | O_CLOEXEC);
     if (file < 0)
         return false;
     const bool isWritten = write(file, text.data(), static_cast<std::size_t>(size)) == size;

@@ -263,10 +263,10 @@ Reach Lookout::reach(const election::View &view) const
         QStringList &missed = unheard[text(id)];
         if (peer.detail.sight) {
             missed = peer.detail.sight->unheard;
-            std::copy_if(ownUnheard.begin(), ownUnheard.end(), std::back_inserter(second),
-                [&](const QString &one) {
-                    return !missed.contains(one) && !second.contains(one) && peer.status.set;
-                });
+            for (const QString &one : ownUnheard) {
+                if (!missed.contains(one) && !second.contains(one) && peer.status.set)
+                    second.append(one);
+            }
             continue;
         }
         for (const control::LinkRow &link : peer.detail.links) {

@@ -31,10 +31,14 @@ target_compile_definitions(clustd_qt_rules INTERFACE
     QT_NO_KEYWORDS QT_NO_FOREACH QT_NO_CAST_FROM_ASCII QT_NO_CAST_TO_ASCII
     QT_NO_NARROWING_CONVERSIONS_IN_CONNECT QT_DISABLE_DEPRECATED_BEFORE=0x060400)
 
+# What ccache needs to store objects that use a precompiled header.
+set(clustd_pch_options $<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess> "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+
 find_program(CLUSTD_CCACHE ccache)
 if(CLUSTD_CCACHE)
-    # The base folder makes one clone's objects serve another; the rest lets ccache see through precompiled headers.
-    set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+    # The base folder makes one clone's objects serve another, and depend mode saves a preprocessor run per cache miss.
+    # The rest lets ccache see through precompiled headers.
+    set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
         CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CLUSTD_CCACHE})
 endif()
 
@@ -68,7 +72,7 @@ function(clustd_qt_target target)
     endif()
     if(CLUSTD_PCH)
         # The header was compiled for a library, and a program's -fPIE would not fit: from 6.5 on, Qt no longer asks for -fPIC.
-        target_compile_options(${target} PRIVATE $<$<VERSION_GREATER_EQUAL:${Qt6_VERSION},6.5>:-fPIC> -fpch-preprocess -Winvalid-pch)
+        target_compile_options(${target} PRIVATE $<$<VERSION_GREATER_EQUAL:${Qt6_VERSION},6.5>:-fPIC> ${clustd_pch_options} -Winvalid-pch)
         target_precompile_headers(${target} REUSE_FROM clustd_pch)
         target_include_directories(${target} PRIVATE ${CMAKE_SOURCE_DIR}/clustd-core) # The header includes some of ours.
     endif()

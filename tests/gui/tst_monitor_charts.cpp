@@ -101,7 +101,7 @@ private Q_SLOTS:
         QVERIFY(peak != strokes.front().end());
         QCOMPARE(peak->x(), 1'234'000.0);
         QVERIFY(std::is_sorted(strokes.front().begin(), strokes.front().end(),
-            [](const QPointF &a, const QPointF &b) { return a.x() < b.x(); }));
+            [](const QPointF &left, const QPointF &right) { return left.x() < right.x(); }));
     }
 
     void sparseSamplesAreDrawnAsTheyAre()

@@ -8,7 +8,7 @@ if(Python3_FOUND)
     add_test(NAME doc_tables COMMAND ${CMAKE_SOURCE_DIR}/resources/doc-tables ${CMAKE_BINARY_DIR} --check)
     add_test(NAME doc_links COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_doc_links.py)
     set_tests_properties(doc_tables doc_links PROPERTIES LABELS unit TIMEOUT 60)
-    clustd_everyday(TESTS doc_tables doc_links TARGETS clustd-manual)
+    clustd_everyday(TESTS doc_tables doc_links TARGETS manual)
     if(NOT CLUSTD_SANITIZER)
         add_test(NAME tst_documented_commands COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_documented_commands.py
             --program $<TARGET_FILE:clustd> --service $<TARGET_FILE:stamp_service>)

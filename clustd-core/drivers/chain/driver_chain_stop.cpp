@@ -88,7 +88,7 @@ void DriverChain::fence(Term token, const QString &reason, Duration within)
         return;
     const bool isForcedAlready = m_descent && m_descent->isForced;
     if (!m_descent)
-        m_descent.emplace();
+        m_descent = Descent();
     m_descent->answerTo(token);
     if (isForcedAlready)
         return;
@@ -147,7 +147,7 @@ void DriverChain::shutdown()
 
 void DriverChain::beginDescent(const QString &reason, const QList<Term> &tokens, DescentKind kind)
 {
-    m_descent.emplace();
+    m_descent = Descent();
     m_descent->reason = reason;
     m_descent->tokens = tokens;
     m_descent->kind = kind;
@@ -161,7 +161,7 @@ void DriverChain::beginRestart(
     const QString &reason, const std::function<bool(const ManagedDriver &)> &isMeant)
 {
     if (!m_descent) {
-        m_descent.emplace();
+        m_descent = Descent();
         m_descent->kind = DescentKind::Restart;
     }
     m_descent->reason = reason;

@@ -132,11 +132,13 @@ private Q_SLOTS:
         row("a text with a null byte", "63610062", QString::fromLatin1("a\0b", 3));
         row("a text beyond the first plane", "64f09f9880", QString::fromUtf8("\xf0\x9f\x98\x80"));
         row("bytes", "4200ff", QByteArray::fromHex("00ff"));
+        QCborValue nested = 1;
+        for (int depth = 0; depth < 8; ++depth)
+            nested = QCborArray{nested};
         row("eight arrays",
             "8181818181818181"
             "01",
-            QCborArray{QCborArray{
-                QCborArray{QCborArray{QCborArray{QCborArray{QCborArray{QCborArray{1}}}}}}}});
+            nested);
         row("a map whose keys are not sorted", "a2616201616102",
             QCborMap{{u"a"_s, 2}, {u"b"_s, 1}});
     }

@@ -190,12 +190,12 @@ private Q_SLOTS:
         m_hand->activation.lease = lease;
         m_api->add(u"A"_s, u"203.0.113.9"_s);
         // It runs out between the reading and the change.
-        m_api->server.setHandler([this, lease, answer = m_api->server.handler()](
-                                     const test::HttpServer::Request &request) {
-            if (request.target.contains("/dns_records"))
-                lease->moveTo(clusterNow());
-            return answer(request);
-        });
+        m_api->server.setHandler(
+            [lease, answer = m_api->server.handler()](const test::HttpServer::Request &request) {
+                if (request.target.contains("/dns_records"))
+                    lease->moveTo(clusterNow());
+                return answer(request);
+            });
         QCOMPARE(m_hand->start(), u"start: the lease has expired, so nothing is changed"_s);
         QCOMPARE(m_api->writes(), 0);
     }
