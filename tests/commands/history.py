@@ -1,0 +1,105 @@
+"""What a run records for the judge. Times are seconds since the start of the run, on one monotonic clock.
+
+A `host` is the label of a disk, so a replacement differs from the machine whose name it takes.
+"""
+
+import dataclasses
+import enum
+
+
+class Outcome(enum.Enum):
+    DONE = "done"
+    REFUSED = "refused"
+    UNFINISHED = "unfinished"  # Interrupted, timed out or failed.
+
+
+@dataclasses.dataclass
+class Span:
+    """A host gave the same answer twice on one connection.
+
+    The span begins when the first answer arrived and ends when the last question was sent, so a slow observer only shortens it.
+    """
+
+    host: str
+    begin: float
+    end: float
+
+
+@dataclasses.dataclass
+class Tenure(Span):
+    """The status of the host said that it was the active master."""
+
+    boot: int = 1
+    cluster: str = ""  # Changes with each `init`, after which the tokens start again.
+    token: int = 1
+    voters: tuple = ()
+    is_synchronous: bool = False
+
+
+@dataclasses.dataclass
+class Write:
+    """A row whose commit the database has acknowledged."""
+
+    row: int
+    host: str
+    sent: float
+    committed: float
+
+
+@dataclasses.dataclass
+class Audit:
+    """The rows that the primary returned to a query sent at `time`."""
+
+    time: float
+    host: str
+    rows: frozenset
+
+
+@dataclasses.dataclass
+class Command:
+    """A command that was typed, or a file that was edited."""
+
+    host: str
+    text: str
+    begin: float
+    end: float
+    outcome: Outcome
+    changes_cluster: bool  # It is meant to change files or voters.
+
+
+@dataclasses.dataclass
+class Snapshot:
+    time: float
+    files: dict  # (host, path) -> content, or None if the file does not exist.
+
+
+@dataclasses.dataclass
+class Removal:
+    """A machine was taken away while the master said that the cluster could lose one. Nothing else was done until `deadline`."""
+
+    host: str
+    can_lose: int
+    leases_end: float  # A lease from before the removal has expired by then.
+    deadline: float
+
+
+@dataclasses.dataclass
+class Recovery:
+    """All machines that still exist were back at `begin`."""
+
+    begin: float
+    deadline: float  # For the service.
+    end: float = 0.0
+    problem: str = ""  # Why the cluster was not complete at `end`; empty if it was.
+
+
+@dataclasses.dataclass
+class History:
+    primaries: list = dataclasses.field(default_factory=list)  # Spans in which a copy of the service's database was not in recovery.
+    tenures: list = dataclasses.field(default_factory=list)
+    writes: list = dataclasses.field(default_factory=list)
+    audits: list = dataclasses.field(default_factory=list)
+    commands: list = dataclasses.field(default_factory=list)
+    snapshots: list = dataclasses.field(default_factory=list)
+    removals: list = dataclasses.field(default_factory=list)
+    recoveries: list = dataclasses.field(default_factory=list)

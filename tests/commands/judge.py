@@ -1,0 +1,108 @@
+"""The five checks of a run. Each is a pure function of the history, and yields one sentence per violation."""
+
+import math
+
+from history import Outcome
+
+
+def one_service(history):
+    """The service never ran on two machines."""
+    latest = {}  # For each host, the latest end of its spans so far.
+    for span in sorted(history.primaries + history.tenures, key=lambda span: span.begin):
+        for host, end in latest.items():
+            if host != span.host and min(end, span.end) > span.begin:
+                yield f"the service ran on {host} and {span.host} from {span.begin:.2f} to {min(end, span.end):.2f} s"
+                return
+        latest[span.host] = max(span.end, latest.get(span.host, 0))
+
+
+def rising_tokens(history):
+    """Within a cluster, each new master had a higher fencing token."""
+    previous = {}
+    # The order of the questions counts, since an observer may be slow to read an answer.
+    for tenure in sorted((one for one in history.tenures if one.end > one.begin), key=lambda one: one.end):
+        before = previous.get(tenure.cluster)
+        if before:
+            is_same_master = (before.host, before.boot) == (tenure.host, tenure.boot)
+            if tenure.token < before.token or (tenure.token == before.token and not is_same_master):
+                yield f"{tenure.host} had token {tenure.token} at {tenure.begin:.1f} s, after {before.host} had token {before.token}"
+        previous[tenure.cluster] = tenure
+
+
+def synchronous_writes(history):
+    """Returns the writes whose master reported synchronous replication both before and after them."""
+    tenures = [tenure for tenure in history.tenures if tenure.is_synchronous]
+    return [write for write in list(history.writes)
+            if any(one.host == write.host and one.begin <= write.sent and write.committed <= one.end for one in tenures)]
+
+
+def no_lost_write(history):
+    """No write is missing that was committed while the status reported synchronous replication."""
+    protected = synchronous_writes(history)
+    for audit in history.audits:
+        lost = [write for write in protected if write.committed < audit.time and write.row not in audit.rows]
+        if lost:
+            yield (f"{audit.host} lacks {len(lost)} synchronous writes at {audit.time:.1f} s; "
+                   f"{lost[0].host} committed the first at {lost[0].committed:.2f} s, {lost[-1].host} the last at {lost[-1].committed:.2f} s")
+            return
+
+
+def attributable_refusals(history):
+    """Yields (command, end) for each refused command after which nothing else could have changed files or voters until `end`.
+
+    The effects of other commands may be delayed, but they are over once the cluster has been seen complete.
+    """
+    changes = [one for one in history.commands if one.changes_cluster and one.outcome is not Outcome.REFUSED]
+    for command in history.commands:
+        if command.outcome is not Outcome.REFUSED:
+            continue
+        complete = max((one.end for one in history.recoveries if not one.problem and one.end <= command.begin), default=0)
+        end = min((one.begin for one in changes if one.end > complete), default=math.inf)
+        if end > command.end:
+            yield command, end
+
+
+def refusals_change_nothing(history):
+    """A refused command changed neither the voter set nor a file, then or later."""
+    for command, end in attributable_refusals(history):
+        what = f"`{command.text}` on {command.host} was refused at {command.end:.1f} s"
+        before = [one.files for one in history.snapshots if one.time <= command.begin][-1]
+        changed = sorted({key for one in history.snapshots if command.begin < one.time <= end
+                          for key in one.files.keys() & before.keys() if one.files[key] != before[key]})
+        if changed:
+            yield f"{what}, but changed " + ", ".join(f"{path} on {host}" for host, path in changed)
+        earlier = [one for one in history.tenures if one.begin <= command.begin]
+        if earlier:
+            voters = max(earlier, key=lambda one: one.begin).voters
+            other = next((one for one in history.tenures if command.begin < one.begin <= end and one.voters != voters), None)
+            if other:
+                yield f"{what}, but the voters changed from {', '.join(voters)} to {', '.join(other.voters)} at {other.begin:.1f} s"
+
+
+def is_served(history, begin, deadline, without=None):
+    return any(write.sent >= begin and write.committed <= deadline and write.host != without for write in reversed(history.writes))
+
+
+def can_lose_was_true(history):
+    """When the status said that a machine could be lost, the service survived the loss."""
+    for removal in history.removals:
+        if not is_served(history, removal.leases_end, removal.deadline, without=removal.host):
+            yield (f"the status said 'can lose {removal.can_lose}', but without {removal.host} "
+                   f"nothing was committed from {removal.leases_end:.1f} to {removal.deadline:.1f} s")
+
+
+def service_returns(history):
+    """Once all machines were back, the service was available in time, and repeating the unfinished commands completed them."""
+    for recovery in history.recoveries:
+        if not is_served(history, recovery.begin, recovery.deadline):
+            yield f"all machines were back, but nothing was committed from {recovery.begin:.1f} to {recovery.deadline:.1f} s"
+        elif recovery.problem:
+            yield f"all machines were back at {recovery.begin:.1f} s, but at {recovery.end:.1f} s {recovery.problem}"
+
+
+CHECKS = (one_service, rising_tokens, no_lost_write, refusals_change_nothing, can_lose_was_true, service_returns)
+
+
+def violations(history):
+    """Returns (name of the check, sentence) for each violation."""
+    return [(check.__name__, text) for check in CHECKS for text in check(history)]

@@ -1,0 +1,127 @@
+#!/usr/bin/env python3
+"""Does the judge find each kind of violation in a small history, and accept the nearest history that has none?"""
+
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+
+import judge  # noqa: E402
+from history import Audit, Command, History, Outcome, Recovery, Removal, Snapshot, Span, Tenure, Write  # noqa: E402
+
+FILE = ("a", "config.yml")
+
+
+def failed(**records):
+    return [name for name, _ in judge.violations(History(**records))]
+
+
+def command(begin, outcome, changes_cluster=True):
+    return Command("a", "clustd leave", begin, begin + 1, outcome, changes_cluster)
+
+
+class OneService(unittest.TestCase):
+    def test_two_primaries_overlap(self):
+        self.assertEqual(failed(primaries=[Span("a", 0, 9), Span("a", 1, 2), Span("b", 8, 12)]), ["one_service"])
+
+    def test_a_primary_runs_beside_another_master(self):
+        self.assertEqual(failed(primaries=[Span("a", 0, 9)], tenures=[Tenure("b", 5, 6)]), ["one_service"])
+
+    def test_a_failover_is_no_overlap(self):
+        self.assertEqual(failed(primaries=[Span("a", 0, 5), Span("b", 5, 9)], tenures=[Tenure("a", 0, 5)]), [])
+
+    def test_a_single_answer_that_was_read_late_proves_nothing(self):
+        self.assertEqual(failed(tenures=[Tenure("b", 5, 9, token=2), Tenure("a", 7, 4, token=1)]), [])
+
+
+class Tokens(unittest.TestCase):
+    def after_token_five(self, host, **second):
+        return failed(tenures=[Tenure("a", 0, 1, token=5), Tenure(host, 2, 3, **second)])
+
+    def test_a_token_falls(self):
+        self.assertEqual(self.after_token_five("b", token=3), ["rising_tokens"])
+
+    def test_a_token_is_used_again(self):
+        self.assertEqual(self.after_token_five("b", token=5), ["rising_tokens"])
+        self.assertEqual(self.after_token_five("a", token=5, boot=2), ["rising_tokens"])
+
+    def test_a_master_keeps_its_token(self):
+        self.assertEqual(self.after_token_five("a", token=5), [])
+
+    def test_a_new_cluster_starts_again(self):
+        self.assertEqual(self.after_token_five("a", token=2, cluster="new"), [])
+
+
+class Writes(unittest.TestCase):
+    def audited(self, write, rows=(), is_synchronous=True, time=20):
+        return failed(tenures=[Tenure("a", 1, 9, is_synchronous=is_synchronous)], writes=[write], audits=[Audit(time, "b", frozenset(rows))])
+
+    def test_a_synchronous_write_is_lost(self):
+        self.assertEqual(self.audited(Write(1, "a", 2, 3)), ["no_lost_write"])
+
+    def test_a_synchronous_write_is_kept(self):
+        self.assertEqual(self.audited(Write(1, "a", 2, 3), rows=[1]), [])
+
+    def test_an_asynchronous_write_may_be_lost(self):
+        self.assertEqual(self.audited(Write(1, "a", 2, 3), is_synchronous=False), [])
+
+    def test_a_write_that_outlasts_the_report_may_be_lost(self):
+        self.assertEqual(self.audited(Write(1, "a", 8, 10)), [])
+
+    def test_an_audit_need_not_have_later_writes(self):
+        self.assertEqual(self.audited(Write(1, "a", 2, 3), time=2.5), [])
+
+
+class Refusals(unittest.TestCase):
+    def with_file_changed_at_30(self, *commands, **records):
+        snapshots = [Snapshot(0, {FILE: "old"}), Snapshot(12, {FILE: "old"}), Snapshot(30, {FILE: "new"})]
+        return failed(commands=list(commands), snapshots=snapshots, **records)
+
+    def test_a_file_changes_later(self):
+        self.assertEqual(self.with_file_changed_at_30(command(10, Outcome.REFUSED)), ["refusals_change_nothing"])
+
+    def test_the_voters_change_later(self):
+        tenures = [Tenure("a", 0, 20, voters=("a", "b", "c")), Tenure("a", 21, 30, voters=("a", "c"))]
+        self.assertEqual(failed(commands=[command(10, Outcome.REFUSED)], snapshots=[Snapshot(0, {})], tenures=tenures), ["refusals_change_nothing"])
+
+    def test_an_unfinished_command_may_change_files(self):
+        self.assertEqual(self.with_file_changed_at_30(command(10, Outcome.UNFINISHED)), [])
+
+    def test_another_command_explains_the_change(self):
+        for begin in (5, 10, 20):
+            self.assertEqual(self.with_file_changed_at_30(command(10, Outcome.REFUSED), command(begin, Outcome.DONE)), [])
+
+    def test_a_switchover_explains_nothing(self):
+        self.assertEqual(self.with_file_changed_at_30(command(10, Outcome.REFUSED), command(20, Outcome.DONE, changes_cluster=False)),
+                         ["refusals_change_nothing"])
+
+    def test_a_command_before_the_cluster_was_complete_explains_nothing(self):
+        self.assertEqual(self.with_file_changed_at_30(command(1, Outcome.DONE), command(10, Outcome.REFUSED),
+                                                      recoveries=[Recovery(3, 60, 5)], writes=[Write(1, "a", 4, 4)]), ["refusals_change_nothing"])
+
+
+class Availability(unittest.TestCase):
+    def after_removal(self, write):
+        return failed(removals=[Removal("a", 1, 12, 70)], writes=[write])
+
+    def test_another_machine_takes_over(self):
+        self.assertEqual(self.after_removal(Write(1, "b", 13, 14)), [])
+
+    def test_the_service_lasts_only_as_long_as_the_old_lease(self):
+        self.assertEqual(self.after_removal(Write(1, "b", 11, 11.5)), ["can_lose_was_true"])
+
+    def test_only_the_machine_that_was_cut_off_commits(self):
+        self.assertEqual(self.after_removal(Write(1, "a", 13, 14)), ["can_lose_was_true"])
+
+    def test_the_service_returns(self):
+        self.assertEqual(failed(recoveries=[Recovery(10, 70, 20)], writes=[Write(1, "a", 15, 16)]), [])
+
+    def test_the_service_returns_too_late(self):
+        self.assertEqual(failed(recoveries=[Recovery(10, 70, 80)], writes=[Write(1, "a", 5, 6), Write(2, "a", 69, 71)]), ["service_returns"])
+
+    def test_a_command_cannot_be_finished(self):
+        self.assertEqual(failed(recoveries=[Recovery(10, 70, 80, "`clustd leave` is unfinished")], writes=[Write(1, "a", 15, 16)]), ["service_returns"])
+
+
+if __name__ == "__main__":
+    unittest.main()
