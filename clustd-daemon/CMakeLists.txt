@@ -1,12 +1,6 @@
 # One binary: the daemon and its command line. Links no Gui.
 configure_file(version.h.in ${CMAKE_CURRENT_BINARY_DIR}/version.h @ONLY)
-foreach(name container vip postgresql)
-    set(drop_in ${PROJECT_SOURCE_DIR}/resources/systemd/${name}.conf)
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${drop_in})
-    string(TOUPPER CLUSTD_${name}_CONF constant)
-    file(READ ${drop_in} ${constant})
-endforeach()
-configure_file(commands/drop_ins.h.in ${CMAKE_CURRENT_BINARY_DIR}/drop_ins.h @ONLY)
+add_subdirectory(provisioning)
 
 # All but main(), so that tests can link it.
 add_library(clustd_daemon STATIC
@@ -54,7 +48,7 @@ add_library(clustd_daemon STATIC
     commands/stop.cpp
     commands/token.cpp)
 target_include_directories(clustd_daemon PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(clustd_daemon PUBLIC clustd_node clustd_remote clustd_runner clustd_config clustd_guard clustd_util Qt6::Core PRIVATE clustd_crypto OpenSSL::Crypto)
+target_link_libraries(clustd_daemon PUBLIC clustd_provisioning clustd_node clustd_remote clustd_runner clustd_config clustd_guard clustd_util Qt6::Core PRIVATE clustd_crypto OpenSSL::Crypto)
 include(commands/control.cmake)
 clustd_qt_target(clustd_daemon)
 

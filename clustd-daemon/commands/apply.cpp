@@ -3,7 +3,7 @@
 #include "commands/file_change.h"
 #include "commands/invitations.h"
 #include "commands/load_config.h"
-#include "commands/membership.h"
+#include "provisioning/membership.h"
 #include "commands/questions.h"
 #include "commands/ssh_command.h"
 #include "config/config_text.h"
@@ -20,6 +20,7 @@
 namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
+using namespace provisioning;
 
 namespace {
 

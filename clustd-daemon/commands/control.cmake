@@ -29,19 +29,13 @@ target_sources(clustd_daemon PRIVATE
     commands/is_master.cpp
     commands/join.cpp
     commands/join_request.cpp
-    commands/keepalived.cpp
     commands/leave.cpp
     commands/links.cpp
-    commands/local_database.cpp
     commands/maintenance.cpp
     commands/measured_switchover.cpp
-    commands/membership.cpp
-    commands/neighbours.cpp
-    commands/new_cluster.cpp
     commands/new_config_file.cpp
     commands/notify.cpp
     commands/pause.cpp
-    commands/programs.cpp
     commands/questions.cpp
     commands/rebuild.cpp
     commands/reload.cpp
@@ -51,7 +45,6 @@ target_sources(clustd_daemon PRIVATE
     commands/status.cpp
     commands/status_board.cpp
     commands/switchover.cpp
-    commands/system_unit.cpp
     commands/upgrade.cpp
     commands/watch.cpp
     commands/whatif.cpp

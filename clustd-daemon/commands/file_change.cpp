@@ -2,7 +2,7 @@
 
 #include "commands/control_session.h"
 #include "commands/doctor_checks.h"
-#include "commands/membership.h"
+#include "provisioning/membership.h"
 #include "config/config_differences.h"
 #include "output.h"
 #include "runner/control_socket.h"
@@ -14,6 +14,7 @@
 namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
+using namespace provisioning;
 
 namespace {
 

@@ -2,11 +2,11 @@
 
 #include "commands/doctor_checks.h"
 #include "commands/instance_conflicts.h"
-#include "commands/keepalived.h"
+#include "provisioning/keepalived.h"
 #include "commands/load_config.h"
-#include "commands/programs.h"
+#include "provisioning/programs.h"
 #include "commands/questions.h"
-#include "commands/system_unit.h"
+#include "provisioning/system_unit.h"
 #include "output.h"
 #include "runner/control_socket.h"
 
@@ -15,6 +15,7 @@
 namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
+using namespace provisioning;
 
 namespace {
 

@@ -1,8 +1,8 @@
 #include "commands/give_back.h"
 
-#include "commands/keepalived.h"
-#include "commands/local_database.h"
-#include "commands/programs.h"
+#include "provisioning/keepalived.h"
+#include "provisioning/local_database.h"
+#include "provisioning/programs.h"
 #include "drivers/contract/driver_note.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/systemd/systemd_settings.h"
@@ -11,6 +11,7 @@
 namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
+using namespace provisioning;
 
 namespace {
 

@@ -3,10 +3,10 @@
 #include "commands/first_start.h"
 #include "commands/init_answers.h"
 #include "commands/invitations.h"
-#include "commands/local_database.h"
-#include "commands/membership.h"
-#include "commands/neighbours.h"
-#include "commands/programs.h"
+#include "provisioning/local_database.h"
+#include "provisioning/membership.h"
+#include "provisioning/neighbours.h"
+#include "provisioning/programs.h"
 #include "control/control_api.h"
 #include "crypto/cluster_secret.h"
 #include "output.h"
@@ -19,6 +19,7 @@
 namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
+using namespace provisioning;
 using namespace std::chrono_literals;
 
 namespace {

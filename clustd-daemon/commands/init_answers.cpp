@@ -1,6 +1,6 @@
 #include "commands/init_answers.h"
 
-#include "commands/neighbours.h"
+#include "provisioning/neighbours.h"
 #include "config/host.h"
 #include "drivers/container/container_examination.h"
 #include "util/words.h"
@@ -11,6 +11,7 @@
 namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
+using namespace provisioning;
 
 namespace {
 

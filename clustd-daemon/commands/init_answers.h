@@ -1,6 +1,6 @@
 #pragma once
 
-#include "commands/new_cluster.h"
+#include "provisioning/new_cluster.h"
 #include "commands/questions.h"
 
 namespace clustd::daemon {
@@ -8,11 +8,11 @@ namespace clustd::daemon {
 /// What the command line of `clustd init` says, and what a person answers for the rest; without
 /// name, state folder and secret. Thread: main; blocks. Errors: Usage, Refused.
 /// @param port where an address has none
-[[nodiscard]] Result<NewCluster> readNewCluster(
+[[nodiscard]] Result<provisioning::NewCluster> readNewCluster(
     const Arguments &arguments, Questions &questions, int port);
 
 /// This machine as @p text names it, with the host's name where that has no id. Errors: Usage,
 /// Refused.
-[[nodiscard]] Result<Member> readOwnMember(const QString &text, int port);
+[[nodiscard]] Result<provisioning::Member> readOwnMember(const QString &text, int port);
 
 } // namespace clustd::daemon

@@ -1,7 +1,7 @@
 #include "commands/invitations.h"
 
 #include "commands/control_session.h"
-#include "commands/membership.h"
+#include "provisioning/membership.h"
 #include "control/request_limits.h"
 #include "crypto/client_name.h"
 #include "crypto/cluster_secret.h"
@@ -16,6 +16,7 @@
 namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
+using namespace provisioning;
 
 namespace {
 

@@ -3,10 +3,10 @@
 #include "commands/init_answers.h"
 #include "commands/join_request.h"
 #include "commands/load_config.h"
-#include "commands/local_database.h"
-#include "commands/membership.h"
-#include "commands/neighbours.h"
-#include "commands/programs.h"
+#include "provisioning/local_database.h"
+#include "provisioning/membership.h"
+#include "provisioning/neighbours.h"
+#include "provisioning/programs.h"
 #include "control/control_api.h"
 #include "output.h"
 #include "runner/control_socket.h"
@@ -18,6 +18,7 @@
 namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
+using namespace provisioning;
 using namespace std::chrono_literals;
 using election::MachineRole;
 

@@ -2,7 +2,7 @@
 
 #include "arguments.h"
 #include "commands/control_session.h"
-#include "commands/new_cluster.h"
+#include "provisioning/new_cluster.h"
 #include "runner/admissions.h"
 #include "util/result.h"
 

@@ -1,15 +1,15 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
 #include "commands/give_back.h"
-#include "commands/keepalived.h"
+#include "provisioning/keepalived.h"
 #include "commands/load_config.h"
-#include "commands/membership.h"
+#include "provisioning/membership.h"
 #include "commands/new_config_file.h"
 #include "commands/own_daemon.h"
-#include "commands/programs.h"
+#include "provisioning/programs.h"
 #include "commands/questions.h"
 #include "commands/ssh_command.h"
-#include "commands/system_unit.h"
+#include "provisioning/system_unit.h"
 #include "control/control_api.h"
 #include "output.h"
 
@@ -21,6 +21,7 @@
 namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
+using namespace provisioning;
 using namespace std::chrono_literals;
 using election::MachineRole;
 

@@ -1,13 +1,14 @@
 // Is what `clustd init` writes a file that serves every machine?
 
 #include "commands/invitations.h"
-#include "commands/new_cluster.h"
+#include "provisioning/new_cluster.h"
 #include "crypto/cluster_secret.h"
 
 #include <QTest>
 
 using namespace clustd;
 using namespace clustd::daemon;
+using namespace clustd::provisioning;
 using namespace Qt::Literals::StringLiterals;
 
 namespace {

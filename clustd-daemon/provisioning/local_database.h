@@ -6,7 +6,7 @@
 
 #include <optional>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 /// The PostgreSQL server that a configuration names, as it is on this machine without clustd.
 /// Thread: main.
@@ -30,4 +30,4 @@ private:
     QString m_unit; ///< Of the system's own; empty: there is none
 };
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

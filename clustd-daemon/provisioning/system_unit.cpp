@@ -1,6 +1,6 @@
-#include "commands/system_unit.h"
+#include "provisioning/system_unit.h"
 
-#include "commands/programs.h"
+#include "provisioning/programs.h"
 #include "drop_ins.h"
 
 #include <QDir>
@@ -11,7 +11,7 @@
 
 #include <unistd.h>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
@@ -88,4 +88,4 @@ Result<void> startSystemUnit(const config::Instance &instance)
     return need(unit, {u"restart"_s, unit});
 }
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

@@ -1,11 +1,11 @@
-#include "commands/new_cluster.h"
+#include "provisioning/new_cluster.h"
 
 #include "util/ipv6_brackets.h"
 #include "util/words.h"
 
 #include <QHostAddress>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
@@ -156,4 +156,4 @@ QByteArray configTextOf(const NewCluster &cluster)
     return text.toUtf8();
 }
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

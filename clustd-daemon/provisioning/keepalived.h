@@ -7,7 +7,7 @@
 #include <QStringList>
 
 /// A keepalived that moves the same floating address. Thread: main; all block.
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 /// Of the drivers of @p config, with their prefix lengths.
 [[nodiscard]] std::vector<drivers::InterfaceAddress> floatingAddressesOf(
@@ -29,4 +29,4 @@ namespace clustd::daemon {
 /// clustd that still runs puts back. Errors: System.
 [[nodiscard]] Result<void> restoreKeepalived();
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

@@ -8,7 +8,7 @@
 
 /// This machine in its network, as `init` and `join` must know it. Thread: main; all block, for a
 /// few seconds at most.
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 /// The address from which this machine connects to @p other. Sends nothing there; a name is looked
 /// up. Errors: Usage.
@@ -27,4 +27,4 @@ namespace clustd::daemon {
 /// Whether another machine of this link has @p floating.
 [[nodiscard]] bool isTakenElsewhere(const QString &floating, int port);
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

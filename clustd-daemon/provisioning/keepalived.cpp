@@ -1,6 +1,6 @@
-#include "commands/keepalived.h"
+#include "provisioning/keepalived.h"
 
-#include "commands/programs.h"
+#include "provisioning/programs.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/vip/vip_settings.h"
 
@@ -10,7 +10,7 @@
 
 #include <thread>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
@@ -99,4 +99,4 @@ Result<void> restoreKeepalived()
     return {};
 }
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

@@ -5,7 +5,7 @@
 
 /// The unit of an instance in this machine's systemd. Thread: main; all block while systemctl
 /// works.
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 /// Whether systemd runs here, has that unit, and this user may start it.
 [[nodiscard]] bool hasSystemUnit(const config::Instance &instance);
@@ -22,4 +22,4 @@ namespace clustd::daemon {
 /// Stops it, which hands over first; it no longer starts at boot. Errors: System.
 [[nodiscard]] Result<void> stopSystemUnit(const config::Instance &instance);
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

@@ -1,11 +1,11 @@
-#include "commands/programs.h"
+#include "provisioning/programs.h"
 
 #include <QDeadlineTimer>
 #include <QProcess>
 
 #include <thread>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
@@ -43,4 +43,4 @@ bool waitUntil(const std::function<bool()> &isDone, std::chrono::milliseconds sp
     return true;
 }
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

@@ -1,4 +1,4 @@
-#include "commands/membership.h"
+#include "provisioning/membership.h"
 
 #include "drivers/chain/former_run.h"
 #include "storage/machine_names.h"
@@ -9,7 +9,7 @@
 #include <QFile>
 #include <QFileInfo>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
@@ -86,4 +86,4 @@ Result<void> storeJoinKey(
     return stored ? writeStateFile(config, runner::kJoinKeyName, key.text() + '\n') : stored;
 }
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

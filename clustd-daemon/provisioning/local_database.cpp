@@ -1,13 +1,13 @@
-#include "commands/local_database.h"
+#include "provisioning/local_database.h"
 
-#include "commands/programs.h"
+#include "provisioning/programs.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/postgresql/data_folder.h"
 
 #include <QDirIterator>
 #include <QFileInfo>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
@@ -79,4 +79,4 @@ Result<void> LocalDatabase::giveBack() const
     return {};
 }
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

@@ -8,7 +8,7 @@
 #include <functional>
 
 /// For commands that set up this machine. Thread: main; all block.
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 /// What the program printed. Errors: System, with its first line.
 [[nodiscard]] Result<QString> runProgram(const QStringList &argv);
@@ -17,4 +17,4 @@ namespace clustd::daemon {
 /// Asks @p isDone again and again. False: it never was, within @p span.
 [[nodiscard]] bool waitUntil(const std::function<bool()> &isDone, std::chrono::milliseconds span);
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

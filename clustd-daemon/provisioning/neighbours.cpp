@@ -1,6 +1,6 @@
-#include "commands/neighbours.h"
+#include "provisioning/neighbours.h"
 
-#include "commands/programs.h"
+#include "provisioning/programs.h"
 
 #include <QNetworkInterface>
 #include <QTcpSocket>
@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
@@ -115,4 +115,4 @@ bool isTakenElsewhere(const QString &floating, int port)
     return known && !known->isEmpty();
 }
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

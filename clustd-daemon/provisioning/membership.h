@@ -6,7 +6,7 @@
 
 /// What the state folder says of the cluster to which this machine belongs, as `init`, `join` and
 /// `leave` write it. Thread: main. Errors: System.
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 /// S7: from now on this machine is a cluster of its own. No daemon may run.
 [[nodiscard]] Result<void> beginCluster(const config::Config &config);
@@ -26,4 +26,4 @@ namespace clustd::daemon {
 [[nodiscard]] Result<void> writeStateFile(
     const config::Config &config, const char *name, const QByteArray &bytes);
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

@@ -11,7 +11,7 @@
 #include <optional>
 
 /// What `clustd init` is told, and the configuration that follows from it. Thread: any; no I/O.
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 struct Member
 {
@@ -49,4 +49,4 @@ struct NewCluster
 /// One configuration for every machine.
 [[nodiscard]] QByteArray configTextOf(const NewCluster &cluster);
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning
