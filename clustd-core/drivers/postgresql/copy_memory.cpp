@@ -24,6 +24,7 @@ CopyMemory::CopyMemory(const ProcessScope &scope, const QString &driver)
     , m_brokenNote(scope, driver, u"rewinding"_s)
     , m_copyNote(scope, driver, u"copy"_s)
     , m_tablespacesNote(scope, driver, u"tablespaces"_s)
+    , m_replaceNote(scope, driver, u"replace"_s)
 {
     // "replica 7721968849635991634 5@50331648,7@83886080"
     const QList<QByteArray> said = m_historyNote.text().split(' ');
@@ -42,8 +43,18 @@ CopyMemory::CopyMemory(const ProcessScope &scope, const QString &driver)
         m_parting = m_partingNote.text().toULongLong();
 }
 
+void CopyMemory::setReplacementAsked(bool isAsked)
+{
+    if (isAsked)
+        m_replaceNote.write();
+    else
+        m_replaceNote.remove();
+}
+
 void CopyMemory::note(Role role, const QString &system, const WriteHistory &history)
 {
+    if (role == Role::Mended || role == Role::Primary)
+        setReplacementAsked(false);
     if (!m_copyNote.isThere())
         m_copyNote.write();
     if (role == m_role && system == m_system && history == m_history)

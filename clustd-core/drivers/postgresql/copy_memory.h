@@ -56,6 +56,11 @@ public:
     [[nodiscard]] bool isBroken() const { return m_brokenNote.isThere(); }
     void setBroken(bool isBroken);
 
+    /// `clustd join --replace-data` has asked for a base backup. The request ends when the data
+    /// have been replaced, or when this machine becomes the primary.
+    [[nodiscard]] bool isReplacementAsked() const { return m_replaceNote.isThere(); }
+    void setReplacementAsked(bool isAsked);
+
     /// The folders of the tablespaces that the copy here had last.
     [[nodiscard]] QStringList tablespaces() const;
     void setTablespaces(const QStringList &folders);
@@ -70,6 +75,7 @@ private:
     const DriverNote m_brokenNote;
     const DriverNote m_copyNote;
     const DriverNote m_tablespacesNote;
+    const DriverNote m_replaceNote;
     Role m_role = Role::Unknown;
     QString m_system;
     WriteHistory m_history;

@@ -150,7 +150,7 @@ void PostgresqlDriver::compareWithMaster(const QStringList &master)
     m_masterSystem = master.value(2);
     m_memory.limitBefore({theirs.last(), master.value(3).toULongLong()});
     using Former = CopyFetch::Former;
-    if (m_isRebuildAsked) {
+    if (m_isRebuildAsked || m_memory.isReplacementAsked()) {
         fetchCopy(u"a new copy was asked for"_s, Former::Parted);
         return;
     }
