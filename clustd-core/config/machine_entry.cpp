@@ -151,6 +151,46 @@ private:
     QList<qsizetype> m_starts; ///< Of the entries
 };
 
+/// The entries of `cluster.prefer`, and the line of its key.
+std::pair<std::vector<YamlNode>, int> preferredIn(const QByteArray &yaml)
+{
+    const yaml::YamlDocument document = yaml::parseYaml(yaml);
+    const YamlNode *list = childOf(childOf(&document.root, u"cluster"), u"prefer");
+    if (list == nullptr)
+        return {};
+    return {list->kind == YamlNode::Kind::Scalar ? std::vector{*list} : list->children, list->line};
+}
+
+/// A file that prefers an unknown machine is refused. Returns @p yaml itself if the list is written
+/// in a way that cannot be changed line by line.
+QByteArray withoutPreference(const QByteArray &yaml, const MachineEntry &entry)
+{
+    static const QRegularExpression oneLine(
+        u"^( *prefer:) *(?:\\[.*\\]|[^\\s\\[#]+)(\\s*(?:#.*)?)$"_s);
+    const auto [preferred, keyLine] = preferredIn(yaml);
+    QStringList lines = QString::fromUtf8(yaml).split(u'\n');
+    QStringList kept;
+    for (auto one = preferred.rbegin(); one != preferred.rend(); ++one) {
+        if (one->text.compare(entry.id, Qt::CaseInsensitive) != 0
+            && one->text.compare(entry.uri.host(), Qt::CaseInsensitive) != 0)
+            kept.prepend(one->isQuoted ? u'\'' + one->text + u'\'' : one->text);
+        else if (one->line > keyLine && one->line <= lines.size())
+            lines.removeAt(one->line - 1);
+    }
+    if (std::size_t(kept.size()) == preferred.size() || keyLine < 1 || keyLine > lines.size())
+        return yaml;
+    const QRegularExpressionMatch match = oneLine.match(lines.at(keyLine - 1));
+    if (kept.isEmpty())
+        lines.removeAt(keyLine - 1);
+    else if (match.hasMatch())
+        lines[keyLine - 1]
+            = u"%1 [%2]%3"_s.arg(match.captured(1), kept.join(u", "_s), match.captured(2));
+    const QByteArray changed = lines.join(u'\n').toUtf8();
+    const bool isAsMeant = preferredIn(changed).first.size() == std::size_t(kept.size())
+        && List(changed).entries == List(yaml).entries;
+    return isAsMeant ? changed : yaml;
+}
+
 } // namespace
 
 QString entryText(const MachineEntry &entry)
@@ -193,7 +233,7 @@ Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry)
     if (!changed || List(*changed).entries != expected)
         return fail(ErrorCode::Refused, key, u"is written in a way that clustd cannot change"_s,
             u"write each machine on a line of its own that begins with '- ', in UTF-8"_s);
-    return *changed;
+    return fresh ? *changed : withoutPreference(*changed, entry);
 }
 
 } // namespace clustd::config

@@ -26,7 +26,8 @@ struct MachineEntry
 [[nodiscard]] QString entryText(const MachineEntry &entry);
 
 /// @p yaml with @p entry in the place of the one with its id or address, else at the end; the very
-/// same bytes where it says so already. Errors: Refused, where the address is another machine's,
+/// same bytes where it says so already. A machine that is removed also leaves `cluster.prefer`.
+/// Errors: Refused, where the address is another machine's,
 /// or the list is written in a way that cannot be changed line by line.
 [[nodiscard]] Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry);
 

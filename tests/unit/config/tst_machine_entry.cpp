@@ -55,6 +55,32 @@ private Q_SLOTS:
             entry.role = role == u"voter" ? MachineRole::Voter : MachineRole::Witness;
         QCOMPARE(withEntry(before, entry).value_or(QByteArray()), after);
     }
+
+    void aMachineThatIsRemovedIsNoLongerPreferred_data()
+    {
+        QTest::addColumn<QByteArray>("before");
+        QTest::addColumn<QByteArray>("after");
+        QTest::newRow("in brackets") << "  prefer: [B, a, '::1'] # best first\n"_ba
+                                     << "  prefer: [a, '::1'] # best first\n"_ba;
+        QTest::newRow("by its address") << "  prefer: [a, host-b]\n"_ba
+                                        << "  prefer: [a]\n"_ba;
+        QTest::newRow("the only one") << "  prefer: [b]\n"_ba
+                                      << ""_ba;
+        QTest::newRow("on several lines") << "  prefer:\n  - b\n  - a\n"_ba
+                                          << "  prefer:\n  - a\n"_ba;
+        QTest::newRow("not preferred") << "  prefer: [ a ]\n"_ba
+                                       << "  prefer: [ a ]\n"_ba;
+    }
+
+    void aMachineThatIsRemovedIsNoLongerPreferred()
+    {
+        QFETCH(QByteArray, before);
+        QFETCH(QByteArray, after);
+        const QByteArray head = "cluster:\n  machines:\n    - ws://a:1\n";
+        const QByteArray yaml = head + "    - {uri: 'ws://host-b:1', id: b}\n" + before;
+        QCOMPARE(withEntry(yaml, {u"b"_s, QUrl(u"ws://host-b:1"_s), {}}).value_or(QByteArray()),
+            head + after);
+    }
 };
 
 QTEST_GUILESS_MAIN(TestMachineEntry)
