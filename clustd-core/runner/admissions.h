@@ -16,6 +16,8 @@ namespace clustd::runner {
 inline constexpr const char *kJoinKeyName = "join-key";
 inline constexpr const char *kAdmissionsName = "admissions"; ///< Those that the file has had
 inline constexpr const char *kDepartureName = "departure"; ///< One, from `clustd leave`
+/// Lines that `clustd invite` leaves for machines that join; they are sealed with the admissions.
+inline constexpr const char *kJoinNotesName = "join-notes";
 
 /// What a machine says of its own entry.
 struct Admission

@@ -48,8 +48,16 @@ ExitCode executeAdopt(const Arguments &arguments)
         return reportRefusal(arguments, {u"refused"_s, why, {}}, (*session)->where());
     }
 
-    const QString what
-        = u"%1 has lost its state file and is waiting for an answer from: %2.\nIf you confirm that "
+    const bool replacesVoter = ids.contains(status->self);
+    const QString what = replacesVoter
+        ? u"This machine replaces %1, which was the only voter. No machine can tell whether the "
+          u"previous %1 is dead or only partitioned.\nIf you confirm that it is gone for good, the "
+          u"cluster continues without it. If it is still running, two masters may be active at the "
+          u"same time.\nData that this machine has brought along never count, even if it was in "
+          u"this "
+          u"cluster before and has left: a database continues from a replica, and what only the "
+          u"previous %1 had is lost."_s.arg(status->self)
+        : u"%1 has lost its state file and is waiting for an answer from: %2.\nIf you confirm that "
           u"these machines are gone for good, it continues without them. If one of them is still "
           u"running, even cut off from here, two masters may be active at the same time."_s.arg(
               status->self, printable(ids.join(u", "_s)));
@@ -70,6 +78,8 @@ ExitCode executeAdopt(const Arguments &arguments)
         return reportRefusal(arguments, adopted.error(), (*session)->where());
     if (arguments.isJson())
         printJson(doneJson(*adopted));
+    else if (replacesVoter)
+        printOut(u"this machine has taken the place of the previous %1\n"_s.arg(status->self));
     else
         printOut(u"%1 continues without %2\n"_s.arg(status->self, printable(ids.join(u", "_s))));
     return ExitCode::Done;
@@ -81,8 +91,9 @@ Command adoptCommand()
 {
     return {.name = u"adopt"_s,
         .summary = u"Declare machines gone for good, so that this one stops waiting for them"_s,
-        .details = u"For a machine that lost its state file, or a first start that can never "
-                   u"complete. Explains the consequences and asks for confirmation. Without IDs: "
+        .details = u"For a machine that lost its state file or replaces the only voter, or a first "
+                   u"start that can never complete. Explains the consequences and asks for "
+                   u"confirmation. Without IDs: "
                    u"all machines it is waiting for."_s,
         .argumentsSyntax = u"[ID...]"_s,
         .argumentsMax = 64,

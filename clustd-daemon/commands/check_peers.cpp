@@ -202,6 +202,10 @@ private:
             if (one.role != MachineRole::Standby)
                 wanted[one.id] = config::toText(one.role);
         }
+        // S7: of two machines only one votes, until a third has joined.
+        if (wanted.size() == 2 && set.voters.size() == 1
+            && wanted.contains(set.voters.begin()->first))
+            return;
         compare(u"voters"_s, votersText(set.voters), votersText(wanted));
     }
 

@@ -7,7 +7,6 @@ target_sources(clustd_daemon PRIVATE
     commands/control_session.cpp
     commands/doctor.cpp
     commands/doctor_checks.cpp
-    commands/doctor_drivers.cpp
     commands/doctor_etcd.cpp
     commands/doctor_notify.cpp
     commands/doctor_timing.cpp
@@ -18,30 +17,25 @@ target_sources(clustd_daemon PRIVATE
     commands/event_stories.cpp
     commands/events.cpp
     commands/explain.cpp
-    commands/file_change.cpp
     commands/first_start.cpp
-    commands/give_back.cpp
     commands/init.cpp
     commands/init_answers.cpp
     commands/instance_conflicts.cpp
-    commands/invitations.cpp
     commands/invite.cpp
     commands/is_master.cpp
     commands/join.cpp
-    commands/join_request.cpp
     commands/leave.cpp
     commands/links.cpp
     commands/maintenance.cpp
     commands/measured_switchover.cpp
-    commands/new_config_file.cpp
     commands/notify.cpp
     commands/pause.cpp
+    commands/provisioning_support.cpp
     commands/questions.cpp
     commands/rebuild.cpp
     commands/reload.cpp
     commands/report.cpp
     commands/resume.cpp
-    commands/ssh_command.cpp
     commands/status.cpp
     commands/status_board.cpp
     commands/switchover.cpp

@@ -17,6 +17,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <utility>
 
 #include <unistd.h>
 
@@ -253,7 +254,10 @@ ControlSession::Answer ControlSession::request(
             answer = given;
             loop.quit();
         },
-        [](const QString &text) { printNote(text); });
+        [this](const QString &text) {
+            if (std::exchange(m_lastProgress, text) != text && !m_hidesProgress)
+                printNote(text);
+        });
     if (!m_isOpen) {
         m_isOpen = true;
         m_client->open();

@@ -2,6 +2,7 @@
 
 #include "config/config_loader.h"
 #include "control/control_api.h"
+#include "provisioning/driver_checks.h"
 
 #include <QList>
 #include <QString>
@@ -12,9 +13,8 @@ namespace clustd::daemon {
 
 using drivers::Finding;
 using drivers::Health;
-
-/// With what a program printed of it, for those who may read the configuration anyway.
-[[nodiscard]] QString factOf(const Finding &one);
+using provisioning::examineDrivers;
+using provisioning::factOf;
 
 [[nodiscard]] QList<Finding> examineClock();
 /// Rights that the guard wants: locked memory and real-time priority.
@@ -31,8 +31,6 @@ using drivers::Health;
 [[nodiscard]] QList<Finding> examineEtcd(const config::Config &config);
 /// Certificates in files of the configuration that end soon.
 [[nodiscard]] QList<Finding> examineCertificates(const config::Config &config);
-/// What the type of each driver finds out about this machine.
-[[nodiscard]] QList<Finding> examineDrivers(const config::Config &config);
 /// The programs and secrets that `notify` needs.
 [[nodiscard]] QList<Finding> examineNotify(const config::Config &config);
 [[nodiscard]] QList<Finding> examineTiming(const config::Config &config);

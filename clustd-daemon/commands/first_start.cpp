@@ -2,15 +2,13 @@
 
 #include "commands/doctor_checks.h"
 #include "commands/instance_conflicts.h"
-#include "provisioning/keepalived.h"
 #include "commands/load_config.h"
-#include "provisioning/programs.h"
+#include "commands/provisioning_support.h"
 #include "commands/questions.h"
-#include "provisioning/system_unit.h"
 #include "output.h"
+#include "provisioning/keepalived.h"
+#include "provisioning/system_unit.h"
 #include "runner/control_socket.h"
-
-#include <algorithm>
 
 namespace clustd::daemon {
 
@@ -19,12 +17,6 @@ using namespace provisioning;
 
 namespace {
 
-QList<Finding> findingsOfDrivers(const config::Config &config)
-{
-    return config.cluster.role == election::MachineRole::Witness ? QList<Finding>()
-                                                                 : examineDrivers(config);
-}
-
 void print(const Finding &one)
 {
     printNote(one.remedy.isEmpty() ? factOf(one) : factOf(one) + u"; "_s + one.remedy);
@@ -32,12 +24,13 @@ void print(const Finding &one)
 
 } // namespace
 
-FirstStart::FirstStart(const Arguments &arguments, const NewConfigFile &file)
+FirstStart::FirstStart(const Arguments &arguments, const NewConfigFile &file, Unfinished::Kind kind)
     : m_arguments(arguments)
     , m_file(file)
     , m_instance(file.instance().value_or(config::Instance()))
     , m_startsClustd(
           !arguments.isSet(u"no-start"_s) && file.instance() && hasSystemUnit(m_instance))
+    , m_setup(file, kind, m_startsClustd)
 {
 }
 
@@ -67,6 +60,22 @@ bool FirstStart::accept(config::Loaded &loaded, const Arguments &arguments)
     return true;
 }
 
+bool FirstStart::resumes(const QString &key)
+{
+    return HostSetup::hasWritten(m_setup.record(), m_file.path())
+        && m_setup.record().value(u"key"_s) == key;
+}
+
+std::optional<Error> FirstStart::conflict() const
+{
+    std::optional<Error> why = m_file.conflict();
+    for (const Unfinished &record : why ? Unfinished::allOf(m_file.path()) : QList<Unfinished>()) {
+        if (record.kind() != Unfinished::Kind::Apply)
+            return Error{ErrorCode::Refused, {}, record.text(), u"--force starts anew instead"_s};
+    }
+    return why;
+}
+
 QString FirstStart::startCommand() const
 {
     return m_file.instance() ? u"clustd%1 run"_s.arg(m_instance.option())
@@ -78,11 +87,12 @@ bool FirstStart::look(const config::Config &config, bool mayAsk)
     const bool isRunning = ControlSocket::find(config).has_value();
     bool isReady = lookAtKeepalived(config, mayAsk);
     m_enabledUnits.clear();
-    for (const Finding &one : QList{examinePort(config, isRunning)} + findingsOfDrivers(config)) {
+    for (const Finding &one : QList{examinePort(config, isRunning)} + examineDrivers(config)) {
         if (m_startsClustd && !one.enabledUnit.isEmpty()) {
             m_enabledUnits += one.enabledUnit;
         } else if (one.health != Health::Ok) {
             isReady = isReady && one.health != Health::Fault;
+            m_warnings += one.what;
             print(one);
         }
     }
@@ -120,52 +130,25 @@ QStringList FirstStart::changes() const
     return changes;
 }
 
-Result<void> FirstStart::clearTheWay(const config::Config &config) const
+Result<void> FirstStart::clearTheWay(
+    const config::Loaded &loaded, const QString &key, QJsonObject details)
 {
-    if (!m_enabledUnits.isEmpty()) {
-        const auto disabled = systemctl(QStringList{u"disable"_s} + m_enabledUnits);
-        if (!disabled)
-            return fail(disabled.error());
-        // What else starts them shows only now.
-        for (const Finding &one : findingsOfDrivers(config)) {
-            if (one.health != Health::Fault)
-                continue;
-            static_cast<void>(systemctl(QStringList{u"enable"_s} + m_enabledUnits));
-            return fail(ErrorCode::Refused, {}, factOf(one), one.remedy);
-        }
+    details[u"key"_s] = key;
+    const Result<QList<Finding>> warnings
+        = m_setup.begin(loaded, {m_enabledUnits, replacesKeepalived()}, std::move(details));
+    if (!warnings)
+        return fail(warnings.error());
+    for (const Finding &one : *warnings) {
+        if (!m_warnings.contains(one.what))
+            print(one);
     }
-    return m_addressOfKeepalived.isEmpty() ? Result<void>() : replaceKeepalived();
-}
-
-Result<void> FirstStart::stopClustd(const config::Config &config) const
-{
-    if (!ControlSocket::find(config))
-        return {};
-    if (m_startsClustd) {
-        if (Result<void> stopped = stopSystemUnit(m_instance); !stopped)
-            return stopped;
-    }
-    if (ControlSocket::find(config))
-        return fail(ErrorCode::Refused, m_file.path(), u"is in use by a clustd that runs here"_s,
-            u"run 'clustd%1 stop' first"_s.arg(m_instance.option()));
     return {};
 }
 
-Result<void> FirstStart::startClustd(const config::Config &config) const
+Result<void> FirstStart::startClustd(const config::Config &config)
 {
-    const auto has = [&config](const QString &type) {
-        return config.cluster.role != election::MachineRole::Witness
-            && std::any_of(config.drivers.begin(), config.drivers.end(),
-                [&type](const auto &driver) { return driver.type->name() == type; });
-    };
-    Result<void> permitted;
-    if (has(u"vip"_s))
-        permitted = permitAddresses(m_instance);
-    if (permitted && has(u"postgresql"_s))
-        permitted = permitDatabases(m_instance);
-    if (permitted && has(u"container"_s))
-        permitted = permitContainers(m_instance);
-    return permitted ? startSystemUnit(m_instance) : permitted;
+    OwnDaemonAccess daemon(config);
+    return m_setup.start(config, daemon);
 }
 
 } // namespace clustd::daemon

@@ -1,8 +1,9 @@
 #pragma once
 
 #include "arguments.h"
-#include "commands/new_config_file.h"
 #include "config/config_loader.h"
+#include "provisioning/host_setup.h"
+#include "provisioning/new_config_file.h"
 #include "util/result.h"
 
 #include <QStringList>
@@ -15,13 +16,21 @@ class FirstStart
 {
 public:
     /// Both outlive this.
-    FirstStart(const Arguments &arguments, const NewConfigFile &file);
+    FirstStart(const Arguments &arguments, const provisioning::NewConfigFile &file,
+        provisioning::Unfinished::Kind kind);
 
     /// --replace-keepalived, --force, --no-start and --yes.
     [[nodiscard]] static QList<QCommandLineOption> options();
     /// Prints the errors and warnings of @p loaded, also beside the other instances of this
     /// machine. False: there are errors.
     [[nodiscard]] static bool accept(config::Loaded &loaded, const Arguments &arguments);
+
+    /// Whether an interrupted command with the same @p key has written the configuration, so that
+    /// only startClustd() is left to do.
+    [[nodiscard]] bool resumes(const QString &key);
+    /// Why the configuration must not be written, with any command that is unfinished here.
+    [[nodiscard]] std::optional<Error> conflict() const;
+    [[nodiscard]] provisioning::HostSetup &setup() { return m_setup; }
 
     /// False: that is left to the user, by --no-start or as there is no unit for the file.
     [[nodiscard]] bool startsClustd() const { return m_startsClustd; }
@@ -38,22 +47,22 @@ public:
     /// What clearTheWay() will do, for people.
     [[nodiscard]] QStringList changes() const;
 
-    /// Nobody but clustd starts what its drivers name from now on. Errors: System; Refused, after
-    /// which all is as before.
-    [[nodiscard]] Result<void> clearTheWay(const config::Config &config) const;
-    /// A clustd that runs for the file that is to be replaced. Errors: System; Refused, where only
-    /// the user can.
-    [[nodiscard]] Result<void> stopClustd(const config::Config &config) const;
-    /// Only where startsClustd(). Returns when the daemon is ready. Errors: System.
-    [[nodiscard]] Result<void> startClustd(const config::Config &config) const;
+    /// Records the command under @p key, with @p details. Nobody but clustd starts what its drivers
+    /// name from now on. Errors: as HostSetup.
+    [[nodiscard]] Result<void> clearTheWay(
+        const config::Loaded &loaded, const QString &key, QJsonObject details = {});
+    /// Starts clustd if startsClustd(), and returns when the daemon is ready. Errors: as HostSetup.
+    [[nodiscard]] Result<void> startClustd(const config::Config &config);
 
 private:
     [[nodiscard]] bool lookAtKeepalived(const config::Config &config, bool mayAsk);
 
     const Arguments &m_arguments;
-    const NewConfigFile &m_file;
+    const provisioning::NewConfigFile &m_file;
     const config::Instance m_instance;
     const bool m_startsClustd;
+    provisioning::HostSetup m_setup;
+    QStringList m_warnings; ///< Those that look() has printed
     QStringList m_enabledUnits;
     QString m_addressOfKeepalived; ///< Empty: none is in the way
 };

@@ -1,15 +1,18 @@
 #include "commands/command_table.h"
-#include "commands/control_session.h"
 #include "commands/first_start.h"
 #include "commands/init_answers.h"
-#include "commands/invitations.h"
+#include "commands/load_config.h"
+#include "commands/provisioning_support.h"
+#include "control/control_api.h"
+#include "crypto/cluster_secret.h"
+#include "output.h"
+#include "provisioning/deferred_signals.h"
+#include "provisioning/invitations.h"
+#include "provisioning/keepalived.h"
 #include "provisioning/local_database.h"
 #include "provisioning/membership.h"
 #include "provisioning/neighbours.h"
 #include "provisioning/programs.h"
-#include "control/control_api.h"
-#include "crypto/cluster_secret.h"
-#include "output.h"
 
 #include <QSet>
 #include <QTcpServer>
@@ -87,8 +90,12 @@ Result<bool> beginsAlone(const NewCluster &cluster, const config::Config &config
     if (start.startsClustd() && isTakenElsewhere(cluster.address, config.server.bindPort))
         return fail(ErrorCode::Refused, u"--vip"_s,
             u"another machine has %1"_s.arg(cluster.address.section(u'/', 0, 0)),
-            u"run init on that ONE machine, and here the line that it prints; or choose a free "
-            u"address"_s);
+            start.replacesKeepalived()
+                ? u"init is for ONE machine. If clustd runs there, run 'clustd invite' there and "
+                  u"its "
+                  u"line here; if keepalived does, disable it on all machines but one"_s
+                : u"run init on that ONE machine, and here the line that it prints; or choose a "
+                  u"free address"_s);
     return true;
 }
 
@@ -102,7 +109,8 @@ QString serviceText(const NewCluster &cluster)
         + address;
 }
 
-QStringList changesFor(const NewCluster &cluster, bool isAlone, bool isOfKeepalived)
+QStringList changesFor(
+    const NewCluster &cluster, const config::Config &config, bool isAlone, bool isOfKeepalived)
 {
     QStringList changes;
     const QString address = cluster.address.section(u'/', 0, 0);
@@ -114,16 +122,19 @@ QStringList changesFor(const NewCluster &cluster, bool isAlone, bool isOfKeepali
                    u"served at once"_s.arg(serviceText(cluster));
     else if (!cluster.postgresql.isEmpty())
         changes += u"%1 restarts once, for about 2 s"_s.arg(cluster.postgresql);
+    if (const auto database = LocalDatabase::of(config); isAlone && database && !database->isUsed())
+        changes += u"%1 is EMPTY here, and the other machines will get a copy of it; if your data "
+                   u"are on another machine, run init there"_s.arg(database->name());
     return changes;
 }
 
 /// Empty: this machine serves. Else why not.
 QString awaitService(const config::Config &config)
 {
-    const auto session = ControlSession::toOwn(config);
-    QString trouble = session ? QString() : session.error().text();
+    OwnDaemonAccess daemon(config);
+    QString trouble;
     const auto isDecided = [&] {
-        const Result<control::ClusterStatus> status = (*session)->status();
+        const Result<control::ClusterStatus> status = daemon.status();
         trouble = !status ? status.error().text() : status->active ? QString() : status->why;
         if (!status)
             return true;
@@ -135,28 +146,51 @@ QString awaitService(const config::Config &config)
         }
         return status->active;
     };
-    if (session)
-        static_cast<void>(waitUntil(isDecided, 60s));
+    // After ^C the service still gets the few seconds that it usually takes.
+    if (!waitUntil(isDecided, 5s))
+        static_cast<void>(waitUnlessInterrupted(isDecided, 55s));
     return trouble;
 }
 
-/// Starts clustd and prints a line for each of the others.
-ExitCode startFirst(const NewCluster &cluster, const config::Loaded &loaded,
-    const FirstStart &start, bool isAlone, const Arguments &arguments)
+void warnOfKeepalivedBackup(const config::Config &config)
 {
+    const QString host = addressOfKeepalived(config);
+    for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
+        if (one.address.section(u'/', 0, 0) == host
+            && doesBackupTakeOver(one.address, config.server.bindPort))
+            printNote(
+                u"WARNING: another machine has taken %1 as well, probably a backup of "
+                u"keepalived. Run 'systemctl disable --now keepalived' there NOW, and then one "
+                u"of the lines below, not init"_s.arg(host));
+    }
+}
+
+/// Starts clustd and prints a line for each of the others.
+ExitCode startFirst(const config::Loaded &loaded, FirstStart &start, const Arguments &arguments)
+{
+    const config::Config &config = *loaded.config;
+    const Unfinished record = start.setup().record();
+    const bool isAlone = record.value(u"alone"_s).toBool();
+    if (const Result<void> started = start.startClustd(config); !started)
+        return report(started.error(), arguments);
     QString trouble;
     Result<QList<Invitation>> invitations = QList<Invitation>();
     if (start.startsClustd()) {
-        if (const Result<void> started = start.startClustd(*loaded.config); !started)
-            return report(started.error(), arguments);
-        trouble = isAlone ? awaitService(*loaded.config) : QString();
-        QList<QUrl> uris(cluster.others.isEmpty() ? 2 : 0);
-        for (const Member &member : cluster.others)
-            uris += member.uri;
-        invitations = invite(loaded, uris);
+        trouble = isAlone ? awaitService(config) : QString();
+        if (record.value(u"keepalived"_s).toBool())
+            warnOfKeepalivedBackup(config);
+        QList<QUrl> uris(config.cluster.machines.empty() ? 2 : 0);
+        for (const config::Machine &machine : config.cluster.machines)
+            uris += machine.uri;
+        OwnDaemonAccess daemon(config);
+        invitations = invite(loaded, daemon, uris);
     }
     if (!invitations)
-        return report(invitations.error(), arguments);
+        return report({invitations.error().code, {},
+                          u"the cluster is set up, but there are no lines for other machines: "_s
+                              + invitations.error().text(),
+                          u"'clustd%1 invite' prints them"_s.arg(start.instanceOption())},
+            arguments);
     if (!trouble.isEmpty())
         printNote(u"the service does NOT run: %1; see 'clustd%2 status'"_s.arg(
             trouble, start.instanceOption()));
@@ -172,10 +206,11 @@ ExitCode startFirst(const NewCluster &cluster, const config::Loaded &loaded,
                  "Then 'clustd%2 invite' prints the line to run on each of the others.\n"_s.arg(
                      start.startCommand(), start.instanceOption()));
     } else {
-        const QString service = serviceText(cluster);
+        const QString service = record.value(u"service"_s).toString();
+        const QString id = QString::fromStdString(config.cluster.id.value());
         printOut(!isAlone || !trouble.isEmpty() ? u"clustd is running here."_s
-                : service.isEmpty()             ? u"%1 is master."_s.arg(cluster.self.id)
-                                                : u"%1 serves %2."_s.arg(cluster.self.id, service));
+                : service.isEmpty()             ? u"%1 is master."_s.arg(id)
+                                                : u"%1 serves %2."_s.arg(id, service));
         printOut(
             u" No other machine can take over yet. Within an hour, run one line on each of the "
             u"others (with --witness on a small host that only votes):\n\n"_s
@@ -184,34 +219,75 @@ ExitCode startFirst(const NewCluster &cluster, const config::Loaded &loaded,
     return trouble.isEmpty() ? ExitCode::Done : ExitCode::Failed;
 }
 
-Result<void> setUp(
-    const config::Loaded &loaded, const NewConfigFile &file, const FirstStart &start, bool isAlone)
+/// The options that say what to set up. An interrupted init resumes only if they are the same.
+QString optionsKey(const Arguments &arguments)
+{
+    QStringList words;
+    for (const QString &name : {u"vip"_s, u"service"_s, u"postgresql"_s, u"compose"_s, u"address"_s,
+             u"interface"_s, u"machine"_s, u"prefer"_s})
+        words += arguments.values(name).join(u',');
+    if (arguments.isSet(u"everywhere"_s))
+        words += u"everywhere"_s;
+    return words.join(u' ');
+}
+
+Result<void> setUp(const config::Loaded &loaded, FirstStart &start, bool isAlone)
 {
     const config::Config &config = *loaded.config;
-    Result<void> done = start.clearTheWay(config);
-    // With the vote of a cluster of one, it would not wait for the others.
-    if (done && (isAlone || isOnlyVoter(config))) {
-        done = start.stopClustd(config);
-        if (done)
-            done = forgetCluster(config);
+    return start.setup().write(loaded, [&] {
+        OwnDaemonAccess daemon(config);
+        // With the vote of a cluster of one, it would not wait for the others.
+        const Result<void> left = isAlone || storedVoters(config).size() == 1
+            ? start.setup().leavePreviousCluster(config, daemon)
+            : Result<void>();
+        return left && isAlone ? beginCluster(config) : left;
+    });
+}
+
+ExitCode resumeInit(const QString &file, FirstStart &start, const Arguments &arguments)
+{
+    config::Loaded loaded = loadFile(file, Uses::State);
+    if (!FirstStart::accept(loaded, arguments))
+        return ExitCode::Config;
+    const config::Config &config = *loaded.config;
+    // Another machine may have begun a cluster since the interruption.
+    if (start.startsClustd() && config.cluster.machines.empty()) {
+        for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
+            if (!start.setup().record().value(u"keepalived"_s).toBool()
+                && isTakenElsewhere(one.address, config.server.bindPort))
+                return report(start.setup().record().failure({ErrorCode::Refused, {},
+                                  u"another machine has %1 now"_s.arg(one.address),
+                                  u"remove it there, or join that machine with --force"_s}),
+                    arguments);
+        }
     }
-    if (done)
-        done = file.write(loaded.yaml);
-    return done && isAlone ? beginCluster(config) : done;
+    const DeferredSignals deferred;
+    printNote(u"finishing the init that was interrupted"_s);
+    return startFirst(loaded, start, arguments);
 }
 
 ExitCode executeInit(const Arguments &arguments)
 {
-    const Result<NewConfigFile> file
-        = NewConfigFile::prepare(arguments, arguments.isSet(u"force"_s));
-    if (!file)
-        return report(file.error(), arguments);
+    const Result<NewConfigFile> file = NewConfigFile::prepare(
+        NewConfigFile::pathFor(arguments.config()), arguments.isSet(u"force"_s));
+    const Result<CommandLock> lock = file ? CommandLock::acquire(file->path()) : fail(file.error());
+    if (!lock)
+        return report(lock.error(), arguments);
+    FirstStart start(arguments, *file, Unfinished::Kind::Init);
+    if (start.resumes(optionsKey(arguments)))
+        return resumeInit(file->path(), start, arguments);
+    if (const std::optional<Error> conflict = start.conflict())
+        return report(*conflict, arguments);
+    const auto giveUp = [](ExitCode code) {
+        printNote(u"nothing was written"_s);
+        return code;
+    };
     const std::optional<config::Instance> instance = file->instance();
     const int port = instance ? portFor(*instance) : control::kUsualPort;
     Questions questions(arguments);
     Result<NewCluster> cluster = readNewCluster(arguments, questions, port);
     if (!cluster)
-        return report(cluster.error(), arguments);
+        return giveUp(report(cluster.error(), arguments));
     const std::optional<QByteArray> secret = crypto::generateSecret();
     if (!secret)
         return report({ErrorCode::System, {}, u"the system's random generator gave no bytes"_s,
@@ -223,30 +299,40 @@ ExitCode executeInit(const Arguments &arguments)
     if (instance && !instance->isUsual())
         cluster->name = instance->name();
 
-    const auto giveUp = [](ExitCode code) {
-        printNote(u"nothing was written"_s);
-        return code;
-    };
     config::Loaded loaded = config::parseConfig(configTextOf(*cluster), file->path());
+    // No such file exists yet, so a line number would lead nowhere.
+    for (yaml::Finding &fault : loaded.findings.faults)
+        fault.line = 0;
     if (!FirstStart::accept(loaded, arguments))
         return giveUp(ExitCode::Config);
-    FirstStart start(arguments, *file);
     if (!start.look(*loaded.config, questions.isAnybodyThere()))
         return giveUp(ExitCode::Failed);
     const Result<bool> isAlone = beginsAlone(*cluster, *loaded.config, start, arguments);
     if (!isAlone)
         return giveUp(report(isAlone.error(), arguments));
+    if (*isAlone && !start.startsClustd() && OwnDaemonAccess(*loaded.config).isRunning())
+        return giveUp(
+            report({ErrorCode::Refused, file->path(), u"is in use by a clustd that runs here"_s,
+                       u"run 'clustd%1 stop' first"_s.arg(start.instanceOption())},
+                arguments));
     if (start.startsClustd()
-        && !questions.confirm(
-            start.changes() + changesFor(*cluster, *isAlone, start.replacesKeepalived())))
+        && !questions.confirm(start.changes()
+            + changesFor(*cluster, *loaded.config, *isAlone, start.replacesKeepalived())))
         return giveUp(ExitCode::Failed);
-    if (const Result<void> done = setUp(loaded, *file, start, *isAlone); !done)
+
+    const DeferredSignals deferred;
+    start.setup().record().setLine(typedLine());
+    Result<void> done = start.clearTheWay(loaded, optionsKey(arguments),
+        {{u"alone"_s, *isAlone}, {u"service"_s, serviceText(*cluster)}});
+    if (done)
+        done = setUp(loaded, start, *isAlone);
+    if (!done)
         return report(done.error(), arguments);
     printNote(u"wrote "_s + file->path());
     if (port != control::kUsualPort)
         printNote(u"this instance uses port %1, which the other machines must reach"_s.arg(
             loaded.config->server.bindPort));
-    return startFirst(*cluster, loaded, start, *isAlone, arguments);
+    return startFirst(loaded, start, arguments);
 }
 
 } // namespace
@@ -262,7 +348,8 @@ Command initCommand()
           u"prints the lines with which others join. Units and containers go on running; a "
           u"database restarts once. On a terminal, it asks for what the options do not say. An "
           u"ADDRESS is 10.0.0.2, 10.0.0.2:3001 or NAME=10.0.0.2. With --instance NAME it sets up "
-          u"one more clustd beside those that are here, on the next free port."_s;
+          u"one more clustd beside those that are here, on the next free port. Exit code 7: it is "
+          u"unfinished, and the same command finishes it."_s;
     command.options
         = QList<QCommandLineOption>{{u"vip"_s,
                                         u"A floating address for the master, e.g. 10.0.0.100/24."_s,

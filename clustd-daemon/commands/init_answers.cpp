@@ -1,8 +1,9 @@
 #include "commands/init_answers.h"
 
-#include "provisioning/neighbours.h"
 #include "config/host.h"
 #include "drivers/container/container_examination.h"
+#include "drivers/contract/interface_address.h"
+#include "provisioning/neighbours.h"
 #include "util/words.h"
 
 #include <QFileInfo>
@@ -57,6 +58,10 @@ Result<void> readService(NewCluster &cluster, const Arguments &arguments, Questi
     if (cluster.others.isEmpty() && cluster.address.isEmpty() && cluster.services.isEmpty()
         && cluster.postgresql.isEmpty() && cluster.compose.isEmpty())
         askForService(cluster, questions);
+    if (const auto fault = cluster.address.isEmpty()
+            ? std::nullopt
+            : drivers::faultOfServiceAddress(cluster.address))
+        return fail(ErrorCode::Config, u"--vip"_s, fault->what, fault->remedy);
     if (!cluster.compose.isEmpty())
         cluster.composeOptions = drivers::composeOptionsIn(cluster.compose);
     cluster.areServicesEverywhere = arguments.isSet(u"everywhere"_s);
@@ -84,6 +89,12 @@ Result<QString> ownAddress(const NewCluster &cluster, Questions &questions)
     }
     if (own.size() == 1)
         return own.first();
+    if (const QString floating = cluster.address.section(u'/', 0, 0);
+        own.isEmpty() && !interfaceOf(floating).isEmpty())
+        return fail(ErrorCode::Usage, u"--vip"_s,
+            u"%1 is the only address of this machine, and it would move away with the service"_s
+                .arg(floating),
+            u"choose a free address, or first give this machine another one of its own"_s);
     const QString answer = questions.ask(
         u"Address of this machine, as the others reach it (%1)"_s.arg(own.join(u", "_s)));
     if (!answer.isEmpty())

@@ -1,10 +1,12 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
-#include "commands/invitations.h"
 #include "commands/load_config.h"
+#include "commands/provisioning_support.h"
 #include "control/access.h"
 #include "control/control_api.h"
 #include "output.h"
+#include "provisioning/invitations.h"
+#include "provisioning/unfinished.h"
 #include "util/words.h"
 
 #include <algorithm>
@@ -13,6 +15,7 @@ namespace clustd::daemon {
 namespace {
 
 using namespace Qt::Literals::StringLiterals;
+using namespace provisioning;
 
 struct Other
 {
@@ -74,18 +77,30 @@ ExitCode executeInvite(const Arguments &arguments)
     if (!loaded)
         return ExitCode::Config;
     const Result<std::vector<Other>> others = othersOf(*loaded->config);
-    if (!others)
+    if (!others) {
+        for (const Unfinished &record : Unfinished::allOf(loaded->config->file))
+            printNote(record.text());
         return report(others.error(), arguments);
+    }
     Result<QList<QUrl>> uris = choose(*others, arguments.positional(), loaded->file);
     if (!uris)
         return report(uris.error(), arguments);
     const qsizetype lacking = 2 - qsizetype(others->size());
     const bool isSmall = lacking > 0 && !whyNotForMore(*loaded);
-    if (arguments.isSet(u"new"_s) || (uris->isEmpty() && isSmall))
+    QStringList replaces;
+    if (arguments.isSet(u"new"_s) && !arguments.positional().isEmpty()) {
+        for (const Other &other : *others) {
+            if (uris->contains(other.uri) && !other.id.isEmpty())
+                replaces += other.id;
+        }
+        uris = QList<QUrl>(uris->size());
+    } else if (arguments.isSet(u"new"_s) || (uris->isEmpty() && isSmall)) {
         uris = QList<QUrl>(std::max<qsizetype>(lacking, 1));
+    }
+    OwnDaemonAccess daemon(*loaded->config);
     Result<QList<Invitation>> invitations = QList<Invitation>();
     if (!uris->isEmpty())
-        invitations = invite(*loaded, *uris);
+        invitations = invite(*loaded, daemon, *uris, replaces);
     if (!invitations)
         return report(invitations.error(), arguments);
     if (arguments.isJson()) {
@@ -118,7 +133,7 @@ Command inviteCommand()
         .argumentsSyntax = u"[MACHINE...]"_s,
         .argumentsMax = 64,
         .options = {{u"new"_s,
-            u"For a machine that the configuration does not list, or that has another address now."_s}},
+            u"For a machine that the configuration does not list. With MACHINE: for one that takes that name at another address."_s}},
         .isLocal = true,
         .run = executeInvite};
 }

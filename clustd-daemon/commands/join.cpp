@@ -1,19 +1,27 @@
 #include "commands/command_table.h"
+#include "commands/control_session.h"
 #include "commands/first_start.h"
 #include "commands/init_answers.h"
-#include "commands/join_request.h"
 #include "commands/load_config.h"
+#include "commands/provisioning_support.h"
+#include "control/control_api.h"
+#include "output.h"
+#include "provisioning/deferred_signals.h"
+#include "provisioning/join_request.h"
 #include "provisioning/local_database.h"
 #include "provisioning/membership.h"
 #include "provisioning/neighbours.h"
 #include "provisioning/programs.h"
-#include "control/control_api.h"
-#include "output.h"
 #include "runner/control_socket.h"
 
 #include <QTcpServer>
+#include <QTextStream>
 
+#include <algorithm>
+#include <cstdio>
 #include <list>
+
+#include <unistd.h>
 
 namespace clustd::daemon {
 
@@ -56,9 +64,20 @@ Result<OwnFile> ownFileOf(const JoinRequest &request, const JoinRequest::Answer 
     return own;
 }
 
+/// The hosts that may have a running database server, the inviter first. The inviter's own server
+/// is down while it is being repaired.
+QStringList databaseHosts(const config::Config &config, const QString &inviter)
+{
+    QStringList hosts;
+    for (const config::Machine &machine : config.cluster.machines) {
+        if (machine.role != MachineRole::Witness)
+            hosts.insert(machine.uri.host() == inviter ? 0 : hosts.size(), machine.uri.host());
+    }
+    return hosts.isEmpty() ? QStringList{inviter} : hosts;
+}
+
 /// Prints which ports are closed between the two machines. False: one that must be open.
-bool arePortsOpen(
-    const JoinRequest &request, const config::Config &config, const Arguments &arguments)
+bool arePortsOpen(const JoinRequest &request, const config::Config &config)
 {
     const QString there = request.inviter().host();
     const bool isWitness = config.cluster.role == MachineRole::Witness;
@@ -73,8 +92,9 @@ bool arePortsOpen(
         if (port != 0 && (listener.listen(QHostAddress(own), port) || isListening(own, port)))
             ports += port;
     }
-    const auto answer
-        = request.ask(arguments, QString::fromStdString(config.cluster.id.value()), ports);
+    const auto answer = request.ask(QString::fromStdString(config.cluster.id.value()), ports);
+    if (!answer)
+        printNote(control::toError(answer.error(), request.inviter().toString()).text());
     bool areOpen = answer.has_value();
     for (const quint16 port : answer ? answer->closed : QList<quint16>()) {
         const bool isOfClustd = port == config.server.bindPort;
@@ -85,10 +105,13 @@ bool arePortsOpen(
                 isOfClustd ? u". This one dials out meanwhile"_s
                            : u", which get the database from there when it is master"_s));
     }
-    if (database && answer && answer->hasMaster && !isListening(there, database->port())) {
+    const QStringList hosts = databaseHosts(config, there);
+    if (database && answer && answer->hasMaster
+        && std::none_of(hosts.begin(), hosts.end(),
+            [&database](const QString &host) { return isListening(host, database->port()); })) {
         printNote(u"port %1 of %2 cannot be reached, so the database cannot be copied; open it for "
                   u"the other machines"_s.arg(database->port())
-                      .arg(there));
+                      .arg(hosts.join(u", "_s)));
         areOpen = false;
     }
     return areOpen;
@@ -100,81 +123,113 @@ bool look(FirstStart &start, const JoinRequest &request, const JoinRequest::Answ
 {
     bool isReady = start.look(config, questions.isAnybodyThere());
     if (request.key() && start.startsClustd())
-        isReady = arePortsOpen(request, config, arguments) && isReady;
+        isReady = arePortsOpen(request, config) && isReady;
     const std::optional<LocalDatabase> database = LocalDatabase::of(config);
     // Before there is a master, the database here may be the one that is meant (D8).
     if (database && config.cluster.role != MachineRole::Witness && answer.hasMaster
         && database->isUsed() && !arguments.isSet(u"replace-data"_s)) {
-        printNote(u"%1 has something in it here, and would be replaced by a copy of the master's; "
+        printNote(answer.notes.isDatabaseEmpty
+                ? u"%1 has data here, but the cluster's database was EMPTY when this line was "
+                  u"printed: you probably ran init on the wrong machine. Run 'clustd leave' there, "
+                  u"and init here. --replace-data would replace the data here with the "
+                  u"cluster's"_s.arg(database->name())
+                : u"%1 has something in it here, and would be replaced by a copy of the master's; "
                   u"add --replace-data if that is meant"_s.arg(database->name()));
         return false;
     }
     return isReady;
 }
 
-Result<void> setUp(const OwnFile &own, const NewConfigFile &file, const FirstStart &start,
-    const JoinRequest &request, bool hasMaster)
+std::optional<LocalDatabase> databaseOfJoiner(const config::Config &config)
+{
+    return config.cluster.role == MachineRole::Witness ? std::nullopt : LocalDatabase::of(config);
+}
+
+QStringList changesToDatabase(const config::Config &config, const JoinNotes &notes)
+{
+    const std::optional<LocalDatabase> database = databaseOfJoiner(config);
+    QStringList changes
+        = database ? database->missingAccessRules(notes.accessRules) : QStringList();
+    for (QString &rule : changes)
+        rule.prepend(u"pg_hba.conf gets the line: "_s);
+    return changes;
+}
+
+Result<void> prepareState(const OwnFile &own, FirstStart &start, const JoinRequest &request,
+    const JoinRequest::Answer &answer, const Arguments &arguments)
 {
     const config::Config &config = *own.loaded.config;
-    Result<void> done = start.clearTheWay(config);
-    // With the vote of another cluster it might elect itself beside the master.
+    // With the vote of another cluster it might elect itself beside the master. A machine that has
+    // only lost its configuration keeps its vote if the others need that for an election.
     const bool isSameCluster
-        = config::loadConfig(file.path()).asFarAsRead.cluster.secret == config.cluster.secret;
-    if (done && !isSameCluster && (hasMaster || isOnlyVoter(config))) {
-        done = start.stopClustd(config);
-        if (done)
-            done = forgetCluster(config);
+        = config::loadConfig(config.file).asFarAsRead.cluster.secret == config.cluster.secret
+        || (!answer.hasMaster && request.key()
+            && request.key() == runner::JoinKey::readFrom(config.stateDir));
+    Result<void> done = createStateDirectory(config);
+    if (done && !isSameCluster && (answer.hasMaster || storedVoters(config).size() == 1)) {
+        OwnDaemonAccess daemon(config);
+        done = start.setup().leavePreviousCluster(config, daemon);
     }
     if (done && request.key())
         done = storeJoinKey(config, *request.key(), own.admissions);
-    if (done)
-        done = file.write(own.loaded.yaml);
-    return done && request.key() ? request.noteDone() : done;
+    const std::optional<LocalDatabase> database = databaseOfJoiner(config);
+    if (!done || !database)
+        return done;
+    if (arguments.isSet(u"replace-data"_s) && database->isUsed())
+        database->requestReplacement();
+    else
+        database->cancelReplacement();
+    return database->addAccessRules(answer.notes.accessRules);
+}
+
+bool hasAlarm(const control::ClusterStatus &status, const QString &code)
+{
+    return std::any_of(status.alarms.begin(), status.alarms.end(),
+        [&code](const control::AlarmRow &alarm) { return alarm.code == code; });
 }
 
 /// What can fail now, once this machine follows the master.
-QString outlook(const config::Config &config, bool replacesData)
+QString outlook(const config::Config &config, bool hasMaster)
 {
     const bool isThird = config.cluster.machines.size() >= 2;
-    const auto session = ControlSession::toOwn(config);
-    const bool wasReplacing = replacesData;
+    OwnDaemonAccess daemon(config);
     control::ClusterStatus now;
     const auto isSettled = [&] {
-        now = (*session)->status().value_or(control::ClusterStatus());
-        if (now.master && replacesData)
-            replacesData = !(*session)->request(u"rebuild"_s);
+        now = daemon.status().value_or(control::ClusterStatus());
         const bool isAnyAway = std::any_of(now.nodes.begin(), now.nodes.end(),
             [](const control::NodeRow &row) { return row.id.isEmpty(); });
-        return now.master && !replacesData && (!isThird || isAnyAway || now.canLose > 0);
+        return now.waitingFor.contains(now.self)
+            || (now.master && (!isThird || isAnyAway || now.canLose > 0));
     };
-    if (session)
-        static_cast<void>(waitUntil(isSettled, 15s));
-    const bool isCopying = wasReplacing
-        || std::any_of(now.alarms.begin(), now.alarms.end(),
-            [](const control::AlarmRow &alarm) { return alarm.code == u"replica-not-whole"; });
-    if (now.canLose > 0 && !isCopying)
-        return u"Any one machine may fail now. Try it: clustd%1 drill"_s;
+    // Without a master, only the replacement of a single voter has something to wait for.
+    static_cast<void>(waitUnlessInterrupted(isSettled, hasMaster ? 15s : isThird ? 0s : 5s));
+    if (now.waitingFor.contains(now.self))
+        return u"It replaces the only voter, so nothing is served until you confirm with "
+               u"'clustd%1 adopt' here that the previous machine is gone for good."_s;
     if (!now.master)
-        return u"It hears no master yet; 'clustd%1 status' says why."_s;
-    if (now.set.voters.size() < 3)
+        return hasMaster ? u"It hears no master yet; 'clustd%1 status' says why."_s
+                         : u"'clustd%1 status' shows the cluster."_s;
+    if (hasAlarm(now, u"differs-from-primary"_s))
+        return u"A replica's settings differ from the primary's, so clients may be refused after a "
+               u"failover; 'clustd%1 status' says what to change."_s;
+    if (now.canLose > 0 && !hasAlarm(now, u"replica-not-whole"_s))
+        return u"Any one machine may fail now. Try it: clustd%1 drill"_s;
+    if (!isThird)
         return u"One more machine, and any one may fail. 'clustd%1 status' shows the cluster."_s;
     return u"Any one machine may fail once all are ready; 'clustd%1 status' shows how far they are."_s;
 }
 
-ExitCode finish(const config::Config &config, const FirstStart &start, bool hasMaster,
+ExitCode finish(const config::Config &config, FirstStart &start, const JoinRequest &request,
     const Arguments &arguments)
 {
-    if (start.startsClustd()) {
-        if (const Result<void> started = start.startClustd(config); !started)
-            return report(started.error(), arguments);
-    }
+    const DeferredSignals deferred;
+    const bool hasMaster = start.setup().record().value(u"has_master"_s).toBool();
+    Result<void> done = request.key() ? request.noteDone() : Result<void>();
+    done = done ? start.startClustd(config) : fail(start.setup().record().failure(done.error()));
+    if (!done)
+        return report(done.error(), arguments);
     const QString id = QString::fromStdString(config.cluster.id.value());
-    const std::optional<LocalDatabase> database = LocalDatabase::of(config);
-    const bool replacesData = arguments.isSet(u"replace-data"_s) && database && database->isUsed()
-        && config.cluster.role != MachineRole::Witness;
-    const QString next = start.startsClustd() && hasMaster
-        ? outlook(config, replacesData)
-        : u"'clustd%1 status' shows the cluster."_s;
+    const QString next = start.startsClustd() ? outlook(config, hasMaster) : QString();
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"id"_s, id},
             {u"file"_s, config.file}, {u"started"_s, start.startsClustd()}});
@@ -188,13 +243,14 @@ ExitCode finish(const config::Config &config, const FirstStart &start, bool hasM
 }
 
 /// The line has written the file before: what was left is to start clustd.
-ExitCode goOn(const NewConfigFile &file, const Arguments &arguments)
+ExitCode goOn(const NewConfigFile &file, FirstStart &start, const JoinRequest &request,
+    const Arguments &arguments)
 {
     config::Loaded loaded = loadFile(file.path(), Uses::State);
     if (!FirstStart::accept(loaded, arguments))
         return ExitCode::Config;
-    if (!ControlSocket::find(*loaded.config))
-        return finish(*loaded.config, FirstStart(arguments, file), false, arguments);
+    if (start.setup().record().exists() || !ControlSocket::find(*loaded.config))
+        return finish(*loaded.config, start, request, arguments);
     printNote(u"this machine has joined with this line already, and clustd runs"_s);
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true},
@@ -210,27 +266,86 @@ Result<Member> ownMember(const Arguments &arguments, const QUrl &inviter)
     return address ? readOwnMember(*address, inviter.port()) : fail(address.error());
 }
 
+Result<JoinRequest> readRequest(const Arguments &arguments, const QString &file)
+{
+    // On standard input no other user of this machine sees it.
+    QString token = arguments.positional(1);
+    if (token.isEmpty() && readMember(arguments.positional(0))) {
+        if (isatty(STDIN_FILENO) != 0)
+            printOut(u"Token: "_s);
+        token = QTextStream(stdin).readLine();
+    }
+    return JoinRequest::read(arguments.positional(0), token, file,
+        [](crypto::Credentials credentials, const QUrl &inviter, const QCborMap &params) {
+            return ControlSession::makeWith(std::move(credentials), inviter)
+                ->request(u"join"_s, params);
+        });
+}
+
+/// Everything is checked and confirmed for @p checked.
+ExitCode enter(const config::Config &checked, const Result<Member> &self, bool isWitness,
+    FirstStart &start, const JoinRequest &request, const JoinRequest::Answer &first,
+    const Arguments &arguments)
+{
+    // Asking again reserves the name now, and brings the machines that have joined meanwhile.
+    const auto answer
+        = request.key() ? request.ask(QString::fromStdString(checked.cluster.id.value())) : first;
+    if (!answer)
+        return reportRefusal(arguments, answer.error(), request.inviter().toString());
+    const Result<OwnFile> own = ownFileOf(request, *answer, checked.file, self, isWitness);
+    if (!own)
+        return report(own.error(), arguments);
+    const std::optional<config::Config> &config = own->loaded.config;
+    const auto isSameDriver = [](const auto &a, const auto &b) { return a.written == b.written; };
+    if (!config || config->cluster.id != checked.cluster.id
+        || !std::ranges::equal(config->drivers, checked.drivers, isSameDriver))
+        return report({ErrorCode::Refused, {},
+                          u"the cluster's configuration has changed meanwhile; nothing was changed "
+                          u"here"_s,
+                          u"type the line again"_s},
+            arguments);
+    if (!start.startsClustd() && !arguments.isSet(u"force"_s) && ControlSocket::find(*config))
+        return report({ErrorCode::Refused, checked.file, u"is in use by a clustd that runs here"_s,
+                          u"run 'clustd%1 stop' first"_s.arg(start.instanceOption())},
+            arguments);
+
+    const DeferredSignals deferred;
+    Result<void> done = start.clearTheWay(
+        own->loaded, request.inviter().toString(), {{u"has_master"_s, answer->hasMaster}});
+    if (done)
+        done = start.setup().write(
+            own->loaded, [&] { return prepareState(*own, start, request, *answer, arguments); });
+    if (!done)
+        return report(done.error(), arguments);
+    printNote(u"wrote "_s + checked.file);
+    return finish(*config, start, request, arguments);
+}
+
 ExitCode executeJoin(const Arguments &arguments)
 {
-    const Result<JoinRequest> request
-        = JoinRequest::read(arguments, NewConfigFile::pathFor(arguments));
+    const QString path = NewConfigFile::pathFor(arguments.config());
+    const Result<JoinRequest> request = readRequest(arguments, path);
     if (!request)
         return report(request.error(), arguments);
-    const Result<NewConfigFile> file
-        = NewConfigFile::prepare(arguments, arguments.isSet(u"force"_s) || request->isDone());
-    if (!file)
-        return report(file.error(), arguments);
-    if (request->isDone())
-        return goOn(*file, arguments);
+    const Result<NewConfigFile> file = NewConfigFile::prepare(path, arguments.isSet(u"force"_s));
+    const Result<CommandLock> lock = file ? CommandLock::acquire(path) : fail(file.error());
+    if (!lock)
+        return report(lock.error(), arguments);
+    FirstStart start(arguments, *file, Unfinished::Kind::Join);
+    // The token is not needed once the file is written, so a newer line finishes the job too.
+    const bool isLeaving = Unfinished(path, Unfinished::Kind::Leave).exists();
+    if (!isLeaving && (request->isDone() || start.resumes(request->inviter().toString())))
+        return goOn(*file, start, *request, arguments);
+    if (const std::optional<Error> conflict = start.conflict())
+        return report(*conflict, arguments);
     const Result<Member> self = ownMember(arguments, request->inviter());
     if (!self && arguments.isSet(u"address"_s))
         return report(self.error(), arguments);
-    const auto answer = request->ask(arguments, self ? self->id : QString());
+    const auto answer = request->ask(self ? self->id : QString());
     if (!answer)
-        return answer.error();
+        return reportRefusal(arguments, answer.error(), request->inviter().toString());
 
     Questions questions(arguments);
-    FirstStart start(arguments, *file);
     for (bool isWitness = arguments.isSet(u"witness"_s);; isWitness = true) {
         Result<OwnFile> own = ownFileOf(*request, *answer, file->path(), self, isWitness);
         if (!own)
@@ -239,13 +354,9 @@ ExitCode executeJoin(const Arguments &arguments)
             return ExitCode::Config;
         const config::Config &config = *own->loaded.config;
         if (look(start, *request, *answer, config, questions, arguments)) {
-            if (!questions.confirm(start.changes()))
+            if (!questions.confirm(start.changes() + changesToDatabase(config, answer->notes)))
                 break;
-            if (const Result<void> done = setUp(*own, *file, start, *request, answer->hasMaster);
-                !done)
-                return report(done.error(), arguments);
-            printNote(u"wrote "_s + file->path());
-            return finish(config, start, answer->hasMaster, arguments);
+            return enter(config, self, isWitness, start, *request, *answer, arguments);
         }
         if (isWitness || !questions.askYesOrNo(u"Join as a witness, which only votes?"_s, false))
             break;
@@ -267,7 +378,8 @@ Command joinCommand()
                    u"ADDRESS is the machine where they ran: 10.0.0.1, 10.0.0.1:3001 or "
                    u"ws://10.0.0.1:3001. Without TOKEN, it is read from standard input, where "
                    u"other users cannot see it. "
-                   u"Exit code 5: another machine has used the token, or it has expired."_s,
+                   u"Exit code 5: another machine has used the token, or it has expired. "
+                   u"Exit code 7: it is unfinished, and the same line finishes it."_s,
         .argumentsSyntax = u"ADDRESS [TOKEN]"_s,
         .argumentsMin = 1,
         .argumentsMax = 2,

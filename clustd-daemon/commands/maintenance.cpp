@@ -1,6 +1,8 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
+#include "commands/provisioning_support.h"
 #include "output.h"
+#include "provisioning/departure.h"
 #include "util/duration_text.h"
 #include "util/words.h"
 
@@ -9,6 +11,19 @@ namespace {
 
 using namespace std::chrono_literals;
 using namespace Qt::Literals::StringLiterals;
+
+/// The end of a maintenance cancels a departure that has not taken effect yet.
+void forgetCancelledDeparture(const QString &file)
+{
+    using namespace provisioning;
+    if (CommandLock::isHeld(file))
+        return;
+    Unfinished leave(file, Unfinished::Kind::Leave);
+    if (Departure::isOnlyRequested(leave))
+        leave.remove();
+    if (!leave.exists())
+        Unfinished(file, Unfinished::Kind::LeaveAll).remove();
+}
 
 ExitCode executeMaintenance(const Arguments &arguments)
 {
@@ -38,6 +53,8 @@ ExitCode executeMaintenance(const Arguments &arguments)
     if (!data)
         return exitCode;
     const QString id = data->value(u"id"_s).toString();
+    if (!isOn && arguments.positional(1).isEmpty() && arguments.connectUri().isEmpty())
+        forgetCancelledDeparture(meantConfigFile(arguments));
     if (arguments.isJson())
         printJson(doneJson(*data));
     else if (!isOn)

@@ -1,9 +1,15 @@
 #include "commands/all_instances.h"
 #include "commands/command_table.h"
 #include "commands/control_session.h"
+#include "commands/provisioning_support.h"
 #include "commands/status_board.h"
 #include "control/printable.h"
 #include "output.h"
+#include "provisioning/departure.h"
+
+#include <QJsonArray>
+
+#include <algorithm>
 
 namespace clustd::daemon {
 namespace {
@@ -24,6 +30,30 @@ void showFromElsewhere(const ControlSession &session, const control::ClusterStat
     printOut(statusText(view->status, QDateTime::currentDateTimeUtc()));
     if (own)
         printOut(u"\nAs %1 sees it:\n\n"_s.arg(own->self));
+}
+
+/// Notes on standard error which commands were interrupted on this machine.
+/// @param own the status of its daemon; nullptr if that does not answer
+/// @return them as JSON
+QJsonArray noteUnfinished(const Arguments &arguments, const control::ClusterStatus *own)
+{
+    using namespace provisioning;
+    const QString file = meantConfigFile(arguments);
+    if (!arguments.connectUri().isEmpty() || CommandLock::isHeld(file))
+        return {};
+    const bool isLeaving
+        = !own || std::any_of(own->alarms.begin(), own->alarms.end(), [own](const auto &alarm) {
+              return alarm.code == u"leave-unfinished" && alarm.node == own->self;
+          });
+    QJsonArray commands;
+    for (const Unfinished &record : Unfinished::allOf(file)) {
+        // The departure was cancelled, or never reached the daemon.
+        if (Departure::isOnlyRequested(record) && !isLeaving)
+            continue;
+        printNote(record.text());
+        commands += QJsonObject{{u"command"_s, record.command()}, {u"remedy"_s, record.remedy()}};
+    }
+    return commands;
 }
 
 /// One line, and about the service: where this machine cannot tell, another one is asked.
@@ -82,10 +112,13 @@ ExitCode executeStatus(const Arguments &arguments)
     if (arguments.isSet(u"all"_s))
         return runForAll(arguments, Extent::FirstLine);
     const auto session = ControlSession::make(arguments);
-    if (!session)
+    if (!session) {
+        noteUnfinished(arguments, nullptr);
         return session.error();
+    }
     const ControlSession::Answer data = (*session)->request(u"get_cluster"_s);
     if (!data) {
+        noteUnfinished(arguments, nullptr);
         const ExitCode exitCode = reportRefusal(arguments, data.error(), (*session)->where());
         if (!arguments.isJson() && exitCode == ExitCode::Unreachable)
             showFromElsewhere(**session, nullptr);
@@ -94,9 +127,13 @@ ExitCode executeStatus(const Arguments &arguments)
     const Result<control::ClusterStatus> status = control::statusFromCbor(*data);
     if (!status)
         return report(status.error(), arguments);
-    if (arguments.isJson())
-        printJson(control::toJson(*status));
-    else {
+    const QJsonArray unfinished = noteUnfinished(arguments, &*status);
+    if (arguments.isJson()) {
+        QJsonObject object = control::toJson(*status);
+        if (!unfinished.isEmpty())
+            object.insert(u"unfinished"_s, unfinished);
+        printJson(object);
+    } else {
         showFromElsewhere(**session, &*status);
         printOut(statusText(*status, QDateTime::currentDateTimeUtc()));
     }

@@ -2,6 +2,7 @@
 #include "commands/own_daemon.h"
 #include "control/control_api.h"
 #include "output.h"
+#include "provisioning/give_back.h"
 
 #include <cerrno>
 #include <cstring>
@@ -24,7 +25,9 @@ ExitCode executeStop(const Arguments &arguments)
     const std::optional<OwnDaemon> own = findOwnDaemon(arguments, Uses::State);
     if (!own)
         return ExitCode::Config;
-    const auto end = [&arguments](bool hasEnded) {
+    const auto end = [&](bool hasEnded) {
+        if (hasEnded && arguments.isSet(u"keep-units"_s))
+            provisioning::keepServicesStopped(own->config, printNote);
         if (arguments.isJson())
             printJson({{u"schema"_s, control::kSchema}, {u"ended"_s, hasEnded}});
         return hasEnded ? ExitCode::Done : ExitCode::TimedOut;
@@ -64,7 +67,8 @@ Command stopCommand()
         .summary = u"Hand over, then stop the services and the daemon of this machine"_s,
         .details = u"Does what SIGTERM does, and waits until it is done. For ExecStop= of a "
                    u"service manager, and for scripts. Exit code 7: it is still running."_s,
-        .options = {{u"wait"_s, u"How long to wait (90s)."_s, u"TIME"_s}},
+        .options = {{u"wait"_s, u"How long to wait (90s)."_s, u"TIME"_s},
+            {u"keep-units"_s, u"Then start the enabled units with run_on: all again."_s}},
         .isLocal = true,
         .run = executeStop};
 }

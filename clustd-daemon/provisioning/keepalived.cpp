@@ -1,8 +1,9 @@
 #include "provisioning/keepalived.h"
 
-#include "provisioning/programs.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/vip/vip_settings.h"
+#include "provisioning/neighbours.h"
+#include "provisioning/programs.h"
 
 #include <QDirIterator>
 #include <QFile>
@@ -30,6 +31,17 @@ QString configurationText()
             text += QString::fromUtf8(file.readAll()).remove(comment) + u'\n';
     }
     return text;
+}
+
+/// RFC 5798, 6.1: a backup takes over after less than four intervals of silence.
+std::chrono::milliseconds takeOverTime()
+{
+    static const QRegularExpression interval(u"\\badvert_int\\s+([0-9.]+)"_s);
+    double seconds = 1;
+    const QString text = configurationText();
+    for (const QRegularExpressionMatch &match : interval.globalMatch(text))
+        seconds = std::max(seconds, match.captured(1).toDouble());
+    return std::chrono::milliseconds(qRound64((4 * seconds + 1) * 1000));
 }
 
 } // namespace
@@ -86,16 +98,16 @@ Result<void> replaceKeepalived()
     return stopped ? Result<void>() : fail(stopped.error());
 }
 
+bool doesBackupTakeOver(const QString &floating, int port)
+{
+    return waitUnlessInterrupted([&] { return isTakenElsewhere(floating, port); }, takeOverTime());
+}
+
 Result<void> restoreKeepalived()
 {
-    static const QRegularExpression interval(u"\\badvert_int\\s+([0-9.]+)"_s);
     if (const auto started = systemctl({u"enable"_s, u"--now"_s, kKeepalived}); !started)
         return fail(started.error());
-    double seconds = 1;
-    for (const QRegularExpressionMatch &match : interval.globalMatch(configurationText()))
-        seconds = std::max(seconds, match.captured(1).toDouble());
-    // RFC 5798, 6.1: a backup takes over after less than four intervals of silence.
-    std::this_thread::sleep_for(std::chrono::duration<double>(4 * seconds + 1));
+    std::this_thread::sleep_for(takeOverTime());
     return {};
 }
 

@@ -25,6 +25,10 @@ namespace clustd::provisioning {
 /// Ends it for good, so abruptly that it takes no address away. Errors: System.
 [[nodiscard]] Result<void> replaceKeepalived();
 
+/// Whether a backup takes @p floating over after replaceKeepalived(). Blocks for as long as a
+/// backup would wait.
+[[nodiscard]] bool doesBackupTakeOver(const QString &floating, int port);
+
 /// Starts it for good, and waits until it is master. It takes the address away first, which a
 /// clustd that still runs puts back. Errors: System.
 [[nodiscard]] Result<void> restoreKeepalived();

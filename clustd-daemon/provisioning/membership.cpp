@@ -1,6 +1,7 @@
 #include "provisioning/membership.h"
 
 #include "drivers/chain/former_run.h"
+#include "provisioning/local_database.h"
 #include "storage/machine_names.h"
 #include "storage/settings.h"
 #include "storage/state_file.h"
@@ -16,10 +17,37 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr const char *kVoteName = "vote";
+constexpr const char *kCommitmentName = "commitment";
+constexpr const char *kLeftLine = "left";
+
+Result<void> removeStateFiles(const config::Config &config, const QList<const char *> &names)
+{
+    for (const char *name : names) {
+        QFile file(config.stateDir + u'/' + QLatin1StringView(name));
+        if (file.exists() && !file.remove())
+            return fail(ErrorCode::System, file.fileName(),
+                u"cannot be deleted: "_s + file.errorString(), u"run this as root"_s);
+    }
+    // After a power cut, a vote must not come back beside a new configuration.
+    if (const auto folder = TrustedFolder::open(QFile::encodeName(config.stateDir).toStdString()))
+        static_cast<void>(folder->sync());
+    return {};
+}
+
+/// Removes all that belongs to the cluster, except for the commitment.
+Result<void> removeMembership(const config::Config &config)
+{
+    if (const std::optional<LocalDatabase> database = LocalDatabase::of(config))
+        database->cancelReplacement();
+    return removeStateFiles(config,
+        {kVoteName, storage::kNamesName, storage::kSettingsName, drivers::kRunRecordName,
+            runner::kJoinKeyName, runner::kAdmissionsName, runner::kDepartureName,
+            runner::kJoinNotesName});
+}
 
 } // namespace
 
-Result<void> writeStateFile(const config::Config &config, const char *name, const QByteArray &bytes)
+Result<void> createStateDirectory(const config::Config &config)
 {
     using Missing = TrustedFolder::Missing;
     for (const auto &[path, missing] :
@@ -32,20 +60,35 @@ Result<void> writeStateFile(const config::Config &config, const char *name, cons
         if (!folder)
             return fail(toError(folder.error(), path, ErrorCode::System));
     }
+    return {};
+}
+
+Result<void> writeStateFile(const config::Config &config, const char *name, const QByteArray &bytes)
+{
+    if (Result<void> created = createStateDirectory(config); !created)
+        return created;
     return replaceTrustedFile(config.stateDir + u'/' + QLatin1StringView(name), bytes);
 }
 
 Result<void> forgetCluster(const config::Config &config)
 {
-    for (const char *name : {kVoteName, "commitment", storage::kNamesName, storage::kSettingsName,
-             drivers::kRunRecordName, runner::kJoinKeyName, runner::kAdmissionsName,
-             runner::kDepartureName}) {
-        QFile file(config.stateDir + u'/' + QLatin1StringView(name));
-        if (file.exists() && !file.remove())
-            return fail(ErrorCode::System, file.fileName(),
-                u"cannot be deleted: "_s + file.errorString(), u"run this as root"_s);
-    }
-    return {};
+    const Result<void> removed = removeMembership(config);
+    return removed ? removeStateFiles(config, {kCommitmentName}) : removed;
+}
+
+Result<void> recordLeft(const config::Config &config)
+{
+    const Result<void> written
+        = writeStateFile(config, kCommitmentName, QByteArray(kLeftLine) + '\n');
+    return written ? removeMembership(config) : written;
+}
+
+Result<void> forgetLeft(const config::Config &config)
+{
+    const bool hasLeft = runner::readStateFile(config.stateDir, kCommitmentName)
+                             .split('\n')
+                             .contains(QByteArray(kLeftLine));
+    return hasLeft ? removeStateFiles(config, {kCommitmentName}) : Result<void>();
 }
 
 Result<void> beginCluster(const config::Config &config)
@@ -59,14 +102,45 @@ Result<void> beginCluster(const config::Config &config)
         storage::formatState({config.cluster.name.toStdString(), id}, election::firstState(id)));
 }
 
-bool isOnlyVoter(const config::Config &config)
+QStringList storedVoters(const config::Config &config)
 {
     const QByteArray vote = runner::readStateFile(config.stateDir, kVoteName) + '\n';
     const std::optional<storage::StateOwner> owner = storage::ownerOf(vote);
     if (!owner)
-        return false;
+        return {};
     const Result<election::DurableState> state = storage::parseState(*owner, vote);
-    return state && state->set->size() == 1;
+    QStringList ids;
+    if (state) {
+        for (const election::Member &member : state->set->members())
+            ids += QString::fromStdString(member.id.value());
+    }
+    return ids;
+}
+
+bool isOnlyVoter(const config::Config &config)
+{
+    return storedVoters(config) == QStringList{QString::fromStdString(config.cluster.id.value())};
+}
+
+Duration storedPromise(const config::Config &config)
+{
+    return storage::parseCommitment(runner::readStateFile(config.stateDir, kCommitmentName) + '\n')
+        .promise;
+}
+
+Result<void> storeDeparture(const config::Config &config)
+{
+    const std::optional<runner::JoinKey> key = runner::JoinKey::readFrom(config.stateDir);
+    if (!key)
+        return fail(ErrorCode::Refused, {}, u"this machine has no join key"_s);
+    const QString id = QString::fromStdString(config.cluster.id.value());
+    runner::Admissions known = runner::Admissions::readFrom(*key, config.stateDir);
+    if (const auto last = key->verify(
+            QString::fromUtf8(runner::readStateFile(config.stateDir, runner::kDepartureName))))
+        known.add(*last);
+    const runner::Admission gone
+        = key->sign({id, config.server.remoteAddress, std::nullopt}, known.numberOf(id) + 1);
+    return writeStateFile(config, runner::kDepartureName, gone.line.toUtf8());
 }
 
 Result<runner::JoinKey> joinKeyOf(const config::Config &config)

@@ -1,12 +1,21 @@
 #include "provisioning/neighbours.h"
 
+#include "drivers/vip/neighbour_packets.h"
 #include "provisioning/programs.h"
+#include "util/descriptor.h"
 
+#include <QDeadlineTimer>
 #include <QNetworkInterface>
 #include <QTcpSocket>
 #include <QUdpSocket>
 
 #include <algorithm>
+#include <netpacket/packet.h>
+
+#include <linux/if_ether.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <sys/socket.h>
 
 namespace clustd::provisioning {
 
@@ -44,6 +53,47 @@ QList<QNetworkAddressEntry> outerEntries()
         }
     }
     return entries;
+}
+
+/// Asks the link with an ARP probe (RFC 5227), which also works for an address of this machine.
+bool isClaimedByNeighbour(const QString &floating, const QString &interfaceName)
+{
+    constexpr int kProbeMs = 300;
+    const std::optional<IpPrefix> address = parseIpPrefix(floating.toStdString());
+    RouteSocket routes;
+    NetworkInterface interface;
+    if (!address || address->isV6
+        || findInterface(routes, interfaceName.toStdString(), interface) != 0 || !interface.mac)
+        return false;
+    std::vector<MacAddress> own;
+    static_cast<void>(eachInterface(routes,
+        [&own](const NetworkInterface &one) { own.push_back(one.mac.value_or(MacAddress())); }));
+
+    sockaddr_ll link{};
+    link.sll_family = AF_PACKET;
+    link.sll_protocol = htons(ETH_P_ARP);
+    link.sll_ifindex = interface.index;
+    link.sll_halen = ETH_ALEN;
+    std::fill_n(link.sll_addr, ETH_ALEN, std::uint8_t{0xff});
+    const auto *everybody = reinterpret_cast<const sockaddr *>(&link);
+    const Descriptor socket(::socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    const drivers::Packet probe = drivers::arpProbe(*address, *interface.mac);
+    if (::bind(socket.get(), everybody, sizeof link) != 0
+        || ::sendto(socket.get(), probe.data(), probe.size(), 0, everybody, sizeof link) < 0)
+        return false;
+    for (const QDeadlineTimer end(kProbeMs); !end.hasExpired();) {
+        pollfd readable{socket.get(), POLLIN, 0};
+        ::poll(&readable, 1, int(end.remainingTime()));
+        std::array<std::byte, ETH_DATA_LEN> packet{};
+        const ssize_t size = ::recv(socket.get(), packet.data(), packet.size(), 0);
+        const std::optional<drivers::Claim> claim = size > 0
+            ? drivers::claimOfArp(std::span(packet).first(std::size_t(size)))
+            : std::nullopt;
+        if (claim && claim->address.bytes == address->bytes
+            && std::find(own.begin(), own.end(), claim->mac) == own.end())
+            return true;
+    }
+    return false;
 }
 
 } // namespace
@@ -96,18 +146,25 @@ bool isListening(const QString &host, int port)
     return socket.waitForConnected(kAnswerMs);
 }
 
+bool isHostUp(const QString &host, int port)
+{
+    QTcpSocket socket;
+    socket.connectToHost(host, quint16(port));
+    return socket.waitForConnected(kAnswerMs)
+        || socket.error() == QAbstractSocket::ConnectionRefusedError;
+}
+
 bool isTakenElsewhere(const QString &floating, int port)
 {
     const QHostAddress address = hostOf(floating);
     const QList<QNetworkAddressEntry> entries = outerEntries();
     const bool isOnLink = std::any_of(entries.begin(), entries.end(),
         [&](const auto &entry) { return address.isInSubnet(entry.ip(), entry.prefixLength()); });
-    if (!isOnLink || !interfaceOf(address.toString()).isEmpty())
+    if (const QString interface = interfaceOf(address.toString()); !interface.isEmpty())
+        return isClaimedByNeighbour(floating, interface);
+    if (!isOnLink)
         return false;
-    QTcpSocket socket;
-    socket.connectToHost(address, quint16(port));
-    if (socket.waitForConnected(kAnswerMs)
-        || socket.error() == QAbstractSocket::ConnectionRefusedError)
+    if (isHostUp(address.toString(), port))
         return true;
     // Behind a firewall it has still answered the kernel's question for its hardware address.
     const Result<QString> known = runProgram(

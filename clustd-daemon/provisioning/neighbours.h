@@ -24,7 +24,11 @@ namespace clustd::provisioning {
 /// Whether a connection to that port of @p host can be made.
 [[nodiscard]] bool isListening(const QString &host, int port);
 
-/// Whether another machine of this link has @p floating.
+/// Whether the host accepts or refuses a connection to that port, which shows that it is up.
+[[nodiscard]] bool isHostUp(const QString &host, int port);
+
+/// Whether another machine of this link has @p floating. If this machine has it too, that can be
+/// found out for IPv4 only.
 [[nodiscard]] bool isTakenElsewhere(const QString &floating, int port);
 
 } // namespace clustd::provisioning

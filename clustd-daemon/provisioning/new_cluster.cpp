@@ -4,6 +4,7 @@
 #include "util/words.h"
 
 #include <QHostAddress>
+#include <QRegularExpression>
 
 namespace clustd::provisioning {
 
@@ -54,6 +55,18 @@ QString entryOf(const Member &member)
 {
     const QString uri = single(member.uri.toString());
     return member.id.isEmpty() ? uri : u"{uri: %1, id: %2}"_s.arg(uri, single(member.id));
+}
+
+/// "backup" for backup.timer; with a number if that name is in @p taken.
+QString driverNameFor(const QString &unit, const QStringList &taken)
+{
+    static const QRegularExpression plain(u"^[A-Za-z][A-Za-z0-9_-]{0,47}"_s);
+    const QString begin = plain.match(unit).captured();
+    const QString base = begin.isEmpty() || meansNone(begin) ? u"service"_s : begin;
+    QString name = base;
+    for (int number = 2; taken.contains(name, Qt::CaseInsensitive); ++number)
+        name = u"%1-%2"_s.arg(base).arg(number);
+    return name;
 }
 
 bool isLoopback(const QUrl &uri)
@@ -136,9 +149,10 @@ QByteArray configTextOf(const NewCluster &cluster)
     if (!cluster.postgresql.isEmpty())
         text += kPostgresql.arg(cluster.postgresql.startsWith(u'/') ? u"data_dir"_s : u"cluster"_s,
             single(cluster.postgresql));
-    for (qsizetype i = 0; i < cluster.services.size(); ++i) {
-        text += kService.arg(
-            i == 0 ? u"service"_s : u"service-%1"_s.arg(i + 1), single(cluster.services[i]));
+    QStringList names{u"db"_s, u"address"_s, u"containers"_s};
+    for (const QString &unit : cluster.services) {
+        names += driverNameFor(unit, names);
+        text += kService.arg(names.last(), single(unit));
         if (cluster.areServicesEverywhere)
             text += kRunsEverywhere;
     }

@@ -1,9 +1,13 @@
 #include "provisioning/programs.h"
 
+#include "provisioning/deferred_signals.h"
+
 #include <QDeadlineTimer>
 #include <QProcess>
 
 #include <thread>
+
+#include <unistd.h>
 
 namespace clustd::provisioning {
 
@@ -15,6 +19,7 @@ Result<QString> runProgram(const QStringList &argv)
     QProcess process;
     process.setProcessChannelMode(QProcess::MergedChannels);
     process.setWorkingDirectory(u"/"_s);
+    process.setChildProcessModifier([] { ::setsid(); });
     process.start(argv.first(), argv.mid(1), QIODevice::ReadOnly);
     const bool hasEnded = process.waitForFinished(kWaitMs);
     const QString output
@@ -41,6 +46,16 @@ bool waitUntil(const std::function<bool()> &isDone, std::chrono::milliseconds sp
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }
     return true;
+}
+
+bool waitUnlessInterrupted(const std::function<bool()> &isDone, std::chrono::milliseconds span)
+{
+    bool hasSucceeded = false;
+    const auto isOver = [&] {
+        hasSucceeded = isDone();
+        return hasSucceeded || DeferredSignals::isInterrupted();
+    };
+    return waitUntil(isOver, span) && hasSucceeded;
 }
 
 } // namespace clustd::provisioning

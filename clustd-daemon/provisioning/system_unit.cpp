@@ -1,7 +1,7 @@
 #include "provisioning/system_unit.h"
 
-#include "provisioning/programs.h"
 #include "drop_ins.h"
+#include "provisioning/programs.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -80,12 +80,12 @@ Result<void> stopSystemUnit(const config::Instance &instance)
     return need(instance.unit(), {u"disable"_s, u"--quiet"_s, u"--now"_s, instance.unit()});
 }
 
-Result<void> startSystemUnit(const config::Instance &instance)
+Result<void> startSystemUnit(const config::Instance &instance, Restart restart)
 {
     const QString unit = instance.unit();
     if (Result<void> enabled = need(unit, {u"enable"_s, u"--quiet"_s, unit}); !enabled)
         return enabled;
-    return need(unit, {u"restart"_s, unit});
+    return need(unit, {restart == Restart::Yes ? u"restart"_s : u"start"_s, unit});
 }
 
 } // namespace clustd::provisioning

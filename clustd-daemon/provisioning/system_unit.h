@@ -16,9 +16,11 @@ namespace clustd::provisioning {
 [[nodiscard]] Result<void> permitDatabases(const config::Instance &instance);
 /// Lets the unit have what it needs for containers (`type: container`) and container.conf.
 [[nodiscard]] Result<void> permitContainers(const config::Instance &instance);
-/// Starts it now and at every boot; if it is running, restarts it. Returns when the daemon is
-/// ready. Errors: System.
-[[nodiscard]] Result<void> startSystemUnit(const config::Instance &instance);
+enum class Restart { No, Yes };
+/// Starts it now and at every boot; if it is running, @p restart decides. Returns when the daemon
+/// is ready. Errors: System.
+[[nodiscard]] Result<void> startSystemUnit(
+    const config::Instance &instance, Restart restart = Restart::Yes);
 /// Stops it, which hands over first; it no longer starts at boot. Errors: System.
 [[nodiscard]] Result<void> stopSystemUnit(const config::Instance &instance);
 

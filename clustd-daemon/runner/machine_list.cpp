@@ -124,6 +124,9 @@ void MachineList::complete(runner::ConfigReadFor &answer) const
 {
     if (const std::optional<JoinKey> key = JoinKey::readFrom(m_stateFolder)) {
         answer.admissions = Admissions::readFrom(*key, m_stateFolder).lines();
+        answer.admissions
+            += QString::fromUtf8(runner::readStateFile(m_stateFolder, runner::kJoinNotesName))
+                   .split(u'\n', Qt::SkipEmptyParts);
         answer.seal = key->seal(answer.yaml, answer.admissions);
     }
 }

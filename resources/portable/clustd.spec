@@ -51,9 +51,12 @@ if systemctl --quiet is-active firewalld; then firewall-cmd --quiet --reload; fi
 /usr/libexec/clustd/upgrade-units
 
 %preun
-# Hands over, then stops the services in order.
+# Hands over, then stops the services in order. Enabled units that run on all machines are started again.
 if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
     systemctl stop clustd.service 'clustd@*.service'
+    for file in /etc/clustd/*.yml; do
+        [ ! -e "$file" ] || /usr/bin/clustd stop --config "$file" --keep-units 2>/dev/null || true
+    done
     find /etc/systemd/system/multi-user.target.wants -name 'clustd*.service' -printf '%%f\n' | xargs -r systemctl --quiet disable
 fi
 

@@ -48,6 +48,8 @@ ELSEWHERE = {
     "clustd invite cm-2": "tst_daemon_join",
     "clustd apply": "tst_daemon_growing",
     "clustd invite --new": "tst_daemon_growing",
+    "clustd invite --new cm-3": "tst_daemon_growing",
+    "clustd join": "tst_daemon_join",
     "clustd leave": "tst_systemd_growing",
     "clustd leave --all": "tst_daemon_growing",
     "clustd pause --for 2h": "tst_postgresql_debian",

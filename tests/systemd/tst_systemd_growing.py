@@ -7,6 +7,7 @@ a second host and a witness join, and does `clustd leave` give them back?
 Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces).
 """
 
+import itertools
 import json
 import sys
 
@@ -23,6 +24,13 @@ UNITS = {
     "job.service": "[Unit]\nDefaultDependencies=no\n[Service]\nType=oneshot\nExecStart=/bin/sh -c 'echo ran >>/exchange/runs'\n",
     "job.timer": "[Unit]\nDefaultDependencies=no\n[Timer]\nOnCalendar=*-02-29 03:00\nPersistent=true\n",
 }
+# Before its call number $AT it sends $SIGNAL to the process group of the command, as a terminal does.
+SYSTEMCTL = """\
+#!/bin/sh
+echo "$@" >>/exchange/calls
+[ "$(wc -l </exchange/calls)" != "$AT" ] || kill -"$SIGNAL" -"$PPID"
+exec /usr/bin/systemctl "$@"
+"""
 lines = []
 
 
@@ -47,10 +55,50 @@ def prepare(box):
         box.write(f"units/{name}", text.replace(" --ignore-term", ""))
 
 
-def begins_with_what_runs(first):
+def connects(first):
     three_hosts.connect(first, NET, prepare)
     for number, box in enumerate(hosts, 1):
         good(box, f"hostname queue-{number}; systemctl start dbus")
+
+
+def disturbed(box, line, signal, at):
+    """@return the answer, and whether the signal was sent"""
+    box.write("exchange/calls", "")
+    answer = run(box, f"PATH=/exchange/bin:$PATH SIGNAL={signal} AT={at} setsid --wait env --default-signal {line}")
+    return answer, len(box.read("exchange/calls").splitlines()) >= at
+
+
+def survives_a_signal_at_any_step(_):
+    """A command has changed nothing, has finished, or says that it is unfinished and is finished by the same line."""
+    box = hosts[1]
+    box.write("exchange/systemctl", SYSTEMCTL)
+    good(box, "install -D /exchange/systemctl /exchange/bin/systemctl && systemctl enable --now web")
+    enabled = {"clustd init --service web": "disabled enabled", "clustd leave": "enabled disabled"}
+
+    def state():
+        return " ".join(run(box, "systemctl is-enabled web clustd").stdout.split())
+
+    for signal in ("INT", "KILL"):
+        for at in itertools.count(1):
+            was_sent = False
+            for line, wanted in enabled.items():
+                before = state()
+                answer, is_sent = disturbed(box, line, signal, at)
+                was_sent = was_sent or is_sent
+                what = f"{line}, SIG{signal} at call {at}: {answer.stdout}{answer.stderr}"
+                if answer.returncode != 0:
+                    is_unfinished = f"type '{line}' again" in run(box, "clustd status").stderr
+                    check(f"half done without a word: {what}", is_unfinished or state() == before)
+                    check(f"^C was not deferred: {what}", signal == "KILL" or not is_unfinished)
+                    good(box, line)
+                check(f"units are {state()}: {what}", state() == wanted and worker(box))
+                check(f"still unfinished: {what}", "unfinished" not in run(box, "clustd status").stderr)
+            if not was_sent:
+                break
+    good(box, "systemctl disable --now web; rm /etc/clustd/*")
+
+
+def begins_with_what_runs(first):
     good(first, "systemctl enable --now web && systemctl start job.timer")
     before = worker(first)
     good(first, f"mkdir -p /etc/keepalived; systemctl start keepalived; echo 'vrrp_script up {{}} virtual_ipaddress {{ {NET}.100 }}' "
@@ -69,6 +117,11 @@ def no_second_cluster(first):
     again = run(first, INIT)
     check(f"a second init says: {again.stderr}", again.returncode == 1 and "clustd invite" in again.stderr)
     refused(hosts[1], INIT, 1, f"another machine has {NET}.100")
+    # As on a backup of keepalived that has taken the address too.
+    good(hosts[1], f"ip address add {NET}.100/24 dev eth0")
+    refused(hosts[1], INIT, 1, f"another machine has {NET}.100")
+    good(hosts[1], f"ip address del {NET}.100/24 dev eth0")
+    refused(hosts[1], f"clustd init --vip {NET}.2/24", 2, "is the only address of this machine")
     refused(hosts[1], f"clustd init --machine {NET}.1", 1, "a clustd answers")
 
 
@@ -82,6 +135,7 @@ def grows(first):
     refused(hosts[2], lines[1], 1, "--witness")
     check("it does not say that one may fail", "Any one machine may fail" in good(hosts[2], lines[1] + " --witness"))
     until("all is well", lambda: all(run(box, "clustd status --exit-code").returncode == 0 for box in hosts))
+    check("doctor asks a witness for the service", "web.service" not in run(hosts[2], "clustd doctor").stdout)
     check("the files differ", len({good(box, f"cat {FILE}") for box in hosts}) == 1)
     check("the worker was restarted", worker(first) == before)
 
@@ -109,7 +163,7 @@ def all_leave(first):
         check("clustd is left", run(box, f"systemctl is-active clustd || systemctl is-enabled clustd || ls {FILE}").returncode != 0)
 
 
-STORY = [begins_with_what_runs, no_second_cluster, grows, a_timer_makes_up_for_nothing, all_leave]
+STORY = [connects, survives_a_signal_at_any_step, begins_with_what_runs, no_second_cluster, grows, a_timer_makes_up_for_nothing, all_leave]
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Three hosts with systemd and PostgreSQL: do `clustd init --postgresql` on one and the lines that it prints on the others make a
-database with two replicas, under the restrictions of clustd's unit?
+database with two replicas, under the restrictions of clustd's unit? Do clients still reach it after all machines have left?
 
     tst_systemd_postgresql.py --program build/dev/bin/clustd --service build/dev/tests/stamp_service
 
@@ -8,15 +8,25 @@ Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no n
 """
 
 import os
+import shutil
 import sys
 
 import three_hosts
+import tst_systemd_init
 from three_hosts import hosts, run
 from tst_systemd import SKIP, check, until
-from tst_systemd_init import NET, address, prepare
+from tst_systemd_init import NET, address
 
 VERSION = max((int(name) for name in os.listdir("/usr/lib/postgresql") if name.isdigit()), default=0) if os.path.isdir("/usr/lib/postgresql") else 0
 CLUSTER = f"{VERSION}/main"
+UNIT = f"postgresql@{VERSION}-main"
+
+
+def prepare(box):
+    tst_systemd_init.prepare(box)
+    os.mkdir(box.path("units/postgresql@.service.d"))
+    box.write("units/postgresql@.service.d/test.conf", "[Unit]\nDefaultDependencies=no\n")
+    shutil.copy(os.path.join(os.path.dirname(__file__), "../../resources/systemd/postgresql.conf"), box.path("exchange"))
 
 
 def connects_three_hosts(first):
@@ -25,22 +35,32 @@ def connects_three_hosts(first):
         # As Debian's package leaves a host: a cluster that the system starts.
         made = run(box, f"hostname db-{index + 1}; ln -s /run /var/run; echo 127.0.0.1 localhost >/etc/hosts; mkdir -p /etc/postgresql /var/lib/postgresql /var/log/postgresql /run/postgresql; "
                         "mount -t tmpfs -o size=400m tmpfs /var/lib/postgresql; chown postgres: /var/lib/postgresql /etc/postgresql /var/log/postgresql /run/postgresql; "
-                        f"pg_createcluster --start-conf=auto {VERSION} main")
+                        f"pg_createcluster --start-conf=auto {VERSION} main && systemctl daemon-reload && systemctl start {UNIT}")
         check(f"pg_createcluster: {made.stdout}{made.stderr}", made.returncode == 0)
-    ready = run(hosts[0], f"pg_ctlcluster --skip-systemctl-redirect {VERSION} main start && runuser -u postgres -- psql -c 'CREATE TABLE mine AS SELECT 42 AS answer' || cat /var/log/postgresql/*")
-    check(f"a table: {ready.stdout}{ready.stderr}", "SELECT 1" in ready.stdout)
+    for box, table in ((hosts[0], "mine"), (hosts[2], "other")):
+        ready = run(box, f"runuser -u postgres -- psql -c 'CREATE TABLE {table} AS SELECT 42 AS answer' || cat /var/log/postgresql/*")
+        check(f"a table: {ready.stdout}{ready.stderr}", "SELECT 1" in ready.stdout)
+    run(first, f"echo 'host all postgres {NET}.0/24 trust' >>/etc/postgresql/{CLUSTER}/pg_hba.conf")
 
 
 def becomes_a_database(first):
     made = run(first, f"clustd init --machine {address(1)} --machine {address(2)} --postgresql {CLUSTER}")
     check(f"init: {made.stdout}{made.stderr}", made.returncode == 0)
     lines = [line.strip() for line in made.stdout.splitlines() if line.strip().startswith("clustd join ")]
-    for box, line in zip(hosts[1:], lines):
+    refused = run(hosts[2], lines[1])
+    check(f"data are replaced unasked: {refused.stderr}", refused.returncode == 1 and "--replace-data" in refused.stderr)
+    # The order to replace the data must outlast the command.
+    for box, line in zip(hosts[1:], (lines[0], f"{lines[1]} --replace-data --no-start")):
         joined = run(box, line)
         check(f"join: {joined.stdout}{joined.stderr}", joined.returncode == 0)
+    started = run(hosts[2], f"systemctl stop {UNIT} && mkdir -p /etc/systemd/system/clustd.service.d && "
+                            "cp /exchange/postgresql.conf /etc/systemd/system/clustd.service.d && systemctl daemon-reload && systemctl start clustd")
+    check(f"clustd does not start: {started.stderr}", started.returncode == 0)
     ask = "runuser -u postgres -- psql -XAtc 'SELECT pg_is_in_recovery(), answer FROM mine'"
     until("two replicas of the first host's data", lambda: sorted(run(box, ask).stdout.strip() for box in hosts) == ["f|42", "t|42", "t|42"])
     check("the system would start it, too", "manual" in run(first, f"cat /etc/postgresql/{CLUSTER}/start.conf").stdout)
+    for box in hosts:
+        check("a unit has failed", run(box, f"systemctl is-failed {UNIT}").returncode != 0)
 
 
 def moves(first):
@@ -60,8 +80,17 @@ def names_a_folder_that_the_unit_forbids(first):
     check(f"no line for pgBackRest: {doctor.stdout}{doctor.stderr}", "'ReadWritePaths=/srv/backups'" in doctor.stdout)
 
 
+def a_machine_that_joined_keeps_the_database(first):
+    for box in (first, hosts[2], hosts[1]):
+        left = run(box, "clustd leave", timeout=120)
+        check(f"leave: {left.stdout}{left.stderr}", left.returncode == 0)
+    asked = run(first, f"psql -XAtw -h {address(1)} -U postgres -c 'SELECT pg_is_in_recovery(), answer FROM mine'")
+    check(f"a client gets: {asked.stdout}{asked.stderr}", asked.stdout.strip() == "f|42")
+
+
 if __name__ == "__main__":
     if not VERSION:
         print("skipped: needs PostgreSQL")
         sys.exit(SKIP)
-    sys.exit(three_hosts.play(__doc__, [connects_three_hosts, becomes_a_database, moves, names_a_folder_that_the_unit_forbids], prepare))
+    sys.exit(three_hosts.play(__doc__, [connects_three_hosts, becomes_a_database, moves, names_a_folder_that_the_unit_forbids,
+        a_machine_that_joined_keeps_the_database], prepare))

@@ -75,6 +75,7 @@ private Q_SLOTS:
         join(1);
         QTRY_COMPARE_WITH_TIMEOUT(status(1)[u"master"_s].toString(), u"cm-1"_s, kWait);
         QCOMPARE(m_hosts->contents(0), m_hosts->contents(1));
+        QTRY_COMPARE_WITH_TIMEOUT(m_hosts->clustd(0, {u"check"_s, u"--peers"_s}).code, 0, kWait);
         // The second can serve, and its end stops nothing.
         QTRY_COMPARE_WITH_TIMEOUT(
             m_hosts->clustd(0, {u"switchover"_s, u"--dry-run"_s}).code, 0, kWait);
@@ -178,6 +179,44 @@ private Q_SLOTS:
         QCOMPARE(runs.readAll(), "ran\n");
     }
 
+    void aMachineThatIsDownIsNamedAndNothingChanges()
+    {
+        growToThree();
+        m_hosts->stop(2);
+        QTRY_COMPARE_WITH_TIMEOUT(status(0)[u"can_lose"_s].toInt(), 0, kWait);
+        const CommandResult refused
+            = m_hosts->clustd(0, {u"leave"_s, u"--all"_s, u"--ssh"_s, m_hosts->ssh()});
+        QVERIFY2(refused.code == 1 && refused.err.contains("cm-3 cannot be reached"),
+            refused.err.constData());
+        QCOMPARE(voters(1), 3);
+    }
+
+    void allLeaveBesideAFileOfATool()
+    {
+        growToThree({u"--witness"_s});
+        QVERIFY(QFile::setPermissions(m_hosts->file(0), QFile::ReadOwner));
+        const CommandResult left
+            = m_hosts->clustd(0, {u"leave"_s, u"--all"_s, u"--ssh"_s, m_hosts->ssh(), u"--json"_s});
+        QVERIFY2(left.code == 0 && left.json()[u"last"_s].toBool(), left.err.constData());
+        QVERIFY2(
+            left.err.contains("cm-3: the configuration of cm-1 still lists"), left.err.constData());
+    }
+
+    void aNameMovesToAnotherAddressOnlyByInvitation()
+    {
+        join(1);
+        QTRY_VERIFY_WITH_TIMEOUT(m_hosts->contents(0).contains("cm-2"), kWait);
+        m_hosts->stop(1);
+        QTRY_VERIFY_WITH_TIMEOUT(says(0, "unreachable"), kWait);
+        const QStringList moved{u"--address"_s, m_hosts->member(2).replace(u"cm-3"_s, u"cm-2"_s)};
+        const auto joinAsSecond = [&](const QStringList &whom) {
+            return m_hosts->clustdAs(u"cm-2"_s, 2, m_hosts->invite(whom).value(0) + moved);
+        };
+        QCOMPARE(joinAsSecond({u"--new"_s}).code, 1);
+        const CommandResult joined = joinAsSecond({u"--new"_s, u"cm-2"_s});
+        QVERIFY2(joined.code == 0, joined.err.constData());
+    }
+
     void machinesLeaveOneAfterTheOther()
     {
         growToThree();
@@ -185,7 +224,8 @@ private Q_SLOTS:
         QVERIFY2(first.code == 0, first.err.constData());
         QVERIFY(m_hosts->contents(0).isEmpty());
         QVERIFY(!m_hosts->contents(1).contains("cm-1"));
-        QCOMPARE(voters(1), 2);
+        QVERIFY2(first.err.contains("remains as the only voter"), first.err.constData());
+        QTRY_COMPARE_WITH_TIMEOUT(voters(1), 1, kWait);
         const CommandResult rest
             = m_hosts->clustd(2, {u"leave"_s, u"--all"_s, u"--ssh"_s, m_hosts->ssh(), u"--json"_s});
         QVERIFY2(rest.code == 0, rest.err.constData());

@@ -1,8 +1,8 @@
 // Is what `clustd init` writes a file that serves every machine?
 
-#include "commands/invitations.h"
-#include "provisioning/new_cluster.h"
 #include "crypto/cluster_secret.h"
+#include "provisioning/invitations.h"
+#include "provisioning/new_cluster.h"
 
 #include <QTest>
 
@@ -150,6 +150,18 @@ private Q_SLOTS:
         QCOMPARE(loaded.config->cluster.name, u"db"_s);
         QCOMPARE(loaded.config->cluster.priority, 102);
         QVERIFY(loaded.config->cluster.failback.has_value());
+    }
+
+    void driversAreNamedAfterTheirUnits()
+    {
+        NewCluster cluster = sample();
+        cluster.services = {u"worker"_s, u"backup.timer"_s, u"worker@2.service"_s, u"db"_s};
+        const config::Loaded loaded = readOn(u"db"_s, u"10.0.0.2"_s, configTextOf(cluster));
+        QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
+        QStringList names;
+        for (const drivers::DriverConfig &driver : loaded.config->drivers)
+            names += driver.name;
+        QCOMPARE(names, (QStringList{u"worker"_s, u"backup"_s, u"worker-2"_s, u"db-2"_s}));
     }
 
     void aDatabaseStartsBeforeItsAddress()

@@ -2,6 +2,7 @@
 
 #include "config/config_loader.h"
 #include "config/instance.h"
+#include "provisioning/daemon_access.h"
 #include "util/result.h"
 
 #include <QByteArray>
@@ -9,7 +10,7 @@
 #include <QList>
 #include <QUrl>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 /// What lets one machine join: docs/PROTOCOL.md, Joining.
 struct Invitation
@@ -28,9 +29,10 @@ struct Invitation
 ///
 /// @param loaded the daemon's file, which the others will get. Refused if it does not suit them, or
 ///               if the daemon has not read it as it is now.
+/// @param replaces ids of listed machines whose names a new machine may take at another address
 /// Thread: main; blocks while the daemon is asked. Errors: Refused, and those of the request.
-[[nodiscard]] Result<QList<Invitation>> invite(
-    const config::Loaded &loaded, const QList<QUrl> &machines);
+[[nodiscard]] Result<QList<Invitation>> invite(const config::Loaded &loaded, DaemonAccess &daemon,
+    const QList<QUrl> &machines, const QStringList &replaces = {});
 
 /// Why @p machine, one of those in the file, cannot use the same file; nothing: it can.
 [[nodiscard]] std::optional<Error> whyNotFor(
@@ -43,4 +45,4 @@ struct Invitation
 [[nodiscard]] QString invitationsText(const QList<Invitation> &invitations);
 [[nodiscard]] QJsonObject invitationsJson(const QList<Invitation> &invitations);
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

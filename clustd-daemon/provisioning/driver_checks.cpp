@@ -1,8 +1,8 @@
-// What drivers need of this machine, as far as their types can tell without starting them.
+#include "provisioning/driver_checks.h"
 
-#include "commands/doctor_checks.h"
+#include "drivers/contract/driver_type.h"
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
@@ -14,6 +14,8 @@ QString factOf(const Finding &one)
 QList<Finding> examineDrivers(const config::Config &config)
 {
     QList<Finding> list;
+    if (config.cluster.role == election::MachineRole::Witness)
+        return list;
     for (const drivers::DriverConfig &driver : config.drivers)
         list += driver.type->examine(driver, config::scopeOf(config));
     if (config.lastResort == config::LastResort::Reset)
@@ -21,4 +23,4 @@ QList<Finding> examineDrivers(const config::Config &config)
     return list;
 }
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

@@ -1,36 +1,25 @@
-#include "commands/join_request.h"
+#include "provisioning/join_request.h"
 
-#include "commands/new_config_file.h"
 #include "config/host.h"
-#include "output.h"
+#include "provisioning/new_config_file.h"
 #include "util/trusted_file.h"
 
 #include <QCborArray>
 #include <QFileInfo>
-#include <QTextStream>
 
-#include <cstdio>
-
-#include <unistd.h>
-
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
-Result<JoinRequest> JoinRequest::read(const Arguments &arguments, const QString &file)
+Result<JoinRequest> JoinRequest::read(
+    const QString &address, const QString &text, const QString &file, Sender sender)
 {
-    const Result<Member> there = readMember(arguments.positional(0));
+    const Result<Member> there = readMember(address);
     if (!there)
         return fail(there.error().code, u"join"_s, there.error().what, there.error().remedy);
-    // On standard input no other user of this machine sees it.
-    QString text = arguments.positional(1);
-    if (text.isEmpty()) {
-        if (isatty(STDIN_FILENO) != 0)
-            printOut(u"Token: "_s);
-        text = QTextStream(stdin).readLine();
-    }
     const QList<QByteArray> parts = text.trimmed().toLatin1().split(',');
     JoinRequest request;
+    request.m_sender = std::move(sender);
     request.m_inviter = there->uri;
     request.m_token = parts.first();
     request.m_key = runner::JoinKey::fromText(parts.value(1));
@@ -57,15 +46,15 @@ Result<void> JoinRequest::writeNote(bool isDone) const
     return replaceTrustedFile(m_note, m_name + ' ' + m_nonce + (isDone ? " done\n" : "\n"));
 }
 
-tl::expected<JoinRequest::Answer, ExitCode> JoinRequest::ask(
-    const Arguments &arguments, const QString &name, const QList<quint16> &ports) const
+tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
+    const QString &name, const QList<quint16> &ports) const
 {
     const config::Host host = config::Host::ofThisMachine();
     QCborMap params{{u"id"_s, host.id}, {u"host"_s, host.name},
         {u"addresses"_s, QCborArray::fromStringList(host.addresses)}};
     if (m_key) {
         if (const Result<void> noted = writeNote(false); !noted)
-            return tl::unexpected(report(noted.error(), arguments));
+            return tl::unexpected(wire::ResponseError{u"failed"_s, noted.error().text(), {}});
         QCborArray numbers;
         for (const quint16 port : ports)
             numbers += QString::number(port);
@@ -73,10 +62,9 @@ tl::expected<JoinRequest::Answer, ExitCode> JoinRequest::ask(
         params[u"nonce"_s] = QString::fromLatin1(m_nonce);
         params[u"ports"_s] = numbers;
     }
-    const auto session = ControlSession::makeWith(*crypto::parseToken(m_token), m_inviter);
-    const ControlSession::Answer data = session->request(u"join"_s, params);
+    const DaemonAccess::Answer data = m_sender(*crypto::parseToken(m_token), m_inviter, params);
     if (!data)
-        return tl::unexpected(reportRefusal(arguments, data.error(), session->where()));
+        return tl::unexpected(data.error());
     Answer answer;
     answer.yaml = data->value(u"config"_s).toString().toUtf8();
     answer.isOpen = data->value(u"open"_s).toBool();
@@ -85,19 +73,17 @@ tl::expected<JoinRequest::Answer, ExitCode> JoinRequest::ask(
         answer.closed += quint16(port.toInteger());
     if (!m_key)
         return answer;
-    QStringList lines;
-    for (const QCborValue line : data->value(u"admissions"_s).toArray())
-        lines += line.toString();
+    const QStringList lines = textsIn(data->value(u"admissions"_s));
     // The file holds commands for root, and has passed through a process that strangers reach.
     if (m_key->seal(answer.yaml, lines) != data->value(u"seal"_s).toString().toLatin1())
-        return tl::unexpected(
-            report({ErrorCode::Refused, session->where(),
-                       u"the configuration that it sent does not go with this line"_s,
-                       u"copy the whole line again; if that was right, see that the file there is "
-                       u"in UTF-8, or copy it yourself"_s},
-                arguments));
+        return tl::unexpected(wire::ResponseError{u"refused"_s,
+            u"the configuration that it sent does not go with this line; copy the whole line "
+            u"again. "
+            u"If that was right, see that the file there is in UTF-8, or copy it yourself"_s,
+            {}});
+    answer.notes = JoinNotes::fromLines(lines);
     answer.admissions = runner::Admissions(*m_key, lines);
     return answer;
 }
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "arguments.h"
 #include "config/instance.h"
 #include "util/result.h"
 #include "util/trusted_path.h"
@@ -8,7 +7,7 @@
 #include <QByteArray>
 #include <QString>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 /// A configuration file that `init` or `join` is about to write, in a folder that nobody else can
 /// change. Made before anything else happens, so that a folder that is not writable is found first.
@@ -16,12 +15,13 @@ class NewConfigFile
 {
 public:
     /// The one that was named (config::namedConfigFile()), else /etc/clustd/config.yml.
-    [[nodiscard]] static QString pathFor(const Arguments &arguments);
+    [[nodiscard]] static QString pathFor(const QString &asked);
     /// Where `join` notes, beside the file @p path, which line it has used.
     [[nodiscard]] static QString joinNoteOf(const QString &path);
-    /// Its folder is made where it is missing. A file that exists is an error, unless
-    /// @p mayReplace. Errors: Refused, System.
-    [[nodiscard]] static Result<NewConfigFile> prepare(const Arguments &arguments, bool mayReplace);
+    /// Its folder is made where it is missing. Errors: System.
+    [[nodiscard]] static Result<NewConfigFile> prepare(const QString &path, bool mayReplace);
+    /// Why it must not be written: a file exists, and may not be replaced.
+    [[nodiscard]] std::optional<Error> conflict() const;
 
     /// All of it or nothing, for its owner alone, and on disk. What it replaces stays as FILE.old.
     /// Errors: System; Refused, where somebody else has just made one.
@@ -44,4 +44,4 @@ private:
     bool m_mayReplace;
 };
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

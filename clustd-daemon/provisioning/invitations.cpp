@@ -1,10 +1,10 @@
-#include "commands/invitations.h"
+#include "provisioning/invitations.h"
 
-#include "commands/control_session.h"
-#include "provisioning/membership.h"
 #include "control/request_limits.h"
 #include "crypto/client_name.h"
 #include "crypto/cluster_secret.h"
+#include "provisioning/join_notes.h"
+#include "provisioning/membership.h"
 #include "yaml/yaml_document.h"
 
 #include <QCborArray>
@@ -13,7 +13,7 @@
 
 #include <algorithm>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 using namespace provisioning;
@@ -94,7 +94,8 @@ std::optional<Error> whyNotForMore(const config::Loaded &loaded)
     return whyNotFor(more, grown);
 }
 
-Result<QList<Invitation>> invite(const config::Loaded &loaded, const QList<QUrl> &machines)
+Result<QList<Invitation>> invite(const config::Loaded &loaded, DaemonAccess &daemon,
+    const QList<QUrl> &machines, const QStringList &replaces)
 {
     const config::Config &config = *loaded.config;
     if (hasSecretFile(loaded.yaml))
@@ -108,16 +109,15 @@ Result<QList<Invitation>> invite(const config::Loaded &loaded, const QList<QUrl>
     const bool isOpen = machines.first().isEmpty();
     if (std::optional<Error> why = isOpen ? whyNotForMore(loaded) : std::nullopt)
         return fail(std::move(*why));
-    const Result<runner::JoinKey> joinKey = joinKeyOf(config);
-    if (!joinKey)
-        return fail(joinKey.error());
-    const Result<std::unique_ptr<ControlSession>> session = ControlSession::toOwn(config);
-    if (!session)
-        return fail(session.error());
-    const ControlSession::Answer changed = (*session)->request(u"reload"_s, {{u"dry_run"_s, true}});
+    const Result<QCborMap> changed = daemon.request(u"reload"_s, {{u"dry_run"_s, true}});
     if (changed && !changed->value(u"changes"_s).toArray().isEmpty())
         return fail(ErrorCode::Refused, loaded.file, u"has changed since the daemon read it"_s,
             u"run 'clustd reload' first"_s);
+    const Result<runner::JoinKey> joinKey = joinKeyOf(config);
+    if (!joinKey)
+        return fail(joinKey.error());
+    if (const Result<void> stored = JoinNotes::ofThisHost(config).store(config); !stored)
+        return fail(stored.error());
 
     const auto keys = crypto::keysOf(config.cluster.secret, config.cluster.name.toStdString());
     if (!keys)
@@ -137,11 +137,12 @@ Result<QList<Invitation>> invite(const config::Loaded &loaded, const QList<QUrl>
             crypto::makeToken(*credentials) + ',' + joinKey->text(),
             config::Instance::ofFile(config.file).value_or(config::Instance())};
     }
-    const ControlSession::Answer answer = (*session)->request(u"invite"_s,
-        {{u"names"_s, names}, {u"open"_s, isOpen},
-            {u"for_ms"_s, qint64(control::kInvitationMax / std::chrono::milliseconds(1))}});
-    if (!answer)
-        return fail(control::toError(answer.error(), (*session)->where()));
+    QCborMap params{{u"names"_s, names}, {u"open"_s, isOpen},
+        {u"for_ms"_s, qint64(control::kInvitationMax / std::chrono::milliseconds(1))}};
+    if (!replaces.isEmpty())
+        params[u"replaces"_s] = QCborArray::fromStringList(replaces);
+    if (const Result<QCborMap> answer = daemon.request(u"invite"_s, params); !answer)
+        return fail(answer.error());
     return invitations;
 }
 
@@ -163,4 +164,4 @@ QJsonObject invitationsJson(const QList<Invitation> &invitations)
     return {{u"invitations"_s, machines}};
 }
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

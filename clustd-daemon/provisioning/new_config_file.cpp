@@ -1,4 +1,4 @@
-#include "commands/new_config_file.h"
+#include "provisioning/new_config_file.h"
 
 #include "config/config_text.h"
 #include "util/trusted_file.h"
@@ -11,7 +11,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
@@ -42,9 +42,9 @@ bool writeAll(const Descriptor &file, const QByteArray &bytes)
 
 } // namespace
 
-QString NewConfigFile::pathFor(const Arguments &arguments)
+QString NewConfigFile::pathFor(const QString &asked)
 {
-    const QString named = config::namedConfigFile(arguments.config());
+    const QString named = config::namedConfigFile(asked);
     return QFileInfo(named.isEmpty() ? config::Instance().file() : named).absoluteFilePath();
 }
 
@@ -54,9 +54,8 @@ QString NewConfigFile::joinNoteOf(const QString &path)
     return u"%1/.%2.join"_s.arg(info.path(), info.fileName());
 }
 
-Result<NewConfigFile> NewConfigFile::prepare(const Arguments &arguments, bool mayReplace)
+Result<NewConfigFile> NewConfigFile::prepare(const QString &path, bool mayReplace)
 {
-    const QString path = pathFor(arguments);
     const QFileInfo info(path);
     auto folder = TrustedFolder::open(QFile::encodeName(info.absolutePath()).toStdString(),
         TrustedFolder::Missing::MadeWithParents);
@@ -66,20 +65,26 @@ Result<NewConfigFile> NewConfigFile::prepare(const Arguments &arguments, bool ma
             why.remedy = u"run this as root, or choose another file with --config"_s;
         return fail(std::move(why));
     }
-    // A dangling link exists too.
-    struct stat there = {};
-    const QByteArray name = QFile::encodeName(info.fileName());
-    const bool exists
-        = ::fstatat(folder->descriptor(), name.constData(), &there, AT_SYMLINK_NOFOLLOW) == 0;
-    if (exists && !mayReplace)
-        return fail(existsError(path));
-    if (path == config::Instance().file() && !mayReplace && QFileInfo::exists(kFormerFile))
-        return fail(ErrorCode::Refused, kFormerFile, u"already configures clustd on this machine"_s,
-            u"delete it, or use --force: clustd then uses %1 instead"_s.arg(path));
     if (::faccessat(folder->descriptor(), ".", W_OK, AT_EACCESS) != 0)
         return fail(ErrorCode::System, path, errnoText(u"cannot be written"_s, errno),
             u"run this as root, or choose another file with --config"_s);
     return NewConfigFile(path, std::move(*folder), mayReplace);
+}
+
+std::optional<Error> NewConfigFile::conflict() const
+{
+    if (m_mayReplace)
+        return std::nullopt;
+    // A dangling link exists too.
+    struct stat there = {};
+    const QByteArray name = QFile::encodeName(QFileInfo(m_path).fileName());
+    if (::fstatat(m_folder.descriptor(), name.constData(), &there, AT_SYMLINK_NOFOLLOW) == 0)
+        return existsError(m_path);
+    if (m_path == config::Instance().file() && QFileInfo::exists(kFormerFile))
+        return Error{ErrorCode::Refused, kFormerFile,
+            u"already configures clustd on this machine"_s,
+            u"delete it, or use --force: clustd then uses %1 instead"_s.arg(m_path)};
+    return std::nullopt;
 }
 
 Result<void> NewConfigFile::write(const QByteArray &yaml) const
@@ -122,4 +127,4 @@ std::optional<config::Instance> NewConfigFile::instance() const
     return config::Instance::ofFile(m_path);
 }
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

@@ -1,22 +1,29 @@
 #pragma once
 
-#include "arguments.h"
-#include "commands/control_session.h"
+#include "crypto/key_schedule.h"
+#include "provisioning/daemon_access.h"
+#include "provisioning/join_notes.h"
 #include "provisioning/new_cluster.h"
 #include "runner/admissions.h"
 #include "util/result.h"
 
 #include <optional>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
 
 /// The side of the machine that joins in docs/PROTOCOL.md, Joining. Thread: main; blocks.
 class JoinRequest
 {
 public:
+    /// Sends a `join` request to the inviter, with the credentials of the token.
+    using Sender = std::function<DaemonAccess::Answer(
+        crypto::Credentials token, const QUrl &inviter, const QCborMap &params)>;
+
     /// From the line that `clustd invite` has printed. Errors: Usage.
+    /// @param text the token, with the join key behind a comma
     /// @param file the configuration that is to be written
-    [[nodiscard]] static Result<JoinRequest> read(const Arguments &arguments, const QString &file);
+    [[nodiscard]] static Result<JoinRequest> read(
+        const QString &address, const QString &text, const QString &file, Sender sender);
 
     [[nodiscard]] const QUrl &inviter() const { return m_inviter; }
     /// Nothing for a line of an earlier release.
@@ -30,19 +37,21 @@ public:
     {
         QByteArray yaml;
         runner::Admissions admissions;
+        JoinNotes notes;
         bool isOpen = false; ///< The line is also for a machine that the file does not list
         bool hasMaster = false;
         QList<quint16> closed; ///< Of the ports that were asked about
     };
-    /// May be asked again, by this machine alone. Prints what goes wrong.
+    /// May be asked again, by this machine alone. Errors: those of the protocol.
     /// @param name the id that this machine takes if it is not listed
     /// @param ports of this machine, to which the other one tries to connect
-    [[nodiscard]] tl::expected<Answer, ExitCode> ask(
-        const Arguments &arguments, const QString &name, const QList<quint16> &ports = {}) const;
+    [[nodiscard]] tl::expected<Answer, wire::ResponseError> ask(
+        const QString &name, const QList<quint16> &ports = {}) const;
 
 private:
     [[nodiscard]] Result<void> writeNote(bool isDone) const;
 
+    Sender m_sender;
     QUrl m_inviter;
     QByteArray m_token;
     std::optional<runner::JoinKey> m_key;
@@ -52,4 +61,4 @@ private:
     bool m_isDone = false;
 };
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

@@ -1,34 +1,42 @@
 #pragma once
 
-#include "arguments.h"
 #include "util/result.h"
 
 #include <QJsonObject>
 #include <QProcess>
 
-namespace clustd::daemon {
+namespace clustd::provisioning {
+
+/// How the other machines are reached.
+struct SshAccess
+{
+    QString command = {}; ///< "ssh -l admin"; empty for plain ssh
+    bool usesSudo = false;
+};
 
 /// A command of clustd on another machine, through the user's own ssh: nothing behind clustd's port
-/// can write a file that root obeys. What it says on standard error is shown. Thread: main; blocks.
+/// can write a file that root obeys. Its standard error is passed through. ^C and a lost terminal
+/// end ssh only if they end this process. Thread: main; blocks.
 class SshCommand
 {
 public:
-    /// --ssh and --sudo.
-    [[nodiscard]] static QList<QCommandLineOption> options();
-
     /// @param file the configuration, which is at the same place there
     /// @param words "leave", "--yes"
-    SshCommand(const Arguments &arguments, const QString &host, const QString &file,
+    SshCommand(const SshAccess &access, const QString &host, const QString &file,
         const QStringList &words);
     /// Ends its input, and waits for it.
     ~SshCommand();
     SshCommand(const SshCommand &) = delete;
     SshCommand &operator=(const SshCommand &) = delete;
 
-    /// Writes one line and reads one. Errors: Refused, with the `error` of the answer; System.
+    /// Writes one line and reads one. Errors: Refused or Timeout, as answerFor() has passed them
+    /// on; System, if there is no answer.
     [[nodiscard]] Result<QJsonObject> ask(const QJsonObject &question);
     /// Errors: System, unless it ends with 0.
     [[nodiscard]] Result<void> finish();
+
+    /// The line with which the other side answers a question.
+    [[nodiscard]] static QJsonObject answerFor(const Result<QJsonObject> &result);
 
 private:
     [[nodiscard]] Error failure() const;
@@ -37,4 +45,4 @@ private:
     QProcess m_process;
 };
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

@@ -1,10 +1,14 @@
-#include "commands/ssh_command.h"
+#include "provisioning/ssh_command.h"
 
 #include "config/instance.h"
 
 #include <QJsonDocument>
 
-namespace clustd::daemon {
+#include <csignal>
+
+#include <sys/prctl.h>
+
+namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
@@ -19,25 +23,24 @@ QString shellWord(const QString &word)
 
 } // namespace
 
-QList<QCommandLineOption> SshCommand::options()
-{
-    return {
-        {u"ssh"_s, u"How to reach the others, e.g. 'ssh -l admin' (default: ssh)."_s, u"COMMAND"_s},
-        {u"sudo"_s, u"Run clustd there with 'sudo -n'."_s}};
-}
-
 SshCommand::SshCommand(
-    const Arguments &arguments, const QString &host, const QString &file, const QStringList &words)
+    const SshAccess &access, const QString &host, const QString &file, const QStringList &words)
     : m_host(host)
 {
-    QStringList ssh = QProcess::splitCommand(arguments.value(u"ssh"_s));
+    QStringList ssh = QProcess::splitCommand(access.command);
     if (ssh.isEmpty())
         ssh += u"ssh"_s;
     const std::optional<config::Instance> instance = config::Instance::ofFile(file);
-    const QString line = u"%1clustd %2 %3"_s.arg(
-        arguments.isSet(u"sudo"_s) ? u"sudo -n "_s : QString(), words.join(u' '),
-        instance ? u"-i "_s + instance->name() : u"--config "_s + shellWord(file));
+    const QString line
+        = u"%1clustd %2 %3"_s.arg(access.usesSudo ? u"sudo -n "_s : QString(), words.join(u' '),
+            instance ? u"-i "_s + instance->name() : u"--config "_s + shellWord(file));
     m_process.setProcessChannelMode(QProcess::ForwardedErrorChannel);
+    // ssh stays in this session, since it may ask for a password on the terminal.
+    m_process.setChildProcessModifier([] {
+        for (const int number : {SIGINT, SIGHUP, SIGQUIT})
+            std::signal(number, SIG_IGN);
+        ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+    });
     m_process.start(ssh.first(), ssh.mid(1) + QStringList{host, line});
 }
 
@@ -67,11 +70,20 @@ Result<QJsonObject> SshCommand::ask(const QJsonObject &question)
         // A shell may greet first.
         const QJsonObject answer = QJsonDocument::fromJson(m_process.readLine()).object();
         if (answer.contains(u"error"_s))
-            return fail(ErrorCode::Refused, m_host, answer[u"error"_s].toString());
+            return fail(answer[u"unfinished"_s].toBool() ? ErrorCode::Timeout : ErrorCode::Refused,
+                m_host, answer[u"error"_s].toString());
         if (answer.contains(u"ok"_s))
             return answer;
     }
     return fail(failure());
+}
+
+QJsonObject SshCommand::answerFor(const Result<QJsonObject> &result)
+{
+    if (result)
+        return *result;
+    return {{u"error"_s, result.error().text()},
+        {u"unfinished"_s, result.error().code == ErrorCode::Timeout}};
 }
 
 Result<void> SshCommand::finish()
@@ -85,4 +97,4 @@ Result<void> SshCommand::finish()
     return isDone ? Result<void>() : fail(failure());
 }
 
-} // namespace clustd::daemon
+} // namespace clustd::provisioning

@@ -1,0 +1,42 @@
+#pragma once
+
+#include "arguments.h"
+#include "config/config.h"
+#include "provisioning/daemon_access.h"
+#include "provisioning/ssh_command.h"
+
+#include <functional>
+
+/// Connects the commands to the provisioning library. Thread: main.
+namespace clustd::daemon {
+
+/// The real daemon of a configuration. Each request uses a new connection, since the daemon may
+/// restart between two of them.
+class OwnDaemonAccess : public provisioning::DaemonAccess
+{
+public:
+    explicit OwnDaemonAccess(config::Config config);
+
+    [[nodiscard]] bool isRunning() override;
+    [[nodiscard]] Answer send(const QUrl &machine, const QString &method, const QCborMap &params,
+        std::chrono::milliseconds timeout) override;
+    [[nodiscard]] Result<void> stop() override;
+
+private:
+    const config::Config m_config;
+};
+
+/// --ssh and --sudo.
+[[nodiscard]] QList<QCommandLineOption> sshOptions();
+[[nodiscard]] provisioning::SshAccess sshAccessOf(const Arguments &arguments);
+
+/// The other side of an SshCommand: answers each line of standard input until that ends.
+void answerQuestions(const std::function<Result<QJsonObject>(const QJsonObject &)> &answer);
+
+/// The command line of this process, quoted for a shell.
+[[nodiscard]] QString typedLine();
+
+/// The configuration that the command line means, whether or not it exists.
+[[nodiscard]] QString meantConfigFile(const Arguments &arguments);
+
+} // namespace clustd::daemon

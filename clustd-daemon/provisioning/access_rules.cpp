@@ -1,0 +1,70 @@
+#include "provisioning/access_rules.h"
+
+#include <QRegularExpression>
+
+#include <algorithm>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+/// The lines of @p text. A line that ends with a backslash forms one entry with the next.
+QStringList logicalLines(const QString &text)
+{
+    static const QRegularExpression lineEnd(u"(?<!\\\\)\n"_s);
+    return text.split(lineEnd);
+}
+
+/// The fields of @p line with one space between them; empty for a comment.
+QString ruleIn(QString line)
+{
+    static const QRegularExpression field(u"#.*|(?:\"[^\"]*\"|[^\\s\"#])+"_s);
+    QStringList fields;
+    line.remove(u"\\\n"_s);
+    for (const QRegularExpressionMatch &match : field.globalMatch(line)) {
+        if (!match.capturedView().startsWith(u'#'))
+            fields += match.captured();
+    }
+    return fields.join(u' ');
+}
+
+} // namespace
+
+QStringList portableRules(const QString &text)
+{
+    static const QRegularExpression namesFile(u"^include|[ ,]@"_s);
+    QStringList rules;
+    for (const QString &line : logicalLines(text)) {
+        if (const QString rule = ruleIn(line); !rule.isEmpty() && !rule.contains(namesFile))
+            rules += rule;
+    }
+    return rules;
+}
+
+MergedRules mergeRules(const QString &text, const QStringList &rules)
+{
+    QStringList lines = logicalLines(text);
+    QStringList own(lines.size());
+    std::transform(lines.cbegin(), lines.cend(), own.begin(), ruleIn);
+    // Before the first rule, or else before the end of the last line.
+    qsizetype place = 0;
+    while (place < own.size() - 1 && own[place].isEmpty())
+        ++place;
+    QStringList added;
+    for (const QString &rule : rules) {
+        if (const qsizetype found = own.indexOf(rule); found >= 0) {
+            place = std::max(place, found + 1);
+            continue;
+        }
+        lines.insert(place, rule + u"  # copied by clustd join"_s);
+        own.insert(place++, rule);
+        added += rule;
+    }
+    if (!added.isEmpty() && !lines.last().isEmpty())
+        lines += QString();
+    return {lines.join(u'\n'), added};
+}
+
+} // namespace clustd::provisioning

@@ -1,0 +1,209 @@
+#include "provisioning/cluster_end.h"
+
+#include "config/config_loader.h"
+#include "config/instance.h"
+#include "provisioning/deferred_signals.h"
+
+#include <QFileInfo>
+#include <QJsonArray>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+ClusterEnd::ClusterEnd(
+    config::Config config, DaemonAccess &daemon, Ask ask, Departure::Options options)
+    : m_config(std::move(config))
+    , m_daemon(daemon)
+    , m_ask(std::move(ask))
+    , m_options(std::move(options))
+    , m_record(m_config.file, Unfinished::Kind::LeaveAll)
+{
+    m_record.setLine(m_options.line);
+}
+
+Result<void> ClusterEnd::check()
+{
+    if (m_config.cluster.role == election::MachineRole::Witness
+        || m_config.cluster.election == config::ElectionMode::Etcd)
+        return fail(ErrorCode::Usage, u"--all"_s, u"is not for a witness, nor with etcd"_s,
+            u"run it on the machine that is to keep the service, or without --all on each"_s);
+    // A machine that was interrupted late in its departure is no longer in the configuration.
+    m_names = m_record.value(u"others"_s).toObject();
+    m_hosts = m_names.keys();
+    const bool isOnlyThisLeft = m_record.exists() ? m_hosts.isEmpty() && !m_daemon.isRunning()
+                                                  : m_config.cluster.machines.empty();
+    if (isOnlyThisLeft)
+        return {};
+    const Result<control::ClusterStatus> status = m_daemon.status();
+    Result<void> checked = status ? findOthers(*status) : fail(status.error());
+    if (checked)
+        checked = takeService(true);
+    for (qsizetype i = 0; checked && i < m_hosts.size(); ++i) {
+        if (const auto answer = m_ask(m_hosts[i], {{u"step"_s, u"check"_s}}); !answer)
+            checked = fail(ErrorCode::Refused, m_names.value(m_hosts[i]).toString(),
+                answer.error().what, answer.error().remedy);
+    }
+    return checked || !m_record.exists() ? checked : fail(m_record.failure(checked.error()));
+}
+
+Result<void> ClusterEnd::findOthers(const control::ClusterStatus &status)
+{
+    const QStringList gone = m_record.value(u"gone"_s).toVariant().toStringList();
+    QStringList down;
+    for (const control::NodeRow &row : status.nodes) {
+        const QString host = QUrl(row.uri).host();
+        const QString name = row.id.isEmpty() ? host : row.id;
+        // A read-only configuration still lists the machines that have left.
+        if (row.id == status.self || gone.contains(host))
+            continue;
+        if (row.link != u"up") {
+            const bool isForced = m_options.force != Departure::Force::None;
+            if (!isForced && !m_names.contains(host))
+                down += name;
+            if (isForced) {
+                m_names.remove(host);
+                m_hosts.removeAll(host);
+            }
+            continue;
+        }
+        m_names[host] = name;
+        m_hosts.removeAll(host);
+        // Witnesses leave first, while the machines with data still have a majority.
+        m_hosts.insert(row.role == u"witness" ? 0 : m_hosts.size(), host);
+    }
+    if (down.isEmpty())
+        return {};
+    return fail(ErrorCode::Refused, {}, u"%1 cannot be reached"_s.arg(down.join(u", "_s)),
+        u"start it, or if it is gone for good, remove it from cluster.machines and run 'clustd "
+        u"apply'; --force skips it"_s);
+}
+
+/// Moves the service here first, so that it moves only once.
+Result<void> ClusterEnd::takeService(bool isDryRun)
+{
+    if (m_hosts.isEmpty())
+        return {};
+    const Result<control::ClusterStatus> status = m_daemon.status();
+    if (!status)
+        return fail(status.error());
+    if (status->master == status->self)
+        return {};
+    if (!isDryRun)
+        m_options.report(u"moving the service to this machine"_s);
+    const Result<QCborMap> moved = m_daemon.request(u"switchover"_s,
+        {{u"to"_s, status->self}, {u"dry_run"_s, isDryRun},
+            {u"wait_ms"_s, qint64(m_options.removalTimeout.count())}},
+        m_options.removalTimeout + 5s);
+    return moved ? Result<void>() : fail(moved.error());
+}
+
+Result<Departure::Outcome> ClusterEnd::run()
+{
+    const DeferredSignals deferred;
+    bool hasChanged = m_record.exists();
+    const auto stop = [&](const Error &why) {
+        if (hasChanged || why.code == ErrorCode::Timeout)
+            return fail(m_record.failure(why));
+        m_record.remove();
+        return fail(why);
+    };
+    if (const Result<void> stored = m_record.store({{u"others"_s, m_names}}); !stored)
+        return fail(stored.error());
+    if (const Result<void> moved = takeService(false); !moved)
+        return stop(moved.error());
+    QJsonArray gone = m_record.value(u"gone"_s).toArray();
+    for (const QString &host : std::as_const(m_hosts)) {
+        const QString name = m_names.value(host).toString();
+        if (DeferredSignals::isInterrupted())
+            return stop(
+                {ErrorCode::Timeout, {}, u"it was interrupted before %1 left"_s.arg(name), {}});
+        m_options.report(name + u" leaves"_s);
+        const Result<QJsonObject> left = m_ask(host,
+            {{u"step"_s, u"leave"_s}, {u"force"_s, m_options.force != Departure::Force::None}});
+        hasChanged = hasChanged || left || left.error().code != ErrorCode::Refused;
+        if (!left)
+            return stop({left.error().code, name, left.error().what, left.error().remedy});
+        for (const QString &note : left->value(u"notes"_s).toVariant().toStringList())
+            m_options.report(name + u": "_s + note);
+        m_names.remove(host);
+        gone += host;
+        if (const auto stored = m_record.store({{u"others"_s, m_names}, {u"gone"_s, gone}});
+            !stored)
+            return stop(stored.error());
+    }
+    Result<Departure::Outcome> outcome = leaveLast();
+    // The error of an unfinished Departure already names the command line.
+    return outcome || outcome.error().code == ErrorCode::Timeout ? outcome : stop(outcome.error());
+}
+
+Result<Departure::Outcome> ClusterEnd::leaveLast()
+{
+    // A read-only configuration still lists the machines that have left, so the master must
+    // disregard them.
+    Departure::Options options = m_options;
+    if (options.force == Departure::Force::None && !m_record.value(u"gone"_s).toArray().isEmpty())
+        options.force = Departure::Force::AskMaster;
+    std::optional<Departure> departure;
+    Result<Departure::Plan> plan = Departure::Plan();
+    const auto isLast = [&] {
+        departure.emplace(
+            config::loadConfig(m_config.file).config.value_or(m_config), m_daemon, options);
+        plan = departure->plan();
+        return plan && plan->isLast;
+    };
+    if (waitUnlessInterrupted(isLast, m_hosts.isEmpty() ? 0s : 10s))
+        return departure->run(*plan);
+    return fail(ErrorCode::Refused, {},
+        u"this machine is not known to be the last"_s
+            + (plan ? QString() : u": "_s + plan.error().what),
+        u"see 'clustd status'"_s);
+}
+
+RemoteDeparture::RemoteDeparture(QString file, DaemonAccess &daemon)
+    : m_file(std::move(file))
+    , m_daemon(daemon)
+{
+}
+
+Result<QJsonObject> RemoteDeparture::ask(const QJsonObject &question)
+{
+    if (!m_lock) {
+        Result<CommandLock> lock = CommandLock::acquire(m_file);
+        if (!lock)
+            return fail(lock.error());
+        m_lock.emplace(std::move(*lock));
+    }
+    QJsonObject answer{{u"ok"_s, true}};
+    if (!QFileInfo::exists(m_file) && !m_daemon.isRunning()) {
+        static_cast<void>(Departure::finishRenamed(m_file));
+        return answer;
+    }
+    const config::Loaded loaded = config::loadConfig(m_file);
+    if (!loaded.config)
+        return fail(ErrorCode::Refused, {}, loaded.faultText().section(u'\n', 0, 0));
+    if (question[u"step"_s].toString() != u"leave")
+        return answer;
+
+    QStringList notes;
+    const std::optional<config::Instance> instance = config::Instance::ofFile(m_file);
+    Departure departure(*loaded.config, m_daemon,
+        {.force
+            = question[u"force"_s].toBool() ? Departure::Force::AskMaster : Departure::Force::None,
+            .line = instance ? u"clustd%1 leave"_s.arg(instance->option())
+                             : u"clustd leave --config "_s + m_file,
+            .report = [&notes](const QString &note) { notes += note; }});
+    const Result<Departure::Plan> plan = departure.plan();
+    if (!plan)
+        return fail(plan.error());
+    if (plan->isLast)
+        return fail(ErrorCode::Refused, {}, u"it takes itself for the last machine"_s,
+            u"see 'clustd status' there"_s);
+    if (const Result<Departure::Outcome> outcome = departure.run(*plan); !outcome)
+        return fail(outcome.error());
+    answer[u"notes"_s] = QJsonArray::fromStringList(notes);
+    return answer;
+}
+
+} // namespace clustd::provisioning

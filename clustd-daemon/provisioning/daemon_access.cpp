@@ -1,0 +1,34 @@
+#include "provisioning/daemon_access.h"
+
+#include <QCborArray>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+Result<QCborMap> DaemonAccess::request(
+    const QString &method, const QCborMap &params, std::chrono::milliseconds timeout)
+{
+    const Answer answer = send({}, method, params, timeout);
+    if (!answer)
+        return fail(control::toError(answer.error(), {}));
+    return *answer;
+}
+
+Result<control::ClusterStatus> DaemonAccess::status(const QUrl &machine)
+{
+    const Answer answer = send(machine, u"get_cluster"_s, {}, kUsualTimeout);
+    if (!answer)
+        return fail(control::toError(answer.error(), machine.toString()));
+    return control::statusFromCbor(*answer);
+}
+
+QStringList textsIn(const QCborValue &value)
+{
+    QStringList texts;
+    for (const QCborValue one : value.toArray())
+        texts += one.toString();
+    return texts;
+}
+
+} // namespace clustd::provisioning

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "control/control_client.h"
+
+#include <QUrl>
+
+#include <chrono>
+
+namespace clustd::provisioning {
+
+/// The daemon of this host, as the provisioning steps need it. The commands connect it to the real
+/// daemon, and tests to a scripted one. Thread: main; all functions block.
+class DaemonAccess
+{
+public:
+    using Answer = control::ControlClient::Answer;
+    static constexpr std::chrono::milliseconds kUsualTimeout{8000};
+
+    DaemonAccess() = default;
+    virtual ~DaemonAccess() = default;
+    Q_DISABLE_COPY_MOVE(DaemonAccess)
+
+    /// Whether a clustd runs here for the configuration, even if it does not answer.
+    [[nodiscard]] virtual bool isRunning() = 0;
+    /// @param machine the address of another machine's daemon; empty for the one of this host
+    [[nodiscard]] virtual Answer send(const QUrl &machine, const QString &method,
+        const QCborMap &params, std::chrono::milliseconds timeout)
+        = 0;
+    /// Stops a clustd that no unit has started, and waits for its end. Errors: System.
+    [[nodiscard]] virtual Result<void> stop() = 0;
+
+    /// Sends a request to the daemon of this host. Errors: as control::toError().
+    [[nodiscard]] Result<QCborMap> request(const QString &method, const QCborMap &params = {},
+        std::chrono::milliseconds timeout = kUsualTimeout);
+    [[nodiscard]] Result<control::ClusterStatus> status(const QUrl &machine = {});
+};
+
+/// The texts in the array @p value of a reply.
+[[nodiscard]] QStringList textsIn(const QCborValue &value);
+
+} // namespace clustd::provisioning

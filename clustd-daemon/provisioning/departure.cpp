@@ -1,0 +1,435 @@
+#include "provisioning/departure.h"
+
+#include "provisioning/deferred_signals.h"
+#include "provisioning/give_back.h"
+#include "provisioning/keepalived.h"
+#include "provisioning/membership.h"
+#include "provisioning/new_config_file.h"
+#include "provisioning/system_unit.h"
+
+#include <QFile>
+#include <QJsonArray>
+
+#include <algorithm>
+#include <thread>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::chrono::milliseconds kAnnouncementTimeout = 10s;
+
+// The record's "stage" is the last of these steps that has been reached.
+const QString kStage = u"stage"_s;
+const QString kRequested = u"requested"_s; ///< The daemon is asked to give up the membership
+const QString kRemoved = u"removed"_s; ///< The others no longer count on this host, or it is last
+const QString kStopped = u"stopped"_s; ///< clustd is stopped and disabled
+
+/// With these errors the daemon has changed nothing.
+bool isRefusal(const wire::ResponseError &error)
+{
+    return error.code != u"timeout" && error.code != u"failed"
+        && error.code != QLatin1StringView(control::kUnreachable);
+}
+
+} // namespace
+
+Departure::Departure(config::Config config, DaemonAccess &daemon, Options options)
+    : m_config(std::move(config))
+    , m_id(QString::fromStdString(m_config.cluster.id.value()))
+    , m_daemon(daemon)
+    , m_options(std::move(options))
+    , m_record(m_config.file, Unfinished::Kind::Leave)
+{
+    m_record.setLine(m_options.line);
+}
+
+bool Departure::isOnlyRequested(const Unfinished &record)
+{
+    return record.kind() == Unfinished::Kind::Leave && record.value(kStage) == kRequested;
+}
+
+std::optional<Departure::Outcome> Departure::finishRenamed(const QString &file)
+{
+    const Unfinished record(file, Unfinished::Kind::Leave);
+    if (record.value(kStage) != kStopped || QFile::exists(file))
+        return std::nullopt;
+    Unfinished::removeAllOf(file);
+    return Outcome{.wasLast = record.value(u"last"_s).toBool(), .keptFile = file + u".left"_s};
+}
+
+Result<Departure::Plan> Departure::plan()
+{
+    if (const std::optional<Plan> resumed = resumedPlan())
+        return *resumed;
+    const bool isRunning = m_daemon.isRunning();
+    const bool isForced = m_options.force == Force::Always;
+    Result<Plan> planned = isRunning
+        ? planWithDaemon()
+        : fail(ErrorCode::Unreachable, {},
+            u"clustd is not running here, so the other machines cannot be told"_s,
+            u"start it and try again"_s);
+    if (planned)
+        return planned;
+    Error why = planned.error();
+    const bool hasAnswered = why.code != ErrorCode::Unreachable && why.code != ErrorCode::Timeout;
+    if ((!isRunning || (isForced && !hasAnswered)) && isLastByStoredState())
+        return Plan{.isLast = true};
+    if (isForced)
+        return Plan{.whyUnannounced = why.what};
+    why.remedy += (why.remedy.isEmpty() ? u"with"_s : u". With"_s)
+        + u" --force this machine leaves all the same, which can stop the service or lose data "
+          u"that only this machine has"_s;
+    if (m_isRequested)
+        return fail(m_record.failure(why));
+    if (why.code == ErrorCode::Timeout) // A dry run has changed nothing.
+        why.code = ErrorCode::Unreachable;
+    return fail(why);
+}
+
+std::optional<Departure::Plan> Departure::resumedPlan()
+{
+    const QString stage = m_record.value(kStage).toString();
+    m_isRequested = stage == kRequested;
+    if (stage != kRemoved && stage != kStopped)
+        return std::nullopt;
+    const Plan resumed{.isLast = m_record.value(u"last"_s).toBool(),
+        .isRemoved = true,
+        .isStopped = stage == kStopped};
+    if (resumed.isStopped && storedVoters(m_config).isEmpty())
+        return resumed;
+    // clustd may have run since the interruption, and the voters may have changed meanwhile.
+    if (resumed.isLast)
+        return m_daemon.isRunning() || haveVotersChanged() ? std::nullopt : std::optional(resumed);
+    if (!m_daemon.isRunning())
+        return isOnlyVoter(m_config) ? std::nullopt : std::optional(resumed);
+    const Result<control::ClusterStatus> status = m_daemon.status();
+    const bool isOut = status && !status->set.voters.contains(m_id) && status->master != m_id;
+    return isOut ? std::optional(resumed) : std::nullopt;
+}
+
+/// Whether other machines have got a vote since this one was found to be the last.
+bool Departure::haveVotersChanged() const
+{
+    return !isOnlyVoter(m_config)
+        && storedVoters(m_config) != m_record.value(u"voters"_s).toVariant().toStringList();
+}
+
+bool Departure::isLastByStoredState() const
+{
+    using config::ElectionMode;
+    // Only the quorum election keeps its voter set up to date.
+    const ElectionMode mode = m_config.cluster.election;
+    return isOnlyVoter(m_config)
+        && (mode == ElectionMode::Quorum
+            || (mode == ElectionMode::Naive && m_config.cluster.machines.empty()));
+}
+
+Result<Departure::Plan> Departure::planWithDaemon()
+{
+    Result<Plan> planned = Plan();
+    if (m_config.cluster.election != config::ElectionMode::Quorum) {
+        planned = planWithoutVotes();
+    } else if (const DaemonAccess::Answer reply = m_daemon.send({}, u"leave"_s,
+                   {{u"dry_run"_s, true}, {u"force"_s, m_options.force != Force::None}},
+                   DaemonAccess::kUsualTimeout)) {
+        m_isRequested = reply->value(u"leaving"_s).toBool();
+        planned = Plan{.isLast = reply->value(u"last"_s).toBool(),
+            .voters = textsIn(reply->value(u"voters"_s)),
+            .down = textsIn(reply->value(u"down"_s)),
+            .endsSynchronous = reply->value(u"ends_synchronous"_s).toBool()};
+    } else if (reply.error().code != u"unknown-method") {
+        return fail(control::toError(reply.error(), {}));
+    } else if (m_config.cluster.machines.empty() && isOnlyVoter(m_config)) {
+        return Plan{.isLast = true};
+    } else {
+        return fail(ErrorCode::Refused, {},
+            u"an earlier release of clustd runs here or on the master"_s,
+            u"upgrade all machines first"_s);
+    }
+    const bool needsKey = planned && !planned->isLast && m_options.force != Force::Always
+        && m_config.cluster.election != config::ElectionMode::Etcd;
+    if (needsKey && !runner::JoinKey::readFrom(m_config.stateDir))
+        return fail(ErrorCode::Refused, {}, u"the other machines would not trust this one"_s,
+            u"run 'clustd apply' once, which gives all of them the join key"_s);
+    return planned;
+}
+
+/// With etcd or the naive election there is no voter set that could decide.
+Result<Departure::Plan> Departure::planWithoutVotes()
+{
+    if (isLastByStoredState())
+        return Plan{.isLast = true};
+    const Result<control::ClusterStatus> status = m_daemon.status();
+    if (!status)
+        return fail(status.error());
+    if (m_config.cluster.election == config::ElectionMode::Etcd)
+        return Plan();
+    if (m_config.cluster.machines.empty())
+        return fail(ErrorCode::Refused, {}, u"this machine is not known to be the only one"_s,
+            u"see 'clustd status'"_s);
+    if (!status->master)
+        return fail(ErrorCode::Refused, {}, u"there is no master"_s, u"see 'clustd status'"_s);
+    return Plan();
+}
+
+QStringList Departure::consequences(const Plan &plan) const
+{
+    if (plan.isRemoved)
+        return {};
+    if (plan.isLast) {
+        QStringList lines{u"the cluster ends; its services run on here, without clustd"_s};
+        QStringList others;
+        for (const config::Machine &machine : m_config.cluster.machines)
+            others += machine.id ? QString::fromStdString(machine.id->value()) : machine.uri.host();
+        if (!others.isEmpty())
+            lines += u"the configuration still lists %1; run 'clustd leave --force' there unless "
+                     u"that was done"_s.arg(others.join(u", "_s));
+        return lines;
+    }
+    if (!plan.whyUnannounced.isEmpty())
+        return {u"this machine leaves, and the service stays stopped here"_s,
+            u"the other machines are not told (%1), so they go on counting on this one: remove it "
+            u"from cluster.machines there"_s.arg(plan.whyUnannounced)};
+    QStringList lines{
+        u"this machine leaves; the service runs on the others, and stays stopped here"_s};
+    if (plan.voters.size() == 1)
+        lines += u"%1 remains as the only voter: no machine can take over if it fails, until a "
+                 u"third machine or a witness joins"_s.arg(plan.voters.first());
+    else if (!plan.voters.isEmpty())
+        lines += u"%1 voters remain: %2"_s.arg(plan.voters.size()).arg(plan.voters.join(u", "_s));
+    if (!plan.down.isEmpty())
+        lines += u"unreachable now: "_s + plan.down.join(u", "_s);
+    if (plan.endsSynchronous)
+        lines += u"synchronous replication ends: commits no longer wait for a replica"_s;
+    return lines;
+}
+
+Result<Departure::Outcome> Departure::run(Plan plan)
+{
+    const DeferredSignals deferred;
+    if (plan.isStopped) {
+        // Somebody may have started clustd again.
+        if (const Result<void> stopped = stopClustd(); !stopped)
+            return fail(m_record.failure(stopped.error()));
+        return cleanUp(plan.isLast);
+    }
+    if (!plan.isRemoved) {
+        if (const Result<void> ended = endMembership(plan); !ended)
+            return fail(ended.error());
+    }
+    if (plan.isLast) {
+        if (const Result<void> stopped = stopAsLast(); !stopped)
+            return fail(stopped.error());
+        return cleanUp(true);
+    }
+    if (plan.whyUnannounced.isEmpty() && m_config.cluster.election != config::ElectionMode::Etcd)
+        announce();
+    Result<void> stopped = stopClustd();
+    if (stopped)
+        stopped = recordStop(false);
+    return stopped ? cleanUp(false) : fail(m_record.failure(stopped.error()));
+}
+
+Result<void> Departure::endMembership(Plan &plan)
+{
+    using config::ElectionMode;
+    if (!plan.isLast && plan.whyUnannounced.isEmpty()
+        && m_config.cluster.election != ElectionMode::Etcd) {
+        if (Result<void> stored = m_record.store({{kStage, kRequested}}); !stored)
+            return stored;
+        const Result<void> removed
+            = m_config.cluster.election == ElectionMode::Naive ? handOver() : awaitRemoval(plan);
+        if (!removed && m_options.force == Force::Always && !DeferredSignals::isInterrupted()) {
+            plan.whyUnannounced = removed.error().what;
+            m_options.report(consequences(plan).last());
+        } else if (!removed && m_isRequested) {
+            return fail(m_record.failure(removed.error()));
+        } else if (!removed) {
+            m_record.remove();
+            return removed;
+        }
+    }
+    const Result<void> stored = m_record.store({{kStage, kRemoved}, {u"last"_s, plan.isLast},
+        {u"voters"_s, QJsonArray::fromStringList(storedVoters(m_config))}});
+    return stored || !m_record.exists() ? stored : fail(m_record.failure(stored.error()));
+}
+
+Result<void> Departure::awaitRemoval(Plan &plan)
+{
+    Result<void> result;
+    QString waitsFor;
+    QString reported;
+    const auto isDecided = [&] {
+        const DaemonAccess::Answer reply = m_daemon.send({}, u"leave"_s,
+            {{u"force"_s, m_options.force != Force::None}}, DaemonAccess::kUsualTimeout);
+        if (!reply && !m_isRequested && isRefusal(reply.error())) {
+            result = fail(control::toError(reply.error(), {}));
+            return true;
+        }
+        if (reply && reply->value(u"last"_s).toBool()) {
+            plan.isLast = m_options.force == Force::Always;
+            if (!plan.isLast)
+                result = fail(ErrorCode::Refused, {},
+                    u"the other machines have left meanwhile, so this one is the last"_s,
+                    u"another 'clustd leave' ends the cluster"_s);
+            return true;
+        }
+        // A request without an answer may have been recorded too. While the master hands over,
+        // the daemon answers that there is none.
+        m_isRequested = true;
+        if (reply && reply->value(u"done"_s).toBool())
+            return true;
+        waitsFor = reply ? reply->value(u"waits_for"_s).toString() : reply.error().message;
+        if (reply && !waitsFor.isEmpty() && std::exchange(reported, waitsFor) != waitsFor)
+            m_options.report(u"waiting: "_s + waitsFor);
+        return false;
+    };
+    if (waitUnlessInterrupted(isDecided, m_options.removalTimeout))
+        return result;
+    return fail(ErrorCode::Timeout, {},
+        u"the master has not removed this machine yet (%1)"_s.arg(waitsFor),
+        u"it goes on trying, unless you cancel that with 'clustd maintenance off'"_s);
+}
+
+Result<void> Departure::handOver()
+{
+    const Result<control::ClusterStatus> status = m_daemon.status();
+    if (!status)
+        return fail(status.error());
+    if (status->master == m_id) {
+        const Result<QCborMap> moved = m_daemon.request(u"switchover"_s,
+            {{u"wait_ms"_s, qint64(m_options.removalTimeout.count())}},
+            m_options.removalTimeout + 5s);
+        m_isRequested = !moved && moved.error().code == ErrorCode::Timeout;
+        if (!moved)
+            return fail(moved.error());
+    }
+    // Maintenance keeps the service from coming back before clustd has stopped.
+    static_cast<void>(
+        m_daemon.request(u"maintenance"_s, {{u"on"_s, true}, {u"reason"_s, u"leaving"_s}}));
+    return {};
+}
+
+/// Asks the other machines to remove this one from their files. It no longer votes, so a machine
+/// that misses the announcement only shows it as unreachable.
+void Departure::announce()
+{
+    const Result<control::ClusterStatus> before = m_daemon.status();
+    Result<void> sent = before ? storeDeparture(m_config) : fail(before.error());
+    if (const Result<QCborMap> reloaded = sent ? m_daemon.request(u"reload"_s) : QCborMap();
+        !reloaded)
+        sent = fail(reloaded.error());
+    if (!sent) {
+        m_options.report(u"the other machines may still list this one (%1): remove it from "
+                         u"cluster.machines there"_s.arg(sent.error().what));
+        return;
+    }
+    QStringList listing;
+    for (const control::NodeRow &row : before->nodes) {
+        if (row.link != u"up")
+            continue;
+        bool isListed = true;
+        const auto hasHeard = [&] {
+            const Result<control::ClusterStatus> there = m_daemon.status(QUrl(row.uri));
+            // A machine whose port is closed hears the announcement over the link that it dialled.
+            isListed = there && there->find(m_id) != nullptr;
+            return !isListed
+                || std::any_of(there->alarms.begin(), there->alarms.end(), [&](const auto &alarm) {
+                       return alarm.code == u"admission-waits" && alarm.node == row.id
+                           && alarm.text.contains(m_id);
+                   });
+        };
+        static_cast<void>(waitUntil(hasHeard, kAnnouncementTimeout));
+        if (isListed)
+            listing += row.id;
+    }
+    if (!listing.isEmpty())
+        m_options.report(u"the configuration of %1 still lists this machine: remove it from "
+                         u"cluster.machines there"_s.arg(listing.join(u", "_s)));
+}
+
+Result<void> Departure::stopAsLast()
+{
+    const bool returnsToKeepalived = !addressOfKeepalived(m_config).isEmpty() && hasSystemUnit({});
+    const auto refuse = [&](const Error &why) {
+        if (returnsToKeepalived)
+            static_cast<void>(replaceKeepalived());
+        m_record.remove();
+        return fail(why);
+    };
+    if (returnsToKeepalived) {
+        m_options.report(u"starting keepalived, and waiting until it is master"_s);
+        if (const Result<void> restored = restoreKeepalived(); !restored)
+            m_options.report(restored.error().text());
+    }
+    bool wasMaster = false;
+    if (m_daemon.isRunning()) {
+        const DaemonAccess::Answer armed
+            = m_daemon.send({}, u"let_go"_s, {}, DaemonAccess::kUsualTimeout);
+        if (!armed && armed.error().code == u"refused" && m_options.force != Force::Always)
+            return refuse(control::toError(armed.error(), {}));
+        wasMaster = armed && armed->value(u"master"_s).toBool();
+    }
+    if (const Result<void> stopped = stopClustd(); !stopped)
+        return fail(m_record.failure(stopped.error()));
+    // Only now can the voter set no longer change. A machine that has got a vote since the plan was
+    // made could start the service beside this host.
+    if (haveVotersChanged()) {
+        const std::optional<config::Instance> instance = config::Instance::ofFile(m_config.file);
+        const bool isRestarted = instance && hasSystemUnit(*instance) && startSystemUnit(*instance);
+        return refuse({ErrorCode::Refused, {},
+            u"other machines have become voters meanwhile, so this one is not the last"_s,
+            isRestarted ? u"see 'clustd status'"_s : u"start clustd again"_s});
+    }
+    const Result<void> stored = recordStop(!wasMaster);
+    return stored ? stored : fail(m_record.failure(stored.error()));
+}
+
+Result<void> Departure::stopClustd()
+{
+    const std::optional<config::Instance> instance = config::Instance::ofFile(m_config.file);
+    if (instance && hasSystemUnit(*instance)) {
+        if (Result<void> stopped = stopSystemUnit(*instance); !stopped)
+            return stopped;
+    }
+    return m_daemon.stop();
+}
+
+/// @param mayHaveHadMaster another machine may hold a lease that rests on this one's promise (V1)
+Result<void> Departure::recordStop(bool mayHaveHadMaster)
+{
+    if (mayHaveHadMaster) {
+        m_options.report(u"waiting until no other machine can hold a lease"_s);
+        std::this_thread::sleep_for(std::max(storedPromise(m_config), m_config.timing.promise));
+    }
+    return m_record.store({{kStage, kStopped}});
+}
+
+Result<Departure::Outcome> Departure::cleanUp(bool isLast)
+{
+    // First, so that a clustd that is started by mistake no longer serves.
+    if (const Result<void> left = recordLeft(m_config); !left)
+        return fail(m_record.failure(left.error()));
+    Outcome outcome{.wasLast = isLast, .keptFile = m_config.file + u".left"_s};
+    if (isLast)
+        outcome.areServicesWell = giveServicesBack(m_config, m_options.report);
+    else
+        keepServicesStopped(m_config, m_options.report);
+    if (!outcome.areServicesWell && m_options.force != Force::Always)
+        return fail(m_record.failure({ErrorCode::System, {}, u"a service does not work"_s,
+            u"correct that, or add --force to leave it as it is"_s}));
+    QFile::remove(NewConfigFile::joinNoteOf(m_config.file));
+    if (QFile::exists(m_config.file)) {
+        QFile::remove(outcome.keptFile);
+        if (!QFile::rename(m_config.file, outcome.keptFile))
+            outcome.keptFile = m_config.file;
+    }
+    Unfinished::removeAllOf(m_config.file);
+    return outcome;
+}
+
+} // namespace clustd::provisioning

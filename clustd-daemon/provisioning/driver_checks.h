@@ -1,0 +1,21 @@
+#pragma once
+
+#include "config/config.h"
+#include "drivers/contract/finding.h"
+
+#include <QList>
+
+/// Preflight checks of the drivers on this host. Thread: main; each blocks for a bounded time.
+namespace clustd::provisioning {
+
+using drivers::Finding;
+using drivers::Health;
+
+/// With what a program printed of it, for those who may read the configuration anyway.
+[[nodiscard]] QString factOf(const Finding &one);
+
+/// What the type of each driver finds out about this machine. Empty on a witness, which runs no
+/// driver.
+[[nodiscard]] QList<Finding> examineDrivers(const config::Config &config);
+
+} // namespace clustd::provisioning

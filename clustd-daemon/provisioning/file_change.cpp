@@ -1,0 +1,182 @@
+#include "provisioning/file_change.h"
+
+#include "config/config_differences.h"
+#include "provisioning/deferred_signals.h"
+#include "provisioning/membership.h"
+#include "util/trusted_file.h"
+
+#include <QFile>
+#include <QJsonArray>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+FileChange::FileChange(QString file, DaemonAccess &daemon, HostCheck checkLastResort)
+    : m_file(std::move(file))
+    , m_daemon(daemon)
+    , m_checkLastResort(std::move(checkLastResort))
+{
+}
+
+Result<QJsonObject> FileChange::ask(const QJsonObject &question)
+{
+    const QString step = question[u"step"_s].toString();
+    if (step == u"check") {
+        m_offer = question;
+        return check();
+    }
+    if (!m_fresh.config || (step != u"put" && step != u"undo"))
+        return fail(ErrorCode::Usage, {}, u"this is no step of 'clustd apply'"_s);
+    const DeferredSignals deferred;
+    const Result<void> done = step == u"put"
+        ? put()
+        : undo(QByteArray::fromBase64(question[u"previous"_s].toString().toLatin1()));
+    if (!done)
+        return fail(done.error());
+    return QJsonObject{{u"ok"_s, true}};
+}
+
+Result<QJsonObject> FileChange::check()
+{
+    m_former = config::loadConfig(m_file);
+    if (m_former.yaml.isEmpty() || m_former.isOfOthers)
+        return fail(ErrorCode::Refused, {}, m_former.faultText().section(u'\n', 0, 0),
+            u"a new machine gets its file by 'clustd join'"_s);
+    if (!m_lock) {
+        Result<CommandLock> lock = CommandLock::acquire(m_file);
+        if (!lock)
+            return fail(lock.error());
+        m_lock.emplace(std::move(*lock));
+    }
+    m_fresh = config::parseConfig(
+        QByteArray::fromBase64(m_offer[u"config"_s].toString().toLatin1()), m_file);
+    if (!m_fresh.config)
+        return fail(ErrorCode::Config, {}, m_fresh.faultText());
+    const config::Config &fresh = *m_fresh.config;
+    const config::Config &former = m_former.asFarAsRead;
+    if (m_former.config && fresh.cluster.id != former.cluster.id)
+        return fail(ErrorCode::Refused, m_file,
+            u"would make this machine %1, and it is %2"_s.arg(
+                QString::fromStdString(fresh.cluster.id.value()),
+                QString::fromStdString(former.cluster.id.value())),
+            u"remove cluster.id; to rename a machine, copy the file yourself"_s);
+    if (fresh.drivers != former.drivers) {
+        for (const Finding &one : examineDrivers(fresh)) {
+            if (one.health == Health::Fault && !one.isGuess && !one.isOfFile && !one.isInUse)
+                return fail(ErrorCode::Refused, {}, one.what, one.remedy);
+        }
+    }
+    if (fresh.lastResort != former.lastResort || fresh.watchdog != former.watchdog) {
+        for (const Finding &one : m_checkLastResort(fresh)) {
+            if (one.health == Health::Fault)
+                return fail(ErrorCode::Refused, {}, one.what, one.remedy);
+        }
+    }
+    QStringList lines;
+    for (const config::Difference &one : config::configDifferences(former, fresh))
+        lines += u"%1: %2%3"_s.arg(one.key, one.what,
+            one.needsRestart ? u" (takes effect when the daemon is restarted)"_s : QString());
+    if (isEditedInPlace()) {
+        const Result<QStringList> unread = reload(true);
+        if (!unread)
+            return fail(unread.error());
+        lines = *unread;
+    }
+    return QJsonObject{{u"ok"_s, true}, {u"changes"_s, QJsonArray::fromStringList(lines)},
+        {u"previous"_s, QString::fromLatin1(m_former.yaml.toBase64())}};
+}
+
+/// A person, or clustd for a machine that joins, may change the file while apply waits.
+Result<void> FileChange::expectFile(const QByteArray &yaml) const
+{
+    if (config::loadConfig(m_file).yaml == yaml)
+        return {};
+    return fail(ErrorCode::Refused, {}, m_file + u" was changed while apply was running"_s,
+        u"apply again"_s);
+}
+
+Result<void> FileChange::put()
+{
+    if (Result<void> unchanged = expectFile(m_former.yaml); !unchanged)
+        return unchanged;
+    Result<void> done;
+    if (!isEditedInPlace()) {
+        m_backup = config::loadConfig(m_file + u".old"_s).yaml;
+        done = replaceTrustedFile(m_file + u".old"_s, m_former.yaml);
+        if (done)
+            done = replaceTrustedFile(m_file, m_fresh.yaml);
+    }
+    const Result<QStringList> reloaded = done ? reload(false) : fail(done.error());
+    m_isInstalled = reloaded.has_value();
+    if (m_isInstalled)
+        return {};
+    // A reload without an answer may have taken effect.
+    Error why = reloaded.error();
+    const bool mayBeInForce = why.code == ErrorCode::Timeout || why.code == ErrorCode::Unreachable;
+    const bool isRestored
+        = isEditedInPlace() ? !mayBeInForce : restoreFiles() && (reload(false) || !mayBeInForce);
+    why.code = isRestored ? ErrorCode::Refused : ErrorCode::Timeout;
+    return fail(std::move(why));
+}
+
+Result<void> FileChange::restoreFiles() const
+{
+    const QString backup = m_file + u".old"_s;
+    if (config::loadConfig(m_file).yaml != m_former.yaml) {
+        if (Result<void> written = replaceTrustedFile(m_file, m_former.yaml); !written)
+            return written;
+    }
+    if (!m_backup.isEmpty())
+        return replaceTrustedFile(backup, m_backup);
+    QFile::remove(backup);
+    return {};
+}
+
+Result<void> FileChange::undo(const QByteArray &previous)
+{
+    m_isInstalled = false;
+    if (Result<void> unchanged = expectFile(m_fresh.yaml); !unchanged)
+        return unchanged;
+    const auto reloadAfter = [this](const Result<void> &written) {
+        const Result<QStringList> reloaded = written ? reload(false) : fail(written.error());
+        return reloaded ? Result<void>() : fail(reloaded.error());
+    };
+    if (!isEditedInPlace())
+        return reloadAfter(restoreFiles());
+    // The daemon reloads only from the file, so the edit waits in a copy meanwhile.
+    const config::Loaded back = config::parseConfig(previous, m_file);
+    if (!back.config || back.config->cluster.id != m_fresh.config->cluster.id)
+        return fail(ErrorCode::Refused, m_file, u"was edited in place, and has no previous text"_s);
+    const QString edit = m_file + u".edited"_s;
+    if (Result<void> saved = replaceTrustedFile(edit, m_fresh.yaml); !saved)
+        return saved;
+    Result<void> reloaded = reloadAfter(replaceTrustedFile(m_file, previous));
+    if (Result<void> written = replaceTrustedFile(m_file, m_fresh.yaml); !written)
+        return written;
+    QFile::remove(edit);
+    return reloaded;
+}
+
+/// What has changed, or would. Empty if no daemon runs: it reads the file when it starts.
+Result<QStringList> FileChange::reload(bool isDryRun) const
+{
+    if (!m_daemon.isRunning())
+        return QStringList();
+    const Result<QCborMap> reply = m_daemon.request(u"reload"_s, {{u"dry_run"_s, isDryRun}});
+    if (!reply)
+        return fail(reply.error());
+    return textsIn(reply->value(u"changes"_s));
+}
+
+Result<void> FileChange::finish() const
+{
+    const config::Config &config = m_former.asFarAsRead;
+    const auto key = runner::JoinKey::fromText(m_offer[u"key"_s].toString().toLatin1());
+    if (!m_isInstalled || !key || key == runner::JoinKey::readFrom(config.stateDir))
+        return {};
+    return storeJoinKey(config, *key,
+        runner::Admissions(*key, m_offer[u"admissions"_s].toVariant().toStringList()));
+}
+
+} // namespace clustd::provisioning

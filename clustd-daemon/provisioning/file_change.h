@@ -1,0 +1,61 @@
+#pragma once
+
+#include "config/config_loader.h"
+#include "provisioning/daemon_access.h"
+#include "provisioning/driver_checks.h"
+#include "provisioning/unfinished.h"
+
+#include <QJsonObject>
+
+#include <functional>
+
+namespace clustd::provisioning {
+
+/// One machine's part in `clustd apply`, as questions and answers that can travel through ssh. The
+/// `step` of a question is one of these:
+///
+/// - `check` reads `config` as this machine would, and checks that it could run the drivers. The
+///   answer has `changes`, and the present file as `previous`.
+/// - `put` writes the file, keeps the previous one as FILE.old, and reloads.
+/// - `undo` restores what `put` has changed. If the file was edited in place, the daemon goes back
+///   to `previous` of the question, and the edit stays in the file.
+///
+/// It holds the CommandLock from `check` on.
+///
+/// Thread: main; blocks.
+/// Errors: after a failed `put`, Refused means that nothing has changed.
+class FileChange
+{
+public:
+    using HostCheck = std::function<QList<Finding>(const config::Config &)>;
+
+    /// @p daemon outlives this object.
+    /// @param checkLastResort runs if `last_resort` or `watchdog` changes
+    FileChange(QString file, DaemonAccess &daemon, HostCheck checkLastResort);
+
+    [[nodiscard]] Result<QJsonObject> ask(const QJsonObject &question);
+    /// Call this after the last question. If the file was installed, it stores the offered join
+    /// key, with which machines that were set up by hand learn who joins or leaves.
+    [[nodiscard]] Result<void> finish() const;
+
+private:
+    [[nodiscard]] Result<QJsonObject> check();
+    [[nodiscard]] Result<void> put();
+    [[nodiscard]] Result<void> undo(const QByteArray &previous);
+    [[nodiscard]] Result<void> restoreFiles() const;
+    [[nodiscard]] Result<void> expectFile(const QByteArray &yaml) const;
+    [[nodiscard]] Result<QStringList> reload(bool isDryRun) const;
+    [[nodiscard]] bool isEditedInPlace() const { return m_former.yaml == m_fresh.yaml; }
+
+    const QString m_file;
+    DaemonAccess &m_daemon;
+    const HostCheck m_checkLastResort;
+    std::optional<CommandLock> m_lock;
+    QJsonObject m_offer; ///< The question that was checked
+    config::Loaded m_former;
+    config::Loaded m_fresh;
+    QByteArray m_backup; ///< FILE.old before `put`; empty if there was none
+    bool m_isInstalled = false;
+};
+
+} // namespace clustd::provisioning

@@ -1,0 +1,172 @@
+#include "provisioning/host_setup.h"
+
+#include "provisioning/keepalived.h"
+#include "provisioning/local_database.h"
+#include "provisioning/membership.h"
+#include "provisioning/programs.h"
+#include "provisioning/system_unit.h"
+
+#include <QCryptographicHash>
+#include <QFileInfo>
+#include <QJsonArray>
+
+#include <algorithm>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+QString checksumOf(const QByteArray &yaml)
+{
+    return QString::fromLatin1(QCryptographicHash::hash(yaml, QCryptographicHash::Sha256).toHex());
+}
+
+QStringList disabledUnitsOf(const Unfinished &record)
+{
+    return record.value(u"units"_s).toVariant().toStringList();
+}
+
+Result<void> permitDrivers(const config::Config &config, const config::Instance &instance)
+{
+    const auto has = [&config](const QString &type) {
+        return config.cluster.role != election::MachineRole::Witness
+            && std::any_of(config.drivers.begin(), config.drivers.end(),
+                [&type](const auto &driver) { return driver.type->name() == type; });
+    };
+    Result<void> permitted;
+    if (has(u"vip"_s))
+        permitted = permitAddresses(instance);
+    if (permitted && has(u"postgresql"_s))
+        permitted = permitDatabases(instance);
+    if (permitted && has(u"container"_s))
+        permitted = permitContainers(instance);
+    return permitted;
+}
+
+} // namespace
+
+HostSetup::HostSetup(const NewConfigFile &file, Unfinished::Kind kind, bool startsClustd)
+    : m_file(file)
+    , m_instance(file.instance().value_or(config::Instance()))
+    , m_startsClustd(startsClustd)
+    , m_record(file.path(), kind)
+{
+}
+
+bool HostSetup::hasWritten(const Unfinished &record, const QString &file)
+{
+    // The checksum covers the moment between the file and the flag, and the flag a later edit.
+    return record.exists() && QFileInfo::exists(file)
+        && (record.value(u"written"_s).toBool()
+            || record.value(u"checksum"_s) == checksumOf(config::loadConfig(file).yaml));
+}
+
+Result<bool> HostSetup::abandon(const QString &file)
+{
+    bool wasUnfinished = false;
+    for (const Unfinished::Kind kind : {Unfinished::Kind::Init, Unfinished::Kind::Join}) {
+        Unfinished record(file, kind);
+        if (!record.exists() || QFileInfo::exists(file))
+            continue;
+        if (const QStringList units = disabledUnitsOf(record); !units.isEmpty()) {
+            if (const auto enabled = systemctl(QStringList{u"enable"_s} + units); !enabled)
+                return fail(enabled.error());
+        }
+        if (record.value(u"keepalived"_s).toBool()) {
+            if (const Result<void> restored = restoreKeepalived(); !restored)
+                return fail(restored.error());
+        }
+        record.remove();
+        wasUnfinished = true;
+    }
+    return wasUnfinished;
+}
+
+Result<QList<Finding>> HostSetup::begin(
+    const config::Loaded &loaded, const Obstacles &obstacles, QJsonObject details)
+{
+    const bool wasUnfinished = m_record.exists();
+    const QStringList &units = obstacles.enabledUnits;
+    QStringList disabled = disabledUnitsOf(m_record) + units;
+    disabled.removeDuplicates();
+    details[u"units"_s] = QJsonArray::fromStringList(disabled);
+    details[u"keepalived"_s] = obstacles.hasKeepalived || m_record.value(u"keepalived"_s).toBool();
+    details[u"checksum"_s] = checksumOf(loaded.yaml);
+    details[u"written"_s] = false;
+    details[u"starting"_s] = false;
+    if (const Result<void> stored = m_record.store(details); !stored)
+        return fail(stored.error());
+
+    QList<Finding> warnings;
+    if (!units.isEmpty()) {
+        if (const auto done = systemctl(QStringList{u"disable"_s} + units); !done)
+            return fail(m_record.failure(done.error()));
+        // What else starts them shows only now.
+        for (const Finding &one : examineDrivers(*loaded.config)) {
+            if (one.health == Health::Warning)
+                warnings += one;
+            if (one.health != Health::Fault)
+                continue;
+            const Error why{ErrorCode::Refused, {}, factOf(one), one.remedy};
+            if (!systemctl(QStringList{u"enable"_s} + units) || wasUnfinished)
+                return fail(m_record.failure(why));
+            m_record.remove();
+            return fail(why);
+        }
+    }
+    if (obstacles.hasKeepalived) {
+        if (const Result<void> replaced = replaceKeepalived(); !replaced)
+            return fail(m_record.failure(replaced.error()));
+    }
+    return warnings;
+}
+
+Result<void> HostSetup::leavePreviousCluster(
+    const config::Config &config, DaemonAccess &daemon) const
+{
+    if (m_startsClustd && daemon.isRunning()) {
+        if (Result<void> stopped = stopSystemUnit(m_instance); !stopped)
+            return stopped;
+    }
+    if (daemon.isRunning())
+        return fail(ErrorCode::System, m_file.path(), u"is in use by a clustd that runs here"_s,
+            u"run 'clustd%1 stop' first"_s.arg(m_instance.option()));
+    return forgetCluster(config);
+}
+
+Result<void> HostSetup::write(
+    const config::Loaded &loaded, const std::function<Result<void>()> &prepareState)
+{
+    Result<void> done = prepareState();
+    if (done)
+        done = forgetLeft(*loaded.config);
+    if (done)
+        done = m_file.write(loaded.yaml);
+    if (done)
+        done = m_record.store({{u"written"_s, true}});
+    return done ? done : fail(m_record.failure(done.error()));
+}
+
+Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon)
+{
+    if (m_startsClustd) {
+        // An interrupted command may have started clustd, and a restart would stop the service.
+        const bool isCurrent = m_record.value(u"starting"_s).toBool() && daemon.isRunning();
+        Result<void> started = permitDrivers(config, m_instance);
+        if (started && !daemon.isRunning())
+            started = m_record.store({{u"starting"_s, true}});
+        if (started)
+            started = startSystemUnit(m_instance, isCurrent ? Restart::No : Restart::Yes);
+        if (!started)
+            return fail(m_record.failure(started.error()));
+        const std::optional<LocalDatabase> database = LocalDatabase::of(config);
+        if (database && config.cluster.role != election::MachineRole::Witness)
+            database->resetSystemUnit();
+    }
+    Unfinished::removeAllOf(m_file.path());
+    return {};
+}
+
+} // namespace clustd::provisioning

@@ -1,0 +1,60 @@
+#include "provisioning/join_notes.h"
+
+#include "provisioning/local_database.h"
+#include "provisioning/membership.h"
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+// No id of a machine contains a colon, so these never begin an admission.
+const QString kRulePrefix = u"pg_hba: "_s;
+const QString kEmptyDatabase = u"database: empty"_s;
+/// The notes share one message with the configuration.
+constexpr qsizetype kRulesLengthMax = qsizetype{32} * 1024;
+
+} // namespace
+
+JoinNotes JoinNotes::ofThisHost(const config::Config &config)
+{
+    const std::optional<LocalDatabase> database = LocalDatabase::of(config);
+    if (!database || config.cluster.role == election::MachineRole::Witness)
+        return {};
+    JoinNotes notes{database->accessRules(), !database->isUsed()};
+    // A part of the rules could admit clients that the whole rejects.
+    if (notes.accessRules.join(u'\n').size() > kRulesLengthMax)
+        notes.accessRules.clear();
+    return notes;
+}
+
+JoinNotes JoinNotes::fromLines(const QStringList &lines)
+{
+    JoinNotes notes{.isDatabaseEmpty = lines.contains(kEmptyDatabase)};
+    for (const QString &line : lines) {
+        if (line.startsWith(kRulePrefix))
+            notes.accessRules += line.sliced(kRulePrefix.size());
+    }
+    return notes;
+}
+
+QStringList JoinNotes::lines() const
+{
+    QStringList lines;
+    for (const QString &rule : accessRules)
+        lines += kRulePrefix + rule;
+    if (isDatabaseEmpty)
+        lines += kEmptyDatabase;
+    return lines;
+}
+
+Result<void> JoinNotes::store(const config::Config &config) const
+{
+    const QByteArray text = lines().join(u'\n').toUtf8();
+    if (text == runner::readStateFile(config.stateDir, runner::kJoinNotesName))
+        return {};
+    return writeStateFile(config, runner::kJoinNotesName, text + '\n');
+}
+
+} // namespace clustd::provisioning

@@ -1,0 +1,115 @@
+#include "provisioning/rollout.h"
+
+#include "provisioning/deferred_signals.h"
+#include "provisioning/invitations.h"
+#include "runner/admissions.h"
+
+#include <QJsonArray>
+
+#include <algorithm>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+std::vector<RolloutTarget> rolloutTargets(
+    const config::Config &fresh, const control::ClusterStatus &status, const QStringList &without)
+{
+    const std::vector<config::Machine> &listed = fresh.cluster.machines;
+    std::vector<RolloutTarget> targets;
+    for (const control::NodeRow &row : status.nodes) {
+        const QUrl uri(row.uri);
+        const bool isListed = fresh.cluster.election == config::ElectionMode::Etcd
+            || std::any_of(listed.begin(), listed.end(), [&](const config::Machine &one) {
+                   return one.uri == uri || one.id == NodeId(row.id.toStdString());
+               });
+        if (row.id != status.self && isListed && !without.contains(row.id)
+            && !without.contains(uri.host()))
+            targets.push_back({row.id.isEmpty() ? uri.host() : row.id, uri, row.link == u"up"});
+    }
+    targets.push_back({status.self});
+    std::stable_partition(targets.begin(), targets.end(),
+        [&status](const RolloutTarget &one) { return one.name != status.master; });
+    return targets;
+}
+
+Result<QJsonObject> rolloutOffer(const config::Loaded &loaded)
+{
+    const config::Config &config = *loaded.config;
+    for (const config::Machine &machine : config.cluster.machines) {
+        if (std::optional<Error> why = whyNotFor(machine, loaded))
+            return fail(std::move(*why));
+    }
+    QJsonObject offer{
+        {u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(loaded.yaml.toBase64())}};
+    if (config.cluster.machines.empty())
+        return offer;
+    // A new key is stored only by the machines that install the file.
+    const runner::JoinKey key
+        = runner::JoinKey::readFrom(config.stateDir).value_or(runner::JoinKey::fresh());
+    offer[u"key"_s] = QString::fromLatin1(key.text());
+    offer[u"admissions"_s]
+        = QJsonArray::fromStringList(runner::Admissions::readFrom(key, config.stateDir).lines());
+    return offer;
+}
+
+RolloutCheck checkRollout(const std::vector<RolloutTarget> &targets, const QJsonObject &offer)
+{
+    RolloutCheck check;
+    QHash<QString, QStringList> places;
+    for (const RolloutTarget &target : targets) {
+        const Result<QJsonObject> answer = target.ask(offer);
+        if (!answer) {
+            check.refusals += Error{{}, target.name, answer.error().what, answer.error().remedy};
+            continue;
+        }
+        if (!target.uri.isEmpty())
+            check.previous = (*answer)[u"previous"_s].toString();
+        for (const QString &change : (*answer)[u"changes"_s].toVariant().toStringList()) {
+            if (!places.contains(change))
+                check.changes += change;
+            places[change] += target.name;
+        }
+    }
+    for (QString &change : check.changes) {
+        if (const QStringList &names = places[change]; std::size_t(names.size()) < targets.size())
+            change += u" (on %1)"_s.arg(names.join(u", "_s));
+    }
+    return check;
+}
+
+Result<void> runRollout(
+    const std::vector<RolloutTarget> &targets, const RolloutCheck &check, Unfinished &record)
+{
+    const DeferredSignals deferred;
+    const bool wasUnfinished = record.exists();
+    if (Result<void> stored = record.store(); !stored)
+        return stored;
+    for (auto next = targets.begin(); next != targets.end(); ++next) {
+        const Result<QJsonObject> put = next->ask({{u"step"_s, u"put"_s}});
+        if (put)
+            continue;
+        QStringList uncertain;
+        if (put.error().code != ErrorCode::Refused)
+            uncertain += next->name;
+        for (auto done = targets.begin(); done != next; ++done) {
+            QJsonObject undo{{u"step"_s, u"undo"_s}};
+            if (done->uri.isEmpty())
+                undo[u"previous"_s] = check.previous;
+            if (!done->ask(undo))
+                uncertain += done->name;
+        }
+        Error why{ErrorCode::Refused, next->name, put.error().what,
+            uncertain.isEmpty()
+                ? u"all others have their former file again"_s
+                : u"the new file may be in force on %1"_s.arg(uncertain.join(u", "_s))};
+        if (wasUnfinished || !uncertain.isEmpty())
+            return fail(record.failure(why));
+        record.remove();
+        return fail(std::move(why));
+    }
+    record.remove();
+    return {};
+}
+
+} // namespace clustd::provisioning

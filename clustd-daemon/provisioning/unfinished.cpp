@@ -1,0 +1,184 @@
+#include "provisioning/unfinished.h"
+
+#include "config/config_loader.h"
+#include "util/trusted_file.h"
+
+#include <QFile>
+#include <QFileInfo>
+#include <QJsonDocument>
+
+#include <cerrno>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr qsizetype kRecordBytesMax = qsizetype{64} * 1024;
+
+/// "/etc/clustd/.config.yml.lock" for the suffix "lock".
+QString companionOf(const QString &file, const QString &suffix)
+{
+    const QFileInfo info(file);
+    QString directory = info.absolutePath();
+    if (::access(QFile::encodeName(directory).constData(), W_OK) != 0 && errno == EROFS) {
+        if (const QString state = config::loadConfig(file).asFarAsRead.stateDir; !state.isEmpty())
+            directory = state;
+    }
+    return u"%1/.%2.%3"_s.arg(directory, info.fileName(), suffix);
+}
+
+struct flock wholeFile()
+{
+    struct flock range = {};
+    range.l_type = F_WRLCK;
+    range.l_whence = SEEK_SET;
+    return range;
+}
+
+} // namespace
+
+Unfinished::Unfinished(QString file, Kind kind)
+    : m_file(std::move(file))
+    , m_kind(kind)
+{
+    // A user who may not read the record still learns that it exists.
+    const QString path = companionOf(m_file, suffix());
+    m_exists = QFileInfo::exists(path);
+    if (const auto bytes = readTrustedFile(path, kRecordBytesMax))
+        m_values = QJsonDocument::fromJson(*bytes).object();
+}
+
+QList<Unfinished> Unfinished::allOf(const QString &file)
+{
+    QList<Unfinished> records;
+    for (const Kind kind : {Kind::Init, Kind::Join, Kind::LeaveAll, Kind::Leave, Kind::Apply}) {
+        if (const Unfinished record(file, kind); record.exists())
+            records += record;
+    }
+    return records;
+}
+
+void Unfinished::removeAllOf(const QString &file)
+{
+    for (Unfinished &record : allOf(file))
+        record.remove();
+}
+
+QString Unfinished::command() const
+{
+    switch (m_kind) {
+    case Kind::Init:
+        return u"init"_s;
+    case Kind::Join:
+        return u"join"_s;
+    case Kind::Leave:
+        return u"leave"_s;
+    case Kind::LeaveAll:
+        return u"leave --all"_s;
+    case Kind::Apply:
+        return u"apply"_s;
+    }
+    return {};
+}
+
+QString Unfinished::suffix() const
+{
+    return u"unfinished-"_s + command().replace(u" --"_s, u"-"_s);
+}
+
+QString Unfinished::remedy() const
+{
+    const QString line = value(u"line"_s).toString();
+    return line.isEmpty() ? u"type the same 'clustd %1' line again to finish it"_s.arg(command())
+                          : u"type '%1' again to finish it"_s.arg(line);
+}
+
+QString Unfinished::text() const
+{
+    return u"'clustd %1' is unfinished on this machine; %2"_s.arg(command(), remedy());
+}
+
+void Unfinished::setLine(const QString &line)
+{
+    m_values[u"line"_s] = line;
+}
+
+Result<void> Unfinished::store(const QJsonObject &values)
+{
+    for (auto it = values.begin(); it != values.end(); ++it)
+        m_values[it.key()] = it.value();
+    Result<void> written
+        = replaceTrustedFile(companionOf(m_file, suffix()), QJsonDocument(m_values).toJson());
+    m_exists = m_exists || written;
+    return written;
+}
+
+void Unfinished::remove()
+{
+    const QFileInfo info(companionOf(m_file, suffix()));
+    m_values = {};
+    m_exists = false;
+    if (!QFile::remove(info.filePath()))
+        return;
+    if (const auto directory = TrustedFolder::open(QFile::encodeName(info.path()).toStdString()))
+        static_cast<void>(directory->sync());
+}
+
+Error Unfinished::failure(const Error &cause) const
+{
+    return {ErrorCode::Timeout, {}, u"'clustd %1' is unfinished: %2"_s.arg(command(), cause.text()),
+        remedy()};
+}
+
+CommandLock::CommandLock(QString path, Descriptor descriptor)
+    : m_path(std::move(path))
+    , m_descriptor(std::move(descriptor))
+{
+}
+
+Result<CommandLock> CommandLock::acquire(const QString &file)
+{
+    const QString path = companionOf(file, u"lock"_s);
+    const QByteArray name = QFile::encodeName(path);
+    for (;;) {
+        Descriptor descriptor(
+            ::open(name.constData(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+        if (!descriptor.isOpen())
+            return fail(ErrorCode::System, path, errnoText(u"cannot be created"_s, errno),
+                u"run this as root"_s);
+        struct flock range = wholeFile();
+        if (::fcntl(descriptor.get(), F_OFD_SETLK, &range) != 0) {
+            if (errno != EAGAIN && errno != EACCES)
+                return fail(ErrorCode::System, path, errnoText(u"cannot be locked"_s, errno));
+            return fail(ErrorCode::Refused, {},
+                u"another init, join, leave or apply is running on this machine"_s,
+                u"wait until it has ended"_s);
+        }
+        // The previous holder may have deleted the file between the open and the lock.
+        struct stat info = {};
+        if (::fstat(descriptor.get(), &info) != 0 || info.st_nlink > 0)
+            return CommandLock(path, std::move(descriptor));
+    }
+}
+
+bool CommandLock::isHeld(const QString &file)
+{
+    const Descriptor descriptor(::open(QFile::encodeName(companionOf(file, u"lock"_s)).constData(),
+        O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    struct flock range = wholeFile();
+    return descriptor.isOpen() && ::fcntl(descriptor.get(), F_OFD_GETLK, &range) == 0
+        && range.l_type != F_UNLCK;
+}
+
+CommandLock::~CommandLock()
+{
+    if (m_descriptor.isOpen())
+        QFile::remove(m_path);
+}
+
+} // namespace clustd::provisioning

@@ -1,0 +1,236 @@
+// Does `leave` happen completely or not at all, and does only the last machine keep the service?
+
+#include "provisioning/cluster_end.h"
+#include "unit/provisioning/scripted_host.h"
+
+#include <QCborArray>
+#include <QElapsedTimer>
+
+using namespace clustd;
+using namespace clustd::provisioning;
+using namespace clustd::test;
+using namespace std::chrono_literals;
+
+class TestDeparture : public QObject
+{
+    Q_OBJECT
+
+    using Force = Departure::Force;
+    std::unique_ptr<FakeSystemctl> m_systemctl;
+    std::unique_ptr<ScriptedHost> m_host;
+
+    [[nodiscard]] Result<Departure::Outcome> leave(Force force = Force::None) const
+    {
+        Departure departure(
+            m_host->config(), m_host->daemon, {.force = force, .removalTimeout = 150ms});
+        const Result<Departure::Plan> plan = departure.plan();
+        return plan ? departure.run(*plan) : fail(plan.error());
+    }
+
+    template <typename T> [[nodiscard]] static std::optional<ErrorCode> errorOf(const Result<T> &r)
+    {
+        return r ? std::nullopt : std::optional(r.error().code);
+    }
+
+    void answerLeave(const QCborMap &reply) const
+    {
+        m_host->daemon.script[u"leave"_s] = [reply](const QCborMap &) { return reply; };
+    }
+
+    void becomeLast() const
+    {
+        m_host->storeVoters({"a"});
+        answerLeave({{u"last"_s, true}});
+        m_host->daemon.script[u"let_go"_s] = [](const QCborMap &) {
+            return QCborMap{{u"master"_s, true}};
+        };
+    }
+
+    [[nodiscard]] bool isServiceStarted() const
+    {
+        return m_systemctl->calls().contains("enable --now web.service");
+    }
+
+    [[nodiscard]] bool hasLeft() const
+    {
+        return m_host->read(u"state/commitment"_s) == "left\n"
+            && !QFile::exists(m_host->path(u"state/vote"_s)) && !QFile::exists(m_host->file())
+            && Unfinished::allOf(m_host->file()).isEmpty();
+    }
+
+    void addOther(const QString &id, const QString &role, const QString &link) const
+    {
+        control::NodeRow row;
+        row.id = id;
+        row.uri = u"ws://host-%1:3001"_s.arg(id);
+        row.role = role;
+        row.link = link;
+        m_host->daemon.cluster.nodes.push_back(row);
+    }
+
+private Q_SLOTS:
+    void init()
+    {
+        m_systemctl = std::make_unique<FakeSystemctl>();
+        m_host
+            = std::make_unique<ScriptedHost>("drivers: [{name: web, type: systemd, unit: web}]\n");
+        m_host->storeVoters({"a", "b", "c"});
+    }
+
+    void cleanup() { m_systemctl.reset(); }
+
+    void announcesWhatRemains()
+    {
+        answerLeave({{u"voters"_s, QCborArray{u"b"_s}}, {u"down"_s, QCborArray{u"c"_s}},
+            {u"ends_synchronous"_s, true}});
+        Departure departure(m_host->config(), m_host->daemon, {});
+        const QString text = departure.consequences(departure.plan().value()).join(u'\n');
+        QVERIFY2(text.contains(u"b remains as the only voter")
+                && text.contains(u"unreachable now: c")
+                && text.contains(u"synchronous replication ends"),
+            qPrintable(text));
+        QCOMPARE(m_host->daemon.orders, QStringList());
+    }
+
+    void stopsOnlyAfterTheMasterHasRemovedIt()
+    {
+        answerLeave({{u"done"_s, true}});
+        QVERIFY(leave());
+        QCOMPARE(m_host->daemon.orders, (QStringList{u"leave"_s, u"reload"_s, u"stop"_s}));
+        QVERIFY(hasLeft());
+        QVERIFY(!isServiceStarted());
+    }
+
+    void aRefusalChangesNothing_data()
+    {
+        QTest::addColumn<QString>("code");
+        QTest::addColumn<bool>("passesDryRun");
+        QTest::newRow("refused") << u"refused"_s << false;
+        QTest::newRow("no master") << u"no-master"_s << false;
+        QTest::newRow("an earlier release") << u"unknown-method"_s << false;
+        QTest::newRow("another command came first") << u"busy"_s << true;
+    }
+
+    void aRefusalChangesNothing()
+    {
+        QFETCH(QString, code);
+        QFETCH(bool, passesDryRun);
+        m_host->daemon.script[u"leave"_s] = [&](const QCborMap &params) -> DaemonAccess::Answer {
+            return passesDryRun && params[u"dry_run"_s].toBool() ? QCborMap()
+                                                                 : ScriptedDaemon::error(code);
+        };
+        const auto before = m_host->files();
+        const std::optional<ErrorCode> error = errorOf(leave());
+        QVERIFY(error && error != ErrorCode::Timeout);
+        QCOMPARE(m_host->files(), before);
+        QVERIFY(m_host->daemon.runs);
+    }
+
+    void aTimeoutIsUnfinishedAndTheSameCommandFinishesIt()
+    {
+        answerLeave({{u"leaving"_s, true}, {u"waits_for"_s, u"b to catch up"_s}});
+        const Result<Departure::Outcome> first = leave();
+        QCOMPARE(errorOf(first), ErrorCode::Timeout);
+        QVERIFY(first.error().what.contains(u"b to catch up"));
+        QCOMPARE(Unfinished::allOf(m_host->file()).size(), 1);
+
+        // The departure is recorded, so a missing master is no refusal any more.
+        m_host->daemon.script[u"leave"_s]
+            = [](const QCborMap &) { return ScriptedDaemon::error(u"no-master"_s); };
+        QCOMPARE(errorOf(leave()), ErrorCode::Timeout);
+        answerLeave({{u"done"_s, true}});
+        QVERIFY(leave());
+        QVERIFY(hasLeft());
+    }
+
+    void withoutADaemonOnlyTheStoredSetMakesItLast()
+    {
+        m_host->daemon.runs = false;
+        m_host->storeVoters({"b"});
+        QCOMPARE(errorOf(leave()), ErrorCode::Unreachable);
+        QVERIFY(!leave(Force::Always).value().wasLast);
+        QVERIFY(hasLeft());
+        QVERIFY(!isServiceStarted());
+    }
+
+    void theLastWaitsForItsPromiseUnlessItWasMaster()
+    {
+        m_host->daemon.runs = false;
+        m_host->storeVoters({"a"});
+        QVERIFY(writeStateFile(
+            m_host->config(), "commitment", storage::formatCommitment({600ms, "votes", {}})));
+        QElapsedTimer timer;
+        timer.start();
+        QVERIFY(leave().value().wasLast);
+        QVERIFY(timer.elapsed() >= 600);
+        QVERIFY(isServiceStarted());
+    }
+
+    void aMachineThatGetsAVoteMeanwhileEndsTheDeparture()
+    {
+        becomeLast();
+        m_host->daemon.script[u"let_go"_s] = [this](const QCborMap &) {
+            m_host->storeVoters({"a", "b", "c"});
+            return QCborMap{{u"master"_s, true}};
+        };
+        QCOMPARE(errorOf(leave()), ErrorCode::Refused);
+        QVERIFY(!isServiceStarted());
+        QCOMPARE(storedVoters(m_host->config()).size(), 3);
+    }
+
+    void aServiceThatDoesNotStartLeavesItUnfinished()
+    {
+        becomeLast();
+        m_systemctl->setFails(true);
+        QCOMPARE(errorOf(leave()), ErrorCode::Timeout);
+        m_systemctl->setFails(false);
+        QVERIFY(leave().value().wasLast);
+        QVERIFY(hasLeft());
+    }
+
+    void allNamesAMachineThatIsDownBeforeAnyLeaves()
+    {
+        addOther(u"b"_s, u"voter"_s, u"down"_s);
+        addOther(u"c"_s, u"witness"_s, u"up"_s);
+        int questions = 0;
+        const auto ask = [&questions](const QString &, const QJsonObject &) {
+            ++questions;
+            return Result<QJsonObject>();
+        };
+        const Result<void> checked = ClusterEnd(m_host->config(), m_host->daemon, ask, {}).check();
+        QCOMPARE(errorOf(checked), ErrorCode::Refused);
+        QCOMPARE(checked.error().what, u"b cannot be reached"_s);
+        QCOMPARE(questions, 0);
+    }
+
+    void allFinishesAMachineThatTheClusterHasForgotten()
+    {
+        addOther(u"b"_s, u"voter"_s, u"up"_s);
+        addOther(u"c"_s, u"witness"_s, u"up"_s);
+        m_host->daemon.cluster.master = u"a"_s;
+        QStringList asked;
+        const auto ask
+            = [&](const QString &host, const QJsonObject &question) -> Result<QJsonObject> {
+            if (question[u"step"_s] != u"leave"_s)
+                return QJsonObject();
+            asked += host;
+            if (asked.size() == 2)
+                return fail(ErrorCode::System, host, u"the connection is lost"_s);
+            return QJsonObject();
+        };
+        const auto leaveAll = [&]() -> Result<Departure::Outcome> {
+            ClusterEnd end(m_host->config(), m_host->daemon, ask, {});
+            const Result<void> checked = end.check();
+            return checked ? end.run() : fail(checked.error());
+        };
+        QCOMPARE(errorOf(leaveAll()), ErrorCode::Timeout);
+        m_host->daemon.cluster.nodes.clear();
+        becomeLast();
+        QVERIFY(leaveAll().value().wasLast);
+        QCOMPARE(asked, (QStringList{u"host-c"_s, u"host-b"_s, u"host-b"_s}));
+        QVERIFY(hasLeft());
+    }
+};
+
+QTEST_GUILESS_MAIN(TestDeparture)
+#include "tst_departure.moc"

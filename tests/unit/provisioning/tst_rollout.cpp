@@ -1,0 +1,165 @@
+// Does `apply` bring a file to all machines or to none, and say so when it cannot tell?
+
+#include "provisioning/file_change.h"
+#include "provisioning/rollout.h"
+#include "unit/provisioning/scripted_host.h"
+
+#include <array>
+
+using namespace clustd;
+using namespace clustd::provisioning;
+using namespace clustd::test;
+
+class TestRollout : public QObject
+{
+    Q_OBJECT
+
+    static constexpr std::size_t kFollower = 0;
+    static constexpr std::size_t kOwn = 1;
+    static constexpr std::size_t kMaster = 2;
+    const QByteArray m_fresh = ScriptedHost::yaml() + "log: {level: debug}\n";
+    std::unique_ptr<std::array<ScriptedHost, 3>> m_hosts;
+
+    [[nodiscard]] ScriptedHost &host(std::size_t i) const { return m_hosts->at(i); }
+
+    [[nodiscard]] QList<QMap<QString, QByteArray>> allFiles() const
+    {
+        return {host(0).files(), host(1).files(), host(2).files()};
+    }
+
+    /// @param confirm runs between the check and the change; false makes it a dry run
+    /// @return nothing if it succeeds
+    [[nodiscard]] std::optional<ErrorCode> apply(
+        const std::function<bool()> &confirm = [] { return true; }) const
+    {
+        std::vector<std::unique_ptr<FileChange>> changes;
+        std::vector<RolloutTarget> targets;
+        for (std::size_t i = 0; i < m_hosts->size(); ++i) {
+            changes.push_back(
+                std::make_unique<FileChange>(host(i).file(), host(i).daemon, nullptr));
+            targets.push_back({QString::number(i), i == kOwn ? QUrl() : QUrl(u"ws://other:1"_s),
+                true, [&change = *changes.back()](const QJsonObject &q) { return change.ask(q); }});
+        }
+        const RolloutCheck check = checkRollout(targets,
+            {{u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(m_fresh.toBase64())},
+                {u"key"_s, QString::fromLatin1(runner::JoinKey::fresh().text())}});
+        if (!check.refusals.isEmpty())
+            return ErrorCode::Refused;
+        Unfinished record(host(kOwn).file(), Unfinished::Kind::Apply);
+        Result<void> done = confirm() ? runRollout(targets, check, record) : Result<void>();
+        for (const auto &change : changes) {
+            if (const Result<void> finished = change->finish(); !finished)
+                done = finished;
+        }
+        return done ? std::nullopt : std::optional(done.error().code);
+    }
+
+    void failReloads(std::size_t i, const QString &code) const
+    {
+        host(i).daemon.script[u"reload"_s]
+            = [code](const QCborMap &) { return ScriptedDaemon::error(code); };
+    }
+
+private Q_SLOTS:
+    void init() { m_hosts = std::make_unique<std::array<ScriptedHost, 3>>(); }
+
+    void theMasterReloadsLast()
+    {
+        control::ClusterStatus status;
+        status.self = u"a"_s;
+        status.master = u"b"_s;
+        for (const QString &id : {u"a"_s, u"b"_s, u"c"_s}) {
+            status.nodes.emplace_back().id = id;
+            status.nodes.back().uri = u"ws://%1:3001"_s.arg(id);
+        }
+        QStringList names;
+        for (const RolloutTarget &target : rolloutTargets(host(kOwn).config(), status, {}))
+            names += target.name;
+        QCOMPARE(names, (QStringList{u"c"_s, u"a"_s, u"b"_s}));
+    }
+
+    void allGetTheFileAndTheKey()
+    {
+        QCOMPARE(apply(), std::nullopt);
+        for (const ScriptedHost &one : *m_hosts) {
+            QCOMPARE(one.read(u"config.yml"_s), m_fresh);
+            QVERIFY(runner::JoinKey::readFrom(one.config().stateDir));
+            QVERIFY(Unfinished::allOf(one.file()).isEmpty());
+        }
+    }
+
+    void aDryRunCreatesNoKey()
+    {
+        host(kOwn).write(u"config.yml"_s, ScriptedHost::yaml().replace("  id: a\n", ""));
+        config::LoadOptions options;
+        options.host = config::Host{{}, u"a"_s, {}};
+        const auto before = host(kOwn).files();
+        QVERIFY(rolloutOffer(config::loadConfig(host(kOwn).file(), options))
+                    .value()
+                    .contains(u"key"_s));
+        QCOMPARE(host(kOwn).files(), before);
+
+        host(kOwn).write(u"config.yml"_s, ScriptedHost::yaml());
+        const auto all = allFiles();
+        QCOMPARE(apply([] { return false; }), std::nullopt);
+        QCOMPARE(allFiles(), all);
+    }
+
+    void aRefusalRestoresEveryFile()
+    {
+        host(kFollower).write(u"config.yml.old"_s, "# earlier\n");
+        failReloads(kMaster, u"refused"_s);
+        const auto before = allFiles();
+        QCOMPARE(apply(), ErrorCode::Refused);
+        QCOMPARE(allFiles(), before);
+    }
+
+    void anEditInPlaceIsTakenOutOfForceButKept()
+    {
+        ScriptedHost &own = host(kOwn);
+        own.write(u"config.yml"_s, m_fresh);
+        QByteArray inForce;
+        own.daemon.script[u"reload"_s] = [&](const QCborMap &) {
+            inForce = own.read(u"config.yml"_s);
+            return QCborMap();
+        };
+        failReloads(kMaster, u"refused"_s);
+        const auto before = allFiles();
+        QCOMPARE(apply(), ErrorCode::Refused);
+        QCOMPARE(inForce, ScriptedHost::yaml());
+        QCOMPARE(allFiles(), before);
+    }
+
+    void anEditWhileItAsksIsNotOverwritten()
+    {
+        const QByteArray edit = ScriptedHost::yaml() + "# meanwhile\n";
+        const auto editAndConfirm = [&] {
+            host(kMaster).write(u"config.yml"_s, edit);
+            return true;
+        };
+        QCOMPARE(apply(editAndConfirm), ErrorCode::Refused);
+        QCOMPARE(host(kMaster).read(u"config.yml"_s), edit);
+        QCOMPARE(host(kFollower).read(u"config.yml"_s), ScriptedHost::yaml());
+    }
+
+    void aReloadWithoutAnAnswerIsUnfinished()
+    {
+        failReloads(kMaster, u"timeout"_s);
+        QCOMPARE(apply(), ErrorCode::Timeout);
+        QCOMPARE(Unfinished::allOf(host(kOwn).file()).size(), 1);
+        host(kMaster).daemon.script.clear();
+        QCOMPARE(apply(), std::nullopt);
+        QVERIFY(Unfinished::allOf(host(kOwn).file()).isEmpty());
+    }
+
+    void anotherCommandOnAnyMachineRefusesIt()
+    {
+        const Result<CommandLock> lock = CommandLock::acquire(host(kMaster).file());
+        QVERIFY(lock);
+        QCOMPARE(apply(), ErrorCode::Refused);
+        QCOMPARE(host(kFollower).daemon.orders, QStringList());
+    }
+};
+
+QTEST_GUILESS_MAIN(TestRollout)
+#include "tst_rollout.moc"
