@@ -50,13 +50,12 @@ ExitCode executeAdopt(const Arguments &arguments)
 
     const bool replacesVoter = ids.contains(status->self);
     const QString what = replacesVoter
-        ? u"This machine replaces %1, which was the only voter. No machine can tell whether the "
-          u"previous %1 is dead or only partitioned.\nIf you confirm that it is gone for good, the "
-          u"cluster continues without it. If it is still running, two masters may be active at the "
-          u"same time.\nData that this machine has brought along never count, even if it was in "
-          u"this "
-          u"cluster before and has left: a database continues from a replica, and what only the "
-          u"previous %1 had is lost."_s.arg(status->self)
+        ? u"%1 replaces the only voter, or it has left a cluster before. It cannot tell whether "
+          u"the previous voters are dead or only partitioned.\nIf you confirm that they are gone for "
+          u"good, it continues without them. If one of them is still running, two masters may be "
+          u"active at the same time.\nA replacement's own data never count: a database continues "
+          u"from a replica, and writes that only the previous voter had are lost."_s.arg(
+              status->self)
         : u"%1 has lost its state file and is waiting for an answer from: %2.\nIf you confirm that "
           u"these machines are gone for good, it continues without them. If one of them is still "
           u"running, even cut off from here, two masters may be active at the same time."_s.arg(
@@ -79,7 +78,7 @@ ExitCode executeAdopt(const Arguments &arguments)
     if (arguments.isJson())
         printJson(doneJson(*adopted));
     else if (replacesVoter)
-        printOut(u"this machine has taken the place of the previous %1\n"_s.arg(status->self));
+        printOut(u"%1 continues without the previous voters\n"_s.arg(status->self));
     else
         printOut(u"%1 continues without %2\n"_s.arg(status->self, printable(ids.join(u", "_s))));
     return ExitCode::Done;
