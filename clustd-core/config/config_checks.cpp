@@ -133,7 +133,7 @@ private:
                 warn(path + u".synchronous"_s,
                     u"is in force from the third vote on; until then commits wait for no replica"_s,
                     u"add machines; the third may be a witness"_s);
-            if (kept->isSynchronous && !isSafe)
+            if (kept->isSynchronous && copies + witnesses >= 3 && !isSafe)
                 fault(path + u".synchronous"_s,
                     u"needs three or more voters, or two and one witness; there are %1 and %2"_s
                         .arg(copies)

@@ -62,7 +62,6 @@ Config readAll(const YamlNode &root, const QString &file, const LoadOptions &opt
     readServer(top, options, config, reading);
     readCluster(top, host, config, reading);
     readTiming(top, config, reading);
-    reading.lacksThirdVote = toleranceOf(config.cluster).voters < 3;
     if (config.cluster.role != election::MachineRole::Witness && reading.findings.faults.isEmpty())
         reading.servingMachine = QString::fromStdString(config.cluster.id.value());
     config.drivers = drivers::readDrivers(

@@ -149,6 +149,12 @@ const QList<AlarmText> &alarmTable()
         {u"single-voter"_s,
             u"the cluster has one voter so far, so nobody takes over if that fails"_s,
             u"`clustd invite`, for three machines in all; a small host will do as a witness"_s},
+        {u"leave-unfinished"_s, u"`clustd leave` has begun on a machine and has not finished"_s,
+            u"run it again there, or cancel it with `clustd maintenance off`"_s},
+        {u"synchronous-differs"_s,
+            u"`synchronous` in a machine's configuration is not what the cluster has committed to; "
+            u"the committed setting stays in force"_s,
+            u"run `clustd apply` with the configuration that you want"_s},
         {u"admission-waits"_s,
             u"a machine has joined or left, and clustd cannot write that into the file here"_s,
             u"make the change that the alarm shows, and reload"_s},
@@ -156,8 +162,9 @@ const QList<AlarmText> &alarmTable()
             u"use a [timer](drivers/systemd.md); for a service, set `restarts` or `check`"_s},
         {u"reload-waits"_s,
             u"a reload has brought a database, another `data_dir` or another `run_on`, which wait "
-            u"for the other machines; the former drivers go on meanwhile"_s,
-            u"copy the file to those named, and reload there"_s},
+            u"for the other machines; the former drivers go on meanwhile. A restart of the "
+            u"database also waits until the server before it replicates again"_s,
+            u"copy the file to those named, and reload there; or repair that server"_s},
         {u"drivers-mismatch"_s, u"a driver's `run_on` differs between machines"_s,
             u"make the files agree, and reload"_s},
         {u"unknown-preference"_s,
@@ -197,7 +204,7 @@ const QList<AlarmText> &alarmTable()
             u"a machine has the state of another cluster, because of a moved disk, a copied "
             u"`state_dir` or a wrong address. It is ignored"_s,
             u"usually nothing: it sets that state aside (`vote.foreign`) and joins. Without a "
-            u"master, or if it has its own: stop it, delete its `vote`, start it"_s},
+            u"master, or if it has its own: stop it, delete its `vote` and `commitment`, start it"_s},
         {u"unknown-key"_s, u"a machine uses another secret"_s, u"use the same secret on both"_s},
         {u"not-authentic"_s, u"a machine failed to authenticate, or somebody is trying"_s,
             u"check its secret and address"_s},

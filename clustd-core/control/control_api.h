@@ -169,6 +169,7 @@ struct NodeRow
     std::vector<DriverRow> drivers;
     std::optional<DelayRow> delays
         = {}; ///< Nothing: unreachable, no quorum election, or an earlier release
+    bool learner = false; ///< J3: it is new, and its data have not caught up yet.
 
     [[nodiscard]] static constexpr auto fields()
     {
@@ -180,7 +181,8 @@ struct NodeRow
             Field("maintenance_order", &NodeRow::maintenanceOrder),
             Field("fencing", &NodeRow::fencing), Field("healthy", &NodeRow::healthy),
             Field("version", &NodeRow::version), Field("uptime_s", &NodeRow::uptimeS),
-            Field("drivers", &NodeRow::drivers), Field("delays", &NodeRow::delays, Shown::IfSet));
+            Field("drivers", &NodeRow::drivers), Field("delays", &NodeRow::delays, Shown::IfSet),
+            Field("learner", &NodeRow::learner, Shown::IfSet));
     }
     friend bool operator==(const NodeRow &, const NodeRow &) = default;
 };
@@ -282,6 +284,7 @@ struct ClusterStatus
     std::optional<OutageRow> outage = {}; ///< Nothing: it is served, or nobody here can tell
     std::optional<HearsayRow> hearsay = {}; ///< Only without `master`
     std::vector<LinkRow> brokenLinks = {}; ///< Between machines that are both running
+    bool synchronous = false; ///< J1: commits wait for replicas, and a majority has stored that.
 
     [[nodiscard]] const NodeRow *find(const QString &id) const;
 
@@ -306,7 +309,8 @@ struct ClusterStatus
             Field("instances", &ClusterStatus::instances),
             Field("outage", &ClusterStatus::outage, Shown::IfSet),
             Field("hearsay", &ClusterStatus::hearsay, Shown::IfSet),
-            Field("broken_links", &ClusterStatus::brokenLinks, Shown::IfSet));
+            Field("broken_links", &ClusterStatus::brokenLinks, Shown::IfSet),
+            Field("synchronous", &ClusterStatus::synchronous, Shown::IfSet));
     }
     friend bool operator==(const ClusterStatus &, const ClusterStatus &) = default;
 };

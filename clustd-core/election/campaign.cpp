@@ -11,8 +11,10 @@ Question::Question(std::uint64_t nonce, Instant endAt, SharedVoterSet set)
 {
 }
 
-void Question::grant(const NodeId &voter)
+void Question::grant(const NodeId &voter, bool isLearner)
 {
+    if (isLearner)
+        m_learners.push_back(voter);
     note(voter, Instant::min());
 }
 
@@ -39,13 +41,22 @@ bool Question::isGranted() const
 
 Instant Question::majorityFreeAt() const
 {
-    return earliestOfMajority(*m_set, [this](const NodeId &voter) {
+    const auto freeAt = [this](const NodeId &voter) {
         for (const auto &[id, at] : m_freeAt) {
             if (id == voter)
                 return at;
         }
         return kNever;
+    };
+    const Instant withoutLearners = earliestOfMajority(*m_set, [&](const NodeId &voter) {
+        return std::ranges::count(m_learners, voter) == 0 ? freeAt(voter) : kNever;
     });
+    if (m_learners.empty() || !m_set->toleratesLearners(m_learners.size()))
+        return withoutLearners;
+    Instant allFreeAt = Instant::min();
+    for (const Member &member : m_set->members())
+        allFreeAt = std::max(allFreeAt, freeAt(member.id));
+    return std::min(withoutLearners, allFreeAt);
 }
 
 } // namespace clustd::election

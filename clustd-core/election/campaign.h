@@ -34,7 +34,8 @@ public:
     [[nodiscard]] std::uint64_t nonce() const { return m_nonce; }
     [[nodiscard]] Instant endAt() const { return m_endAt; }
 
-    void grant(const NodeId &voter);
+    /// @param isLearner see VoteTally::count()
+    void grant(const NodeId &voter, bool isLearner = false);
     /// @p voter refused, and will be free at @p freeAt; kNever if it named no time.
     void refuse(const NodeId &voter, Instant freeAt);
 
@@ -53,6 +54,7 @@ private:
     Instant m_endAt;
     SharedVoterSet m_set;
     std::vector<std::pair<NodeId, Instant>> m_freeAt; ///< Instant::min() for a grant
+    std::vector<NodeId> m_learners;
     std::optional<Turn> m_next;
 };
 

@@ -24,8 +24,8 @@ inline constexpr DataPosition kLossAccepted{
 /// The rules of a service that replicates its data itself.
 struct DataRules
 {
-    /// A write is confirmed once a majority of the machines with data has it, so every later master
-    /// must have it too (D3).
+    /// The configuration asks that a write be confirmed only once a majority has it (D3). The voter
+    /// set decides whether that is in force (J1).
     bool isSynchronous = false;
     std::uint64_t maxLag = 0; ///< Else: how much may be lost (D6)
     std::uint64_t place = 0; ///< D9: differs when they are kept elsewhere than before

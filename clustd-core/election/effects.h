@@ -1,5 +1,6 @@
 #pragma once
 
+#include "election/commit_rule.h"
 #include "election/incarnation_memory.h"
 #include "election/messages.h"
 #include "election/register.h"
@@ -73,6 +74,8 @@ struct SelfChanged
     ServiceRecord service;
     std::string barred; ///< Another reason why it may not be master ("leaving"); empty: none
     std::optional<DataRules> data = {}; ///< Nothing: the service has no data, or none is kept here
+    bool isDeparting = false; ///< J4: `clustd leave` has begun here. It implies `maintenance`.
+    bool isRestartDue = false; ///< J6: a reload needs a restart of the database server.
 
     friend bool operator==(const SelfChanged &, const SelfChanged &) = default;
 };
@@ -84,6 +87,9 @@ struct DataRead
     bool isWhole = true; ///< D5: false while it is being rewound or fetched
     Instant askedAt; ///< Reading began no earlier
     std::uint64_t origin = 0; ///< See ServiceRecord::origin
+    /// J2: the server is the primary, or has received data from the present master since it
+    /// started. Other data may carry the master's token by coincidence.
+    bool isReplicating = true;
 };
 
 /// D4: the master's service names the machines that have every write it has ever confirmed.
@@ -91,6 +97,7 @@ struct ReplicationSeen
 {
     std::uint64_t number = 0; ///< Of this report, from 1 on
     std::vector<NodeId> whole;
+    CommitRule rule = {}; ///< J2: every commit from now on obeys this rule.
 };
 
 /// D6: until then this machine may become master without the newest data, as a person has said.
@@ -162,6 +169,15 @@ struct HandOverAsked
     bool isTrial = false; ///< Only to be answered
 };
 
+/// J4: an administrator's command needs the master's approval. Effects::approval answers it.
+struct ApprovalAsked
+{
+    enum class Command { Maintenance, Leave };
+    Command command = Command::Maintenance;
+    NodeId machine;
+    bool isTrial = false; ///< The command will not be carried out.
+};
+
 /// G3: this former incarnation of our machine is dead and everything that it had started is
 /// stopped.
 struct FormerIncarnationDead
@@ -199,7 +215,7 @@ struct PeerExpired
 using Event = std::variant<Timeout, Received, PeerUp, Persisted, ServiceStarted, ServiceStopped,
     StopFailed, SelfChanged, WantedChanged, PauseChanged, HandOverAsked, FormerIncarnationDead,
     Adopted, FenceNow, DataRead, ReplicationSeen, LossAccepted, DetailChanged, RegisterSeen,
-    RegisterFailed, PeerExpired>;
+    RegisterFailed, PeerExpired, ApprovalAsked>;
 
 // ---- out
 // -----------------------------------------------------------------------------------------------------------
@@ -257,6 +273,23 @@ struct Answer
     std::optional<NodeId> successor = {}; ///< Who would take over at this moment
 };
 
+/// J4: the master's answer to ApprovalAsked.
+struct Approval
+{
+    enum class Verdict {
+        Approved,
+        Refused,
+        Pending ///< The master cannot decide yet. Ask again shortly.
+    };
+    Verdict verdict = Verdict::Pending;
+    /// The reason for Refused and Pending. For a departure under way, what it waits for.
+    std::string why;
+    // The rest describes a departure.
+    std::vector<NodeId> voters = {}; ///< The voters that will remain.
+    bool endsSynchronous = false;
+    bool isDone = false; ///< A majority has stored the final voter set.
+};
+
 /// Alarms of the election: docs/STATUS.md, Alarms.
 enum class ElectionAlarm {
     Recovering,
@@ -309,6 +342,7 @@ struct Effects
     std::vector<ServiceCommand> service;
     bool isDataWanted = false; ///< D2: find out how far the data reach by now; answer DataRead
     std::vector<Answer> answers;
+    std::optional<Approval> approval;
     std::vector<Notice> notices;
     /// S6: the stored state is not this cluster's, and why. Nothing is active here: the state is to
     /// be set aside, and this incarnation to end; the next one goes on as after a lost file (V4).

@@ -23,6 +23,11 @@ struct Situation
     /// The token of the master's mandate, where its service has data; 0: not known yet.
     Term masterToken = {};
     bool hasRivals = false; ///< D8: machines hold different databases, and a person must decide
+    SharedCommitRule commitRule = {};
+    /// J1: this machine is master, a majority has stored that replication is synchronous, and the
+    /// server has confirmed that commits wait.
+    bool areCommitsProtected = false;
+    bool mayRestart = false; ///< J6: the restart that is due may begin.
 };
 
 /// A machine that could take over at this moment.
@@ -63,6 +68,7 @@ struct View
     bool isMoving = false; ///< T4: others may hold the role by the former way of electing
     bool hasJustStarted = false; ///< V3: it votes for nobody yet
     bool isPaused = false;
+    std::vector<NodeId> learners; ///< J3: this machine too, if it is one.
     std::vector<Notice> alarms; ///< Those that hold now
 };
 
@@ -72,6 +78,9 @@ struct Options
     NodeIncarnation self;
     Timing timing;
     std::optional<DurableState> stored; ///< What the state file held; nothing: V4
+    /// J3: the commitment that the state directory holds although it has no vote. It shows that the
+    /// machine is not new.
+    std::optional<Commitment> leftover;
     /// This process goes on as that incarnation, of which goOnRefusal() has nothing to say: a
     /// follower keeps its promise and may vote at once, a master is active with the lease that it
     /// had. A NaiveElection never goes on: it says nothing that is to be remembered, and ignores

@@ -97,6 +97,7 @@ ElectionEngine::ElectionEngine(Options options, Instant start)
     , m_promise(mutated(Mutation::NoStartUpPromise) ? start
                                                     : start + startUpTime(m_timing, options.stored))
     , m_transition(options.stored, kByVotes, m_self.machine)
+    , m_isNewMachine(!options.leftover || options.leftover->isLearner || options.leftover->hasLeft)
     , m_tickAt(start)
     , m_now(start)
 {
@@ -113,13 +114,15 @@ ElectionEngine::ElectionEngine(Options options, Instant start)
         m_gate.touch();
     } else {
         // Half the range is left for counting up.
-        m_recovery.emplace(m_random.next() >> 2U, start);
+        m_recovery.emplace(
+            m_random.next() >> 2U, start, options.leftover && options.leftover->hasLeft);
         m_askStateAt = m_promise.startUpUntil();
     }
     if (options.resumed)
         goOn(*options.resumed);
     considerTransition();
     meetMembers();
+    updateCommitRule();
 }
 
 Effects ElectionEngine::step(const Event &event, Instant now)
@@ -130,6 +133,7 @@ Effects ElectionEngine::step(const Event &event, Instant now)
         actOnDeadlines();
     std::visit([this](const auto &what) { on(what); }, event);
     actOnDeadlines();
+    updateCommitRule();
     if (!m_foreignState.empty() && !m_mandate)
         m_effects.foreignState = m_foreignState;
     if (m_gate.isTouched())
@@ -174,7 +178,11 @@ void ElectionEngine::tick()
         && (!m_dataRead || !m_dataRead->isWhole || m_dataRead->position.token == Term{});
     if (m_freeSince != kNever || m_heldRequest || isCopyInDoubt)
         m_effects.isDataWanted = true;
+    const bool isRestartPlanned = m_restartDueSince != kNever || m_restartedAt != kNever;
+    if (m_machine.data && (std::exchange(m_isPositionAsked, false) || isRestartPlanned))
+        m_effects.isDataWanted = true;
     if (isLeading()) {
+        assignRestartTurn();
         sendHeartbeats();
         if (m_mandate->renewal && m_mandate->renewal->askedAt)
             askForRenewal();
@@ -183,6 +191,10 @@ void ElectionEngine::tick()
             command(ServiceCommand::Kind::Reassert, "machines are reachable again");
         }
         considerSetChange();
+        readBarrier();
+        // J5: a set of two needs both members, so the master passes through it quickly.
+        if (m_oldSet && (m_set->policy().isTransitional || m_oldSet->policy().isTransitional))
+            m_tickAt = m_now + m_timing.heartbeat / 8;
     } else if (m_mandate && mutated(Mutation::HeartbeatsWhileFencing)) {
         sendHeartbeats();
     }
@@ -342,6 +354,8 @@ void ElectionEngine::hear(const NodeIncarnation &from, bool isBehind)
         peer->service.data.reset();
         peer->service.origin = 0;
         peer->held.reset();
+        peer->incarnationSince = m_now;
+        peer->reached.reset();
         peer->quietUntil.reset();
     }
     if (!isBehind)
@@ -377,7 +391,9 @@ void ElectionEngine::on(const SelfChanged &event)
         fresh.service.origin = m_machine.service.origin;
     }
     const bool isNews = m_machine != fresh;
+    const bool wasRestartDue = m_machine.isRestartDue;
     m_machine = std::move(fresh);
+    trackRestart(wasRestartDue);
     m_peers.noteWorked(event.service.workedIn);
     // What must not be master does not go on asking for it. Whom it hears at this moment is no
     // reason (C3).

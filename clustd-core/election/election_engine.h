@@ -25,7 +25,8 @@ namespace clustd::election {
 /// ...); this one says when they are asked. Its parts by file: election_engine.cpp time and events,
 /// engine_voter.cpp V1-V3, V5, V6, engine_recovery.cpp V4, engine_view.cpp V7,
 /// engine_candidate.cpp C1-C4, engine_master.cpp M1-M6, engine_sets.cpp S1-S4,
-/// engine_members.cpp S5, engine_identity.cpp S6, engine_data.cpp D1, D2, D4; engine_memory.cpp
+/// engine_members.cpp S5, engine_identity.cpp S6, engine_data.cpp D1, D2, D4,
+/// engine_catch_up.cpp J1-J3, engine_approvals.cpp J4, engine_restarts.cpp J6; engine_memory.cpp
 /// what another process goes on with, engine_invariants.cpp what holds after each step.
 class ElectionEngine final : public Election
 {
@@ -67,6 +68,7 @@ private:
     void on(const ReplicationSeen &event);
     void on(const LossAccepted &event);
     void on(const DetailChanged &event);
+    void on(const ApprovalAsked &event);
     // A quorum needs no register.
     void on(const RegisterSeen &) { }
     void on(const RegisterFailed &) { }
@@ -133,9 +135,41 @@ private:
     [[nodiscard]] std::string rivalsText() const;
     [[nodiscard]] Term highestToken() const;
     [[nodiscard]] std::vector<Member> aimedMembers() const;
-    [[nodiscard]] bool staysSingleVoter(const std::vector<Member> &aim) const;
     [[nodiscard]] bool isAlone() const;
     [[nodiscard]] std::uint64_t aloneSince() const;
+
+    // Synchronous replication, learners and barriers: engine_catch_up.cpp
+    [[nodiscard]] bool isSynchronous() const;
+    void updateCommitRule();
+    [[nodiscard]] bool isCommitRuleConfirmed() const;
+    [[nodiscard]] bool areCommitsProtected() const;
+    [[nodiscard]] std::optional<bool> agreedSynchronous() const;
+    [[nodiscard]] bool hearsEarlierRelease() const;
+    void endSynchronous();
+    [[nodiscard]] bool isLearner() const { return m_commitment.isLearner && m_machine.data; }
+    [[nodiscard]] bool votesAsLearner(const std::optional<DataPosition> &candidateData) const;
+    [[nodiscard]] DataPosition countedPosition(const DataPosition &position) const;
+    [[nodiscard]] bool refusesAsLearner(
+        const NodeId &candidate, const std::optional<DataPosition> &candidateData) const;
+    void considerCaughtUp(const NodeId &master, const Heartbeat &heartbeat);
+    void endLearning(const std::string &why);
+    void readBarrier();
+    [[nodiscard]] bool hasCaughtUp(const NodeId &id, Instant since = Instant::min());
+    [[nodiscard]] std::string dataRefusalOfSet(const VoterSet &next);
+
+    // Commands that need the master's approval: engine_approvals.cpp
+    [[nodiscard]] Approval decide(const ApprovalAsked &asked);
+    [[nodiscard]] Approval decideDeparture(const NodeId &machine);
+    [[nodiscard]] bool isDeparting(const NodeId &id) const;
+    void applyReservation(Peer &peer);
+
+    // Planned restarts of database servers: engine_restarts.cpp
+    void trackRestart(bool wasDue);
+    void trackRestart(const DataRead &read);
+    [[nodiscard]] PlannedRestart plannedRestart() const;
+    [[nodiscard]] bool isServerDown() const;
+    [[nodiscard]] bool mayRestart() const;
+    void assignRestartTurn();
 
     // Recovery, and another way of electing than before: engine_recovery.cpp
     void considerTransition();
@@ -184,8 +218,15 @@ private:
     void meetSet(const SharedVoterSet &set, const NodeId &from);
     void considerSetChange();
     [[nodiscard]] bool isSetHeld() const;
+    [[nodiscard]] bool isSetOfOwnTerm() const;
     void issueSet(std::vector<Member> members, const std::string &what);
-    void issueSet(std::vector<Member> members, Identity identity, const std::string &what);
+    void issueSet(
+        std::vector<Member> members, Identity identity, SetPolicy policy, const std::string &what);
+    [[nodiscard]] std::vector<Member> desiredMembers(const NodeId *departing = nullptr) const;
+    [[nodiscard]] std::vector<Member> withoutPair(std::vector<Member> aim);
+    [[nodiscard]] bool isAnswering(const NodeId &id) const;
+    [[nodiscard]] bool isReadyToVote(const Member &member);
+    [[nodiscard]] bool stepTowards(const std::vector<Member> &aim);
     void compareWanted(const Peer &peer);
     void applySetFromFile();
     [[nodiscard]] bool hasLeaseIn(const VoterSet &set) const;
@@ -276,6 +317,14 @@ private:
     ReplicationSeen m_replication; ///< D4: the last one of this mandate
     Instant m_replicationAt; ///< When that came
     Instant m_lossAcceptedUntil = Instant::min(); ///< D6
+
+    // J, membership
+    const bool m_isNewMachine; ///< J3: the state directory shows no earlier life in this cluster.
+    SharedCommitRule m_commitRule;
+    bool m_isPositionAsked = false; ///< J2: by the last heartbeat.
+    Instant m_restartDueSince = kNever; ///< J6
+    Instant m_restartedAt = kNever; ///< J6: the server has not replicated since then.
+    bool m_hasRestartTurn = false; ///< J6: by the last heartbeat.
 
     // C: at most one of these
     std::optional<Turn> m_turn;

@@ -47,6 +47,9 @@ std::string ElectionEngine::standingRefusal() const
         return m_machine.barred;
     if (m_machine.data && m_dataRead && !m_dataRead->isWhole)
         return "its copy of the data is not whole";
+    // J3: without a master, D8 decides whether a learner stands.
+    if (isLearner() && !m_machine.service.data && !isLossAccepted)
+        return "it is new, and its data have not caught up yet";
     if (hasJustStarted())
         return "has just started";
     const std::size_t heard = heardVoters();
@@ -148,7 +151,7 @@ void ElectionEngine::ask()
     const Duration span = std::max(2 * m_timing.rtt, m_timing.heartbeat / 2);
     m_question.emplace(m_random.next() >> 1U, m_now + span, m_set);
     if (isVoter())
-        m_question->grant(m_self.machine);
+        m_question->grant(m_self.machine, votesAsLearner(claimedData()));
     trace([&] { return "election timeout of rank " + std::to_string(rank()) + " -> pre-vote"; });
     sendToVoters(PreVote{m_question->nonce(), m_released.last(), m_set, claimedData()});
     considerAnswers();
@@ -164,8 +167,11 @@ void ElectionEngine::onMessage(const Received &event, const PreVoteReply &messag
         m_heldUpBy = voter.value() + " has newer data";
     else if (message.why == Refusal::ReadingData)
         m_heldUpBy = voter.value() + " does not know yet how far its data reach";
+    else if (message.granted && message.isLearner)
+        m_heldUpBy = voter.value()
+            + " is new and has not caught up, so its vote counts only if all voters agree";
     if (message.granted)
-        m_question->grant(voter);
+        m_question->grant(voter, message.isLearner);
     else
         // Asked again too early it refuses once more; a far too long time would silence this
         // machine.
@@ -200,7 +206,7 @@ void ElectionEngine::stand()
     m_candidacy.emplace(term, m_set, m_now);
     m_effects.isDataWanted = m_effects.isDataWanted || m_machine.data;
     if (isVoter())
-        m_candidacy->tally.count(m_self.machine);
+        m_candidacy->tally.count(m_self.machine, votesAsLearner(claimedData()));
     considerCandidacy();
 }
 
@@ -268,7 +274,7 @@ void ElectionEngine::onMessage(const Received &event, const VoteReply &message)
     // C3: a late vote for a term that was given up is ignored.
     if (!m_candidacy || !m_candidacy->askedAt || message.term != m_candidacy->term)
         return;
-    m_candidacy->tally.count(voter);
+    m_candidacy->tally.count(voter, message.isLearner);
     if (m_candidacy->tally.isWon())
         win();
 }

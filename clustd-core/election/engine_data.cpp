@@ -37,10 +37,15 @@ void ElectionEngine::on(const DataRead &event)
     if (!m_machine.data)
         return;
     m_dataRead = event;
+    if (isLeading() && event.isWhole && event.isReplicating
+        && event.position.token == m_mandate->token)
+        m_mandate->barriers.add(event.position, event.askedAt);
+    trackRestart(event);
     ServiceRecord &service = m_machine.service;
+    const DataPosition counted = countedPosition(event.position);
     if (event.askedAt >= m_freeSince
-        && (service.data != event.position || service.origin != event.origin)) {
-        service.data = event.position;
+        && (service.data != counted || service.origin != event.origin)) {
+        service.data = counted;
         service.origin = event.origin;
         trace([&] {
             return "own data: " + number(event.position.token) + "/"
@@ -64,11 +69,15 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
 {
     // Whoever holds the promise had the newest data when it got it.
     const bool isPromised = m_promise.holder() == asker && m_now < m_promise.until();
-    if (!m_machine.data || isPromised || mutated(Mutation::DataIgnored))
+    if (isPromised || mutated(Mutation::DataIgnored))
+        return std::nullopt;
+    if (refusesAsLearner(asker.machine, position))
+        return Refusal::OlderData;
+    if (!m_machine.data)
         return std::nullopt;
     if (!m_dataRead || (m_dataRead->askedAt < since && !mutated(Mutation::OldReadingCounts)))
         return Refusal::ReadingData;
-    const DataPosition &own = m_dataRead->position;
+    const DataPosition own = countedPosition(m_dataRead->position);
     if (position && position != kLossAccepted && isUnwritten(*position) && isUnwritten(own)
         && !mutated(Mutation::EmptyCopyWins)) {
         const Peer *peer = m_peers.find(asker.machine);
@@ -89,7 +98,8 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
 /// D6: where something may be lost anyway, that much may.
 bool ElectionEngine::mayLack(const DataPosition &behind, const DataPosition &newest) const
 {
-    return !m_machine.data->isSynchronous && behind.token == newest.token
+    const bool hasFloor = behind >= m_set->policy().floor || mutated(Mutation::NoFloor);
+    return !isSynchronous() && hasFloor && behind.token == newest.token
         && newest.offset - behind.offset <= m_machine.data->maxLag;
 }
 
@@ -141,7 +151,7 @@ std::string ElectionEngine::firstStartRefusal() const
     }
     // S7: a person has begun the cluster here, with this database.
     if (m_set->size() == 1 && m_set->contains(m_self.machine) && !own.isEmpty()
-        && m_set->epoch().term != Term{})
+        && m_set->epoch().term != Term{} && !isLearner())
         missing.clear();
     const std::string rivals = missing.empty() ? rivalsText() : std::string();
     return !rivals.empty() ? rivals : !newer.empty() ? newer : missing;
@@ -194,6 +204,8 @@ Term ElectionEngine::highestToken() const
             highest = std::max(highest, data->token);
     };
     look(m_machine.service.data);
+    if (isLearner() && m_dataRead) // It reports no token, but would go on writing after its own.
+        look(m_dataRead->position);
     for (const Peer &peer : m_peers.all())
         look(peer.service.data);
     return highest;
@@ -228,7 +240,7 @@ void ElectionEngine::on(const ReplicationSeen &event)
 std::vector<Member> ElectionEngine::aimedMembers() const
 {
     std::vector<Member> members = *m_wanted.wanted;
-    if (!m_machine.data || !m_machine.data->isSynchronous)
+    if (!isSynchronous())
         return members;
     const auto copies = std::count_if(
         members.begin(), members.end(), [](const Member &member) { return !member.isWitness; });
@@ -254,7 +266,8 @@ std::vector<Member> ElectionEngine::aimedMembers() const
 bool ElectionEngine::isAlone() const
 {
     const auto &members = m_set->members();
-    return isLeading() && m_wanted.others.size() + 1 == members.size()
+    // The voters of a synchronous set refuse standbys then. Earlier releases do not.
+    return isLeading() && (m_set->isSynchronous() || m_wanted.others.size() + 1 == members.size())
         && std::all_of(members.begin(), members.end(), [this](const Member &member) {
                return member.isWitness || member.id == m_self.machine;
            });
@@ -263,8 +276,7 @@ bool ElectionEngine::isAlone() const
 std::uint64_t ElectionEngine::aloneSince() const
 {
     const bool isHeld = !m_oldSet || mutated(Mutation::AloneBeforeHeld);
-    return m_replication.number != 0 && isAlone() && isHeld
-            && m_set->epoch().term >= m_mandate->token
+    return m_replication.number != 0 && isAlone() && isHeld && isSetOfOwnTerm()
         ? m_replication.number
         : 0;
 }

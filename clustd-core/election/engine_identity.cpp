@@ -40,7 +40,7 @@ void ElectionEngine::onForeigner(const Received &event, const SharedVoterSet &it
               "moved, or an address in cluster.machines points to the wrong machine -> the moved "
               "machine sets that state aside as soon as it hears this cluster's master; if there "
               "is no master, or it has its own, which runs the service a second time: stop clustd "
-              "on it, delete 'vote' in its state_dir and start clustd again",
+              "on it, delete 'vote' and 'commitment' in its state_dir and start clustd again",
         m_effects.notices);
     const auto isOfFile = [this](const NodeId &id) {
         return id == m_self.machine
@@ -72,9 +72,13 @@ void ElectionEngine::takeNumber(const VoterSet &set)
     const Identity &own = m_set->identity();
     const bool isBetter = set.identity().number != 0 && !own.isSettled
         && (own.number == 0 || set.identity().isSettled);
-    if (!isBetter || set.epoch() != m_set->epoch() || set.members() != m_set->members())
+    // The same holds for the policy (J1).
+    const bool hasPolicy = m_set->policy() == SetPolicy{} && set.policy() != SetPolicy{};
+    if ((!isBetter && !hasPolicy) || set.epoch() != m_set->epoch()
+        || set.members() != m_set->members())
         return;
-    m_set = std::make_shared<const VoterSet>(set);
+    m_set = std::make_shared<const VoterSet>(set.epoch(), set.members(),
+        isBetter ? set.identity() : own, hasPolicy ? set.policy() : m_set->policy());
     m_gate.touch();
 }
 
@@ -84,7 +88,7 @@ SharedVoterSet ElectionEngine::withOwnNumber(const SharedVoterSet &set) const
     const Identity &own = m_set->identity();
     if (own.number == 0 || set->identity().number != 0)
         return set;
-    return std::make_shared<const VoterSet>(set->epoch(), set->members(), own);
+    return std::make_shared<const VoterSet>(set->epoch(), set->members(), own, set->policy());
 }
 
 /// The master gives the cluster a number in two steps, each a set like any other (S1, S2): one that
@@ -109,7 +113,7 @@ bool ElectionEngine::considerIdentity()
         // One of any majority would have told a number that is settled already.
         if (!doesMajority([](const VoterSet &) { return true; }))
             return false;
-        issueSet(m_set->members(), Identity{(m_random.next() >> 1U) | 1U, false},
+        issueSet(m_set->members(), Identity{(m_random.next() >> 1U) | 1U, false}, m_set->policy(),
             "cluster number proposed");
         return true;
     }
@@ -121,7 +125,8 @@ bool ElectionEngine::considerIdentity()
             return held.epoch() == m_set->epoch() && held.identity() == m_set->identity();
         }))
         return false;
-    issueSet(m_set->members(), Identity{own.number, true}, "cluster number confirmed");
+    issueSet(
+        m_set->members(), Identity{own.number, true}, m_set->policy(), "cluster number confirmed");
     return true;
 }
 

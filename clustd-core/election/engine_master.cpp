@@ -28,6 +28,7 @@ void ElectionEngine::win()
     m_lastToken = term;
     m_master = m_self;
     m_replication = {};
+    endLearning("this machine was elected with its own data");
     m_lossAcceptedUntil = Instant::min();
     m_alarms.clear(ElectionAlarm::TimingMismatch, m_self.machine, term, m_effects.notices);
     notice(EventKind::MasterElected, m_self.machine, term,
@@ -51,8 +52,14 @@ void ElectionEngine::sendHeartbeats()
 {
     const Heartbeat heartbeat{m_mandate->heartbeatTerm, ++m_seq, durableSet(), m_timing.promise};
     m_mandate->lease.noteSent(heartbeat.seq, heartbeat.term, m_now);
-    for (const Peer &peer : m_peers.all())
-        sendNow({peer.id, {}}, heartbeat);
+    for (const Peer &peer : m_peers.all()) {
+        Heartbeat own = heartbeat;
+        own.isCaughtUp = peer.membership.isLearner && hasCaughtUp(peer.id);
+        own.asksPosition = m_mandate->barriers.areRequested(m_now);
+        own.mayRestart = m_mandate->restartTurn == peer.id;
+        // J3: a later incarnation may be yet another machine.
+        sendNow({peer.id, own.isCaughtUp ? peer.incarnation : Incarnation{}}, own);
+    }
     for (const NodeId &id : m_strangers)
         sendNow({id, {}}, heartbeat);
 }
@@ -67,12 +74,15 @@ void ElectionEngine::onMessage(const Received &event, const HeartbeatAck &messag
         return;
     // S2 under this mandate: an answer to a former term may come from who does not know this one.
     Peer *peer = m_peers.find(event.from.machine);
-    if (peer && message.term == m_mandate->heartbeatTerm)
+    if (peer && message.term == m_mandate->heartbeatTerm) {
         peer->held = message.set;
+        peer->reached = message.data;
+        peer->ackedAt = m_now;
+    }
     m_mandate->lease.count(
         event.from.machine, mutated(Mutation::LeaseFromReceipt) ? m_now : *sentAt);
     renewLease();
-    if (m_oldSet)
+    if (std::exchange(m_mandate->awaitsPartner, false) || m_oldSet)
         considerSetChange();
 }
 

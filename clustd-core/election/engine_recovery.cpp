@@ -48,6 +48,25 @@ void ElectionEngine::tellWhomWeWaitFor()
 {
     const std::vector<NodeId> missing = m_recovery->waitingFor(m_wanted, m_self.machine);
     std::string text = "no state file, ";
+    if (m_recovery->replacesOnlyVoter(m_self.machine)) {
+        m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
+            text + "and the previous " + m_self.machine.value()
+                + " was the only voter. No machine can tell whether it is dead or partitioned -> "
+                  "this machine waits. If the previous one is off for good, and no machines joined "
+                  "it that are unknown here, run 'clustd adopt' on this machine.",
+            m_effects.notices);
+        return;
+    }
+    if (m_recovery->isBarredFromFirstStart(m_wanted, m_self.machine)) {
+        m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
+            text
+                + "and this machine has left a cluster, which may still run the service -> it does "
+                  "not start another cluster. Use 'clustd join' to return, or 'clustd init "
+                  "--force' for a new cluster. To start one with this configuration, run 'clustd "
+                  "adopt'.",
+            m_effects.notices);
+        return;
+    }
     if (m_wanted.complete && m_recovery->isListening(m_wanted, m_self.machine, m_now)) {
         m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
             text + "and the configuration names no other machine -> for "
@@ -58,7 +77,7 @@ void ElectionEngine::tellWhomWeWaitFor()
     }
     if (!m_recovery->onlyCluster())
         text += "machines of different clusters answer: correct the addresses in cluster.machines, "
-                "or delete 'vote' on the machines that were moved here";
+                "or delete 'vote' and 'commitment' on the machines that were moved here";
     else if (!missing.empty())
         text += "no usable answer from " + join(missing);
     if (m_wanted.complete && m_wanted.others.empty() && !missing.empty())
@@ -124,6 +143,11 @@ void ElectionEngine::concludeRecovery()
     m_recovery.reset();
     m_askStateAt = kNever;
     m_set = std::move(outcome->state.set);
+    // J3: before the first master there is nothing to catch up with, and D8 compares the data.
+    const bool needsData
+        = m_machine.data || (m_set->isSynchronous() && !isWitnessByFile(m_self.machine));
+    m_commitment.isLearner = m_isNewMachine && needsData && m_set->epoch().term > Term{};
+    m_freeSince = kNever; // The position that this machine reports may have changed.
     setTerm(std::max(m_term, outcome->state.term), std::nullopt, false,
         "no state file, " + outcome->why);
     m_alarms.clear(ElectionAlarm::Recovering, m_self.machine, m_term, m_effects.notices);

@@ -5,6 +5,7 @@
 #include "election/set_change.h"
 
 #include <algorithm>
+#include <tuple>
 
 namespace clustd::election {
 namespace {
@@ -71,22 +72,88 @@ bool ElectionEngine::isSetHeld() const
     });
 }
 
+/// An inherited set can still lose against one that an earlier master issued and nobody here has
+/// seen (Ongaro 2014, figure 3.7). A set of this mastership cannot, once a majority holds it.
+bool ElectionEngine::isSetOfOwnTerm() const
+{
+    return m_set->epoch().term >= m_mandate->token;
+}
+
 bool ElectionEngine::hasLeaseIn(const VoterSet &set) const
 {
     const Instant q = m_mandate->lease.majorityAt(set, m_now);
     return m_now < q + m_timing.lease - m_timing.fence;
 }
 
-/// S7: of two voters each is needed, so a single one stays alone until two more answer.
-bool ElectionEngine::staysSingleVoter(const std::vector<Member> &aim) const
+bool ElectionEngine::isAnswering(const NodeId &id) const
 {
-    if (m_set->size() != 1 || mutated(Mutation::TwoVotersFromOne)
-        || std::find(aim.begin(), aim.end(), m_set->members().front()) == aim.end())
+    return id == m_self.machine || m_now <= m_mandate->lease.countedAt(id) + 3 * m_timing.heartbeat;
+}
+
+/// S2, J2: whether @p member may enter the set, or stop being a witness in it.
+bool ElectionEngine::isReadyToVote(const Member &member)
+{
+    if (!isAnswering(member.id))
         return false;
-    return std::count_if(aim.begin(), aim.end(), [this](const Member &member) {
-        return member.id == m_self.machine
-            || m_now <= m_mandate->lease.countedAt(member.id) + 3 * m_timing.heartbeat;
-    }) < 3;
+    if (member.id == m_self.machine || isWitnessByFile(member.id)
+        || mutated(Mutation::ChangeWithoutData))
+        return true;
+    return hasCaughtUp(member.id) && !m_peers.find(member.id)->membership.isLearner;
+}
+
+/// S2, J4: the members that the set should have. A departure comes first, and does not depend on
+/// the configuration files.
+/// @param departing a machine to treat as if it were leaving
+std::vector<Member> ElectionEngine::desiredMembers(const NodeId *departing) const
+{
+    const auto leaves
+        = [&](const NodeId &id) { return isDeparting(id) || (departing && id == *departing); };
+    const auto remaining = [&](std::vector<Member> members) {
+        std::erase_if(members, [&](const Member &member) { return leaves(member.id); });
+        return members;
+    };
+    std::vector<Member> members = remaining(m_set->members());
+    if (members.size() < m_set->size() && countElectable(members) > 0)
+        return members;
+    if (!m_wanted.complete || !m_wanted.wanted)
+        return m_set->members();
+    members = remaining(aimedMembers());
+    if (members == m_set->members() || countElectable(members) == 0)
+        return m_set->members();
+    const std::vector<Member> &wanted = *m_wanted.wanted;
+    const std::optional<std::string> refusal = changeRefusal(
+        *m_set, wanted, [this](const NodeId &id) { return hears(id); },
+        [&](const NodeId &id) -> const std::vector<Member> * {
+            if (id == m_self.machine || leaves(id))
+                return &wanted;
+            const Peer *peer = m_peers.find(id);
+            return peer && peer->wanted ? &*peer->wanted : nullptr;
+        });
+    return refusal ? m_set->members() : members;
+}
+
+/// S7, J5: two voters stop whenever one of them does, so @p aim becomes a single voter unless three
+/// are ready. A set that was configured with two stays as it is.
+std::vector<Member> ElectionEngine::withoutPair(std::vector<Member> aim)
+{
+    if (m_set->size() == 1 || m_set->policy().isTransitional) {
+        const auto answers = [this](const Member &member) { return isAnswering(member.id); };
+        const auto isReady = [this](const Member &member) {
+            return m_set->contains(member.id) ? isAnswering(member.id) : isReadyToVote(member);
+        };
+        if (mutated(Mutation::TwoVotersFromOne)
+            || (std::ranges::count_if(aim, answers) >= 3
+                && std::ranges::count_if(aim, isReady) >= 3))
+            return aim;
+    } else if (m_set->size() == 2 || aim.size() != 2 || mutated(Mutation::TwoVotersRemain)) {
+        return aim;
+    }
+    // The only voter stays what it is. Otherwise the master is preferred, since it has all writes.
+    const auto preference = [this](const Member &member) {
+        return std::tuple(!member.isWitness, m_set->size() == 1 && m_set->contains(member.id),
+            member.id == m_self.machine, isAnswering(member.id), m_set->contains(member.id));
+    };
+    return {*std::ranges::max_element(aim, {}, preference)};
 }
 
 /// S2: the master's part; called with every heartbeat, and with every acknowledgement while a
@@ -115,25 +182,24 @@ void ElectionEngine::considerSetChange()
         return; // S2: no change during M4.
     if (!m_oldSet && m_mandate->phase != Phase::Stopping && considerIdentity())
         return;
-    if (m_oldSet || !m_wanted.complete || !m_wanted.wanted || m_mandate->phase == Phase::Stopping
-        || mutated(Mutation::SetFromFiles) || mutated(Mutation::SetFromFilesWithHash))
+    if (m_oldSet || m_mandate->phase == Phase::Stopping || mutated(Mutation::SetFromFiles)
+        || mutated(Mutation::SetFromFilesWithHash))
         return;
-    std::vector<Member> aim = aimedMembers();
-    if (staysSingleVoter(aim))
-        aim = m_set->members();
-    const bool isMarkOld = isAlone() && m_set->epoch().term < m_mandate->token; // D4
-    if (aim == m_set->members() && !isMarkOld)
-        return;
-    const std::vector<Member> &wanted = *m_wanted.wanted;
-    const std::optional<std::string> refusal = changeRefusal(
-        *m_set, wanted, [this](const NodeId &id) { return hears(id); },
-        [&](const NodeId &id) -> const std::vector<Member> * {
-            if (id == m_self.machine)
-                return &wanted;
-            const Peer *peer = m_peers.find(id);
-            return peer && peer->wanted ? &*peer->wanted : nullptr;
-        });
-    if (refusal)
+    const std::vector<Member> desired = desiredMembers();
+    const std::vector<Member> aim = withoutPair(desired);
+    // J1: synchronous replication needs three voters, and the configuration of all that are heard.
+    const std::optional<bool> agreed = agreedSynchronous();
+    const bool isSynchronousDue = !m_set->isSynchronous() && agreed == true && m_set->size() >= 3
+        && aim.size() >= 3 && !hearsEarlierRelease();
+    const bool isAsynchronousDue = m_set->isSynchronous() && (agreed == false || aim.size() < 3);
+    m_mandate->endsSynchronousSince
+        = isAsynchronousDue ? std::min(m_mandate->endsSynchronousSince, m_now) : kNever;
+    // D4, J1 and J4 rely on the set for good.
+    const bool isReliedOn = isAlone() || m_set->isSynchronous()
+        || std::ranges::any_of(
+            m_peers.all(), [](const Peer &peer) { return peer.membership.isLeaving; });
+    if (aim == m_set->members() && (isSetOfOwnTerm() || !isReliedOn) && !isSynchronousDue
+        && !isAsynchronousDue)
         return;
     // What backs the lease must be a majority of this set alone before the next one is made: its
     // overlap with the next is what bars a second master.
@@ -148,39 +214,73 @@ void ElectionEngine::considerSetChange()
         issueSet(aim, "all at once");
         return;
     }
-    for (SetStep &step : nextSteps(m_set->members(), aim, m_self.machine)) {
+    // J5: a master that is about to lose its vote lets its successor become the only voter.
+    const bool isUnseated = wouldUnseat(m_set->members(), aim, m_self.machine);
+    HandOverAsked asked;
+    asked.reason = HandOverReason::SetChange;
+    const bool canHandOver = isUnseated && handOverRefusal(asked).empty();
+    if (canHandOver && aim.size() == 1)
+        startHandOver(asked);
+    else if (isAsynchronousDue)
+        endSynchronous();
+    else if (isSynchronousDue)
+        issueSet(m_set->members(), m_set->identity(), {Replication::Synchronous},
+            "replication is synchronous");
+    else if (!stepTowards(aim) && canHandOver)
+        startHandOver(asked);
+}
+
+/// Issues a set that is one change nearer to @p aim. Returns false if no step is safe now.
+bool ElectionEngine::stepTowards(const std::vector<Member> &aim)
+{
+    std::vector<SetStep> steps = nextSteps(m_set->members(), aim, m_self.machine);
+    // J5: a departing machine is the best partner in a set of two, since it is known to be up.
+    std::stable_partition(steps.begin(), steps.end(), [this](const SetStep &step) {
+        return std::ranges::any_of(
+            step.members, [this](const Member &member) { return isDeparting(member.id); });
+    });
+    for (SetStep &step : steps) {
         const VoterSet next(Epoch{}, step.members);
-        // An added machine must be acknowledging already.
-        const bool isAnswering
-            = std::all_of(next.members().begin(), next.members().end(), [&](const Member &member) {
-                  return m_set->contains(member.id) || member.id == m_self.machine
-                      || m_now <= m_mandate->lease.countedAt(member.id) + 3 * m_timing.heartbeat;
-              });
-        if (isAnswering && hasLeaseIn(next)) {
+        // The third voter stays until its successor is ready.
+        if (next.size() < std::min<std::size_t>({3, aim.size(), m_set->size()}))
+            continue;
+        const bool areReady = std::ranges::all_of(next.members(), [&](const Member &member) {
+            const Member *present = m_set->find(member.id);
+            return (present && (member.isWitness || !present->isWitness)) || isReadyToVote(member);
+        });
+        if (!areReady || !hasLeaseIn(next) || !dataRefusalOfSet(next).empty())
+            continue;
+        // J5: a set of two stops with either member, so it is issued right after the partner's
+        // acknowledgement.
+        m_mandate->awaitsPartner = next.size() == 2 && m_set->size() != 2
+            && next.contains(m_self.machine)
+            && std::ranges::any_of(next.members(), [this](const Member &member) {
+                   return member.id != m_self.machine && m_peers.find(member.id)->ackedAt != m_now;
+               });
+        if (!m_mandate->awaitsPartner)
             issueSet(std::move(step.members), step.what);
-            return;
-        }
+        return true;
     }
-    if (wouldUnseat(m_set->members(), aim, m_self.machine)) {
-        HandOverAsked asked;
-        asked.reason = HandOverReason::SetChange;
-        if (handOverRefusal(asked).empty())
-            startHandOver(asked);
-    }
+    return false;
 }
 
 /// S3: until a majority of the new set holds it, the old one must agree to everything as well.
 void ElectionEngine::issueSet(std::vector<Member> members, const std::string &what)
 {
-    issueSet(std::move(members), m_set->identity(), what);
+    SetPolicy policy = m_set->policy();
+    if (members.size() != m_set->size())
+        policy.isTransitional = members.size() == 2 && !mutated(Mutation::TwoVotersRemain);
+    issueSet(std::move(members), m_set->identity(), policy, what);
 }
 
 void ElectionEngine::issueSet(
-    std::vector<Member> members, Identity identity, const std::string &what)
+    std::vector<Member> members, Identity identity, SetPolicy policy, const std::string &what)
 {
     const Epoch epoch{m_mandate->heartbeatTerm, m_set->epoch().n + 1};
     m_oldSet = m_set;
-    m_set = std::make_shared<const VoterSet>(epoch, std::move(members), identity);
+    m_set = std::make_shared<const VoterSet>(epoch, std::move(members), identity, policy);
+    if (policy.isTransitional || m_oldSet->policy().isTransitional)
+        m_tickAt = std::min(m_tickAt, m_now + m_timing.heartbeat / 8);
     m_gate.touch();
     trace([&] {
         return "set " + describe(m_oldSet->epoch()) + " -> set " + describe(epoch) + " "

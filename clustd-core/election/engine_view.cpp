@@ -33,6 +33,9 @@ NodeStatus ElectionEngine::ownStatus() const
     if (m_master)
         status.master = m_master->machine;
     status.paused = m_isPaused;
+    status.membership = Membership{isLearner(), m_machine.isDeparting,
+        m_machine.data ? std::optional(m_machine.data->isSynchronous) : std::nullopt,
+        plannedRestart()};
     status.set = m_set;
     // Who is master speaks with each heartbeat all the same.
     status.pace = Pace{m_timing.heartbeat, m_timing.promise};
@@ -88,6 +91,9 @@ void ElectionEngine::onMessage(const Received &event, const NodeStatus &message)
     else if (message.quiet > Duration::zero())
         peer->ownPromise = *message.quiet * 2;
     peer->isEligible = message.eligible;
+    peer->isEarlierRelease = !message.membership;
+    peer->membership = message.membership.value_or(Membership{});
+    applyReservation(*peer);
     peer->priority = message.priority;
     peer->service = message.service;
     // No mandate has a token above its machine's term.
@@ -154,7 +160,8 @@ Situation ElectionEngine::situation() const
     return {role(), m_mandate ? m_mandate->phase : Phase::None, m_term, m_lastToken,
         m_master ? std::optional(m_master->machine) : std::nullopt, m_gate.isWriting(),
         m_mandate ? m_mandate->lease.until() : kNever, aloneSince(), masterToken(),
-        !m_master && m_set && m_machine.service.origin != 0 && !rivalsText().empty()};
+        !m_master && m_set && m_machine.service.origin != 0 && !rivalsText().empty(), m_commitRule,
+        areCommitsProtected(), mayRestart()};
 }
 
 Term ElectionEngine::masterToken() const
@@ -217,6 +224,12 @@ View ElectionEngine::view(Instant now) const
     view.waitingFor
         = m_recovery ? m_recovery->waitingFor(m_wanted, m_self.machine) : m_transition.waitingFor();
     view.isPaused = m_isPaused;
+    if (isLearner())
+        view.learners.push_back(m_self.machine);
+    for (const Peer &peer : m_peers.all()) {
+        if (peer.membership.isLearner)
+            view.learners.push_back(peer.id);
+    }
     view.alarms = m_alarms.all();
     return view;
 }

@@ -1,6 +1,7 @@
 // V1-V3, V5, V6: what this machine promises, grants, acknowledges and forgets.
 
 #include "election/election_engine.h"
+#include "election/set_change.h"
 #include "election/trace_text.h"
 
 #include <algorithm>
@@ -26,6 +27,10 @@ std::optional<Refusal> ElectionEngine::voteRefusal(const NodeIncarnation &asker,
         return Refusal::OlderSet;
     const Member *member = m_set->find(asker.machine);
     if (member && member->isWitness && askerData != kLossAccepted)
+        return Refusal::NotAVoter;
+    // D4: the only electable member may have committed writes alone.
+    if (!member && m_set->isSynchronous() && countElectable(m_set->members()) == 1
+        && askerData != kLossAccepted)
         return Refusal::NotAVoter;
     if (m_released.covers(asker, term.value_or(kForEver)))
         return Refusal::Released; // V6
@@ -92,6 +97,7 @@ void ElectionEngine::answerQuestion(const NodeIncarnation &from, const PreVote &
     if (refusal)
         reply.freeIn = freeIn(from, *refusal);
     reply.set = m_set;
+    reply.isLearner = !refusal && votesAsLearner(message.data);
     trace([&] {
         return "pre-vote request from " + from.machine.value() + ": "
             + (refusal ? toText(*refusal) + (", free in " + milliseconds(reply.freeIn)) : "free")
@@ -134,7 +140,7 @@ void ElectionEngine::answerRequest(
     m_freedBy.reset();
     if (!mutated(Mutation::VoteMakesNoPromise))
         promiseTo(from, message.term, message.promise);
-    send(from, VoteReply{message.term, true, std::nullopt, m_set});
+    send(from, VoteReply{message.term, true, std::nullopt, m_set, votesAsLearner(message.data)});
 }
 
 /// V5: a majority chose the sender of a heartbeat, so it is acknowledged whatever this machine
@@ -194,6 +200,9 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
     m_alarms.compareTimes(
         m_self.machine, m_timing.promise, from.machine, message.promise, m_term, m_effects.notices);
     acknowledge(from, message);
+    m_isPositionAsked = m_isPositionAsked || message.asksPosition;
+    m_hasRestartTurn = message.mayRestart;
+    considerCaughtUp(from.machine, message);
     // The status goes along with the acknowledgement: one packet and one wake-up at both ends, and
     // followers that speak at the same moment wake each other once.
     if (m_now >= m_tickedAt + m_timing.heartbeat / 2)
@@ -225,6 +234,9 @@ bool ElectionEngine::isPromiseStored() const
 void ElectionEngine::acknowledge(const NodeIncarnation &to, const Heartbeat &heartbeat)
 {
     HeartbeatAck ack{heartbeat.term, heartbeat.seq, true, durableSet()};
+    if (heartbeat.asksPosition && m_machine.data && m_dataRead && m_dataRead->isWhole
+        && m_dataRead->isReplicating)
+        ack.data = m_dataRead->position;
     // It says that this machine knows the term and keeps the promise; nothing else in it is new, so
     // other writes do not hold it up.
     if (isDurable(heartbeat.term) && isPromiseStored())

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "election/barriers.h"
 #include "election/effects.h"
 #include "election/lease.h"
 #include "election/vote_tally.h"
@@ -56,6 +57,19 @@ struct Mandate
     std::optional<HandOver> handOver;
     bool isReissueDue = false; ///< S2: a set of a former master goes round
     bool isReassertDue = false; ///< A machine is heard again: announce the service anew
+    bool awaitsPartner = false; ///< J5: the next acknowledgement may allow a set of two.
+    Barriers barriers;
+    /// J1: since when the master has wanted to end synchronous replication.
+    Instant endsSynchronousSince = kNever;
+
+    /// J4: a command that was approved for another machine, whose status does not show it yet.
+    struct Reservation
+    {
+        ApprovalAsked approved;
+        Instant until;
+    };
+    std::optional<Reservation> reservation;
+    std::optional<NodeId> restartTurn; ///< J6: the machine that may restart its database server.
 
     struct Asker
     {

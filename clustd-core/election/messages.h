@@ -57,6 +57,9 @@ struct Heartbeat
     std::uint64_t seq = 0;
     SharedVoterSet set;
     Duration promise{}; ///< T3: for how long the sender's lease needs one; 0: it does not say
+    bool asksPosition = false; ///< J2: acknowledgements are to report the data position.
+    bool isCaughtUp = false; ///< J3: the receiving incarnation is no longer a learner.
+    bool mayRestart = false; ///< J6: it is the receiver's turn to restart its database server.
 };
 
 struct HeartbeatAck
@@ -65,6 +68,9 @@ struct HeartbeatAck
     std::uint64_t seq = 0;
     bool ok = false;
     SharedVoterSet set; ///< What the acknowledger holds durably (S2)
+    /// J2: how far the replica has come. It is set only if the heartbeat asked for it and the
+    /// replica follows the master.
+    std::optional<DataPosition> data = {};
 };
 
 struct PreVote
@@ -84,6 +90,7 @@ struct PreVoteReply
     Duration freeIn{}; ///< Until the answerer could grant this asker (C2); whole microseconds on
                        ///< the wire
     SharedVoterSet set;
+    bool isLearner = false; ///< J3: the grant protects no data.
 };
 
 struct RequestVote
@@ -101,6 +108,7 @@ struct VoteReply
     bool granted = false;
     std::optional<Refusal> why;
     SharedVoterSet set;
+    bool isLearner = false; ///< J3: the vote protects no data.
 };
 
 /// Why a mandate has ended, for people alone.
@@ -148,6 +156,21 @@ struct Pace
     friend bool operator==(const Pace &, const Pace &) = default;
 };
 
+/// J6: how far a planned restart of the database server has come.
+enum class PlannedRestart { None, Waiting, UnderWay };
+
+/// What a machine reports for the membership rules, J1 to J6.
+struct Membership
+{
+    bool isLearner = false;
+    bool isLeaving = false;
+    /// The value of `synchronous` in its configuration. It is empty if the machine keeps no data.
+    std::optional<bool> wantsSynchronous = {};
+    PlannedRestart restart = PlannedRestart::None;
+
+    friend bool operator==(const Membership &, const Membership &) = default;
+};
+
 /// Gossip, every heartbeat interval; more rarely while nothing changes (V7).
 struct NodeStatus
 {
@@ -166,6 +189,7 @@ struct NodeStatus
     /// and expects one every interval.
     std::optional<Duration> quiet = {};
     std::optional<Pace> pace = {}; ///< T3; nothing: the sender does not say
+    std::optional<Membership> membership = {}; ///< Earlier releases do not send it.
 
     friend bool operator==(const NodeStatus &, const NodeStatus &) = default;
 };

@@ -56,6 +56,18 @@ enum class Mutation {
     ReplayedTokenCounts, ///< D1: the token is that of what was replayed, not of what was received
     DataUnderMandate, ///< D9: a master promotes data that came in after its election
     EmptyCopyWins, ///< D8: nobody looks at what the others have before the first master
+    // Membership, J1-J6
+    SynchronousFromFile, ///< J1: the master's own configuration decides whether commits wait
+    NoFloor, ///< J1: writes from the synchronous time may be lost after it
+    ChangeWithoutData, ///< J2: the set changes whoever has the data
+    LearnerVotes, ///< J3: the vote of a replacement counts at once
+    BroughtDataCompete, ///< J3: the tokens in a replacement's data count
+    OnlyVoterReplaced, ///< J3: without `adopt`
+    AdoptedTermContinues, ///< J3: no jump of the term when the only voter is replaced
+    LeavingForgotten, ///< J3: a machine that has left may start a cluster
+    ApprovalsOverlap, ///< J4: the master approves commands without waiting for the previous one
+    TwoVotersRemain, ///< J5
+    RestartsAtOnce, ///< J6
     // A register decides, E1-E10
     PatienceFromTakeOver, ///< E3: the others count from the holder's first write, not its last
     UnansweredWriteCounts, ///< E2: a write without an answer renews the lease

@@ -61,6 +61,7 @@ private:
     void on(const RegisterSeen &) { }
     void on(const RegisterFailed &) { }
     void on(const PeerExpired &) { }
+    void on(const ApprovalAsked &) { }
     void on(const SelfChanged &event)
     {
         if (m_machine != event)

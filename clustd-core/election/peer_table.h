@@ -26,6 +26,11 @@ struct Peer
     Instant damagedAt = Instant::min(); ///< The peer's last message with an absurd term
     Instant foreignAt = Instant::min(); ///< S6: its last message from another cluster
     SharedVoterSet held; ///< S2: the set that its last acknowledgement said it holds
+    Instant incarnationSince = Instant::min(); ///< When `incarnation` was first heard.
+    Membership membership; ///< From its last status.
+    bool isEarlierRelease = false; ///< Its status had no Membership.
+    std::optional<DataPosition> reached; ///< J2: from its last acknowledgement.
+    Instant ackedAt = Instant::min(); ///< When its last acknowledgement arrived.
 
     /// Safe for a machine that was never heard, whose heardAt must not be subtracted from anything.
     [[nodiscard]] bool isHeardWithin(Duration span, Instant now) const

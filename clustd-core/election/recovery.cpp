@@ -19,6 +19,13 @@ void addOnce(std::vector<NodeId> &list, const NodeId &id)
         list.push_back(id);
 }
 
+/// J3: the master of a transitional set can go on to a set of one without the other member's
+/// knowledge.
+bool mayBeSingle(const VoterSet &set)
+{
+    return set.size() == 1 || set.policy().isTransitional;
+}
+
 } // namespace
 
 Recover Recovery::nextQuestion()
@@ -75,11 +82,14 @@ void Recovery::noteStranger(const NodeId &id, const SharedVoterSet &set)
 }
 
 /// Fewer than a majority of voters lose their files (A2). Where this machine and those that never
-/// voted are a majority of the stranger's set, nobody can have voted in it.
+/// voted are a majority of the stranger's set, nobody can have voted in it. The exception is the
+/// only voter, which can be replaced (J3).
 bool Recovery::isCredible(const Stranger &stranger, const NodeId &self) const
 {
     if (!stranger.set || !stranger.set->contains(self))
         return false;
+    if (stranger.set->epoch().term > Term{} && mayBeSingle(*stranger.set))
+        return true;
     return !isMajority(*stranger.set, [&](const NodeId &id) {
         const RecoverReply *reply = answerOf(id);
         return id == self || (reply && (!reply->hasFile || reply->term == Term{}));
@@ -153,6 +163,31 @@ bool Recovery::isFirstStart(const WantedChanged &file, const NodeId &self) const
     });
 }
 
+bool Recovery::knowsOfMaster() const
+{
+    return std::ranges::any_of(
+        m_newestSets, [](const SharedVoterSet &set) { return set->epoch().term > Term{}; });
+}
+
+bool Recovery::isKnownAsOnlyVoter(const NodeId &self) const
+{
+    const std::optional<Identity> cluster = onlyCluster();
+    const std::optional<DurableState> state = cluster ? heardOf(*cluster) : std::nullopt;
+    return state && state->term > Term{} && state->set->contains(self) && mayBeSingle(*state->set);
+}
+
+bool Recovery::replacesOnlyVoter(const NodeId &self) const
+{
+    return isKnownAsOnlyVoter(self) && !contains(m_gone, self)
+        && !mutated(Mutation::OnlyVoterReplaced);
+}
+
+bool Recovery::isBarredFromFirstStart(const WantedChanged &file, const NodeId &self) const
+{
+    return m_hasLeft && isFirstStart(file, self) && !contains(m_gone, self)
+        && !mutated(Mutation::LeavingForgotten);
+}
+
 bool Recovery::isListening(const WantedChanged &file, const NodeId &self, Instant now) const
 {
     return required(file, self).empty() && m_gone.empty() && now < m_start + kListenForOthers
@@ -176,9 +211,18 @@ std::optional<Recovery::Outcome> Recovery::outcome(
             "(a) " + master->from.value() + " is master and holds its lease"};
 
     const std::optional<Identity> cluster = onlyCluster();
-    if (!cluster)
+    if (!cluster || replacesOnlyVoter(self) || isBarredFromFirstStart(file, self))
         return std::nullopt;
-    const std::optional<DurableState> state = heardOf(*cluster);
+    std::optional<DurableState> state = heardOf(*cluster);
+    // J3: the machines that are gone may have elected the previous machine of this name.
+    const bool hasVoted = (state && state->term > Term{})
+        || std::ranges::any_of(
+            m_strangers, [&](const Stranger &stranger) { return isCredible(stranger, self); });
+    const bool isAdopted = hasVoted && !m_gone.empty();
+    const std::uint64_t skipped
+        = isAdopted && !mutated(Mutation::AdoptedTermContinues) ? kTermsSkippedByAdoption : 0;
+    if (state)
+        state->term = Term{state->term.value() + skipped};
     const std::vector<NodeId> ids = required(file, self);
     const auto hasFile = [this](const NodeId &id) {
         const RecoverReply *reply = answerOf(id);
@@ -197,7 +241,7 @@ std::optional<Recovery::Outcome> Recovery::outcome(
         Term term;
         for (const Answer &answer : m_answers)
             term = std::max(term, answer.reply.term);
-        return Outcome{{term, std::nullopt, std::move(set)},
+        return Outcome{{Term{term.value() + skipped}, std::nullopt, std::move(set)},
             "(c) all configured machines answered and none has ever voted: first start"};
     }
     return std::nullopt;
@@ -212,6 +256,8 @@ std::vector<NodeId> Recovery::waitingFor(const WantedChanged &file, const NodeId
         const RecoverReply *reply = answerOf(id);
         return reply && (reply->hasFile || (!someoneHasFile && reply->wanted == file.wanted));
     });
+    if (replacesOnlyVoter(self) || isBarredFromFirstStart(file, self))
+        ids.push_back(self);
     return ids;
 }
 

@@ -14,6 +14,10 @@ namespace clustd::election {
 /// end.
 inline constexpr Duration kListenForOthers = std::chrono::seconds(10);
 
+/// J3: the term rises by this much when the only voter is replaced. Its predecessor may have been
+/// elected many times without the knowledge of the others, and fencing tokens must not fall.
+inline constexpr std::uint64_t kTermsSkippedByAdoption = 1'000'000;
+
 /// V4: how a machine without a state file learns what it may have promised before.
 /// It exists only until the state is known; the engine asks nothing else of such a machine.
 class Recovery
@@ -21,9 +25,11 @@ class Recovery
 public:
     /// @param firstNonce of the first question; the following ones count up from it.
     /// @param start of the machine
-    Recovery(std::uint64_t firstNonce, Instant start)
+    /// @param hasLeft see Commitment::hasLeft
+    Recovery(std::uint64_t firstNonce, Instant start, bool hasLeft = false)
         : m_firstNonce(firstNonce)
         , m_start(start)
+        , m_hasLeft(hasLeft)
     {
     }
 
@@ -60,6 +66,15 @@ public:
     [[nodiscard]] bool isListening(
         const WantedChanged &file, const NodeId &self, Instant now) const;
 
+    /// Whether a master has issued one of the sets that were heard of.
+    [[nodiscard]] bool knowsOfMaster() const;
+    /// J3: the others know this machine as the only voter. They cannot tell what its predecessor
+    /// decided alone, or whether it still runs. It waits until an administrator adopts its own id.
+    [[nodiscard]] bool replacesOnlyVoter(const NodeId &self) const;
+    /// J3: this would be a first start, but the machine has left a cluster. It waits in the same
+    /// way.
+    [[nodiscard]] bool isBarredFromFirstStart(const WantedChanged &file, const NodeId &self) const;
+
     /// T3: what the asker has forgotten may have been promised to any of those that answered.
     [[nodiscard]] Duration longestPromise() const { return m_longestPromise; }
 
@@ -84,10 +99,12 @@ private:
     [[nodiscard]] bool isCredible(const Stranger &stranger, const NodeId &self) const;
     /// The state that those have who are of @p cluster, or of none that is known.
     [[nodiscard]] std::optional<DurableState> heardOf(const Identity &cluster) const;
+    [[nodiscard]] bool isKnownAsOnlyVoter(const NodeId &self) const;
     [[nodiscard]] bool isFirstStart(const WantedChanged &file, const NodeId &self) const;
 
     std::uint64_t m_firstNonce;
     Instant m_start;
+    bool m_hasLeft;
     Duration m_longestPromise{};
     std::uint64_t m_questions = 0;
     std::vector<Answer> m_answers; ///< The last of each machine

@@ -72,6 +72,7 @@ private:
     void on(const ReplicationSeen &) { }
     void on(const LossAccepted &) { }
     void on(const DetailChanged &) { }
+    void on(const ApprovalAsked &) { }
     void on(const HandOverAsked &event);
 
     // Who takes over, and what is asked of the register: register_rules.cpp

@@ -53,6 +53,12 @@ bool wouldUnseat(
     return target ? target->isWitness : findMember(present, master) != nullptr;
 }
 
+std::size_t countElectable(const std::vector<Member> &members)
+{
+    return std::size_t(
+        std::ranges::count_if(members, [](const Member &member) { return !member.isWitness; }));
+}
+
 std::optional<std::string> changeRefusal(const VoterSet &present, const std::vector<Member> &wanted,
     const std::function<bool(const NodeId &)> &isHeard, const WantedOf &wantedOf)
 {

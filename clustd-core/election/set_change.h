@@ -30,6 +30,9 @@ struct SetStep
 [[nodiscard]] bool wouldUnseat(
     const std::vector<Member> &present, const std::vector<Member> &wanted, const NodeId &master);
 
+/// The number of @p members that may become master.
+[[nodiscard]] std::size_t countElectable(const std::vector<Member> &members);
+
 /// What one machine that is heard wants; nothing while it does not know.
 using WantedOf = std::function<const std::vector<Member> *(const NodeId &)>;
 

@@ -10,10 +10,13 @@ VoteTally::VoteTally(SharedVoterSet set, SharedVoterSet oldSet)
 {
 }
 
-void VoteTally::count(const NodeId &voter)
+void VoteTally::count(const NodeId &voter, bool isLearner)
 {
-    if (!has(voter))
-        m_granters.push_back(voter);
+    if (has(voter))
+        return;
+    m_granters.push_back(voter);
+    if (isLearner)
+        m_learners.push_back(voter);
 }
 
 bool VoteTally::has(const NodeId &voter) const
@@ -29,7 +32,13 @@ bool VoteTally::isWon() const
 bool VoteTally::isWonIn(const VoterSet &set, const VoterSet *oldSet) const
 {
     const auto granted = [this](const NodeId &voter) { return has(voter); };
-    return isMajority(set, granted) && (!oldSet || isMajority(*oldSet, granted));
+    const bool isUnanimous = set.size() > 0 && set.toleratesLearners(m_learners.size())
+        && std::ranges::all_of(set.members(), [this](const Member &one) { return has(one.id); });
+    const auto grantedWithData = [this](const NodeId &voter) {
+        return has(voter) && std::ranges::count(m_learners, voter) == 0;
+    };
+    return (isUnanimous || isMajority(set, grantedWithData))
+        && (!oldSet || isMajority(*oldSet, granted));
 }
 
 } // namespace clustd::election

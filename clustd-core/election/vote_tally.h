@@ -14,7 +14,8 @@ public:
     explicit VoteTally(SharedVoterSet set, SharedVoterSet oldSet = {});
 
     /// Grants of machines outside the sets are remembered and count for nothing.
-    void count(const NodeId &voter);
+    /// @param isLearner J3: the grant counts only if every member grants
+    void count(const NodeId &voter, bool isLearner = false);
 
     [[nodiscard]] bool isWon() const;
     /// isWon() over other sets than it began with: a change may have ended meanwhile.
@@ -27,6 +28,7 @@ private:
     SharedVoterSet m_set;
     SharedVoterSet m_oldSet;
     std::vector<NodeId> m_granters;
+    std::vector<NodeId> m_learners; ///< A subset of m_granters.
 };
 
 } // namespace clustd::election

@@ -4,10 +4,11 @@
 
 namespace clustd::election {
 
-VoterSet::VoterSet(Epoch epoch, std::vector<Member> members, Identity identity)
+VoterSet::VoterSet(Epoch epoch, std::vector<Member> members, Identity identity, SetPolicy policy)
     : m_epoch(epoch)
     , m_members(std::move(members))
     , m_identity(identity)
+    , m_policy(policy)
 {
     std::sort(m_members.begin(), m_members.end(),
         [](const Member &a, const Member &b) { return a.id < b.id; });

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "election/data_position.h"
 #include "util/instant.h"
 #include "util/strong_id.h"
 
@@ -87,15 +88,47 @@ struct Identity
     friend bool operator==(const Identity &, const Identity &) = default;
 };
 
+/// J1: whether commits wait for replicas.
+enum class Replication {
+    Unspecified, ///< No master has decided it. Each machine goes by its own configuration.
+    Synchronous,
+    Asynchronous ///< It was synchronous before.
+};
+
+/// What a voter set commits the cluster to, apart from who votes.
+struct SetPolicy
+{
+    Replication replication = Replication::Unspecified;
+    /// J1: the primary's position when synchronous replication ended. D6 never tolerates the loss
+    /// of writes up to here.
+    DataPosition floor = {};
+    /// J5: the set has two members only as a step between one and three.
+    bool isTransitional = false;
+
+    friend bool operator==(const SetPolicy &, const SetPolicy &) = default;
+};
+
 /// Members in bytewise order of their ids, each once.
 class VoterSet
 {
 public:
     VoterSet() = default;
-    VoterSet(Epoch epoch, std::vector<Member> members, Identity identity = {});
+    VoterSet(
+        Epoch epoch, std::vector<Member> members, Identity identity = {}, SetPolicy policy = {});
 
     [[nodiscard]] const Epoch &epoch() const { return m_epoch; }
     [[nodiscard]] const Identity &identity() const { return m_identity; }
+    [[nodiscard]] const SetPolicy &policy() const { return m_policy; }
+    [[nodiscard]] bool isSynchronous() const
+    {
+        return m_policy.replication == Replication::Synchronous;
+    }
+    /// J3: whether the grants of all members elect although @p learners of them have no data. A
+    /// synchronous commit may have reached no other machine if they are a majority.
+    [[nodiscard]] bool toleratesLearners(std::size_t learners) const
+    {
+        return !isSynchronous() || learners < majority();
+    }
     [[nodiscard]] const std::vector<Member> &members() const { return m_members; }
     [[nodiscard]] std::size_t size() const { return m_members.size(); }
     /// Smallest number of members that is more than half of them.
@@ -109,6 +142,7 @@ private:
     Epoch m_epoch;
     std::vector<Member> m_members;
     Identity m_identity;
+    SetPolicy m_policy;
 };
 
 /// Sets are immutable and travel with every message of every peer, so all holders share one copy;
@@ -123,6 +157,10 @@ struct Commitment
     /// known.
     std::string elector;
     std::vector<NodeId> others; ///< T4: who else took part, unless the voter set says so
+    /// J3: the machine came without state, and no master has confirmed yet that its data have
+    /// caught up.
+    bool isLearner = false;
+    bool hasLeft = false; ///< J3: `clustd leave` took the machine out of a cluster.
 
     friend bool operator==(const Commitment &, const Commitment &) = default;
 };

@@ -96,6 +96,8 @@ void ElectionLoop::carryOut(const election::Effects &effects)
         Q_EMIT dataWanted();
     for (const election::Answer &answer : effects.answers)
         Q_EMIT answered(answer);
+    if (effects.approval)
+        Q_EMIT approvalDecided(*effects.approval);
     for (const election::Notice &notice : effects.notices)
         Q_EMIT noticed(notice);
     if (effects.foreignState && !std::exchange(m_isStateForeign, true))

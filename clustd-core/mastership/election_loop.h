@@ -47,6 +47,7 @@ Q_SIGNALS:
     /// D2: see Effects::isDataWanted.
     void dataWanted();
     void answered(const clustd::election::Answer &answer);
+    void approvalDecided(const clustd::election::Approval &approval);
     void noticed(const clustd::election::Notice &notice);
     /// S6: the stored state is to be set aside, and this incarnation to end; see Effects.
     void stateForeign(const QString &why);

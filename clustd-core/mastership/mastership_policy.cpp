@@ -69,6 +69,8 @@ election::SelfChanged MastershipPolicy::self() const
     self.unhealthy = m_service.isFailing();
     self.priority = m_settings.priority;
     self.data = m_settings.data;
+    self.isDeparting = m_settings.isDeparting;
+    self.isRestartDue = m_settings.isRestartDue;
     self.service = m_service.record();
     self.service.wasUnhealthyLately = m_settings.wasUnhealthyLately;
     if (!m_lacks.empty())

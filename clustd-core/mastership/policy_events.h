@@ -78,6 +78,8 @@ struct RoleSettings
     bool isDataLate = false; ///< D6: the copy here is further behind than may be lost
     bool isDataDue = false; ///< D9: the files of all machines name other data than are in force
     bool lacksDrivers = false; ///< It began as a witness, without those of its file
+    bool isDeparting = false; ///< See election::SelfChanged, as for the next.
+    bool isRestartDue = false;
 
     friend bool operator==(const RoleSettings &, const RoleSettings &) = default;
 };

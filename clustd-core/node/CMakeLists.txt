@@ -1,6 +1,8 @@
 # One machine: the components that know one thing each, and the node that makes and joins them.
 add_library(clustd_node STATIC
     alarms.cpp
+    approvals.cpp
+    membership_requests.cpp
     cluster_plan.cpp
     delay_record.cpp
     lookout.cpp

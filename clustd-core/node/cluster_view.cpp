@@ -154,6 +154,7 @@ PeerDetail ClusterView::ownDetail() const
         detail.usesOldKey = detail.usesOldKey || peer.usesPreviousSecret;
     }
     detail.alarms = ownAlarms(view);
+    detail.areCommitsProtected = m_facts.election.situation().areCommitsProtected;
     detail.accessHash = accessHash(self.config.revoked);
     detail.pause = m_facts.settings.now().pause;
     detail.notify = m_facts.notifications.readiness();
@@ -236,6 +237,9 @@ void ClusterView::showMaster(control::ClusterStatus &status, const election::Vie
     if (!master)
         return;
     status.master = text(*master);
+    const HeardPeer *other = m_facts.peers.find(*master);
+    status.synchronous = other != nullptr ? other->detail.areCommitsProtected
+                                          : m_facts.election.situation().areCommitsProtected;
     // Its own word is older than what a machine that was started since has seen.
     if (const HeardPeer *known = m_facts.peers.find(*master);
         known != nullptr && known->detail.masterSince.isValid())
@@ -287,7 +291,7 @@ static std::ptrdiff_t spareCopies(
                     && (alarm.code == u"replica-not-whole" || alarm.code == u"replica-not-streaming"
                         || alarm.code == u"replay-held-up");
             });
-        copies += isUp && isWhole ? 1 : 0;
+        copies += isUp && isWhole && !node.learner ? 1 : 0;
     }
     return machines > 2 ? copies - machines / 2 - 1 : machines;
 }
@@ -308,13 +312,14 @@ void ClusterView::showTolerance(control::ClusterStatus &status, const election::
             ableIds.append(text(one.id));
     }
     const std::ptrdiff_t able = ableIds.size();
-    // A machine that has just started votes for nobody yet (V3).
+    // A machine that has just started votes for nobody yet (V3), and a learner is no substitute for
+    // a voter that fails (J3).
     const auto voting
         = std::count_if(view.heardVoters.begin(), view.heardVoters.end(), [&](const NodeId &id) {
               return !isGone(id)
                   && std::none_of(status.nodes.begin(), status.nodes.end(),
                       [&id](const control::NodeRow &node) {
-                          return node.id == text(id) && node.state == u"starting";
+                          return node.id == text(id) && (node.state == u"starting" || node.learner);
                       });
           });
     // Where etcd has the only vote, machines may fail as long as one is left that can serve.
@@ -331,7 +336,7 @@ void ClusterView::showTolerance(control::ClusterStatus &status, const election::
             status.canLose = reach.tolerance(ableIds, status.canLose);
     }
     const drivers::DriverConfig *data = m_facts.self.dataDriver();
-    if (data && data->type->data(data->own)->isSynchronous && status.master) {
+    if (data && m_facts.election.situation().commitRule && status.master) {
         const int spare
             = int(std::max<std::ptrdiff_t>(spareCopies(status, *view.set, data->name), 0));
         status.needsCopies = spare < status.canLose;
@@ -365,6 +370,12 @@ control::ClusterStatus ClusterView::status() const
     std::sort(status.nodes.begin(), status.nodes.end(),
         [](const control::NodeRow &a, const control::NodeRow &b) { return isBefore(a.id, b.id); });
 
+    const QStringList learners = names(view.learners);
+    for (control::NodeRow &node : status.nodes) {
+        node.learner = learners.contains(node.id);
+        if (node.learner && node.detail.isEmpty())
+            node.detail = u"learner: its vote counts once its data have caught up"_s;
+    }
     showMaster(status, view);
     if (view.set) {
         status.quorum.voters = int(view.set->size());

@@ -1,6 +1,7 @@
 #include "node/components.h"
 
 #include "node/cluster_plan.h"
+#include "storage/state_file.h"
 #include "util/log_categories.h"
 
 #include <QRandomGenerator>
@@ -39,6 +40,10 @@ std::unique_ptr<election::Election> electionOf(
     election::Options options;
     options.self = {self.nodeId(), self.incarnation};
     options.timing = self.config.timing;
+    const QByteArray commitment
+        = parts.store->loadFile(QLatin1StringView(storage::kCommitmentName));
+    if (!stored && !commitment.isEmpty())
+        options.leftover = storage::parseCommitment(commitment);
     options.stored = std::move(stored);
     options.resumed = setup.resumed;
     options.wanted = wantedMachines(self, parts.mesh.roster());
@@ -93,9 +98,11 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , file(self, *services, events, alarms, setup.reread, std::move(takeFile))
     , role({self, peers, explanations, settings, suitability, failures, change, events, election,
           policy})
-    , joining(self, mesh, events, setup)
+    , approvals(self, election, control)
+    , membership({facts, explanations, alarms, approvals, role})
+    , joining(self, mesh, events, approvals, setup)
     , requests({facts, clusterView, explanations, events, role, pause, file, joining, notifications,
-          *services})
+          *services, approvals, membership})
     , localClients(setup.localSocket.isOpen()
               ? std::make_unique<serving::LocalClients>(std::move(setup.localSocket), self.id())
               : nullptr)

@@ -53,6 +53,8 @@ struct Components
     PauseOrders pause;
     FileOrders file;
     RoleOrders role;
+    Approvals approvals;
+    MembershipRequests membership;
     Joining joining;
     Requests requests;
     std::unique_ptr<serving::LocalClients> localClients; ///< Null: they use the network

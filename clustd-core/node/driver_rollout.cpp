@@ -1,5 +1,6 @@
 #include "node/driver_rollout.h"
 
+#include "drivers/chain/driver_changes.h"
 #include "node/node_text.h"
 
 #include <algorithm>
@@ -11,6 +12,8 @@ using namespace Qt::Literals::StringLiterals;
 using drivers::RunOn;
 
 namespace {
+
+constexpr Duration kTurnAlarmDelay = std::chrono::seconds(30);
 
 const control::DriverRow *rowOf(const PeerDetail &detail, const QString &driver)
 {
@@ -34,6 +37,7 @@ void DriverRollout::want(const Drivers &fresh)
 {
     m_waiting = fresh == m_self.config.drivers ? std::nullopt : std::optional(fresh);
     m_hasNewData = bringsData();
+    m_waitingSince = m_self.clock.now();
     m_agreedAt = kNever;
 }
 
@@ -47,8 +51,13 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
         m_hasNewData = m_hasNewData && !master;
         return std::nullopt;
     }
-    if (!bringsData() && inTheWay().isEmpty())
-        return take();
+    if (!bringsData() && inTheWay().isEmpty()) {
+        if (!isRestartDue() || m_election.situation().mayRestart)
+            return take();
+        // Taking turns is normal, and is worth an alarm only if it lasts.
+        if (m_self.clock.now() < m_waitingSince + kTurnAlarmDelay)
+            return std::nullopt;
+    }
     if (bringsData()) {
         // They have come in without this machine, which only follows.
         if (leader != nullptr && !leader->detail.hasNewData && runsNewData(leader->detail))
@@ -76,10 +85,21 @@ bool DriverRollout::isDataDue() const
     return !isMaster || m_self.clock.now() >= m_agreedAt + 3 * m_self.config.timing.heartbeat;
 }
 
+bool DriverRollout::isRestartDue() const
+{
+    const drivers::DriverConfig *fresh = m_waiting ? dataDriverOf(*m_waiting) : nullptr;
+    if (fresh == nullptr || m_self.isWitness() || bringsData())
+        return false;
+    return !drivers::goesOn(*m_self.dataDriver(), *fresh) && inTheWay().isEmpty();
+}
+
 QString DriverRollout::waitText() const
 {
     if (!m_waiting)
         return {};
+    if (isRestartDue())
+        return u"%1 restarts when it is this machine's turn: one server at a time, the primary "
+               u"last"_s.arg(m_self.dataDriver()->name);
     if (!bringsData())
         return inTheWay();
     const QString driver = dataDriverOf(*m_waiting)->name;

@@ -10,11 +10,12 @@
 namespace clustd::node {
 
 /// When the drivers of a file that was reloaded come into force. Files are reloaded one machine
-/// after the other, and most changes are this machine's own business. Two kinds wait for the
+/// after the other, and most changes are this machine's own business. Three kinds wait for the
 /// others:
 ///
 /// - other data than before (D9), until all machines have such a file and nobody is master;
-/// - another `run_on`, until the service has stopped where it must not run beside this machine's.
+/// - another `run_on`, until the service has stopped where it must not run beside this machine's;
+/// - a restart of the database server, until it is this machine's turn (J6).
 ///
 /// Thread: the cluster thread.
 class DriverRollout
@@ -38,6 +39,8 @@ public:
 
     /// See mastership::RoleSettings::isDataDue.
     [[nodiscard]] bool isDataDue() const;
+    /// Whether the waiting drivers would restart the server that keeps the data.
+    [[nodiscard]] bool isRestartDue() const;
     /// See PeerDetail::hasNewData.
     [[nodiscard]] bool hasNewData() const { return m_hasNewData; }
 
@@ -54,6 +57,7 @@ private:
     Alarms &m_alarms;
     std::optional<Drivers> m_waiting;
     Instant m_agreedAt = kNever; ///< Since when all machines have the new data in their files
+    Instant m_waitingSince{};
     bool m_hasNewData = false;
 };
 

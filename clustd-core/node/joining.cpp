@@ -21,6 +21,7 @@ constexpr qsizetype kConfigBytesMax = 256 * 1024;
 constexpr qsizetype kAdmissionLengthMax = 512;
 constexpr qsizetype kPassedOnMax = 1024;
 constexpr std::chrono::milliseconds kProbeWithin{1500};
+const QString kTokenUsed = u"this join token was already used or has expired"_s;
 
 /// Hosts that were cloned have the same name. Empty: nobody runs under @p id.
 QString namesakeOf(const QString &id, const control::ClusterStatus &cluster)
@@ -37,11 +38,12 @@ QString namesakeOf(const QString &id, const control::ClusterStatus &cluster)
 
 } // namespace
 
-Joining::Joining(
-    const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events, const Setup &setup)
+Joining::Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events,
+    Approvals &approvals, const Setup &setup)
     : m_self(self)
     , m_mesh(mesh)
     , m_events(events)
+    , m_approvals(approvals)
     , m_handout(setup.handout)
     , m_admit(setup.admit)
 {
@@ -59,22 +61,40 @@ void Joining::invite(
     for (const QString &name : invited.names)
         names.push_back(name.toStdString());
     const Instant now = m_self.clock.now();
-    if (!m_invitations.add(
-            names, {now + std::chrono::milliseconds(invited.forMs), invited.isOpen}, now))
+    serving::Invitations::Invitation invitation{
+        now + std::chrono::milliseconds(invited.forMs), invited.isOpen};
+    for (const QString &id : invited.replaces)
+        invitation.replaces.push_back(id.toLower().toStdString());
+    if (!m_invitations.add(names, invitation, now))
         return refuse(reply, u"busy"_s,
             u"more than %1 join tokens would be valid at the same time"_s.arg(
                 serving::Invitations::kOpenMax));
     reply(QCborMap{{u"by"_s, asker}, {u"names"_s, QCborArray::fromStringList(invited.names)}});
 }
 
+bool Joining::isUsable(const QString &invitation, const serving::Joiner &joiner) const
+{
+    const auto *invited = m_invitations.find(invitation.toStdString(), m_self.clock.now());
+    return invited != nullptr
+        && (invited->user.empty() || invited->user == joiner.nonce.toStdString());
+}
+
+QString Joining::addressOf(const QString &invitation) const
+{
+    QString address;
+    for (const mesh::ClientInfo &client : m_mesh.clients()) {
+        if (client.role == crypto::PeerRole::Joiner && client.name == invitation)
+            address = client.address;
+    }
+    return address;
+}
+
 void Joining::join(const QString &invitation, const serving::Joiner &joiner,
     const control::ClusterStatus &cluster, const serving::Reply &reply)
 {
-    const std::string name = invitation.toStdString();
-    const auto *invited = m_invitations.find(name, m_self.clock.now());
-    const bool isFirst = invited != nullptr && invited->user.empty();
-    if (invited == nullptr || (!isFirst && invited->user != joiner.nonce.toStdString()))
-        return refuse(reply, u"forbidden"_s, u"this join token was already used or has expired"_s);
+    if (!isUsable(invitation, joiner))
+        return refuse(reply, u"forbidden"_s, kTokenUsed);
+    const auto *invited = m_invitations.find(invitation.toStdString(), m_self.clock.now());
     const bool isOpen = invited->isForUnlisted && !joiner.name.isEmpty();
     const Handout handout
         = m_handout ? m_handout({joiner.id, joiner.host, joiner.addresses}) : Handout();
@@ -83,26 +103,49 @@ void Joining::join(const QString &invitation, const serving::Joiner &joiner,
         = isOpen || !why.isEmpty() ? joiner.name : text(handout.loaded.config->cluster.id);
     if (why.isEmpty())
         why = namesakeOf(id, cluster);
+    const QStringList addresses
+        = QStringList{QUrl(u"//"_s + addressOf(invitation)).host()} + joiner.addresses;
+    const bool mayReplace = std::ranges::count(invited->replaces, id.toLower().toStdString()) > 0;
+    if (why.isEmpty() && isOpen && !mayReplace)
+        why = m_approvals.nameRefusal(id, addresses);
     if (!why.isEmpty())
         return refuse(reply, u"refused"_s, why);
+    const QCborMap data{{u"config"_s, QString::fromUtf8(handout.loaded.yaml)}, {u"open"_s, isOpen},
+        {u"admissions"_s, QCborArray::fromStringList(handout.admissions)},
+        {u"seal"_s, QString::fromLatin1(handout.seal)},
+        {u"has_master"_s, cluster.master.has_value()}};
+    if (!isOpen || m_approvals.isListed(id))
+        return handOut(invitation, joiner, id, data, reply);
+    // J3: only the master can tell whether another host is joining under the same name.
+    m_approvals.obtain({serving::ApprovalRequest::Command::Join, id, false, addresses},
+        [=, this](const auto &answer) {
+            if (answer || answer.error().code == u"unsupported")
+                handOut(invitation, joiner, id, data, reply);
+            else if (answer.error().code == u"refused")
+                reply(answer);
+            else
+                refuse(reply, u"refused"_s,
+                    u"a new machine can join only while there is a master; see 'clustd status' on "
+                    u"%1"_s.arg(m_self.id()));
+        });
+}
+
+void Joining::handOut(const QString &invitation, const serving::Joiner &joiner, const QString &id,
+    const QCborMap &data, const serving::Reply &reply)
+{
+    if (!isUsable(invitation, joiner))
+        return refuse(reply, u"forbidden"_s, kTokenUsed);
+    const std::string name = invitation.toStdString();
+    const bool isFirst = m_invitations.find(name, m_self.clock.now())->user.empty();
     // From here on nobody else gets it by this name, whether the answer arrives or not.
     m_invitations.bind(name, joiner.nonce.toStdString());
-    QString address;
-    for (const mesh::ClientInfo &client : m_mesh.clients()) {
-        if (client.role == crypto::PeerRole::Joiner && client.name == invitation)
-            address = client.address;
-    }
+    const QString address = addressOf(invitation);
     if (isFirst) {
         qCInfo(lcCluster).noquote()
             << id << "joins from" << address << "with an invitation -> it gets the configuration";
         m_events.record(EventKind::Joined, {{u"peer"_s, id}, {u"address"_s, address}});
     }
-    probe(QUrl(u"//"_s + address).host(), joiner.ports,
-        {{u"config"_s, QString::fromUtf8(handout.loaded.yaml)}, {u"open"_s, isOpen},
-            {u"admissions"_s, QCborArray::fromStringList(handout.admissions)},
-            {u"seal"_s, QString::fromLatin1(handout.seal)},
-            {u"has_master"_s, cluster.master.has_value()}},
-        reply);
+    probe(QUrl(u"//"_s + address).host(), joiner.ports, data, reply);
 }
 
 void Joining::probe(const QString &host, const QList<quint16> &ports, const QCborMap &data,

@@ -2,6 +2,7 @@
 
 #include "mesh/mesh.h"
 #include "node/alarms.h"
+#include "node/approvals.h"
 #include "node/event_log.h"
 #include "node/own_machine.h"
 #include "node/setup.h"
@@ -21,7 +22,8 @@ class Joining
 {
 public:
     /// All outlive this, but for @p setup.
-    Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events, const Setup &setup);
+    Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events, Approvals &approvals,
+        const Setup &setup);
 
     /// Whether a machine may come under @p name.
     [[nodiscard]] bool isInvited(const std::string &name) const;
@@ -40,6 +42,11 @@ public:
     void tell(const election::View &view, Alarms &alarms) const;
 
 private:
+    /// Sends the configuration, unless another machine has used the invitation meanwhile.
+    void handOut(const QString &invitation, const serving::Joiner &joiner, const QString &id,
+        const QCborMap &data, const serving::Reply &reply);
+    [[nodiscard]] bool isUsable(const QString &invitation, const serving::Joiner &joiner) const;
+    [[nodiscard]] QString addressOf(const QString &invitation) const;
     /// Empty: it can join.
     [[nodiscard]] QString refusal(const config::Loaded &loaded, bool mayBeUnlisted) const;
     /// Answers with @p data and `closed`: those of @p ports to which no connection can be made.
@@ -49,6 +56,7 @@ private:
     const OwnMachine &m_self;
     const mesh::Mesh &m_mesh;
     EventLog &m_events;
+    Approvals &m_approvals;
     const std::function<Handout(const config::Host &)> m_handout;
     const std::function<void(const QString &)> m_admit;
     serving::Invitations m_invitations;

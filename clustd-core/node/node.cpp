@@ -83,6 +83,7 @@ Result<void> Node::start()
     if (m_setup.resumed)
         detail[u"reason"_s] = m_setup.lastEnd;
     p.events.record(m_setup.resumed ? EventKind::DaemonReplaced : EventKind::Started, detail);
+    p.topology.sendCommitRule(p.election.situation());
     p.services->tell(drivers::Pause{p.pause.isOn()});
     m_awaitsElection = !m_setup.resumed;
     p.services->tell(drivers::AwaitElection{m_awaitsElection});
@@ -116,6 +117,7 @@ void Node::tick()
         p.fleet->look();
     p.file.look();
     p.joining.tell(p.election.view(), p.alarms);
+    p.membership.updateAlarms();
     notifyPeople();
 }
 
@@ -128,6 +130,17 @@ void Node::onStep()
         p.failures.noteLoss();
     p.change.note(situation);
     const bool isOtherMaster = p.history.note(situation);
+    p.topology.sendCommitRule(situation);
+    if (p.suitability.setSynchronous(situation.commitRule != nullptr))
+        p.policy.tell(p.suitability.now());
+    if (std::exchange(m_areCommitsProtected, situation.areCommitsProtected)
+        != situation.areCommitsProtected) {
+        renewDetail();
+        Q_EMIT changed();
+    }
+    if (situation.mayRestart) // Not within the election's step, which the reload would lengthen.
+        QMetaObject::invokeMethod(
+            this, [this] { rollOut(m_parts->rollout.look()); }, Qt::QueuedConnection);
     if (p.topology.note(situation) || isOtherMaster)
         p.topology.tell();
     if (isOtherMaster && p.rollout.isDataDue())
@@ -191,6 +204,7 @@ bool Node::takeFile(const config::Config &fresh, QStringList &lines)
             taken.error().what);
     }
     p.suitability.setDataDue(p.rollout.isDataDue());
+    p.suitability.setRestartDue(p.rollout.isRestartDue());
     renewDetail();
     p.notifications.reconfigure(c);
     p.mesh.reconfigure(meshConfig(p.self));
@@ -220,7 +234,8 @@ void Node::rollOut(const std::optional<std::vector<drivers::DriverConfig>> &due)
     if (const Result<void> taken = due ? takeDrivers(*due) : Result<void>(); !taken)
         p.alarms.set(true, u"restart-required"_s, p.self.id(),
             taken.error().what + u": restart clustd on this machine for the new drivers"_s);
-    if (p.suitability.setDataDue(p.rollout.isDataDue()) || due)
+    const bool isRestartNews = p.suitability.setRestartDue(p.rollout.isRestartDue());
+    if (p.suitability.setDataDue(p.rollout.isDataDue()) || isRestartNews || due)
         p.policy.tell(p.suitability.now());
 }
 
@@ -280,6 +295,8 @@ void Node::leave(const QString &why)
         p.fleet->leave();
     p.events.record(EventKind::Stopping, {{u"reason"_s, why}});
     qCInfo(lcCluster).noquote() << why << "-> handing over and leaving";
+    if (p.membership.releasesServices())
+        p.services->tell(drivers::LetGo{});
     p.change.noteOrder({}, why);
     p.policy.tell(mastership::Leaving{});
     p.policy.askHandOver(

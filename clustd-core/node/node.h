@@ -98,6 +98,7 @@ private:
     std::string m_lacks; ///< As mastership::MachineExamined has it
     Instant m_stallSaidAt{};
     Instant m_inactiveSince = kNever; ///< While leaving
+    bool m_areCommitsProtected = false; ///< As the other machines were last told.
     bool m_awaitsElection = false; ///< See drivers::AwaitElection
     bool m_isLeaving = false;
     bool m_hasLeft = false;

@@ -295,8 +295,9 @@ void Node::onReport(const mastership::ServiceReport &report)
     if (const auto *data = std::get_if<DataReported>(&report))
         return p.election.feed(data->read);
     if (const auto *copies = std::get_if<CopiesReported>(&report))
-        return p.election.feed(election::ReplicationSeen{
-            copies->number, {copies->whole.begin(), copies->whole.end()}});
+        return p.election.feed(
+            election::ReplicationSeen{copies->number, {copies->whole.begin(), copies->whole.end()},
+                {{copies->ruleMembers.begin(), copies->ruleMembers.end()}, copies->ruleAcks}});
     if (const auto *failure = std::get_if<DriverFailed>(&report)) {
         p.events.record(EventKind::ServiceUnhealthy,
             {{u"driver"_s, text(failure->driver)}, {u"why"_s, text(failure->why)}});

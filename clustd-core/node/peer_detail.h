@@ -48,6 +48,7 @@ struct PeerDetail
     bool isLeaving = false; ///< On purpose: nobody need miss it
     bool usesOldKey = false;
     bool hasNewData = false; ///< D9: its file names data that have not been elected with yet
+    bool areCommitsProtected = false; ///< See election::Situation.
     QStringList admissions; ///< See Joining
     QByteArray accessHash; ///< First 8 bytes of SHA-256 over the sorted revoked list
     storage::Pause pause;
@@ -71,6 +72,7 @@ struct PeerDetail
             Field("leaving", &PeerDetail::isLeaving, Shown::IfSet),
             Field("old_key", &PeerDetail::usesOldKey),
             Field("new_data", &PeerDetail::hasNewData, Shown::IfSet),
+            Field("synchronous", &PeerDetail::areCommitsProtected, Shown::IfSet),
             Field("admissions", &PeerDetail::admissions, Shown::IfSet),
             Field("sight", &PeerDetail::sight, Shown::IfSet),
             Field("delays", &PeerDetail::delays, Shown::IfSet),

@@ -23,6 +23,20 @@ bool ReplicationTopology::note(const election::Situation &situation)
     return isTokenNews || situation.aloneSince != m_told.aloneSince;
 }
 
+void ReplicationTopology::sendCommitRule(const election::Situation &situation)
+{
+    if (m_sentRule == situation.commitRule || m_self.dataDriver() == nullptr)
+        return;
+    m_sentRule = situation.commitRule;
+    drivers::CommitRule rule;
+    if (situation.commitRule) {
+        for (const NodeId &id : situation.commitRule->members)
+            rule.members += text(id);
+        rule.acks = situation.commitRule->acks;
+    }
+    m_services.tell(rule);
+}
+
 void ReplicationTopology::tell()
 {
     // Only where there are any data: it copies a good deal.

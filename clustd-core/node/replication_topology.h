@@ -22,6 +22,8 @@ public:
 
     /// With each step of the election. True: tell() has news.
     [[nodiscard]] bool note(const election::Situation &situation);
+    /// Sends the commit rule to the drivers if it has changed. They must have it before they start.
+    void sendCommitRule(const election::Situation &situation);
     /// D9: whoever led the former data is nobody to follow for those that come.
     void forget();
     /// To be called every second or so, too.
@@ -34,6 +36,8 @@ private:
     const mastership::ElectionLoop &m_election;
     mastership::Services &m_services;
     drivers::Topology m_told;
+    /// Empty until a rule has been sent. The drivers may still have one from an earlier daemon.
+    std::optional<election::SharedCommitRule> m_sentRule;
     bool m_hasSeenRivals = false;
 };
 

@@ -37,12 +37,7 @@ void rebuild(const Collaborators &parts, const std::optional<QString> &master,
 void letGo(const Collaborators &parts, const std::optional<QString> & /*master*/,
     const serving::Asker &asker, const serving::Reply &reply)
 {
-    const config::Cluster &cluster = parts.facts.self.config.cluster;
-    if (!cluster.machines.empty() || cluster.election == config::ElectionMode::Etcd)
-        return refuse(reply, u"refused"_s,
-            u"other machines would start the service beside it; let them leave first"_s);
-    parts.services.tell(drivers::LetGo{});
-    reply(QCborMap{{u"id"_s, parts.facts.self.id()}, {u"by"_s, asker}});
+    parts.membership.letGo(asker, reply);
 }
 
 /// What one machine does by itself, by the names that clients use (docs/PROTOCOL.md).

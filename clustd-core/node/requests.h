@@ -3,6 +3,7 @@
 #include "node/cluster_view.h"
 #include "node/file_orders.h"
 #include "node/joining.h"
+#include "node/membership_requests.h"
 #include "node/pause_orders.h"
 #include "node/role_orders.h"
 
@@ -25,6 +26,8 @@ public:
         Joining &joining;
         notify::Notifications &notifications;
         mastership::Services &services;
+        Approvals &approvals;
+        MembershipRequests &membership;
     };
     /// All outlive this.
     explicit Requests(const Collaborators &parts)
@@ -71,7 +74,15 @@ public:
     }
     void maintenance(const serving::MaintenanceRequest &request, serving::Reply reply) override
     {
-        m_parts.role.maintenance(request, reply);
+        m_parts.membership.maintenance(request, reply);
+    }
+    void leave(const serving::LeaveRequest &request, const serving::Reply &reply) override
+    {
+        m_parts.membership.leave(request, reply);
+    }
+    void approve(const serving::ApprovalRequest &request, const serving::Reply &reply) override
+    {
+        m_parts.approvals.decide(request, reply);
     }
     void adopt(const QStringList &ids, const serving::Asker &asker, serving::Reply reply) override
     {

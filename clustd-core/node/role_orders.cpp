@@ -189,7 +189,8 @@ void RoleOrders::setMaintenance(
 {
     const QDateTime until = request.on ? endOf(request.forMs) : QDateTime();
     m_parts.settings.change([&](storage::Settings &settings) {
-        settings.maintenance = {request.on, until, request.reason, request.asker};
+        settings.maintenance = {request.on, until, request.reason, request.asker,
+            request.on && (request.isDeparture || settings.maintenance.isDeparture)};
     });
     m_isMaintained = request.on;
     if (!request.on)

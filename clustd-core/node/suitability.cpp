@@ -14,6 +14,8 @@ mastership::RoleSettings Suitability::now() const
     mastership::RoleSettings result{said.maintenance.holds(now), priority(),
         m_self.config.cluster.failback, said.failures.isLate(now), said.pause.holds(now)};
     result.isDataDue = m_isDataDue;
+    result.isDeparting = result.maintenance && said.maintenance.isDeparture;
+    result.isRestartDue = m_isRestartDue;
     result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter
         && !m_self.config.drivers.empty() && m_services.drivers().empty();
     const drivers::DriverConfig *driver = m_self.isWitness() ? nullptr : m_self.dataDriver();
@@ -22,7 +24,7 @@ mastership::RoleSettings Suitability::now() const
     const auto data = driver->type->data(driver->own);
     result.data = election::DataRules{data->isSynchronous, data->maxLag, dataPlaceOf(*driver)};
     const std::vector<control::DriverRow> drivers = m_services.drivers();
-    result.isDataLate = !data->isSynchronous && m_self.clock.now() >= m_lossAcceptedUntil
+    result.isDataLate = !m_isSynchronous && m_self.clock.now() >= m_lossAcceptedUntil
         && std::any_of(drivers.begin(), drivers.end(),
             [](const control::DriverRow &one) { return one.isLate; });
     return result;
@@ -44,6 +46,16 @@ bool Suitability::setLast(bool comesLast)
 bool Suitability::setDataDue(bool isDue)
 {
     return std::exchange(m_isDataDue, isDue) != isDue;
+}
+
+bool Suitability::setRestartDue(bool isDue)
+{
+    return std::exchange(m_isRestartDue, isDue) != isDue;
+}
+
+bool Suitability::setSynchronous(bool isSynchronous)
+{
+    return std::exchange(m_isSynchronous, isSynchronous) != isSynchronous;
 }
 
 } // namespace clustd::node

@@ -28,6 +28,10 @@ public:
     bool setLast(bool comesLast);
     /// D9. True: that is news.
     bool setDataDue(bool isDue);
+    /// J6. Returns whether the value has changed, as does the next.
+    bool setRestartDue(bool isDue);
+    /// J1: whether the voter set makes replication synchronous.
+    bool setSynchronous(bool isSynchronous);
     /// D6, by a person's word.
     void acceptLoss(Instant until) { m_lossAcceptedUntil = until; }
 
@@ -37,6 +41,8 @@ private:
     const mastership::Services &m_services;
     bool m_comesLast = false;
     bool m_isDataDue = false;
+    bool m_isRestartDue = false;
+    bool m_isSynchronous = false;
     Instant m_lossAcceptedUntil = Instant::min();
 };
 

@@ -165,6 +165,12 @@ void ServicesHost::take(const drivers::DriverOrder &order)
 {
     if (const auto *topology = std::get_if<drivers::Topology>(&order))
         return take(*topology);
+    // The names become part of SQL statements.
+    if (const auto *rule = std::get_if<drivers::CommitRule>(&order); rule
+        && !std::ranges::all_of(rule->members, [](const QString &name) { return isName(name); })) {
+        qCCritical(lcDaemon, "the daemon's commit rule has an invalid name -> it is ignored");
+        return;
+    }
     if (const auto *pause = std::get_if<drivers::Pause>(&order))
         m_isPaused = pause->isOn;
     m_services.tell(order);

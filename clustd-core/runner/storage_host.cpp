@@ -82,6 +82,8 @@ Result<void> StorageHost::open(const storage::MachineNames &names)
         m_commitment = storage::formatCommitment((*stored)->commitment);
         m_isBeginning
             = m_vote == storage::formatState(m_owner, election::firstState(m_owner.machine));
+    } else {
+        m_commitment = m_store.loadFile(QLatin1StringView(storage::kCommitmentName));
     }
     m_settings = m_store.loadFile(QLatin1StringView(storage::kSettingsName));
     const QLatin1StringView kept(storage::kNamesName);

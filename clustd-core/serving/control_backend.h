@@ -43,6 +43,24 @@ struct MaintenanceRequest
     std::optional<std::int64_t> forMs; ///< Nothing: until it is switched off
     QString reason;
     Asker asker;
+    bool isDeparture = false; ///< The maintenance is the first step of `clustd leave`.
+};
+
+struct LeaveRequest
+{
+    bool isDryRun = false;
+    bool isForced = false; ///< Witnesses and unreachable machines do not keep it from being last.
+    Asker asker;
+};
+
+/// J4: a machine asks the master whether a command may be carried out.
+struct ApprovalRequest
+{
+    enum class Command { Maintenance, Leave, Join };
+    Command command = Command::Maintenance;
+    QString id; ///< The machine that the command is about.
+    bool isDryRun = false;
+    QStringList addresses = {}; ///< Of a joining host, the one that it connected from first.
 };
 
 struct PauseRequest
@@ -69,6 +87,7 @@ struct Invited
     QStringList names;
     std::int64_t forMs = 0;
     bool isOpen = false; ///< Also for machines that the file does not list
+    QStringList replaces = {}; ///< Names that a host may take over at another address.
 };
 
 /// What the control server asks of the machine that it speaks for. The role of the asker and the
@@ -109,6 +128,9 @@ public:
 
     virtual void switchover(const SwitchoverRequest &request, Reply reply) = 0;
     virtual void maintenance(const MaintenanceRequest &request, Reply reply) = 0;
+    virtual void leave(const LeaveRequest &request, const Reply &reply) = 0;
+    /// Errors: `refused`; `busy` or `no-master` if asking again may succeed.
+    virtual void approve(const ApprovalRequest &request, const Reply &reply) = 0;
     /// What this machine alone can do, and needs no more to know than that: "rebuild".
     [[nodiscard]] virtual bool takesOrder(const QString &name) const = 0;
     /// @param name that takesOrder() knows

@@ -57,6 +57,9 @@ std::optional<std::int64_t> readForMs(MapReader &reader)
     return forMs ? std::optional<std::int64_t>(*forMs) : std::nullopt;
 }
 
+/// In the order of ApprovalRequest::Command.
+const QStringList kApprovedCommands{u"maintenance"_s, u"leave"_s, u"join"_s};
+
 Asker askerOf(const QString &requester, const wire::Request &request)
 {
     return request.onBehalfOf.isEmpty() ? requester : request.onBehalfOf;
@@ -77,6 +80,8 @@ const ControlServer::Method *ControlServer::findMethod(const QString &name) cons
         {u"whatif"_s, Audience::Look, &ControlServer::whatIf},
         {u"switchover"_s, Audience::Act, &ControlServer::switchover},
         {u"maintenance"_s, Audience::Act, &ControlServer::maintenance},
+        {u"leave"_s, Audience::Act, &ControlServer::leave},
+        {u"approve"_s, Audience::Act, &ControlServer::approve},
         {u"pause"_s, Audience::Act, &ControlServer::pause},
         {u"resume"_s, Audience::Act, &ControlServer::resume},
         {u"reload"_s, Audience::Act, &ControlServer::reload},
@@ -327,6 +332,47 @@ void ControlServer::maintenance(
     }
 }
 
+void ControlServer::leave(const std::shared_ptr<Requester> &requester, const wire::Request &request)
+{
+    MapReader reader(request.params);
+    reader.allowOnly({u"dry_run"_s, u"force"_s});
+    const LeaveRequest asked{reader.boolean(u"dry_run"_s), reader.boolean(u"force"_s),
+        askerOf(requester->text(), request)};
+    if (isWellFormed(requester, request, reader))
+        m_backend.leave(asked, replyTo(requester, request, kUsualWaitMs));
+}
+
+void ControlServer::approve(
+    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+{
+    if (!requester->isMachine())
+        return refuse(requester, request, u"forbidden"_s, u"only a machine may ask for approval"_s);
+    MapReader reader(request.params);
+    reader.allowOnly({u"command"_s, u"machine"_s, u"dry_run"_s, u"addresses"_s});
+    const qsizetype command
+        = kApprovedCommands.indexOf(reader.textOrNull(u"command"_s).value_or(QString()));
+    if (command < 0)
+        reader.fail(u"command"_s, u"is not one of "_s + kApprovedCommands.join(u", "_s));
+    const QString id = readName(reader, u"machine"_s);
+    const bool isDryRun = reader.boolean(u"dry_run"_s);
+    const QStringList addresses = reader.texts(u"addresses"_s);
+    if (isWellFormed(requester, request, reader))
+        m_backend.approve({ApprovalRequest::Command(command), id, isDryRun, addresses},
+            replyTo(requester, request, kUsualWaitMs));
+}
+
+bool ControlServer::askApproval(
+    const NodeId &master, const ApprovalRequest &request, const Reply &reply)
+{
+    const auto to = m_machines.find(master);
+    const QCborMap params{{u"command"_s, kApprovedCommands.at(qsizetype(request.command))},
+        {u"machine"_s, request.id}, {u"dry_run"_s, request.isDryRun},
+        {u"addresses"_s, QCborArray::fromStringList(request.addresses)}};
+    return to != m_machines.end()
+        && ask(to->second, u"approve"_s, params, {}, std::chrono::seconds(1), reply,
+            [](const QString &) {});
+}
+
 void ControlServer::order(const std::shared_ptr<Requester> &requester, const wire::Request &request)
 {
     MapReader reader(request.params);
@@ -418,15 +464,16 @@ void ControlServer::invite(
     const std::shared_ptr<Requester> &requester, const wire::Request &request)
 {
     MapReader reader(request.params);
-    reader.allowOnly({u"names"_s, u"for_ms"_s, u"open"_s});
+    reader.allowOnly({u"names"_s, u"for_ms"_s, u"open"_s, u"replaces"_s});
     const QStringList names = readNames(reader, u"names"_s);
     if (names.isEmpty())
         reader.fail(u"names"_s, u"names nobody"_s);
     const qint64 most = control::kInvitationMax / std::chrono::milliseconds(1);
     const qint64 forMs = reader.integer(u"for_ms"_s, most, 1, most);
     const bool isOpen = reader.boolean(u"open"_s);
+    const QStringList replaces = readNames(reader, u"replaces"_s);
     if (isWellFormed(requester, request, reader))
-        m_backend.invite({names, forMs, isOpen}, askerOf(requester->text(), request),
+        m_backend.invite({names, forMs, isOpen, replaces}, askerOf(requester->text(), request),
             replyTo(requester, request, kUsualWaitMs));
 }
 

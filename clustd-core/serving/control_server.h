@@ -73,6 +73,11 @@ public:
     void askForJournalAgain(const election::NodeIncarnation &machine);
     void handleMachine(const election::NodeIncarnation &machine, const wire::Content &content);
 
+    /// Sends @p request to the machine @p master. Returns false, and never calls @p reply, if there
+    /// is no usable link to it.
+    [[nodiscard]] bool askApproval(
+        const NodeId &master, const ApprovalRequest &request, const Reply &reply);
+
     /// Something that status() shows has changed; subscribers hear of it within kClusterInterval.
     void noteChanged();
     /// Whether all that was asked has had its turn.
@@ -132,6 +137,8 @@ private:
     void whatIf(const std::shared_ptr<Requester> &requester, const wire::Request &request);
     void switchover(const std::shared_ptr<Requester> &requester, const wire::Request &request);
     void maintenance(const std::shared_ptr<Requester> &requester, const wire::Request &request);
+    void leave(const std::shared_ptr<Requester> &requester, const wire::Request &request);
+    void approve(const std::shared_ptr<Requester> &requester, const wire::Request &request);
     void order(const std::shared_ptr<Requester> &requester, const wire::Request &request);
     [[nodiscard]] bool isMeantForUs(const std::shared_ptr<Requester> &requester,
         const wire::Request &request, const QString &id);

@@ -21,6 +21,7 @@ public:
         Instant until{};
         bool isForUnlisted = false;
         std::string user = {}; ///< The nonce of the machine that has come; empty: none has
+        std::vector<std::string> replaces = {}; ///< See Invited::replaces.
     };
 
     /// False, and nothing is changed, where more than kOpenMax would be open.

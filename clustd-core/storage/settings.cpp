@@ -49,10 +49,11 @@ bool FailureRecord::isLate(const QDateTime &now) const
 
 QByteArray Settings::toJson() const
 {
-    const QJsonObject object{{u"schema"_s, 1},
-        {u"maintenance"_s,
-            QJsonObject{{u"on"_s, maintenance.on}, {u"until"_s, toValue(maintenance.until)},
-                {u"reason"_s, maintenance.reason}, {u"by"_s, maintenance.by}}},
+    QJsonObject maintained{{u"on"_s, maintenance.on}, {u"until"_s, toValue(maintenance.until)},
+        {u"reason"_s, maintenance.reason}, {u"by"_s, maintenance.by}};
+    if (maintenance.isDeparture)
+        maintained[u"leaving"_s] = true;
+    const QJsonObject object{{u"schema"_s, 1}, {u"maintenance"_s, maintained},
         // As texts: a JSON number holds only 53 bits.
         {u"pause"_s,
             QJsonObject{{u"on"_s, pause.on}, {u"until"_s, toValue(pause.until)},
@@ -79,7 +80,8 @@ Result<Settings> Settings::fromJson(const QByteArray &json)
     }
     const QJsonValue maintenance = document[u"maintenance"_s];
     settings.maintenance = {maintenance[u"on"_s].toBool(), toTime(maintenance[u"until"_s]),
-        maintenance[u"reason"_s].toString(), maintenance[u"by"_s].toString()};
+        maintenance[u"reason"_s].toString(), maintenance[u"by"_s].toString(),
+        maintenance[u"leaving"_s].toBool()};
     const QJsonValue pause = document[u"pause"_s];
     settings.pause = {pause[u"on"_s].toBool(), toTime(pause[u"until"_s]),
         Term{pause[u"term"_s].toString().toULongLong()}, pause[u"n"_s].toString().toULongLong(),

@@ -28,6 +28,7 @@ struct Maintenance
     QDateTime until; ///< Invalid: until it is switched off
     QString reason;
     QString by = QString(); ///< Whose order it is
+    bool isDeparture = false; ///< J4: the machine is leaving the cluster.
 
     [[nodiscard]] bool holds(const QDateTime &now) const
     {

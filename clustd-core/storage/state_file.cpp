@@ -15,6 +15,8 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr int kFormat = 1;
+/// Adds the policy of the voter set. It is written only if there is one.
+constexpr int kFormatWithPolicy = 2;
 constexpr qsizetype kMaxBytes = 64 * 1024;
 
 QByteArray checksum(const QByteArray &lines)
@@ -44,11 +46,28 @@ bool isName(const QByteArray &text)
     return crypto::isName(text.toStdString());
 }
 
+QByteArray policyLines(const election::SetPolicy &policy)
+{
+    QByteArray text;
+    if (policy.replication != election::Replication::Unspecified)
+        text += policy.replication == election::Replication::Synchronous
+            ? "replication synchronous\n"
+            : "replication asynchronous\n";
+    if (policy.floor != election::DataPosition{})
+        text += "floor " + QByteArray::number(qulonglong(policy.floor.token.value())) + ' '
+            + QByteArray::number(qulonglong(policy.floor.offset)) + '\n';
+    if (policy.isTransitional)
+        text += "transitional yes\n";
+    return text;
+}
+
 } // namespace
 
 QByteArray formatState(const StateOwner &owner, const election::DurableState &state)
 {
-    QByteArray text = "clustd-state " + QByteArray::number(kFormat) + '\n';
+    const QByteArray policy = state.set ? policyLines(state.set->policy()) : QByteArray();
+    QByteArray text = "clustd-state "
+        + QByteArray::number(policy.isEmpty() ? kFormat : kFormatWithPolicy) + '\n';
     text += "cluster " + QByteArray::fromStdString(owner.cluster) + '\n';
     text += "machine " + QByteArray::fromStdString(owner.machine.value()) + '\n';
     text += "term " + QByteArray::number(qulonglong(state.term.value())) + '\n';
@@ -62,6 +81,7 @@ QByteArray formatState(const StateOwner &owner, const election::DurableState &st
         if (const election::Identity &identity = state.set->identity(); identity.number != 0)
             text += (identity.isSettled ? "identity " : "proposed_identity ")
                 + QByteArray::number(qulonglong(identity.number)) + '\n';
+        text += policy;
         for (const election::Member &member : state.set->members()) {
             text += (member.isWitness ? "witness " : "voter ")
                 + QByteArray::fromStdString(member.id.value()) + '\n';
@@ -86,20 +106,25 @@ Result<election::DurableState> parseState(const StateOwner &owner, const QByteAr
     std::optional<election::Epoch> epoch;
     std::vector<election::Member> members;
     election::Identity identity;
+    election::SetPolicy policy;
     bool hasTerm = false;
     for (qsizetype i = 0; i < lines.size(); ++i) {
         const int at = int(i) + 1;
         const QList<QByteArray> words = lines.at(i).split(' ');
         const QByteArray &key = words.first();
-        const qsizetype wanted = key == "voted_for" || key == "set" ? 3 : 2;
+        const qsizetype wanted = key == "voted_for" || key == "set" || key == "floor" ? 3 : 2;
         if (words.size() != wanted)
             return damaged(
                 at, u"'%1' is not a line of a state file"_s.arg(QString::fromUtf8(lines.at(i))));
         const QByteArray &value = words.at(1);
         if (i == 0) {
-            if (key != "clustd-state" || number(value) != std::uint64_t{kFormat}) {
+            if (key != "clustd-state"
+                || (number(value) != std::uint64_t{kFormat}
+                    && number(value) != std::uint64_t{kFormatWithPolicy})) {
                 return fail(ErrorCode::Storage, u"line 1"_s,
-                    u"'%1' is not format %2"_s.arg(QString::fromUtf8(lines.at(i))).arg(kFormat),
+                    u"'%1' is not format %2 or %3"_s.arg(QString::fromUtf8(lines.at(i)))
+                        .arg(kFormat)
+                        .arg(kFormatWithPolicy),
                     u"it was written by another release of clustd: use that release"_s);
             }
         } else if (key == "cluster" || key == "machine") {
@@ -121,6 +146,13 @@ Result<election::DurableState> parseState(const StateOwner &owner, const QByteAr
             epoch = election::Epoch{Term{*number(value)}, *number(words.at(2))};
         } else if ((key == "identity" || key == "proposed_identity") && epoch && number(value)) {
             identity = {*number(value), key == "identity"};
+        } else if (key == "replication") {
+            policy.replication = value == "synchronous" ? election::Replication::Synchronous
+                                                        : election::Replication::Asynchronous;
+        } else if (key == "floor" && number(value) && number(words.at(2))) {
+            policy.floor = {Term{*number(value)}, *number(words.at(2))};
+        } else if (key == "transitional") {
+            policy.isTransitional = true;
         } else if ((key == "voter" || key == "witness") && epoch && isName(value)) {
             members.push_back({NodeId{value.toStdString()}, key == "witness"});
         } else {
@@ -129,7 +161,8 @@ Result<election::DurableState> parseState(const StateOwner &owner, const QByteAr
     }
     if (!hasTerm || !epoch || members.empty())
         return damaged(int(lines.size()) + 1, u"term or voter set is missing"_s);
-    state.set = std::make_shared<const election::VoterSet>(*epoch, std::move(members), identity);
+    state.set
+        = std::make_shared<const election::VoterSet>(*epoch, std::move(members), identity, policy);
     // A line that is missing, in another order or there twice was not written by formatState().
     if (formatState(owner, state) != bytes)
         return damaged(1, u"its lines are not in the form that clustd writes"_s);
@@ -144,6 +177,10 @@ QByteArray formatCommitment(const election::Commitment &commitment)
         text += "elector " + QByteArray::fromStdString(commitment.elector) + '\n';
     for (const NodeId &id : commitment.others)
         text += "other " + QByteArray::fromStdString(id.value()) + '\n';
+    if (commitment.isLearner)
+        text += "learner\n";
+    if (commitment.hasLeft)
+        text += "left\n";
     return text;
 }
 
@@ -160,6 +197,10 @@ election::Commitment parseCommitment(const QByteArray &text)
             commitment.elector = value.toStdString();
         else if (line.startsWith("other ") && isName(value))
             commitment.others.push_back(NodeId{value.toStdString()});
+        else if (line == "learner")
+            commitment.isLearner = true;
+        else if (line == "left")
+            commitment.hasLeft = true;
     }
     return commitment;
 }

@@ -10,6 +10,8 @@
 
 namespace clustd::storage {
 
+inline constexpr auto kCommitmentName = "commitment"; ///< In the state directory.
+
 /// Whose state it is by the configuration; what the cluster calls itself is in the set (S6). A file
 /// of another machine or cluster is refused, not obeyed.
 struct StateOwner
@@ -35,6 +37,12 @@ struct StateOwner
 ///     voter cm-1
 ///     witness cm-3
 ///     sha256 <64 hex digits over all lines before this one>
+///
+/// A set with a policy is written as `clustd-state 2`, with any of these lines before the voters:
+///
+///     replication synchronous
+///     floor 7 83886080
+///     transitional yes
 [[nodiscard]] QByteArray formatState(const StateOwner &owner, const election::DurableState &state);
 
 /// Errors: Storage, naming line and fault; a damaged file is never guessed at.

@@ -26,7 +26,6 @@ namespace {
 constexpr auto kStateName = "vote";
 constexpr auto kSpareName = "vote.spare";
 constexpr auto kForeignName = "vote.foreign";
-constexpr auto kCommitmentName = "commitment";
 constexpr auto kProbeName = "probe";
 constexpr auto kLockName = "lock";
 /// Less room is as good as none: the journal and the next few votes would take it.
@@ -204,8 +203,10 @@ Result<std::optional<election::DurableState>> VoteStore::load()
     m_commitment = loadFile(QLatin1StringView(kCommitmentName));
     if (std::optional<election::DurableState> known = renamed(vote))
         state = std::move(known);
-    else if (!state && setStrangerAside())
+    else if (!state && setStrangerAside()) {
+        m_commitment.clear();
         return std::optional<election::DurableState>();
+    }
     m_hasVote = state && state->has_value();
     if (m_hasVote)
         (*state)->commitment = parseCommitment(m_commitment);
@@ -219,6 +220,14 @@ std::optional<election::DurableState> VoteStore::renamed(const QByteArray &vote)
     return owner ? underPresentNames(*parseState(*owner, vote), before, m_names) : std::nullopt;
 }
 
+/// The commitment goes first: without it, the machine counts as new and its data as foreign (J3).
+bool VoteStore::moveVoteAside() const
+{
+    const TrustedFolder &folder = m_place->folder;
+    folder.remove(kCommitmentName);
+    return folder.rename(kStateName, kForeignName) && folder.sync();
+}
+
 bool VoteStore::setStrangerAside() const
 {
     const TrustedFolder &folder = m_place->folder;
@@ -226,7 +235,7 @@ bool VoteStore::setStrangerAside() const
     const QByteArray bytes
         = file ? readAll(*file, m_directory, kFileBytesMax).value_or(QByteArray()) : QByteArray();
     const std::optional<StateOwner> owner = ownerOf(bytes);
-    if (!owner || *owner == m_owner || !folder.rename(kStateName, kForeignName) || !folder.sync())
+    if (!owner || *owner == m_owner || !moveVoteAside())
         return false;
     qCWarning(lcCluster).noquote()
         << u"the vote in %1 is of machine '%2' in cluster '%3' -> moved to %4; this machine asks "
@@ -270,8 +279,7 @@ void VoteStore::setAside(const QString &why)
         m_worker,
         [this, why] {
             m_hasFailed = true;
-            const bool isDone
-                = m_place->folder.rename(kStateName, kForeignName) && m_place->folder.sync();
+            const bool isDone = moveVoteAside();
             Q_EMIT failed(isDone
                     ? u"%1 -> moved to %2/%3; this machine asks the others for the state"_s.arg(
                         why, m_directory, QLatin1StringView(kForeignName))

@@ -61,6 +61,7 @@ private:
         const TrustedFolder &folder) const;
     [[nodiscard]] std::optional<election::DurableState> renamed(const QByteArray &vote) const;
     [[nodiscard]] bool setStrangerAside() const;
+    [[nodiscard]] bool moveVoteAside() const;
     [[nodiscard]] bool isDeleted() const;
     void drain();
 

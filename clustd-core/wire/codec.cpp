@@ -46,6 +46,27 @@ CborBytes cbor(const WantedMembers &members)
 {
     return members ? cbor(*members) : nullptr;
 }
+CborBytes cbor(const DataPosition &position)
+{
+    return CborBytes::array({cbor(position.token), u(position.offset)});
+}
+/// A flag that is false is left out, as earlier releases leave it out.
+void addFlag(std::vector<CborBytes::Entry> &entries, const char *key, bool isSet)
+{
+    if (isSet)
+        entries.emplace_back(key, true);
+}
+CborBytes cbor(const election::Membership &membership)
+{
+    std::vector<CborBytes::Entry> entries;
+    addFlag(entries, "learner", membership.isLearner);
+    addFlag(entries, "leaving", membership.isLeaving);
+    if (membership.wantsSynchronous)
+        entries.emplace_back("synchronous", *membership.wantsSynchronous);
+    addFlag(entries, "restart_waits", membership.restart == election::PlannedRestart::Waiting);
+    addFlag(entries, "restarting", membership.restart == election::PlannedRestart::UnderWay);
+    return CborBytes::map(std::move(entries));
+}
 CborBytes cbor(const SharedVoterSet &set)
 {
     if (!set)
@@ -55,6 +76,12 @@ CborBytes cbor(const SharedVoterSet &set)
     if (const election::Identity &identity = set->identity(); identity.number != 0)
         entries.emplace_back(
             identity.isSettled ? "identity" : "proposed_identity", u(identity.number));
+    const election::SetPolicy &policy = set->policy();
+    if (policy.replication != election::Replication::Unspecified)
+        entries.emplace_back("synchronous", set->isSynchronous());
+    if (policy.floor != DataPosition{})
+        entries.emplace_back("floor", cbor(policy.floor));
+    addFlag(entries, "transitional", policy.isTransitional);
     return CborBytes::map(std::move(entries));
 }
 CborBytes upTo(const Term &term)
@@ -87,7 +114,7 @@ CborBytes micros(Duration span)
 void add(std::vector<CborBytes::Entry> &entries, const std::optional<DataPosition> &data)
 {
     if (data)
-        entries.emplace_back("data", CborBytes::array({cbor(data->token), u(data->offset)}));
+        entries.emplace_back("data", cbor(*data));
 }
 
 /// T3. Left out by machines of an earlier release.
@@ -102,12 +129,17 @@ CborBytes toMap(const Heartbeat &m)
     std::vector<CborBytes::Entry> entries{
         {"msg", "heartbeat"}, {"term", cbor(m.term)}, {"seq", u(m.seq)}, {"set", cbor(m.set)}};
     addPromise(entries, m.promise);
+    addFlag(entries, "asks_position", m.asksPosition);
+    addFlag(entries, "caught_up", m.isCaughtUp);
+    addFlag(entries, "may_restart", m.mayRestart);
     return CborBytes::map(std::move(entries));
 }
 CborBytes toMap(const HeartbeatAck &m)
 {
-    return CborBytes::map({{"msg", "heartbeat-ack"}, {"term", cbor(m.term)}, {"seq", u(m.seq)},
-        {"ok", m.ok}, {"set", cbor(m.set)}});
+    std::vector<CborBytes::Entry> entries{{"msg", "heartbeat-ack"}, {"term", cbor(m.term)},
+        {"seq", u(m.seq)}, {"ok", m.ok}, {"set", cbor(m.set)}};
+    add(entries, m.data);
+    return CborBytes::map(std::move(entries));
 }
 CborBytes toMap(const PreVote &m)
 {
@@ -118,9 +150,11 @@ CborBytes toMap(const PreVote &m)
 }
 CborBytes toMap(const PreVoteReply &m)
 {
-    return CborBytes::map({{"msg", "pre-vote-reply"}, {"nonce", u(m.nonce)}, {"term", cbor(m.term)},
-        {"granted", m.granted}, {"why", cbor(m.why)}, {"free_in_us", micros(m.freeIn)},
-        {"set", cbor(m.set)}});
+    std::vector<CborBytes::Entry> entries{{"msg", "pre-vote-reply"}, {"nonce", u(m.nonce)},
+        {"term", cbor(m.term)}, {"granted", m.granted}, {"why", cbor(m.why)},
+        {"free_in_us", micros(m.freeIn)}, {"set", cbor(m.set)}};
+    addFlag(entries, "learner", m.isLearner);
+    return CborBytes::map(std::move(entries));
 }
 CborBytes toMap(const RequestVote &m)
 {
@@ -132,8 +166,10 @@ CborBytes toMap(const RequestVote &m)
 }
 CborBytes toMap(const VoteReply &m)
 {
-    return CborBytes::map({{"msg", "vote-reply"}, {"term", cbor(m.term)}, {"granted", m.granted},
-        {"why", cbor(m.why)}, {"set", cbor(m.set)}});
+    std::vector<CborBytes::Entry> entries{{"msg", "vote-reply"}, {"term", cbor(m.term)},
+        {"granted", m.granted}, {"why", cbor(m.why)}, {"set", cbor(m.set)}};
+    addFlag(entries, "learner", m.isLearner);
+    return CborBytes::map(std::move(entries));
 }
 CborBytes toMap(const election::Released &m)
 {
@@ -187,6 +223,8 @@ CborBytes toMap(const NodeStatusMessage &message)
         entries.emplace_back("heartbeat_us", micros(m.pace->heartbeat));
         addPromise(entries, m.pace->promise);
     }
+    if (m.membership)
+        entries.emplace_back("membership", cbor(*m.membership));
     if (message.detail)
         entries.emplace_back("detail", CborBytes(QCborValue(*message.detail)));
     return CborBytes::map(std::move(entries));
@@ -357,14 +395,44 @@ public:
         check(identity.number != 0);
         return identity;
     }
+    bool flag(std::string_view key) { return has(key) && b(key); }
+    /// J1, J5. Earlier releases write none of these keys.
+    election::SetPolicy policy(const CborItem &set)
+    {
+        Fields fields(set);
+        election::SetPolicy policy;
+        if (fields.has("synchronous"))
+            policy.replication = fields.b("synchronous") ? election::Replication::Synchronous
+                                                         : election::Replication::Asynchronous;
+        policy.floor = fields.data("floor").value_or(DataPosition{});
+        policy.isTransitional = fields.flag("transitional");
+        check(fields.isOk());
+        return policy;
+    }
+    std::optional<election::Membership> membership()
+    {
+        const CborItem item = m_map.find("membership");
+        if (!item || !check(item.isMap()))
+            return std::nullopt;
+        Fields fields(item);
+        election::Membership membership{fields.flag("learner"), fields.flag("leaving")};
+        if (fields.has("synchronous"))
+            membership.wantsSynchronous = fields.b("synchronous");
+        if (fields.flag("restarting"))
+            membership.restart = election::PlannedRestart::UnderWay;
+        else if (fields.flag("restart_waits"))
+            membership.restart = election::PlannedRestart::Waiting;
+        check(fields.isOk());
+        return membership;
+    }
     SharedVoterSet set()
     {
         const CborItem item = present("set");
         if (item.isNull() || !check(item.isMap()))
             return nullptr;
         const Epoch epoch{Term{asU(item.find("term"))}, asU(item.find("n"))};
-        auto set
-            = std::make_shared<const VoterSet>(epoch, members(item.find("voters")), identity(item));
+        auto set = std::make_shared<const VoterSet>(
+            epoch, members(item.find("voters")), identity(item), policy(item));
         // No rule makes a set in which nobody could be master, and a state file does not hold one.
         if (!check(std::any_of(set->members().begin(), set->members().end(),
                 [](const Member &member) { return !member.isWitness; })))
@@ -377,9 +445,9 @@ public:
         s_last = set;
         return set;
     }
-    std::optional<DataPosition> data()
+    std::optional<DataPosition> data(std::string_view key = "data")
     {
-        const CborItem item = m_map.find("data");
+        const CborItem item = m_map.find(key);
         if (!item || !check(item.isArray() && item.size() == 2))
             return std::nullopt;
         std::vector<std::uint64_t> parts;
@@ -440,18 +508,19 @@ private:
 std::optional<Content> message(std::string_view name, Fields &f)
 {
     if (name == "heartbeat")
-        return Heartbeat{f.term(), f.u("seq"), f.set(), f.promise()};
+        return Heartbeat{f.term(), f.u("seq"), f.set(), f.promise(), f.flag("asks_position"),
+            f.flag("caught_up"), f.flag("may_restart")};
     if (name == "heartbeat-ack")
-        return HeartbeatAck{f.term(), f.u("seq"), f.b("ok"), f.set()};
+        return HeartbeatAck{f.term(), f.u("seq"), f.b("ok"), f.set(), f.data()};
     if (name == "pre-vote")
         return PreVote{f.u("nonce"), f.released(), f.set(), f.data()};
     if (name == "pre-vote-reply")
-        return PreVoteReply{
-            f.u("nonce"), f.term(), f.b("granted"), f.why(), f.micros("free_in_us"), f.set()};
+        return PreVoteReply{f.u("nonce"), f.term(), f.b("granted"), f.why(), f.micros("free_in_us"),
+            f.set(), f.flag("learner")};
     if (name == "request-vote")
         return RequestVote{f.term(), f.released(), f.set(), f.data(), f.promise()};
     if (name == "vote-reply")
-        return VoteReply{f.term(), f.b("granted"), f.why(), f.set()};
+        return VoteReply{f.term(), f.b("granted"), f.why(), f.set(), f.flag("learner")};
     if (name == "released")
         return election::Released{Incarnation{f.u("incarnation")}, f.upTo("up_to"),
             f.id("successor"), f.set(), f.mandateEnd()};
@@ -498,7 +567,8 @@ std::optional<Content> readMessage(PeerRole sender, Fields &f)
         NodeStatusMessage m;
         m.status = NodeStatus{f.term(), f.released(), f.b("eligible"), f.wanted(), f.i("priority"),
             std::string(f.t("state")), f.id("master"), f.b("paused"), f.set(), serviceRecord(f),
-            f.has("quiet_us") ? std::optional(f.micros("quiet_us")) : std::nullopt, f.pace()};
+            f.has("quiet_us") ? std::optional(f.micros("quiet_us")) : std::nullopt, f.pace(),
+            f.membership()};
         if (f.has("detail"))
             m.detail = f.map("detail");
         f.check(sender == PeerRole::Node);

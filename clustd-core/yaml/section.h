@@ -42,7 +42,6 @@ struct Reading
     QHash<QString, QString> homes;
     QList<RenewedFile> renewed; ///< Of every key that names one
     // What `cluster:` has said, for the drivers:
-    bool lacksThirdVote = false;
     QString servingMachine; ///< This one's id; empty for a witness, and where it is not known
 };
 

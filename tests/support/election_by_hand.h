@@ -74,6 +74,7 @@ public:
         Instant start{100s};
         std::optional<DurableState> stored; ///< In place of set, epoch, identity, term and vote
         std::optional<IncarnationMemory> resumed;
+        std::optional<Commitment> leftover; ///< J3
     };
 
     ElectionByHand()
@@ -95,6 +96,7 @@ public:
                 setup.isNaive || setup.isRegister ? Commitment{}
                                                   : Commitment{timing.promise, kByVotes, {}}});
         options.stored = m_file;
+        options.leftover = setup.leftover;
         options.resumed = setup.resumed;
         m_memory = setup.resumed;
         options.wanted = wants(setup.wanted.value_or(setup.set), setup.role);

@@ -41,6 +41,8 @@ public:
             asked += QStringLiteral("follow %1 at %2 of %3, alone since %4")
                          .arg(topology->master, topology->host, topology->machines.join(u' '))
                          .arg(topology->aloneSince);
+        else if (const auto *rule = std::get_if<drivers::CommitRule>(&order))
+            commitRule = *rule;
         else if (const auto *read = std::get_if<drivers::ReadData>(&order))
             deadline = read->askedAt;
         else if (std::holds_alternative<drivers::PrepareStop>(order))
@@ -57,6 +59,7 @@ public:
 
     QStringList asked;
     Instant deadline{};
+    drivers::CommitRule commitRule;
     std::vector<control::DriverRow> rows;
 };
 

@@ -33,6 +33,7 @@ MachineDrivers::MachineDrivers(
     connect(&m_list, &DriverList::added, this, [this](ManagedDriver *driver) {
         connectDriver(*driver);
         driver->driver().setPaused(m_pause.isOn);
+        driver->driver().take(m_commitRule);
         driver->driver().take(m_topology);
     });
 }
@@ -304,6 +305,8 @@ void MachineDrivers::tell(const DriverOrder &order)
         return;
     if (const auto *topology = std::get_if<Topology>(&order))
         m_topology = *topology;
+    if (const auto *rule = std::get_if<CommitRule>(&order))
+        m_commitRule = *rule;
     for (const std::unique_ptr<ManagedDriver> &managed : m_list.all()) {
         Driver &driver = managed->driver();
         if (pause)
@@ -314,7 +317,8 @@ void MachineDrivers::tell(const DriverOrder &order)
             continue; // D9: those of its successor count.
         else if (const auto *read = std::get_if<ReadData>(&order))
             driver.readData([this, askedAt = read->askedAt](const DataCopy &copy) {
-                say(DataReported{{{copy.token, copy.offset}, copy.isWhole, askedAt, copy.origin}});
+                say(DataReported{{{copy.token, copy.offset}, copy.isWhole, askedAt, copy.origin,
+                    copy.isReplicating}});
             });
         else
             driver.take(order);

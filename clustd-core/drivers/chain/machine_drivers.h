@@ -58,8 +58,8 @@ public Q_SLOTS:
     /// The master stays master after a heal: drivers that others must hear of announce themselves
     /// again, and every check runs now. No answer but the usual DriverFailed and DriverRecovered.
     void reassert();
-    /// What holds on (Pause, Topology) is told to drivers that come later, too. When a pause is
-    /// over they are told to reassert() and checked.
+    /// What holds on (Pause, Topology, CommitRule) is told to drivers that come later, too. When a
+    /// pause is over they are told to reassert() and checked.
     void tell(const clustd::drivers::DriverOrder &order);
 
     /// Takes @p drivers in the place of its own. What goes on (driver_changes.h) is not touched;
@@ -123,6 +123,7 @@ private:
     Pause m_pause;
     AwaitElection m_election;
     Topology m_topology;
+    CommitRule m_commitRule;
     quint64 m_planCount = 0;
     quint64 m_planWanted = 0; ///< The first with what is new in it
     struct Cleanup

@@ -47,7 +47,7 @@ struct LetGo
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
 
-using DriverOrder
-    = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection, LetGo>;
+using DriverOrder = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection,
+    LetGo, CommitRule>;
 
 } // namespace clustd::drivers

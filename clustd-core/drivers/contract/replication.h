@@ -36,6 +36,19 @@ struct Topology
     friend bool operator==(const Topology &, const Topology &) = default;
 };
 
+/// The replicas that a commit waits for while this machine is master. The election derives it from
+/// the voter set (J1); the driver's own `synchronous` key is only a request. See
+/// election::CommitRule.
+struct CommitRule
+{
+    QStringList members;
+    quint32 acks = 0; ///< 0: replication is asynchronous.
+
+    [[nodiscard]] bool isSynchronous() const { return acks > 0; }
+    [[nodiscard]] auto fields() { return std::tie(members, acks); }
+    friend bool operator==(const CommitRule &, const CommitRule &) = default;
+};
+
 /// How far the copy on this machine reaches.
 struct DataCopy
 {
@@ -44,6 +57,7 @@ struct DataCopy
     bool isWhole = true; ///< False: it is being mended, and this is how far it reached before
     /// Which database it is, the same in all copies; 0: it holds nothing yet, or nobody can tell
     quint64 origin = 0;
+    bool isReplicating = true; ///< See election::DataRead.
 
     friend bool operator==(const DataCopy &, const DataCopy &) = default;
 };
@@ -54,6 +68,7 @@ struct CopiesSeen
 {
     quint64 number = 0; ///< From 1 on
     QStringList whole; ///< Machines
+    CommitRule rule = {}; ///< The rule that every commit obeys from now on.
 
     friend bool operator==(const CopiesSeen &, const CopiesSeen &) = default;
 };

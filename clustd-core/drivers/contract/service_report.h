@@ -111,8 +111,8 @@ struct DataReported
     election::DataRead read;
     [[nodiscard]] auto fields()
     {
-        return std::tie(
-            read.position.token, read.position.offset, read.isWhole, read.askedAt, read.origin);
+        return std::tie(read.position.token, read.position.offset, read.isWhole, read.askedAt,
+            read.origin, read.isReplicating);
     }
 };
 
@@ -121,7 +121,9 @@ struct CopiesReported
 {
     std::uint64_t number = 0;
     std::vector<std::string> whole;
-    [[nodiscard]] auto fields() { return std::tie(number, whole); }
+    std::vector<std::string> ruleMembers = {};
+    std::uint32_t ruleAcks = 0;
+    [[nodiscard]] auto fields() { return std::tie(number, whole, ruleMembers, ruleAcks); }
 };
 
 using ServiceReport = std::variant<DriverFailed, DriverRecovered, ServiceChecked, ServiceStarted,

@@ -116,6 +116,7 @@ void ReplicatedDriver::readData(const DataRead &then)
             const quint64 offset = m_said.trimmed().toULongLong(&isNumber);
             if (outcome.isOk && isNumber) {
                 m_lastRead = DataCopy{m_token, offset, true};
+                m_lastRead->isReplicating = m_activation.isOfMaster() || !m_followed.isEmpty();
                 then(*m_lastRead);
                 return;
             }

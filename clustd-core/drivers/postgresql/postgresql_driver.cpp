@@ -107,6 +107,9 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
         CopiesReported report{seen.number, {}};
         for (const QString &machine : seen.whole)
             report.whole.push_back(machine.toStdString());
+        for (const QString &machine : seen.rule.members)
+            report.ruleMembers.push_back(machine.toStdString());
+        report.ruleAcks = seen.rule.acks;
         Q_EMIT said(ServiceReport(report));
     });
     connect(&m_rule, &SynchronousStandbys::restored, &m_server, &ServerWatch::noteRuleRestored);
@@ -126,6 +129,8 @@ void PostgresqlDriver::take(const DriverOrder &order)
 {
     if (const auto *topology = std::get_if<Topology>(&order))
         setTopology(*topology);
+    else if (const auto *rule = std::get_if<CommitRule>(&order))
+        setCommitRule(*rule);
     else if (std::holds_alternative<RebuildCopy>(order))
         rebuild();
 }

@@ -64,6 +64,7 @@ public:
     void cutShort() override;
     void take(const DriverOrder &order) override;
     void setTopology(const Topology &topology);
+    void setCommitRule(const CommitRule &rule);
     void readData(const DataRead &then) override;
     void describe(control::DriverRow &row) const override;
     void prepareStop(const std::function<void()> &then) override;
@@ -91,11 +92,14 @@ private:
         Stopping
     };
     using Next = std::function<void()>;
+    /// A value of m_rulePresent that equals no rule, so that the next takeRule() sets one.
+    static constexpr QLatin1StringView kRuleUnknown{"?"};
     struct Position
     {
         WriteHistory history;
         quint64 end = 0;
         bool isPaused = false; ///< The replay
+        bool hasReceived = false; ///< From a primary, since the server started.
     };
 
     [[nodiscard]] const PostgresqlSettings &settings() const
@@ -154,6 +158,7 @@ private:
     void launch(StartAs as);
     [[nodiscard]] Result<void> writeFiles(StartAs as);
     void onLaunched(StartAs as);
+    [[nodiscard]] bool mayWeakenCommits() const;
     void tellDifference();
     void compareSettings(const std::function<void(bool isTooSmall)> &then);
     [[nodiscard]] ServerConfig serverConfig() const;
@@ -214,6 +219,7 @@ private:
     Activation m_activation; ///< Of the last start
     bool m_wasStarted = false;
     Topology m_topology;
+    CommitRule m_commitRule;
 
     Step m_step = Step::Down;
     PendingAction m_inStep; ///< Nobody waits for its answer
@@ -233,6 +239,7 @@ private:
     quint64 m_origin = 0; ///< See DataCopy
     std::optional<quint64> m_walEnd; ///< Of what lay on disk before its last start
     QStringList m_options; ///< Of its last start, beside those of the file
+    bool m_areCommitsEnforced = false; ///< Its options override settings that weaken commits.
     QString m_slot; ///< At the master, by slotName() at its last start
     bool m_needsMaster = false; ///< Its last start could end only with WAL of the master
     bool m_isEnlarged = false; ///< Its last start outweighed settings that were below the primary's

@@ -94,7 +94,7 @@ void PostgresqlDriver::onProgress(const QStringList &row)
     admitReplicasAgain();
     if (m_step != Step::Replica)
         return;
-    if (settings().isSynchronous && (isInConflict || isPaused))
+    if (m_commitRule.isSynchronous() && (isInConflict || isPaused))
         m_replay.begin(m_topology.host);
     if (!progress.isReplica)
         onLeftRecovery();

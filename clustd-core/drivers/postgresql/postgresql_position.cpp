@@ -57,7 +57,8 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(const QSt
     // The machine that it follows has been elected anew, and has not been compared since.
     const bool isOld = isReplica && replayed < end && m_following == masterAddress()
         && m_topology.token != m_followedToken;
-    return isOld ? std::nullopt : std::optional(Position{history, end, row.value(4) == u"t"});
+    return isOld ? std::nullopt
+                 : std::optional(Position{history, end, row.value(4) == u"t", received > 0});
 }
 
 /// Of WAL that is on disk: by its last record.
@@ -96,7 +97,10 @@ DataCopy PostgresqlDriver::copyOf(const Position &position) const
 void PostgresqlDriver::readData(const DataRead &then)
 {
     if (m_step != Step::Replica && m_step != Step::Primary) {
-        readStopped(then);
+        readStopped([then](DataCopy copy) {
+            copy.isReplicating = false;
+            then(copy);
+        });
         return;
     }
     readPosition(inStep([this, then](const std::optional<Position> &position) {
@@ -104,11 +108,16 @@ void PostgresqlDriver::readData(const DataRead &then)
             return;
         DataCopy copy = copyOf(*position);
         copy.isWhole = m_step == Step::Primary || !m_disk.hangs(); // It could not be promoted.
+        copy.isReplicating = m_step == Step::Primary
+            || (position->hasReceived && m_following == masterAddress()
+                && m_followedToken == m_topology.token);
         const auto &before = m_memory.before();
         if (before
             && (m_memory.parting()
                 || std::pair(copy.token, copy.offset) < std::pair(before->token, before->offset))) {
-            then(*before); // D5: it still lacks what it may have confirmed.
+            copy = *before;
+            copy.isReplicating = false;
+            then(copy); // D5: it still lacks what it may have confirmed.
             return;
         }
         if (before)
@@ -120,7 +129,7 @@ void PostgresqlDriver::readData(const DataRead &then)
 /// Nobody knows what a copy that was lost had confirmed.
 void PostgresqlDriver::readStopped(const DataRead &then)
 {
-    const bool isLost = settings().isSynchronous && m_memory.hadCopy();
+    const bool isLost = m_commitRule.isSynchronous() && m_memory.hadCopy();
     if (m_memory.before()) {
         then(*m_memory.before());
         return;

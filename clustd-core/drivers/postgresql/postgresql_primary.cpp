@@ -73,9 +73,8 @@ void PostgresqlDriver::promoteFrom(const Position &position)
 /// longer.
 QString PostgresqlDriver::takeRule()
 {
-    const QString rule
-        = settings().isSynchronous ? SynchronousStandbys::namesOf(m_topology.machines) : QString();
-    const bool isPresent = rule.isEmpty() || std::exchange(m_rulePresent, rule) == rule;
+    const QString rule = SynchronousStandbys::namesOf(m_commitRule);
+    const bool isPresent = std::exchange(m_rulePresent, rule) == rule;
     return isPresent ? QString() : SynchronousStandbys::inForce(rule);
 }
 
@@ -106,10 +105,6 @@ void PostgresqlDriver::awaitPromotion(Instant until)
 /// the replicas here; whoever writes next does.
 void PostgresqlDriver::noteMastership()
 {
-    if (settings().isSynchronous && m_topology.machines.size() < 2) {
-        fail(u"does not know yet who else keeps the data"_s);
-        return;
-    }
     const QString begun
         = u"SELECT coalesce(pg_last_wal_replay_lsn(), pg_current_wal_lsn()) - '0/0', %1;"_s.arg(
             kHistoryInTables);
@@ -158,8 +153,9 @@ void PostgresqlDriver::onPrimary()
     if (!m_slot.isEmpty())
         m_failoverSlots.begin();
     m_server.begin(true);
-    if (!settings().isSynchronous)
-        return;
+    // The rule may have changed since it was written for this server.
+    if (const QString statements = takeRule(); !statements.isEmpty())
+        m_local.ask(statements, config().timeouts.check, [](const auto &) {});
     if (isNew)
         m_rule.begin();
     else

@@ -44,7 +44,7 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     if (!isOther || topology.master.isEmpty())
         return;
     aimAtMaster();
-    if (m_step == Step::Replica && settings().isSynchronous && topology.master != scope().node)
+    if (m_step == Step::Replica && m_commitRule.isSynchronous() && topology.master != scope().node)
         m_replay.begin(topology.host);
     m_wasRewound = false;
     // Its start may have begun before the master was known.
@@ -56,6 +56,24 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     if (m_repair.isAtWork() && topology.master != scope().node)
         m_repair.setSource({topology.host, masterAddress()});
     lookAgain(0ms);
+}
+
+/// A replica takes over the rule when it is promoted, at the latest.
+void PostgresqlDriver::setCommitRule(const CommitRule &rule)
+{
+    if (std::exchange(m_commitRule, rule) == rule)
+        return;
+    m_rule.setRule(rule);
+    m_server.setSynchronous(rule.isSynchronous());
+    if (m_step != Step::Replica)
+        return;
+    if (mayWeakenCommits())
+        relaunch(u"replication is synchronous, and its settings would weaken that"_s);
+    else if (const QString statements = takeRule(); !statements.isEmpty())
+        m_local.ask(statements, config().timeouts.check, [this](const Result<QStringList> &told) {
+            if (!told)
+                m_rulePresent = kRuleUnknown;
+        });
 }
 
 void PostgresqlDriver::aimAtMaster()
@@ -256,8 +274,7 @@ void PostgresqlDriver::takeSlots()
 void PostgresqlDriver::tellServer(const QString &more)
 {
     // It may be the primary next: then commits wait from the first one on.
-    const QString names
-        = settings().isSynchronous ? SynchronousStandbys::namesOf(m_topology.machines) : QString();
+    const QString names = SynchronousStandbys::namesOf(m_commitRule);
     const QString rule = names.isEmpty() ? QString() : SynchronousStandbys::inForce(names);
     // It follows at once, as commits may wait for it.
     m_local.ask(more
@@ -273,7 +290,8 @@ void PostgresqlDriver::tellServer(const QString &more)
             }
             m_following = address;
             m_followedToken = token;
-            m_rulePresent = names;
+            if (!names.isEmpty())
+                m_rulePresent = names;
             m_wasRewound = false;
             m_master.close({}); // Others may need the connection.
             qCInfo(lcDrivers).noquote()

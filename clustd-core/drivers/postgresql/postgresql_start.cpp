@@ -223,7 +223,11 @@ void PostgresqlDriver::launch(StartAs as)
         fail(written.error().text());
         return;
     }
-    m_options = serverOptions(as, settings(), serverConfig(), *m_control);
+    // J1: the voter set may demand synchronous replication although this machine's file does not.
+    PostgresqlSettings inForce = settings();
+    inForce.isSynchronous = inForce.isSynchronous || m_commitRule.isSynchronous();
+    m_areCommitsEnforced = inForce.isSynchronous;
+    m_options = serverOptions(as, inForce, serverConfig(), *m_control);
     if (m_folder.version() >= kMayForbidAlterSystem) // By that a replica is told whom to follow.
         m_options += {u"-c"_s, u"allow_alter_system=on"_s};
     m_isEnlarged
@@ -254,9 +258,10 @@ Result<void> PostgresqlDriver::writeFiles(StartAs as)
     own[u"primary_conninfo"_s] = from;
     own[u"primary_slot_name"_s] = u""_s; // Of who looked after replication before
     own[u"sync_replication_slots"_s] = QString(); // Until there is a slot for it
-    if (settings().isSynchronous && !m_topology.machines.isEmpty())
-        own[u"synchronous_standby_names"_s] = SynchronousStandbys::namesOf(m_topology.machines);
-    else if (SynchronousStandbys::isOurs(serverConfig().value(u"synchronous_standby_names"_s)))
+    const QString standbys = serverConfig().value(u"synchronous_standby_names"_s);
+    if (m_commitRule.isSynchronous())
+        own[u"synchronous_standby_names"_s] = SynchronousStandbys::namesOf(m_commitRule);
+    else if (standbys.isEmpty() || SynchronousStandbys::isOurs(standbys))
         own[u"synchronous_standby_names"_s] = QString();
     m_rulePresent = own.value(u"synchronous_standby_names"_s);
     Result<void> done = as == StartAs::Restored ? Result<void>() : m_folder.setStandby(isReplica);
@@ -321,7 +326,9 @@ void PostgresqlDriver::onLaunched(StartAs as)
     m_local.setServer(spec);
     m_chores.setServer(spec);
     m_disk.begin(config().timeouts.check);
-    if (as == StartAs::Primary) {
+    if (mayWeakenCommits()) {
+        relaunch(u"replication became synchronous while it started"_s);
+    } else if (as == StartAs::Primary) {
         setStep(Step::Promoting);
         m_isResumed = m_memory.historyOf(m_control->system).last() == m_activation.token;
         if (m_isResumed)
@@ -345,6 +352,19 @@ void PostgresqlDriver::onLaunched(StartAs as)
             lookAgain(0ms);
         }
     }
+}
+
+/// Whether the server was started before replication became synchronous, with settings under which
+/// a commit would not wait for replicas, or a replica would follow late.
+bool PostgresqlDriver::mayWeakenCommits() const
+{
+    if (!m_commitRule.isSynchronous() || m_areCommitsEnforced)
+        return false;
+    const ServerConfig config = serverConfig();
+    const QString commit = config.value(u"synchronous_commit"_s).toLower();
+    const QString delay = config.value(u"recovery_min_apply_delay"_s);
+    return !(commit.isEmpty() || commit == u"on" || commit == u"remote_apply")
+        || !(delay.isEmpty() || delay.startsWith(u'0'));
 }
 
 /// PostgreSQL lets a replica get on only with settings as large as those of the primary, and stops

@@ -125,8 +125,7 @@ public:
             section.integer(u"port"_s, 1, 65535).value_or(config.number(u"port"_s, kUsualPort)));
         own.isSynchronous
             = section.choice<bool>(u"synchronous"_s, {{u"true"_s, true}, {u"false"_s, false}})
-                  .value_or(false)
-            && !reading.lacksThirdVote;
+                  .value_or(false);
         own.maxLag = readSize(section, u"max_lag"_s).value_or(kMaxLag);
         const yaml::Section parameters = yaml::Section::ofAnyKeys(
             section.find(u"parameters"_s), section.path(u"parameters"_s), reading);

@@ -100,7 +100,6 @@ ServerWatch::ServerWatch(PsqlSession &server, std::function<ChildSpec()> program
     , m_program(std::move(program))
     , m_dataFolder(settings.dataFolder)
     , m_owner(settings.owner)
-    , m_isSynchronous(settings.isSynchronous)
     , m_version(this)
     , m_timer(this)
 {

@@ -31,6 +31,7 @@ public:
     /// The server is up. Harmless if it was.
     void begin(bool isPrimary);
     void end();
+    void setSynchronous(bool isSynchronous) { m_isSynchronous = isSynchronous; }
     /// Somebody has taken away the rule by which commits wait.
     void noteRuleRestored();
     /// This machine sorts text otherwise than the indexes are sorted.
@@ -62,7 +63,7 @@ private:
     const std::function<ChildSpec()> m_program;
     const QString m_dataFolder;
     const std::optional<Account> m_owner;
-    const bool m_isSynchronous;
+    bool m_isSynchronous = false;
     bool m_isPrimary = false;
     Instant m_archivedAt{}; ///< When the archive last did not fail
     std::optional<Instant> m_ruleRestoredAt;

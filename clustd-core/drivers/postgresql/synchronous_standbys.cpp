@@ -43,14 +43,13 @@ SynchronousStandbys::SynchronousStandbys(
     connect(&m_look, &QTimer::timeout, this, &SynchronousStandbys::look);
 }
 
-QString SynchronousStandbys::namesOf(const QStringList &machines)
+QString SynchronousStandbys::namesOf(const CommitRule &rule)
 {
     QStringList names;
-    for (const QString &machine : machines)
+    for (const QString &machine : rule.members)
         names += nameInServer(machine);
-    return machines.isEmpty()
-        ? QString()
-        : u"ANY %1 (\"%2\")"_s.arg(machines.size() / 2).arg(names.join(u"\", \""_s));
+    return rule.isSynchronous() ? u"ANY %1 (\"%2\")"_s.arg(rule.acks).arg(names.join(u"\", \""_s))
+                                : QString();
 }
 
 bool SynchronousStandbys::isOurs(const QString &value)
@@ -65,12 +64,22 @@ QString SynchronousStandbys::inForce(const QString &names)
         sqlText(names));
 }
 
-void SynchronousStandbys::setTopology(const Topology &topology)
+void SynchronousStandbys::setRule(const CommitRule &rule)
 {
-    const bool areOthers = m_topology.machines != topology.machines;
-    m_topology = topology;
-    if (areOthers && m_look.isActive() && m_isWaiting)
-        set(true);
+    const CommitRule before = std::exchange(m_rule, rule);
+    if (before == rule)
+        return;
+    // The permission to commit alone (D4) does not outlast synchronous replication.
+    const bool isWaiting = m_isWaiting || !before.isSynchronous();
+    if (!m_isPrimary) {
+        m_isWaiting = isWaiting;
+        return;
+    }
+    m_wasInForce = false;
+    m_confirmedAt = clusterNow();
+    m_look.start(kCopiesLook);
+    m_isWaiting = isWaiting;
+    set(isWaiting);
 }
 
 void SynchronousStandbys::begin()
@@ -88,6 +97,9 @@ void SynchronousStandbys::goOn()
         begin();
         return;
     }
+    m_isPrimary = true;
+    if (!m_rule.isSynchronous())
+        return;
     m_confirmedAt = clusterNow();
     m_isInForce = m_wasInForce = false;
     m_look.start(kCopiesLook);
@@ -96,6 +108,7 @@ void SynchronousStandbys::goOn()
 
 void SynchronousStandbys::end()
 {
+    m_isPrimary = false;
     m_look.stop();
     ++m_count;
     if (std::exchange(m_isDelayTold, false))
@@ -142,7 +155,7 @@ void SynchronousStandbys::await(Instant until)
             return;
         }
         m_isInForce = m_wasInForce = true;
-        if (!m_isWaiting)
+        if (!m_isWaiting || !m_rule.isSynchronous())
             return;
         m_chores.ask(u"CHECKPOINT; SELECT pg_current_wal_flush_lsn() - '0/0';"_s, kCheckpointMost,
             [this, count, until](const Result<QStringList> &end) {
@@ -183,6 +196,13 @@ void SynchronousStandbys::look()
 
 void SynchronousStandbys::judge(const QStringList &row)
 {
+    if (m_isInForce && !m_rule.isSynchronous()) { // Synchronous replication has ended.
+        m_look.stop();
+        tellDelay(true);
+        m_copies = {m_copies.number + 1, {}};
+        Q_EMIT copiesSeen(m_copies);
+        return;
+    }
     if (m_isInForce && row.value(2) != names()) {
         restore();
         return;
@@ -191,11 +211,11 @@ void SynchronousStandbys::judge(const QStringList &row)
     QStringList whole;
     bool isAnyNear = false;
     for (const QString &copy : row.value(1).split(u',', Qt::SkipEmptyParts)) {
-        const auto machine = std::find_if(m_topology.machines.cbegin(), m_topology.machines.cend(),
+        const auto machine = std::find_if(m_rule.members.cbegin(), m_rule.members.cend(),
             [name = copy.section(u'=', 0, -2)](
                 const QString &one) { return nameInServer(one) == name; });
         const quint64 reached = copy.section(u'=', -1).toULongLong();
-        if (machine == m_topology.machines.cend())
+        if (machine == m_rule.members.cend())
             continue;
         isAnyNear = isAnyNear || reached + kNear >= end;
         if (m_wholeFrom && reached >= *m_wholeFrom)
@@ -203,13 +223,14 @@ void SynchronousStandbys::judge(const QStringList &row)
     }
     tellDelay(isAnyNear);
     whole.sort();
-    if (whole != m_copies.whole) {
-        m_copies = {m_copies.number + 1, whole};
+    const CommitRule obeyed = m_wholeFrom ? m_rule : CommitRule();
+    if (whole != m_copies.whole || obeyed != m_copies.rule) {
+        m_copies = {m_copies.number + 1, whole, obeyed};
         Q_EMIT copiesSeen(m_copies);
     }
     // D4: the number says that the permission knows what was said last.
-    const bool mayGoAlone = m_isWaiting && !isAnyNear && m_topology.aloneSince != 0
-        && m_topology.aloneSince == m_copies.number;
+    const bool mayGoAlone
+        = m_isWaiting && !isAnyNear && m_aloneSince != 0 && m_aloneSince == m_copies.number;
     const bool isBack = !m_isWaiting && isAnyNear;
     if (!mayGoAlone && !isBack)
         return;

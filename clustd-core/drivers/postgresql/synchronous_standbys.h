@@ -20,15 +20,17 @@ public:
     /// @param local, chores sessions with the server here; the second for what may take long
     SynchronousStandbys(PsqlSession &local, PsqlSession &chores, QString driver, QObject *parent);
 
-    /// `synchronous_standby_names` of a new master: with it, they are a majority.
-    [[nodiscard]] static QString namesOf(const QStringList &machines);
+    /// The value of `synchronous_standby_names` for @p rule; empty if it is asynchronous.
+    [[nodiscard]] static QString namesOf(const CommitRule &rule);
     /// Whether @p value is what namesOf() writes: a server may still have it when it is wanted no
     /// more.
     [[nodiscard]] static bool isOurs(const QString &value);
-    /// Statements that put it in force; empty: it is not known yet who keeps data.
+    /// Statements that put it in force.
     [[nodiscard]] static QString inForce(const QString &names);
 
-    void setTopology(const Topology &topology);
+    void setTopology(const Topology &topology) { m_aloneSince = topology.aloneSince; }
+    /// A primary that is running takes over the rule without a restart.
+    void setRule(const CommitRule &rule);
     /// A new mastership: what the others have is not known yet.
     void begin();
     /// Goes on with the same mastership, after a restart of the server.
@@ -49,15 +51,14 @@ private:
     void look();
     void judge(const QStringList &row);
     void tellDelay(bool isAnyNear);
-    [[nodiscard]] QString names() const
-    {
-        return m_isWaiting ? namesOf(m_topology.machines) : QString();
-    }
+    [[nodiscard]] QString names() const { return m_isWaiting ? namesOf(m_rule) : QString(); }
 
     PsqlSession &m_local;
     PsqlSession &m_chores;
     const QString m_driver;
-    Topology m_topology;
+    CommitRule m_rule;
+    quint64 m_aloneSince = 0; ///< See Topology.
+    bool m_isPrimary = false; ///< From begin() or goOn() until end().
     bool m_isWaiting = true; ///< A commit waits for replicas
     bool m_isInForce = false; ///< The server has heard of that
     bool m_wasInForce = false; ///< Since its start: who changes it now is not us

@@ -34,6 +34,8 @@ Result<std::optional<election::DurableState>> RemoteStore::load()
 
 QByteArray RemoteStore::loadFile(const QString &name) const
 {
+    if (name == QLatin1StringView(storage::kCommitmentName))
+        return m_commitment;
     return name == QLatin1StringView(storage::kSettingsName) ? m_settings : QByteArray();
 }
 

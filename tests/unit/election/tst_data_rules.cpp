@@ -186,12 +186,16 @@ private Q_SLOTS:
         hand.step(ReplicationSeen{1, {}});
         SharedVoterSet held = hand.set;
         const auto isOtherAWitness = [&] { return hand.view().set->find(NodeId{"n2"})->isWitness; };
+        std::vector<const char *> answering{"n3"};
         // As long as n3 does not hold the new set, nobody knows of it.
         const auto holdFor = [&](Duration span, bool isStored) {
             for (const Duration end = hand.now() + span; hand.now() < end;) {
-                for (const Heartbeat &beat : sent<Heartbeat>(hand.wakeUntil(hand.now() + 100ms)))
-                    hand.tell(node("n3"), HeartbeatAck{beat.term, beat.seq, true, held});
-                hand.status(node("n3"), false);
+                const auto beats = sent<Heartbeat>(hand.wakeUntil(hand.now() + 100ms));
+                for (const char *other : answering) {
+                    for (const Heartbeat &beat : beats)
+                        hand.tell(node(other), HeartbeatAck{beat.term, beat.seq, true, held});
+                    hand.status(node(other), false);
+                }
                 hand.persisted();
                 if (isStored)
                     held = hand.view().set;
@@ -205,10 +209,10 @@ private Q_SLOTS:
         QCOMPARE(hand.situation().aloneSince, std::uint64_t(1));
 
         // It is back, and counts again only once it has everything.
-        hand.status(node("n2"));
+        answering.push_back("n2");
         holdFor(600ms, true);
         QVERIFY(isOtherAWitness());
-        hand.step(ReplicationSeen{2, {NodeId{"n2"}}});
+        hand.step(ReplicationSeen{2, {NodeId{"n2"}}, *hand.situation().commitRule});
         holdFor(600ms, true);
         QVERIFY(!isOtherAWitness());
         QCOMPARE(hand.situation().aloneSince, std::uint64_t(0));

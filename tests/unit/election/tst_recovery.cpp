@@ -126,7 +126,16 @@ private Q_SLOTS:
         QCOMPARE(outcomeOf(recovery), QByteArray("nothing yet"));
         QCOMPARE(waitsFor(recovery), QByteArray("n4"));
         recovery.adopt({NodeId{"n4"}});
-        QCOMPARE(outcomeOf(recovery), QByteArray("7 4.1"));
+        QCOMPARE(outcomeOf(recovery), QByteArray("1000007 4.1"));
+    }
+
+    void aStrangerThatKnowsThisMachineAsTheOnlyVoterIsWaitedFor()
+    {
+        Recovery recovery = asking();
+        recovery.noteAnswer(NodeId{"n2"}, withFile(7));
+        recovery.noteAnswer(NodeId{"n3"}, withFile(7));
+        recovery.noteStranger(NodeId{"n4"}, voterSet({Term{9}, 2}, voters({"n1"})));
+        QCOMPARE(waitsFor(recovery), QByteArray("n4"));
     }
 
     /// A2: a majority does not lose its files, so whoever says so does not keep a cluster from its
@@ -274,7 +283,7 @@ private Q_SLOTS:
         recovery.noteAnswer(NodeId{"n2"}, withFile(7));
         recovery.adopt({NodeId{"n3"}});
         QCOMPARE(waitsFor(recovery), QByteArray());
-        QCOMPARE(outcomeOf(recovery), QByteArray("7 4.1"));
+        QCOMPARE(outcomeOf(recovery), QByteArray("1000007 4.1"));
     }
 
     // ---- the engine around it

@@ -109,6 +109,16 @@ public:
         calls << u"maintenance %1 %2 by %3"_s.arg(request.on).arg(request.id, request.asker);
         finish(std::move(reply));
     }
+    void leave(const LeaveRequest &request, const Reply &reply) override
+    {
+        calls << u"leave %1 by %2"_s.arg(request.isDryRun).arg(request.asker);
+        finish(reply);
+    }
+    void approve(const ApprovalRequest &request, const Reply &reply) override
+    {
+        calls << u"approve "_s + request.id;
+        finish(reply);
+    }
     [[nodiscard]] bool takesOrder(const QString &name) const override { return name == u"rebuild"; }
     void order(const QString &name, const Asker &asker, const Reply &reply) override
     {

@@ -64,6 +64,29 @@ class TestStateFile : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void formatTwoIsWrittenOnlyForASetWithAPolicy()
+    {
+        election::DurableState state = sample();
+        QVERIFY(formatState(kOwner, state).startsWith("clustd-state 1\n"));
+        const election::SetPolicy policy{
+            election::Replication::Asynchronous, {Term{5}, 4096}, true};
+        state.set = std::make_shared<const election::VoterSet>(
+            state.set->epoch(), state.set->members(), election::Identity{}, policy);
+        const QByteArray text = formatState(kOwner, state);
+        QVERIFY(text.startsWith("clustd-state 2\n"));
+        QVERIFY(text.contains("\nreplication asynchronous\nfloor 5 4096\ntransitional yes\n"));
+        QVERIFY(parseState(kOwner, text).value().set->policy() == policy);
+    }
+
+    void theCommitmentRemembersLearnersAndDepartures()
+    {
+        for (const auto flag : {&election::Commitment::isLearner, &election::Commitment::hasLeft}) {
+            election::Commitment commitment;
+            commitment.*flag = true;
+            QVERIFY(parseCommitment(formatCommitment(commitment)) == commitment);
+        }
+    }
+
     void comesBackAsItWas()
     {
         const auto read = parseState(kOwner, formatState(kOwner, sample()));

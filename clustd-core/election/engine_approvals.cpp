@@ -1,0 +1,113 @@
+// J4: the master checks commands against the whole cluster, one at a time.
+
+#include "election/election_engine.h"
+#include "election/quorum.h"
+
+#include <algorithm>
+
+namespace clustd::election {
+
+using Command = ApprovalAsked::Command;
+using Verdict = Approval::Verdict;
+
+bool ElectionEngine::isDeparting(const NodeId &id) const
+{
+    const Peer *peer = m_peers.find(id);
+    return id == m_self.machine ? m_machine.isDeparting : peer && peer->membership.isLeaving;
+}
+
+void ElectionEngine::on(const ApprovalAsked &event)
+{
+    m_effects.approval = decide(event);
+    Peer *peer = m_peers.find(event.machine);
+    if (m_effects.approval->verdict != Verdict::Approved || event.isTrial || !peer
+        || peer->membership.isLeaving || mutated(Mutation::ApprovalsOverlap))
+        return;
+    m_mandate->reservation = {event, m_now + m_timing.failoverWithin};
+    peer->isEligible = false;
+}
+
+/// A machine is no successor from the approval on. The reservation ends when its status shows the
+/// command, or after failover_within if the command never arrives.
+void ElectionEngine::applyReservation(Peer &peer)
+{
+    if (!m_mandate || !m_mandate->reservation
+        || m_mandate->reservation->approved.machine != peer.id)
+        return;
+    const bool isShown = m_mandate->reservation->approved.command == Command::Leave
+        ? peer.membership.isLeaving
+        : !peer.isEligible;
+    if (isShown || m_now >= m_mandate->reservation->until)
+        m_mandate->reservation.reset();
+    else
+        peer.isEligible = false;
+}
+
+Approval ElectionEngine::decide(const ApprovalAsked &asked)
+{
+    const bool isSteady = isLeading() && m_mandate->phase != Phase::Stopping;
+    if (!isSteady || (m_machine.maintenance && asked.machine != m_self.machine))
+        return {Verdict::Pending, "the master is handing over"};
+    if (const auto &reservation = m_mandate->reservation;
+        reservation && m_now < reservation->until && reservation->approved.machine != asked.machine)
+        return {Verdict::Pending,
+            "a command for " + reservation->approved.machine.value() + " is in progress"};
+    if (asked.machine == m_self.machine && !isDeparting(asked.machine)) {
+        HandOverAsked handOver;
+        handOver.reason = HandOverReason::Maintenance;
+        handOver.byPerson = true;
+        if (std::string why = handOverRefusal(handOver); !why.empty())
+            return {Verdict::Refused, std::move(why)};
+    }
+    return asked.command == Command::Leave ? decideDeparture(asked.machine)
+                                           : Approval{Verdict::Approved, {}};
+}
+
+/// For a machine that is leaving already, the answer reports the progress.
+Approval ElectionEngine::decideDeparture(const NodeId &machine)
+{
+    const bool hasBegun = isDeparting(machine);
+    const auto obstacle = [hasBegun](Verdict verdict, std::string why) {
+        return Approval{hasBegun ? Verdict::Approved : verdict, std::move(why)};
+    };
+    const bool isSettled = !m_oldSet && !m_set->policy().isTransitional;
+    Approval approval{Verdict::Approved, {}};
+    if (!m_set->contains(machine) && isSettled) {
+        for (const Member &member : m_set->members())
+            approval.voters.push_back(member.id);
+        approval.isDone = hasBegun && machine != m_self.machine && isSetOfOwnTerm();
+        return approval;
+    }
+    if (!isSettled)
+        return obstacle(Verdict::Pending, "the voter set is changing");
+    if (hearsEarlierRelease())
+        return obstacle(
+            Verdict::Refused, "some machines run an earlier release; upgrade them first");
+    for (const Member &member : m_set->members()) {
+        if (member.id != machine && isDeparting(member.id))
+            return obstacle(Verdict::Pending,
+                member.id.value() + " is leaving; let it finish, or cancel that with 'clustd "
+                    + "maintenance off " + member.id.value() + "'");
+    }
+    std::vector<Member> aim = withoutPair(desiredMembers(&machine));
+    if (const auto next = successor(std::nullopt);
+        next && machine == m_self.machine && aim.size() == 1)
+        aim = {{*next}}; // J5: the successor becomes the only voter.
+    const VoterSet next(Epoch{}, aim);
+    if (next.contains(machine))
+        return obstacle(Verdict::Refused, "no other machine could become a voter that serves");
+    if (!isMajority(next, [this](const NodeId &id) { return hears(id); }))
+        return obstacle(Verdict::Refused, "no majority of the remaining voters is reachable");
+    // A master that leaves hands over first, and D7 gives its successor all writes.
+    if (next.size() > 1 || machine != m_self.machine) {
+        if (std::string why = dataRefusalOfSet(next); !why.empty())
+            return obstacle(Verdict::Pending, std::move(why));
+    }
+    for (const Member &member : next.members())
+        approval.voters.push_back(member.id);
+    approval.endsSynchronous = isSynchronous() && next.size() < 3;
+    approval.why = "the voter set is changing";
+    return approval;
+}
+
+} // namespace clustd::election

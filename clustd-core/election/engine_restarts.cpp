@@ -1,0 +1,98 @@
+// J6: planned restarts take one database server down at a time, the primary last.
+
+#include "election/election_engine.h"
+
+#include <algorithm>
+
+namespace clustd::election {
+
+/// Call this when SelfChanged::isRestartDue may have changed. The restart begins when it is
+/// cleared.
+void ElectionEngine::trackRestart(bool wasDue)
+{
+    if (m_machine.isRestartDue && !wasDue) {
+        m_restartDueSince = m_now;
+        m_hasRestartTurn = false;
+        m_effects.isDataWanted = m_effects.isDataWanted || m_machine.data;
+    } else if (!m_machine.isRestartDue && wasDue) {
+        const bool hadTurn
+            = m_mandate ? m_mandate->restartTurn == m_self.machine : m_hasRestartTurn;
+        if (hadTurn || m_restartedAt != kNever)
+            m_restartedAt = m_now;
+        m_restartDueSince = kNever;
+    }
+    if (!m_machine.data)
+        m_restartedAt = kNever;
+}
+
+/// A server that does not replicate anyway needs no turn, and must not hold up the others.
+bool ElectionEngine::isServerDown() const
+{
+    if (m_restartDueSince == kNever)
+        return false;
+    if (m_dataRead && m_dataRead->askedAt >= m_restartDueSince)
+        return !m_dataRead->isWhole || !m_dataRead->isReplicating;
+    return m_now >= m_restartDueSince + 2 * m_timing.failoverWithin;
+}
+
+/// A replica that is up and still does not replicate may need the primary's new settings, so it
+/// gives up its turn after a while.
+void ElectionEngine::trackRestart(const DataRead &read)
+{
+    constexpr Duration kReplicationTimeout = std::chrono::seconds(30);
+    if (m_restartedAt != kNever && read.isWhole
+        && read.askedAt > m_restartedAt + (read.isReplicating ? Duration{} : kReplicationTimeout))
+        m_restartedAt = kNever;
+}
+
+/// A server that does not come back stays UnderWay, so a bad setting reaches no other server.
+PlannedRestart ElectionEngine::plannedRestart() const
+{
+    if (m_restartedAt != kNever)
+        return PlannedRestart::UnderWay;
+    return m_restartDueSince == kNever || isServerDown() ? PlannedRestart::None
+                                                         : PlannedRestart::Waiting;
+}
+
+bool ElectionEngine::mayRestart() const
+{
+    if (m_restartDueSince == kNever)
+        return false;
+    if (plannedRestart() != PlannedRestart::Waiting || mutated(Mutation::RestartsAtOnce))
+        return true;
+    if (m_mandate)
+        return m_mandate->restartTurn == m_self.machine;
+    // Without a master nothing is served, and the change may be the repair.
+    if (!m_master)
+        return m_now - m_timing.failoverWithin >= m_masterUntil;
+    const Peer *master = m_peers.find(m_master->machine);
+    return m_hasRestartTurn || !master || master->isEarlierRelease;
+}
+
+void ElectionEngine::assignRestartTurn()
+{
+    const auto stateOf = [this](const NodeId &id) {
+        if (id == m_self.machine)
+            return plannedRestart();
+        return hears(id) ? m_peers.find(id)->membership.restart : PlannedRestart::None;
+    };
+    std::optional<NodeId> &turn = m_mandate->restartTurn;
+    if (turn && stateOf(*turn) != PlannedRestart::None)
+        return;
+    turn.reset();
+    for (const PlannedRestart state : {PlannedRestart::UnderWay, PlannedRestart::Waiting}) {
+        for (const Peer &peer : m_peers.all()) {
+            if (!turn && stateOf(peer.id) == state)
+                turn = peer.id;
+        }
+    }
+    if (turn || m_restartDueSince == kNever)
+        return;
+    // The replicas may be reloaded a moment after the primary, and they go first.
+    const bool hasReplicas = std::ranges::any_of(m_peers.all(),
+        [this](const Peer &peer) { return hears(peer.id) && peer.membership.wantsSynchronous; });
+    if (!hasReplicas || m_now >= m_restartDueSince + m_timing.failoverWithin)
+        turn = m_self.machine;
+}
+
+} // namespace clustd::election

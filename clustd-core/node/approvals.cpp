@@ -1,0 +1,137 @@
+#include "node/approvals.h"
+
+#include "node/node_text.h"
+
+#include <QCborArray>
+#include <QTimer>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+using serving::ApprovalRequest;
+
+namespace {
+
+/// Shorter than the time for which a client or a forwarding machine waits.
+constexpr Duration kApprovalTimeout = 3500ms;
+constexpr std::chrono::milliseconds kApprovalRetryInterval = 50ms;
+
+} // namespace
+
+Approvals::Approvals(
+    const OwnMachine &self, mastership::ElectionLoop &election, serving::ControlServer &control)
+    : m_self(self)
+    , m_election(election)
+    , m_control(control)
+{
+    QObject::connect(&election, &mastership::ElectionLoop::approvalDecided, &m_context,
+        [this](const election::Approval &approval) { forward(approval); });
+}
+
+void Approvals::obtain(const ApprovalRequest &request, const serving::Reply &reply)
+{
+    obtainUntil(request, reply, m_self.clock.now() + kApprovalTimeout);
+}
+
+void Approvals::obtainUntil(
+    const ApprovalRequest &request, const serving::Reply &reply, Instant deadline)
+{
+    ask(request, [this, request, reply, deadline](const auto &answer) {
+        const QString code = answer ? QString() : answer.error().code;
+        const bool isWorthWaiting = code == u"busy"
+            || (code == u"no-master" && m_election.view().isEligible
+                && !m_election.view().isPaused);
+        if (!isWorthWaiting || m_self.clock.now() >= deadline)
+            return reply(answer);
+        QTimer::singleShot(kApprovalRetryInterval, &m_context,
+            [this, request, reply, deadline] { obtainUntil(request, reply, deadline); });
+    });
+}
+
+void Approvals::ask(const ApprovalRequest &request, const serving::Reply &reply)
+{
+    if (m_self.config.cluster.election != config::ElectionMode::Quorum)
+        return refuse(reply, u"unsupported"_s, u"this cluster has no voter set"_s);
+    const std::optional<NodeId> master = m_election.situation().master;
+    if (master == m_self.nodeId())
+        return decide(request, reply);
+    const auto translate = [reply](const tl::expected<QCborMap, wire::ResponseError> &answer) {
+        const QString code = answer ? QString() : answer.error().code;
+        if (code == u"unknown-method")
+            refuse(reply, u"unsupported"_s, u"the master runs an earlier release"_s);
+        else if (answer || code == u"refused" || code == u"busy")
+            reply(answer);
+        else
+            refuse(reply, u"no-master"_s, answer.error().message);
+    };
+    if (!master || !m_control.askApproval(*master, request, translate))
+        refuse(reply, u"no-master"_s, u"this machine does not hear a master"_s);
+}
+
+void Approvals::decide(const ApprovalRequest &request, const serving::Reply &reply)
+{
+    if (m_self.config.cluster.election != config::ElectionMode::Quorum
+        || m_election.situation().master != m_self.nodeId())
+        return refuse(reply, u"no-master"_s, u"%1 is not master"_s.arg(m_self.id()));
+    if (request.command == ApprovalRequest::Command::Join)
+        return decideJoin(request, reply);
+    using Command = election::ApprovalAsked::Command;
+    m_undecided.push_back(reply);
+    m_election.feed(election::ApprovalAsked{
+        request.command == ApprovalRequest::Command::Leave ? Command::Leave : Command::Maintenance,
+        NodeId{request.id.toStdString()}, request.isDryRun});
+}
+
+void Approvals::forward(const election::Approval &approval)
+{
+    const serving::Reply reply = std::move(m_undecided.front());
+    m_undecided.pop_front();
+    using Verdict = election::Approval::Verdict;
+    if (approval.verdict != Verdict::Approved)
+        return refuse(reply, approval.verdict == Verdict::Refused ? u"refused"_s : u"busy"_s,
+            text(approval.why));
+    QCborArray voters;
+    for (const NodeId &id : approval.voters)
+        voters += text(id);
+    reply(QCborMap{{u"voters"_s, voters}, {u"ends_synchronous"_s, approval.endsSynchronous},
+        {u"done"_s, approval.isDone}, {u"waits_for"_s, text(approval.why)}});
+}
+
+// ---- names
+
+QString Approvals::hostOf(const QString &name) const
+{
+    if (name.compare(m_self.id(), Qt::CaseInsensitive) == 0)
+        return m_self.config.server.remoteAddress.host();
+    for (const config::Machine &machine : m_self.config.cluster.machines) {
+        if (machine.id && name.compare(text(*machine.id), Qt::CaseInsensitive) == 0)
+            return machine.uri.host();
+    }
+    return {};
+}
+
+QString Approvals::nameRefusal(const QString &name, const QStringList &addresses) const
+{
+    const QString host = hostOf(name);
+    if (host.isEmpty() || addresses.contains(host))
+        return {};
+    return u"the name %1 belongs to the machine at %2, even while that is off. If this is another "
+           u"host, give it its own name (hostnamectl set-hostname NAME). If it replaces that "
+           u"machine, use a line from 'clustd invite --new %1'"_s.arg(name, host);
+}
+
+void Approvals::decideJoin(const ApprovalRequest &request, const serving::Reply &reply)
+{
+    if (const QString why = nameRefusal(request.id, request.addresses); !why.isEmpty())
+        return refuse(reply, u"refused"_s, why);
+    const std::optional<std::string> holder = m_claims.claim(
+        request.id.toStdString(), request.addresses.value(0).toStdString(), m_self.clock.now());
+    if (holder)
+        return refuse(reply, u"refused"_s,
+            u"the host at %1 is joining under the name %2. Give this host its own name "
+            u"(hostnamectl set-hostname NAME), then join again"_s.arg(text(*holder), request.id));
+    reply(QCborMap());
+}
+
+} // namespace clustd::node

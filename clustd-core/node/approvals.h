@@ -1,0 +1,55 @@
+#pragma once
+
+#include "election/name_claims.h"
+#include "mastership/election_loop.h"
+#include "node/own_machine.h"
+#include "serving/control_server.h"
+
+#include <QObject>
+
+#include <deque>
+
+namespace clustd::node {
+
+/// J4: obtains the master's approval for a command, and gives it while this machine is master.
+///
+/// Thread: the cluster thread.
+/// Errors: `refused` is final. `busy` and `no-master` mean that no decision came in time.
+/// `unsupported` means that there is no quorum election, or that the master runs an earlier
+/// release.
+class Approvals
+{
+public:
+    /// All outlive this object. @p control is not used before the first call.
+    Approvals(const OwnMachine &self, mastership::ElectionLoop &election,
+        serving::ControlServer &control);
+
+    /// Asks the master, and asks again while it cannot decide or an election is likely under way.
+    void obtain(const serving::ApprovalRequest &request, const serving::Reply &reply);
+    /// Asks the master once.
+    void ask(const serving::ApprovalRequest &request, const serving::Reply &reply);
+    /// Decides as the master.
+    void decide(const serving::ApprovalRequest &request, const serving::Reply &reply);
+
+    /// J3: why a host with @p addresses may not take @p name according to this machine's
+    /// configuration; empty if it may.
+    [[nodiscard]] QString nameRefusal(const QString &name, const QStringList &addresses) const;
+    /// Whether this machine's configuration has an entry for @p name.
+    [[nodiscard]] bool isListed(const QString &name) const { return !hostOf(name).isEmpty(); }
+
+private:
+    void obtainUntil(
+        const serving::ApprovalRequest &request, const serving::Reply &reply, Instant deadline);
+    void decideJoin(const serving::ApprovalRequest &request, const serving::Reply &reply);
+    void forward(const election::Approval &approval);
+    [[nodiscard]] QString hostOf(const QString &name) const;
+
+    const OwnMachine &m_self;
+    mastership::ElectionLoop &m_election;
+    serving::ControlServer &m_control;
+    election::NameClaims m_claims;
+    std::deque<serving::Reply> m_undecided; ///< The election answers them in this order.
+    QObject m_context; ///< Ends timers and connections with this object.
+};
+
+} // namespace clustd::node

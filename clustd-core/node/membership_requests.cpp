@@ -1,0 +1,153 @@
+#include "node/membership_requests.h"
+
+#include "drivers/contract/driver_type.h"
+#include "node/node_text.h"
+
+#include <QCborArray>
+
+#include <algorithm>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+using serving::ApprovalRequest;
+
+namespace {
+
+constexpr Duration kLetGoLifetime = 2min;
+/// `clustd apply` reaches the machines one after the other, and their servers restart in turn.
+constexpr Duration kSynchronousAlarmDelay = 30s;
+
+} // namespace
+
+void MembershipRequests::maintenance(
+    const serving::MaintenanceRequest &request, const serving::Reply &reply)
+{
+    if (!request.on || m_parts.facts.settings.isMaintained())
+        return m_parts.role.maintenance(request, reply);
+    // Without a master the command still works. A master that cannot hand over refuses by itself.
+    m_parts.approvals.obtain({ApprovalRequest::Command::Maintenance, m_parts.facts.self.id()},
+        [this, request, reply](const auto &answer) {
+            if (!answer && answer.error().code == u"busy")
+                reply(answer);
+            else
+                m_parts.role.maintenance(request, reply);
+        });
+}
+
+bool MembershipRequests::isDeparting() const
+{
+    return m_parts.facts.settings.isMaintained()
+        && m_parts.facts.settings.now().maintenance.isDeparture;
+}
+
+/// J1: the voter set decides. The configuration can only keep a machine from being last.
+bool MembershipRequests::isLast(bool isForced) const
+{
+    const OwnMachine &self = m_parts.facts.self;
+    const config::Cluster &cluster = self.config.cluster;
+    if (cluster.election != config::ElectionMode::Quorum)
+        return cluster.election == config::ElectionMode::Naive && cluster.machines.empty();
+    const election::View view = m_parts.facts.election.view();
+    const bool isOnlyVoter
+        = view.set && !view.oldSet && view.set->size() == 1 && view.set->contains(self.nodeId());
+    if (!isOnlyVoter || (view.master && view.master->machine != self.nodeId())
+        || std::ranges::count(view.learners, self.nodeId()) > 0)
+        return false;
+    const auto couldServe = [this](const mesh::PeerView &peer) {
+        const HeardPeer *heard = m_parts.facts.peers.find(peer.id);
+        return heard != nullptr && m_parts.facts.peers.isUp(peer.id)
+            && heard->detail.role != u"witness";
+    };
+    return cluster.machines.empty()
+        || (isForced && std::ranges::none_of(m_parts.facts.peers.machines(), couldServe));
+}
+
+QCborMap MembershipRequests::departureReply(QCborMap approval, bool isLast) const
+{
+    QCborArray down;
+    for (const mesh::PeerView &peer : m_parts.facts.peers.machines()) {
+        if (!m_parts.facts.peers.isUp(peer.id))
+            down += peer.id == NodeId{} ? peer.uri.toString() : text(peer.id);
+    }
+    approval[u"down"_s] = down;
+    approval[u"last"_s] = isLast;
+    approval[u"leaving"_s] = isDeparting();
+    approval[u"done"_s] = approval.value(u"done"_s).toBool();
+    return approval;
+}
+
+void MembershipRequests::leave(const serving::LeaveRequest &request, const serving::Reply &reply)
+{
+    const OwnMachine &self = m_parts.facts.self;
+    if (self.config.cluster.election != config::ElectionMode::Quorum)
+        return refuse(reply, u"unsupported"_s, u"this cluster has no voter set"_s);
+    if (isLast(request.isForced))
+        return reply(departureReply({}, true));
+    const ApprovalRequest asked{ApprovalRequest::Command::Leave, self.id(), request.isDryRun};
+    if (isDeparting()) {
+        // From here on nothing is refused. What is not done yet is unfinished.
+        m_parts.approvals.ask({asked.command, asked.id, true}, [this, reply](const auto &answer) {
+            reply(departureReply(
+                answer ? *answer : QCborMap{{u"waits_for"_s, answer.error().message}}, false));
+        });
+        return;
+    }
+    m_parts.approvals.obtain(asked, [this, request, reply](const auto &answer) {
+        if (!answer && answer.error().code == u"unsupported")
+            return refuse(reply, u"refused"_s, answer.error().message + u"; upgrade it first"_s);
+        if (!answer)
+            return reply(answer);
+        if (request.isDryRun)
+            return reply(departureReply(*answer, false));
+        m_parts.role.maintenance({true, {}, std::nullopt, u"leaving"_s, request.asker, true},
+            [this, approval = *answer, reply](const auto &begun) {
+                updateAlarms();
+                if (begun)
+                    reply(departureReply(approval, false));
+                else
+                    reply(begun);
+            });
+    });
+}
+
+void MembershipRequests::letGo(const serving::Asker &asker, const serving::Reply &reply)
+{
+    if (!isLast(true))
+        return refuse(reply, u"refused"_s,
+            u"other machines would start the service beside it; let them leave first"_s);
+    const OwnMachine &self = m_parts.facts.self;
+    m_letGoUntil = self.clock.now() + kLetGoLifetime;
+    reply(QCborMap{{u"id"_s, self.id()}, {u"by"_s, asker},
+        {u"master"_s, m_parts.facts.election.situation().master == self.nodeId()}});
+}
+
+bool MembershipRequests::releasesServices() const
+{
+    return m_parts.facts.self.clock.now() < m_letGoUntil && isLast(true);
+}
+
+void MembershipRequests::updateAlarms()
+{
+    const OwnMachine &self = m_parts.facts.self;
+    m_parts.alarms.set(isDeparting(), u"leave-unfinished"_s, self.id(),
+        u"'clustd leave' has begun on %1 and has not finished. Run it again there, or cancel it "
+        u"with 'clustd maintenance off %1'"_s.arg(self.id()));
+
+    const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
+    const election::SharedVoterSet set = driver ? m_parts.facts.election.view().set : nullptr;
+    const bool isDecided = set && set->size() >= 3
+        && set->policy().replication != election::Replication::Unspecified;
+    const bool differs
+        = isDecided && set->isSynchronous() != driver->type->data(driver->own)->isSynchronous;
+    const Instant now = self.clock.now();
+    m_synchronousDiffersSince = differs ? std::min(m_synchronousDiffersSince, now) : kNever;
+    const bool isRaised = differs && now >= m_synchronousDiffersSince + kSynchronousAlarmDelay;
+    m_parts.alarms.set(isRaised, u"synchronous-differs"_s, self.id(),
+        u"replication is %1, but the configuration of %2 says otherwise. It changes only when all "
+        u"reachable machines agree: run 'clustd apply' with the configuration that you want"_s.arg(
+            set && set->isSynchronous() ? u"synchronous"_s : u"asynchronous"_s, self.id()));
+}
+
+} // namespace clustd::node

@@ -1,0 +1,233 @@
+// Do single machines keep the rules J1 to J4? The simulator's membership family tests whole
+// clusters.
+
+#include "election/name_claims.h"
+#include "election/recovery.h"
+#include "election/vote_tally.h"
+#include "support/election_by_hand.h"
+
+namespace clustd::election {
+
+using namespace test;
+
+namespace {
+
+ElectionByHand::Setup storedWith(std::vector<Member> members, SetPolicy policy)
+{
+    ElectionByHand::Setup setup;
+    setup.set = members;
+    setup.stored = DurableState{Term{5}, std::nullopt,
+        std::make_shared<const VoterSet>(Epoch{Term{3}, 1}, std::move(members), kIdentity, policy),
+        Commitment{roundTiming().promise, kByVotes, {}}};
+    return setup;
+}
+
+void configureDatabase(ElectionByHand &hand, bool wantsSynchronous)
+{
+    SelfChanged machine;
+    machine.data = DataRules{wantsSynchronous, 10};
+    hand.step(machine);
+}
+
+/// Lets a machine without a vote recover from the answers of @p others.
+void recoverFrom(ElectionByHand &hand, std::initializer_list<const char *> others)
+{
+    const std::vector<Recover> questions = sent<Recover>(hand.wakeUntil(1300ms));
+    QVERIFY(!questions.empty());
+    for (const char *other : others)
+        hand.tell(
+            node(other), RecoverReply{questions.back().nonce, Term{5}, true, false, {}, hand.set});
+    hand.persisted();
+}
+
+Approval approvalFor(ElectionByHand &hand, ApprovalAsked::Command command, const char *machine)
+{
+    return hand.step(ApprovalAsked{command, NodeId{machine}}).approval.value();
+}
+
+} // namespace
+
+class TestMembershipRules : public QObject
+{
+    Q_OBJECT
+
+private Q_SLOTS:
+    void theSetDecidesWhetherCommitsWait_data()
+    {
+        QTest::addColumn<int>("voterCount");
+        QTest::addColumn<int>("replication");
+        QTest::addColumn<bool>("wantsSynchronous");
+        QTest::addColumn<int>("acks");
+        const int unspecified = int(Replication::Unspecified);
+        QTest::newRow("an old file") << 3 << int(Replication::Synchronous) << false << 1;
+        QTest::newRow("one new file") << 3 << int(Replication::Asynchronous) << true << 0;
+        QTest::newRow("five voters") << 5 << int(Replication::Synchronous) << true << 2;
+        QTest::newRow("a single voter") << 1 << unspecified << true << 0;
+        QTest::newRow("a set of an earlier release") << 3 << unspecified << true << 1;
+    }
+
+    void theSetDecidesWhetherCommitsWait()
+    {
+        QFETCH(int, voterCount);
+        QFETCH(int, replication);
+        QFETCH(bool, wantsSynchronous);
+        QFETCH(int, acks);
+        std::vector<Member> members = voters({"n1", "n2", "n3", "n4", "n5"});
+        members.resize(std::size_t(voterCount));
+        ElectionByHand::Setup setup = storedWith(members, {Replication(replication)});
+        setup.wanted = voters({"n1", "n2", "n3", "n4"});
+        ElectionByHand hand(setup);
+        configureDatabase(hand, wantsSynchronous);
+        const SharedCommitRule rule = hand.situation().commitRule;
+        QCOMPARE(rule ? int(rule->acks) : 0, acks);
+    }
+
+    void aLearnersVoteCountsOnlyIfAllGrant()
+    {
+        VoteTally tally(voterSet({}, voters({"n1", "n2", "n3"})));
+        tally.count(NodeId{"n1"});
+        tally.count(NodeId{"n2"}, true);
+        QVERIFY(!tally.isWon());
+        tally.count(NodeId{"n3"}, true);
+        QVERIFY(tally.isWon());
+    }
+
+    void aMajorityOfLearnersElectsNobodyInASynchronousSet()
+    {
+        VoteTally tally(
+            storedWith(voters({"n1", "n2", "n3"}), {Replication::Synchronous}).stored->set);
+        tally.count(NodeId{"n1"});
+        tally.count(NodeId{"n2"}, true);
+        tally.count(NodeId{"n3"}, true);
+        QVERIFY(!tally.isWon());
+    }
+
+    void aLearnerRefusesACandidateBelowTheFloor()
+    {
+        const DataPosition floor{Term{3}, 500};
+        ElectionByHand::Setup setup
+            = storedWith(voters({"n1", "n2"}), {Replication::Asynchronous, floor, true});
+        setup.stored->commitment.isLearner = true;
+        ElectionByHand hand(setup);
+        configureDatabase(hand, true);
+        hand.wakeUntil(1300ms);
+        NodeStatus status;
+        status.membership.emplace();
+        hand.tell(node("n2"), status);
+        hand.step(DataRead{{}, true, hand.at(hand.now())});
+        const auto isGranted = [&](const DataPosition &position) {
+            return sent<PreVoteReply>(hand.tell(node("n2"), PreVote{1, {}, hand.set, position}))
+                .at(0)
+                .granted;
+        };
+        QVERIFY(!isGranted({Term{3}, 499}));
+        QVERIFY(isGranted(floor));
+    }
+
+    void onlyAnEmptyStateDirectoryMakesALearner_data()
+    {
+        QTest::addColumn<bool>("hasCommitment");
+        QTest::addColumn<bool>("wasLearner");
+        QTest::addColumn<bool>("isLearner");
+        QTest::newRow("a new host") << false << false << true;
+        QTest::newRow("only the vote was deleted") << true << false << false;
+        QTest::newRow("the vote of a learner was deleted") << true << true << true;
+    }
+
+    void onlyAnEmptyStateDirectoryMakesALearner()
+    {
+        QFETCH(bool, hasCommitment);
+        QFETCH(bool, wasLearner);
+        QFETCH(bool, isLearner);
+        ElectionByHand::Setup setup;
+        setup.hasFile = false;
+        if (hasCommitment)
+            setup.leftover.emplace().isLearner = wasLearner;
+        ElectionByHand hand(setup);
+        configureDatabase(hand, true);
+        recoverFrom(hand, {"n2", "n3"});
+        QVERIFY(hand.file());
+        QCOMPARE(hand.file()->commitment.isLearner, isLearner);
+    }
+
+    void aLearnerStaysOneUntilTheMasterSaysThatItHasCaughtUp()
+    {
+        ElectionByHand::Setup setup = storedWith(voters({"n1", "n2", "n3"}), {});
+        setup.stored->commitment.isLearner = true;
+        ElectionByHand hand(setup);
+        configureDatabase(hand, true);
+        Heartbeat heartbeat{Term{5}, 1, hand.set};
+        hand.tell(node("n2"), heartbeat);
+        QCOMPARE(hand.view().learners.size(), std::size_t(1));
+        heartbeat.isCaughtUp = true;
+        hand.tell(node("n2"), heartbeat);
+        hand.persisted();
+        QVERIFY(!hand.file()->commitment.isLearner);
+    }
+
+    void theOnlyVoterIsReplacedByAdoptionWithAHigherTerm()
+    {
+        ElectionByHand::Setup setup;
+        setup.hasFile = false;
+        setup.set = voters({"n1"});
+        setup.wanted = voters({"n1", "n2"});
+        ElectionByHand hand(setup);
+        recoverFrom(hand, {"n2"});
+        QVERIFY(hand.view().waitingFor == std::vector{NodeId{"n1"}});
+        hand.step(Adopted{{NodeId{"n1"}}});
+        QCOMPARE(hand.view().term.value(), 5 + kTermsSkippedByAdoption);
+    }
+
+    void aMachineThatHasLeftStartsNoClusterByItself()
+    {
+        ElectionByHand::Setup setup;
+        setup.hasFile = false;
+        setup.set = voters({"n1"});
+        setup.leftover.emplace().hasLeft = true;
+        ElectionByHand hand(setup);
+        hand.wakeUntil(2 * kListenForOthers);
+        QVERIFY(hand.view().isRecovering);
+        hand.step(Adopted{{NodeId{"n1"}}});
+        QVERIFY(!hand.view().isRecovering);
+    }
+
+    void theMasterApprovesOneCommandAtATime()
+    {
+        using Command = ApprovalAsked::Command;
+        ElectionByHand hand;
+        becomeActive(hand);
+        QVERIFY(
+            approvalFor(hand, Command::Maintenance, "n2").verdict == Approval::Verdict::Approved);
+        QVERIFY(
+            approvalFor(hand, Command::Maintenance, "n3").verdict == Approval::Verdict::Pending);
+        hand.status(node("n2"), false);
+        QVERIFY(
+            approvalFor(hand, Command::Maintenance, "n3").verdict == Approval::Verdict::Approved);
+        hand.status(node("n3"), false);
+        QVERIFY(
+            approvalFor(hand, Command::Maintenance, "n1").verdict == Approval::Verdict::Refused);
+    }
+
+    void nobodyLeavesWhileAnEarlierReleaseRuns()
+    {
+        ElectionByHand hand;
+        becomeActive(hand);
+        const Approval approval = approvalFor(hand, ApprovalAsked::Command::Leave, "n2");
+        QVERIFY(approval.verdict == Approval::Verdict::Refused);
+        QVERIFY(approval.why.find("earlier release") != std::string::npos);
+    }
+
+    void aNameIsReservedForOneHost()
+    {
+        NameClaims claims;
+        QVERIFY(!claims.claim("debian", "10.0.0.2", at(0s)));
+        QVERIFY(!claims.claim("debian", "10.0.0.2", at(1s)));
+        QCOMPARE(claims.claim("Debian", "10.0.0.4", at(2s)).value(), std::string("10.0.0.2"));
+        QVERIFY(!claims.claim("debian", "10.0.0.4", at(1s + NameClaims::kLifetime)));
+    }
+};
+
+} // namespace clustd::election
+
+QTEST_GUILESS_MAIN(clustd::election::TestMembershipRules)
+#include "tst_membership_rules.moc"

@@ -1,0 +1,61 @@
+// Do the fields of the membership rules arrive, and are they left out where there is nothing to
+// say?
+
+#include "wire/codec.h"
+
+#include <QTest>
+
+using namespace clustd;
+using namespace clustd::election;
+
+class TestMembershipFields : public QObject
+{
+    Q_OBJECT
+
+    template <typename Message> static Message transmitted(const Message &message)
+    {
+        return std::get<Message>(
+            wire::decode(wire::encode(message), crypto::PeerRole::Node, false).value());
+    }
+
+    static SharedVoterSet setWith(const SetPolicy &policy)
+    {
+        return std::make_shared<const VoterSet>(
+            Epoch{Term{2}, 3}, std::vector<Member>{{NodeId{"n1"}}}, Identity{}, policy);
+    }
+
+private Q_SLOTS:
+    void thePolicyOfASetArrives()
+    {
+        for (const SetPolicy &policy : {SetPolicy{}, SetPolicy{Replication::Synchronous},
+                 SetPolicy{Replication::Asynchronous, {Term{2}, 4096}, true}})
+            QVERIFY(transmitted(Heartbeat{Term{2}, 1, setWith(policy)}).set->policy() == policy);
+    }
+
+    void heartbeatsAndVotesCarryTheirFlags()
+    {
+        const SharedVoterSet set = setWith({});
+        const Heartbeat heartbeat = transmitted(Heartbeat{Term{2}, 1, set, {}, true, false, true});
+        QVERIFY(heartbeat.asksPosition && !heartbeat.isCaughtUp && heartbeat.mayRestart);
+        QVERIFY(transmitted(Heartbeat{Term{2}, 1, set, {}, false, true}).isCaughtUp);
+        const DataPosition position{Term{2}, 77};
+        QVERIFY(transmitted(HeartbeatAck{Term{2}, 1, true, set, position}).data == position);
+        QVERIFY(transmitted(PreVoteReply{1, Term{2}, true, {}, {}, set, true}).isLearner);
+        QVERIFY(transmitted(VoteReply{Term{2}, true, {}, set, true}).isLearner);
+    }
+
+    void anEarlierReleaseIsKnownByItsStatus()
+    {
+        wire::NodeStatusMessage message;
+        QVERIFY(!transmitted(message).status.membership);
+        for (const Membership &membership :
+            {Membership{}, Membership{true, false, false, PlannedRestart::Waiting},
+                Membership{false, true, true, PlannedRestart::UnderWay}}) {
+            message.status.membership = membership;
+            QVERIFY(transmitted(message).status.membership == membership);
+        }
+    }
+};
+
+QTEST_APPLESS_MAIN(TestMembershipFields)
+#include "tst_membership_fields.moc"
