@@ -1,5 +1,6 @@
 # The simulator: the election with the deviations of mutation.h switchable, in virtual time.
-add_library(clustd_sim STATIC drifting_clock.h faults.cpp families.cpp family_sets.cpp family_failing.cpp family_register.cpp family_single.cpp going_on_stories.cpp judge.cpp machine.cpp machine_host.cpp machine_policy.cpp mutations.cpp
+add_library(clustd_sim STATIC administrator.cpp drifting_clock.h faults.cpp family_membership.cpp machine_membership.cpp membership_stories.cpp
+    families.cpp family_sets.cpp family_failing.cpp family_register.cpp family_single.cpp going_on_stories.cpp judge.cpp machine.cpp machine_host.cpp machine_policy.cpp mutations.cpp
     network.cpp plan.cpp replicated_data.cpp runner.cpp scheduler.cpp service_stories.cpp sim_cluster.cpp sim_register.cpp stranger.cpp)
 set_target_properties(clustd_sim PROPERTIES UNITY_BUILD ${CLUSTD_PCH} UNITY_BUILD_BATCH_SIZE 40)
 target_include_directories(clustd_sim PUBLIC ${CMAKE_SOURCE_DIR}/tests)
@@ -15,8 +16,9 @@ clustd_qt_target(clustd-sim WITHOUT_MOC)
 target_link_libraries(clustd-sim PRIVATE clustd_sim Qt6::Core)
 
 add_test(NAME sim_short COMMAND clustd-sim --seeds 100 --jobs 1)
-set_tests_properties(sim_short PROPERTIES LABELS sim TIMEOUT 300)
-clustd_everyday(TESTS sim_short TARGETS clustd-sim)
+add_test(NAME sim_short_membership COMMAND clustd-sim --membership --seeds 100 --jobs 1)
+set_tests_properties(sim_short sim_short_membership PROPERTIES LABELS sim TIMEOUT 300)
+clustd_everyday(TESTS sim_short sim_short_membership TARGETS clustd-sim)
 
 # A bounded part of what `./dev sim` does; the sanitizers make it some ten times slower. Other tests wait most of the time: it
 # takes what they leave of the processors, and nothing that they want.
@@ -30,6 +32,8 @@ add_test(NAME sim_register COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --reg
 set_tests_properties(sim_register PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 add_test(NAME sim_data COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --data --seeds 1000)
 set_tests_properties(sim_data PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
+add_test(NAME sim_membership COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --membership --seeds 500)
+set_tests_properties(sim_membership PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 # Can it fail? Every deliberate change of a rule is to be caught.
 if(NOT CLUSTD_SANITIZER)
     add_test(NAME sim_mutations COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --mutations --jobs 1)

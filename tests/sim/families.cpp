@@ -12,9 +12,10 @@ using namespace std::chrono_literals;
 
 Family familyOf(std::uint64_t seed)
 {
-    return seed >= kDataSeeds    ? Family::Data
-        : seed >= kRegisterSeeds ? Family::Register
-                                 : Family(seed % kFamilies);
+    return seed >= kMembershipSeeds ? Family::Membership
+        : seed >= kDataSeeds        ? Family::Data
+        : seed >= kRegisterSeeds    ? Family::Register
+                                    : Family(seed % kFamilies);
 }
 
 Outcome runSeed(std::uint64_t seed, const std::function<void(const std::string &)> &sayTo)
@@ -28,6 +29,9 @@ Outcome runSeed(std::uint64_t seed, const std::function<void(const std::string &
     case Family::Chaos:
     case Family::Data:
         runChaos(cluster);
+        break;
+    case Family::Membership:
+        runMembership(cluster);
         break;
     case Family::Sets:
         runSets(cluster);
@@ -100,12 +104,15 @@ bool isElectionPossible(const SimCluster &cluster)
         return true; // The first start.
     const auto hasFile = [&](const NodeId &id) {
         const auto machine = cluster.indexOf(id);
-        return machine && cluster.machine(*machine).hasFile();
+        return machine && cluster.machine(*machine).hasFile()
+            && !cluster.machine(*machine).file()->commitment.isLearner; // J3
     };
     const auto canWin = [&](const election::Member &member) {
         if (member.isWitness || !hasFile(member.id))
             return false;
-        return !cluster.data() || isNewest(cluster, *newest, member.id, hasFile);
+        const bool hasData = cluster.plan().family == Family::Data
+            || cluster.machine(*cluster.indexOf(member.id)).keepsData();
+        return !hasData || isNewest(cluster, *newest, member.id, hasFile);
     };
     return election::isMajority(*newest, hasFile)
         && std::any_of(newest->members().begin(), newest->members().end(), canWin);

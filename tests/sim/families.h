@@ -32,9 +32,15 @@ void runSingle(SimCluster &cluster);
 void runFlapping(SimCluster &cluster);
 void runFailing(SimCluster &cluster);
 void runRegister(SimCluster &cluster);
+void runMembership(SimCluster &cluster);
 
 /// One rule for a service that fails, from a calm beginning: half of the failing family.
 void runServiceStory(SimCluster &cluster);
+
+/// The number of stories that runMembershipStory() has.
+[[nodiscard]] std::size_t membershipStoryCount();
+/// One of the rules J1 to J6 at its worst moment: a part of the membership family.
+void runMembershipStory(SimCluster &cluster, std::size_t story);
 
 /// G8 at its worst moments, from a calm beginning under @p master: a part of the single family.
 void runGoingOnStory(SimCluster &cluster, std::size_t master);

@@ -78,7 +78,7 @@ bool Machine::hasRenewedSince(TrueTime time) const
 
 void Machine::powerOn()
 {
-    if (m_isPowered)
+    if (m_isPowered || m_isUnplugged)
         return;
     m_isPowered = true;
     ++m_boots;
@@ -145,6 +145,7 @@ void Machine::startDaemon(bool goesOn)
     options.self = m_node;
     options.timing = m_timing;
     options.stored = m_file;
+    options.leftover = m_leftover;
     if (goesOn) // As bytes, in which the processes hand it on.
         options.resumed = election::IncarnationMemory::decode(m_memory->encode());
     options.wanted = wanted();
@@ -510,7 +511,9 @@ void Machine::carryOut(election::Effects &effects)
     if (m_settings.isDataDue && !m_daemon->situation().master)
         tellPolicy(mastership::TimePassed{});
     if (m_cluster.data())
-        m_cluster.data()->allow(m_index, m_daemon->situation().aloneSince);
+        updateDatabase();
+    if (effects.approval)
+        m_approval = std::move(effects.approval);
     for (const election::Answer &answer : effects.answers) {
         m_cluster.say(m_index,
             "hand-over asked: " + (answer.accepted ? "accepted" : "refused, " + answer.why));

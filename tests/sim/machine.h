@@ -90,6 +90,22 @@ public:
     /// The next stop by force takes so long; A3 is broken if that is over D/2.
     void holdNextFence(Duration span) { m_nextFence = span; }
 
+    // ---- what an administrator does to it: machine_membership.cpp
+    /// Powers it off until plugIn(), whatever faults end meanwhile.
+    void unplug();
+    void plugIn();
+    /// It has no state, like a new host or, with @p hasLeft, after `clustd leave`.
+    void eraseState(bool hasLeft);
+    /// What its file says of the database; nothing: it keeps none.
+    void setDataRules(std::optional<election::DataRules> rules);
+    void setDeparting(bool isDeparting);
+    /// J4: its answer as master, if its daemon runs.
+    [[nodiscard]] std::optional<election::Approval> approve(const election::ApprovalAsked &asked);
+    /// J6: a reload needs a restart of its database server.
+    void planRestart();
+    [[nodiscard]] bool isRestartDue() const { return m_settings.isRestartDue; }
+    [[nodiscard]] bool isDeparting() const { return m_settings.isDeparting; }
+
     // ---- what comes due
     void perform(const Item &item);
     void linkUp(Incarnation incarnation, const election::NodeIncarnation &peer);
@@ -169,6 +185,7 @@ private:
     void restartHelper();
     void readData();
     void takeData();
+    void updateDatabase();
     election::ReplicationSeen m_replication; ///< D4: as the service said it last
     void endStart(Term token, bool isRestart);
     void dieSoonIfUnfit();
@@ -217,6 +234,9 @@ private:
     unsigned m_timesUnhealthy = 0;
     bool m_isPaused = false;
     std::optional<election::DurableState> m_file;
+    std::optional<election::Commitment> m_leftover; ///< See election::Options.
+    std::optional<election::Approval> m_approval; ///< Of the last step that had one.
+    bool m_isUnplugged = false;
     bool m_isPowered = false;
     bool m_isFrozen = false;
     std::vector<Item> m_postponed; ///< By a hang or a freeze

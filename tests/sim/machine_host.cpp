@@ -28,6 +28,8 @@ template <typename... Handlers> Overloaded(Handlers...) -> Overloaded<Handlers..
 void Machine::loseFile()
 {
     m_cluster.say(m_index, "the state file is lost");
+    if (m_file)
+        m_leftover = m_file->commitment;
     m_file.reset();
     m_cluster.judge().fileChanged(m_index);
 }

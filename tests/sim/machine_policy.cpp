@@ -177,7 +177,8 @@ void Machine::readData()
     callDaemon(random.upTo(kQueryMax), [this, askedAt = localNow()] {
         const ReplicatedData::Copy copy = m_cluster.data()->read(m_index);
         callDaemon(m_cluster.random().upTo(kQueryMax), [this, copy, askedAt] {
-            step(election::DataRead{copy.position, copy.isWhole, askedAt, copy.origin});
+            step(election::DataRead{
+                copy.position, copy.isWhole, askedAt, copy.origin, copy.isReplicating});
         });
     });
 }

@@ -97,9 +97,11 @@ int runMutations(std::uint64_t seedsMax, unsigned threads, const MutationCase *o
         ++tried;
         Batch batch;
         const bool isRegister = mutation.family == Family::Register;
-        const bool isOfFive = !isRegister && mutation.family != Family::Data;
+        const bool isMembership = mutation.family == Family::Membership;
+        const bool isOfFive = !isRegister && !isMembership && mutation.family != Family::Data;
         batch.first = isOfFive ? std::uint64_t(mutation.family)
             : isRegister       ? kRegisterSeeds
+            : isMembership     ? kMembershipSeeds
                                : kDataSeeds;
         batch.step = isOfFive ? kFamilies : 1;
         batch.first += mutation.skipped * batch.step;
@@ -143,7 +145,7 @@ int main(int argc, char **argv)
     parser.setApplicationDescription(
         u"Runs the real election and the guard's rules in virtual time and checks the promises of "
         "docs/RULES.md.\nA seed names one run: its family (chaos, sets, single, flapping, "
-        "failing, register, data), its "
+        "failing, register, data, membership), its "
         "machines and all that happens to them."_s);
     parser.addHelpOption();
     const QCommandLineOption seeds(u"seeds"_s,
@@ -153,6 +155,8 @@ int main(int argc, char **argv)
         u"register"_s, u"Run seeds in which a register decides: they begin at 1000000000."_s);
     const QCommandLineOption data(
         u"data"_s, u"Run seeds in which the service is a database: they begin at 2000000000."_s);
+    const QCommandLineOption membership(u"membership"_s,
+        u"Run seeds in which machines join, leave and are replaced: they begin at 3000000000."_s);
     const QCommandLineOption seed(u"seed"_s, u"Run this one."_s, u"N"_s);
     const QCommandLineOption trace(u"trace"_s, u"With --seed: print the transcript."_s);
     const QCommandLineOption mutations(
@@ -164,7 +168,8 @@ int main(int argc, char **argv)
         u"20000"_s);
     const QCommandLineOption jobs(u"jobs"_s, u"Threads (default: one per core)."_s, u"N"_s,
         QString::number(std::max(1U, std::thread::hardware_concurrency())));
-    parser.addOptions({seeds, from, fleet, data, seed, trace, mutations, mutation, limit, jobs});
+    parser.addOptions(
+        {seeds, from, fleet, data, membership, seed, trace, mutations, mutation, limit, jobs});
     parser.process(app);
 
     bool isGood = parser.positionalArguments().isEmpty();
@@ -176,7 +181,8 @@ int main(int argc, char **argv)
     };
     const std::uint64_t count = number(seeds);
     const std::uint64_t first = number(from)
-        + (parser.isSet(data)         ? kDataSeeds
+        + (parser.isSet(membership)   ? kMembershipSeeds
+                : parser.isSet(data)  ? kDataSeeds
                 : parser.isSet(fleet) ? kRegisterSeeds
                                       : 0);
     const std::uint64_t caseLimit = number(limit);

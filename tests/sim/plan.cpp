@@ -22,6 +22,8 @@ const char *toText(Family family)
         return "register";
     case Family::Data:
         return "data";
+    case Family::Membership:
+        return "membership";
     }
     return "?";
 }
@@ -122,7 +124,8 @@ Plan makePlan(Family family, std::uint64_t seed, Random &random)
         for (std::size_t i = 0; i < count; ++i)
             plan.machines.push_back(machineNumber(number++, role));
     };
-    switch (family == Family::Sets   ? 8
+    switch (family == Family::Sets         ? 8
+            : family == Family::Membership ? 3
             : family == Family::Data ? (random.chance(1, 3) ? 0 : 2 + random.below(4)) // D4, D3
                                      : random.below(8)) {
     case 8: // some of five, the rest waits to be let in
@@ -155,6 +158,7 @@ Plan makePlan(Family family, std::uint64_t seed, Random &random)
             machine.priority = 100 + std::int64_t(random.below(3)) * 50;
     }
     const bool isTimed = family == Family::Single || family == Family::Flapping
+        || family == Family::Membership
         || family == Family::Failing; // What they ask is reckoned by one F.
     plan.hasMixedTimes = !isTimed && seed / kFamilies % 3 == 2;
     Random mixed(seed ^ 0x71ed71e5ULL);
@@ -165,7 +169,7 @@ Plan makePlan(Family family, std::uint64_t seed, Random &random)
     plan.weather = calmWeather(plan.timing);
     plan.serviceStartMax = plan.timing.heartbeat * 2;
     plan.serviceStopMax = plan.timing.heartbeat * 3;
-    plan.isFirstStart = random.chance(1, 5);
+    plan.isFirstStart = random.chance(1, 5) || family == Family::Membership;
     plan.beginsWithVotes = family == Family::Register && seed % 8 == 5 && !plan.isFirstStart;
     if (family == Family::Data)
         giveData(plan, random);

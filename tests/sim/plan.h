@@ -20,7 +20,8 @@ enum class Family {
     Flapping, ///< A minority comes and goes: guarantee 4, the master stays
     Failing, ///< Services that fail here and there: guarantee 5, it runs where it can
     Register, ///< No mesh: a register decides (E1-E10). All of chaos and single
-    Data ///< Chaos, with a database: no confirmed write is lost (D1-D8)
+    Data, ///< Chaos, with a database: no confirmed write is lost (D1-D8)
+    Membership ///< Machines join, leave and are replaced among faults (J1-J6)
 };
 /// Of those that share the seeds below kRegisterSeeds.
 inline constexpr int kFamilies = 5;
@@ -28,6 +29,8 @@ inline constexpr int kFamilies = 5;
 inline constexpr std::uint64_t kRegisterSeeds = 1'000'000'000;
 /// And from here on of Family::Data.
 inline constexpr std::uint64_t kDataSeeds = 2'000'000'000;
+/// And from here on of Family::Membership.
+inline constexpr std::uint64_t kMembershipSeeds = 3'000'000'000;
 [[nodiscard]] const char *toText(Family family);
 
 /// How network, disks and daemons behave. Delays are one way.

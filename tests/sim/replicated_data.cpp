@@ -20,6 +20,7 @@ ReplicatedData::ReplicatedData(SimCluster &cluster)
     : m_cluster(cluster)
     , m_replicas(cluster.size())
     , m_confirmations(cluster.size())
+    , m_isProtectionExpected(cluster.plan().family == Family::Data)
 {
     constexpr std::uint64_t kMost = 1'000'000;
     std::uint64_t first = 0;
@@ -70,7 +71,8 @@ ReplicatedData::Copy ReplicatedData::read(std::size_t machine) const
     const Replica &replica = m_replicas[machine];
     const DataPosition now = positionOf(replica);
     const bool isForgotten = election::mutated(election::Mutation::TouchedCopyForgets);
-    return {isForgotten ? now : std::max(now, replica.before), replica.isWhole, replica.origin};
+    return {isForgotten ? now : std::max(now, replica.before), replica.isWhole && !isDown(machine),
+        replica.origin, !replica.isBrought && !replica.log.empty() && !isDown(machine)};
 }
 
 void ReplicatedData::promote(std::size_t machine, Term token)
@@ -88,12 +90,14 @@ void ReplicatedData::promote(std::size_t machine, Term token)
                 + std::to_string(replica.log.back().token.value()));
     if (replica.origin == 0)
         replica.origin = ++m_count;
+    replica.isBrought = false;
     replica.log.push_back({token, ++m_count});
     replica.replayed = replica.log.size();
     Confirmation &own = m_confirmations[machine];
     own.isWaiting = true;
     own.wholeFrom = replica.log.size();
     own.whole.clear();
+    own.reportedRule = {};
     tell(machine);
 }
 
@@ -108,32 +112,77 @@ void ReplicatedData::shutDown(std::size_t machine)
     }
 }
 
-bool ReplicatedData::hasCopy(std::size_t machine) const
+void ReplicatedData::replaceDisk(std::size_t machine, std::optional<Term> token)
 {
-    return m_cluster.plan().machines[machine].role == election::MachineRole::Voter;
+    Replica &copy = m_replicas[machine] = {};
+    if (!token)
+        return;
+    copy.isBrought = true;
+    copy.origin = ++m_count;
+    for (std::uint64_t length = 1 + m_cluster.random().below(10'000); length > 0; --length)
+        copy.log.push_back({*token, ++m_count});
+    copy.replayed = copy.log.size();
+}
+
+void ReplicatedData::restart(std::size_t machine)
+{
+    m_cluster.say(machine, "its database server restarts");
+    for (std::size_t other = 0; other < m_replicas.size(); ++other) {
+        if (other != machine && isDown(other))
+            m_cluster.judge().report(5, m_cluster.now(),
+                "the servers of n" + std::to_string(machine + 1) + " and n"
+                    + std::to_string(other + 1) + " are down for a planned restart at once");
+    }
+    const Duration within = m_cluster.plan().timing.failoverWithin;
+    m_replicas[machine].downUntil = m_cluster.now() + within / 4 + m_cluster.random().upTo(within);
+    m_restarts.push_back(machine);
+}
+
+bool ReplicatedData::isDown(std::size_t machine) const
+{
+    return m_cluster.now() < m_replicas[machine].downUntil;
+}
+
+/// Whether the commit rule of @p master names @p other.
+bool ReplicatedData::isCounted(std::size_t master, std::size_t other) const
+{
+    return other != master
+        && std::ranges::count(m_confirmations[master].rule.members, m_cluster.machine(other).id())
+        > 0;
 }
 
 bool ReplicatedData::isReached(std::size_t master, std::size_t other) const
 {
     const Machine &copy = m_cluster.machine(other);
     return other != master && copy.keepsData() && copy.isPowered() && !copy.isFrozen()
-        && !copy.isServing() && !m_cluster.network().isCut(master, other)
-        && !m_cluster.network().isCut(other, master);
+        && !m_replicas[other].isBlocked && !isDown(other) && !copy.isServing()
+        && !m_cluster.network().isCut(master, other) && !m_cluster.network().isCut(other, master);
 }
 
 void ReplicatedData::tell(std::size_t master)
 {
     Confirmation &own = m_confirmations[master];
     ++own.number;
-    m_cluster.machine(master).tellReplication({own.number, own.whole});
+    m_cluster.machine(master).tellReplication({own.number, own.whole, own.reportedRule});
 }
 
-void ReplicatedData::allow(std::size_t machine, std::uint64_t aloneSince)
+void ReplicatedData::follow(std::size_t machine, const election::Situation &situation)
 {
-    if (std::exchange(m_confirmations[machine].saidAlone, aloneSince) == aloneSince)
+    Confirmation &own = m_confirmations[machine];
+    own.isProtected = situation.areCommitsProtected;
+    if (std::exchange(own.saidAlone, situation.aloneSince) != situation.aloneSince)
+        m_cluster.after(
+            kOnTheWay, [&own, since = situation.aloneSince] { own.aloneSince = since; });
+    if (std::exchange(own.sentRule, situation.commitRule) == situation.commitRule)
         return;
-    m_cluster.after(kOnTheWay,
-        [this, machine, aloneSince] { m_confirmations[machine].aloneSince = aloneSince; });
+    m_cluster.after(kOnTheWay, [this, machine, &own, sent = situation.commitRule] {
+        const election::CommitRule rule = sent ? *sent : election::CommitRule();
+        if (rule == own.rule)
+            return;
+        own.isWaiting = own.isWaiting || own.rule.acks == 0;
+        own.rule = rule;
+        own.wholeFrom = m_replicas[machine].log.size();
+    });
 }
 
 void ReplicatedData::considerCopies(std::size_t master)
@@ -144,17 +193,20 @@ void ReplicatedData::considerCopies(std::size_t master)
     bool isAnyNear = false;
     for (std::size_t other = 0; other < m_cluster.size(); ++other) {
         const Replica &copy = m_replicas[other];
-        if (!isReached(master, other) || !copy.isWhole || !isPrefix(copy.log, log))
+        if (!isCounted(master, other) || !isReached(master, other) || !copy.isWhole
+            || !isPrefix(copy.log, log))
             continue;
         isAnyNear = true;
         if (own.isWaiting && copy.log.size() >= own.wholeFrom)
             whole.push_back(m_cluster.plan().machines[other].id);
     }
-    if (whole != own.whole) {
+    const election::CommitRule obeyed = own.isWaiting ? own.rule : election::CommitRule();
+    if (whole != own.whole || obeyed != own.reportedRule) {
         own.whole = whole;
+        own.reportedRule = obeyed;
         tell(master);
     }
-    if (own.isWaiting && !isAnyNear && own.aloneSince == own.number) {
+    if (own.isWaiting && own.rule.acks > 0 && !isAnyNear && own.aloneSince == own.number) {
         own.isWaiting = false;
     } else if (!own.isWaiting && isAnyNear) {
         own.isWaiting = true;
@@ -167,7 +219,7 @@ void ReplicatedData::tick()
     for (std::size_t master = 0; master < m_cluster.size(); ++master) {
         const Machine &machine = m_cluster.machine(master);
         if (!machine.isServing() || !machine.keepsData() || machine.isFrozen()
-            || m_replicas[master].log.empty())
+            || m_replicas[master].log.empty() || isDown(master))
             continue;
         Log &log = m_replicas[master].log;
         log.push_back({log.back().token, ++m_count});
@@ -192,6 +244,8 @@ void ReplicatedData::copyTo(std::size_t machine, const Replica &master)
             copy.isWhole = true;
         }
     } else if (copy.log.empty() || !isPrefix(copy.log, master.log)) {
+        if (std::exchange(copy.isBrought, false))
+            copy.log.clear(); // It has confirmed nothing here.
         copy.before = std::max(copy.before, positionOf(copy));
         copy.isWhole = false;
         if (!copy.log.empty())
@@ -223,16 +277,18 @@ void ReplicatedData::replay(Replica &copy)
 void ReplicatedData::confirm(std::size_t master)
 {
     const Log &log = m_replicas[master].log;
-    std::vector<std::size_t> reached;
+    const Confirmation &own = m_confirmations[master];
+    if (!m_isProtectionExpected && !own.isProtected)
+        return;
+    std::vector<std::size_t> reached{log.size()};
     for (std::size_t machine = 0; machine < m_replicas.size(); ++machine) {
         const Replica &copy = m_replicas[machine];
-        const bool isCopy = machine == master || (copy.isWhole && isPrefix(copy.log, log));
-        if (hasCopy(machine))
-            reached.push_back(isCopy ? copy.log.size() : 0);
+        if (isCounted(master, machine) && copy.isWhole && isPrefix(copy.log, log))
+            reached.push_back(copy.log.size());
     }
     std::sort(reached.begin(), reached.end(), std::greater<>());
-    const std::size_t far
-        = m_confirmations[master].isWaiting ? reached[reached.size() / 2] : log.size();
+    const std::size_t acks = own.isWaiting ? own.rule.acks : 0;
+    const std::size_t far = acks < reached.size() ? reached[acks] : 0;
     if (far > m_confirmed.size() && log[far - 1].token == log.back().token)
         m_confirmed.assign(log.begin(), log.begin() + std::ptrdiff_t(far));
 }

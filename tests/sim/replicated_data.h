@@ -1,6 +1,6 @@
 #pragma once
 
-#include "election/data_position.h"
+#include "election/election.h"
 #include "sim/drifting_clock.h"
 #include "util/strong_id.h"
 
@@ -38,10 +38,27 @@ public:
         election::DataPosition position; ///< Before it was touched
         bool isWhole = true;
         std::uint64_t origin = 0; ///< See ServiceRecord::origin
+        bool isReplicating = true; ///< See election::DataRead.
     };
     [[nodiscard]] Copy read(std::size_t machine) const;
-    /// D4: see election::Situation::aloneSince.
-    void allow(std::size_t machine, std::uint64_t aloneSince);
+    /// Takes over the commit rule (J1) and the permission to commit alone (D4).
+    void follow(std::size_t machine, const election::Situation &situation);
+
+    /// The machine gets another disk. It is empty, or has another database written under @p token.
+    void replaceDisk(std::size_t machine, std::optional<Term> token);
+    /// A firewall keeps the replica from its primary, while the daemons hear each other.
+    void setBlocked(std::size_t machine, bool isBlocked)
+    {
+        m_replicas[machine].isBlocked = isBlocked;
+    }
+    /// J6: reports promise 5 if another server is down for the same reason.
+    void restart(std::size_t machine);
+    /// From now on every commit must survive, whatever the master reports.
+    void expectProtection() { m_isProtectionExpected = true; }
+    /// An administrator has destroyed data beyond what the guarantees assume.
+    void forgetCommitted() { m_confirmed.clear(); }
+    /// The machines that were restarted, in order.
+    [[nodiscard]] const std::vector<std::size_t> &restarts() const { return m_restarts; }
 
 private:
     struct Entry
@@ -60,6 +77,9 @@ private:
         std::size_t blank = 0;
         bool isWhole = true;
         election::DataPosition before; ///< The newest that it had when it was touched
+        bool isBrought = false; ///< It holds a database from outside the cluster.
+        bool isBlocked = false;
+        TrueTime downUntil{}; ///< For a planned restart.
     };
 
     /// D4, of a master.
@@ -71,10 +91,15 @@ private:
         std::vector<NodeId> whole;
         std::uint64_t saidAlone = 0; ///< On its way here
         std::uint64_t aloneSince = 0;
+        election::SharedCommitRule sentRule; ///< On its way here.
+        election::CommitRule rule;
+        election::CommitRule reportedRule;
+        bool isProtected = false; ///< The master reports that commits are.
     };
 
     void tick();
-    [[nodiscard]] bool hasCopy(std::size_t machine) const;
+    [[nodiscard]] bool isDown(std::size_t machine) const;
+    [[nodiscard]] bool isCounted(std::size_t master, std::size_t other) const;
     [[nodiscard]] bool isReached(std::size_t master, std::size_t other) const;
     void considerCopies(std::size_t master);
     void tell(std::size_t master);
@@ -89,6 +114,8 @@ private:
     std::vector<Confirmation> m_confirmations;
     Log m_confirmed;
     std::uint64_t m_count = 0;
+    bool m_isProtectionExpected;
+    std::vector<std::size_t> m_restarts;
 };
 
 } // namespace clustd::sim

@@ -1,0 +1,185 @@
+// Machines join, leave and are replaced in any order, among faults: J1 to J5.
+
+#include "election/set_change.h"
+#include "sim/administrator.h"
+#include "sim/families.h"
+#include "sim/faults.h"
+
+#include <algorithm>
+
+namespace clustd::sim {
+
+using election::MachineRole;
+
+namespace {
+
+/// Picks commands at random. It keeps assumption A2, and never accepts a loss.
+class RandomCommands
+{
+public:
+    RandomCommands(SimCluster &cluster, Administrator &administrator, Faults &faults)
+        : m_cluster(cluster)
+        , m_random(cluster.random())
+        , m_administrator(administrator)
+        , m_faults(faults)
+    {
+    }
+
+    void typeOne()
+    {
+        const std::size_t host = m_faults.anyMachine();
+        if (!m_administrator.isMember(host))
+            return join(host);
+        switch (m_random.below(8)) {
+        case 0:
+        case 1:
+            if (!m_administrator.isLeaving(host))
+                m_administrator.leave(host);
+            else if (m_cluster.machine(host).isDeparting() && m_random.chance(1, 3))
+                m_cluster.machine(host).setDeparting(false);
+            return;
+        case 2:
+        case 3:
+            return replace(host);
+        case 4:
+            return m_administrator.setSynchronous(m_random.chance(2, 3));
+        case 5:
+            return m_administrator.putBackOldFile(
+                host, m_faults.anyMachine(), m_random.chance(1, 2));
+        default:
+            return m_administrator.applyAll();
+        }
+    }
+
+    void injectFault()
+    {
+        const std::size_t host = m_faults.anyMachine();
+        switch (m_random.below(8)) {
+        case 0:
+        case 1:
+            return m_faults.losePower(host);
+        case 2:
+            return m_faults.isolate(host);
+        case 3:
+            return m_faults.partition();
+        case 4:
+            return m_faults.switchOver();
+        case 5:
+            return m_cluster.machine(host).killDaemon();
+        case 6:
+            return m_faults.changeWeather();
+        default:
+            m_cluster.data()->setBlocked(host, true);
+            m_cluster.after(m_random.upTo(m_cluster.plan().timing.failoverWithin * 6),
+                [this, host] { m_cluster.data()->setBlocked(host, false); });
+        }
+    }
+
+private:
+    [[nodiscard]] std::optional<Term> broughtToken()
+    {
+        return m_random.chance(1, 2)
+            ? std::optional(Term{m_random.below(m_cluster.judge().highestToken().value() + 5)})
+            : std::nullopt;
+    }
+
+    /// The configuration allows a witness only beside two machines with data.
+    void join(std::size_t host)
+    {
+        const MachineFile &file = m_administrator.configuration();
+        const bool hasWitness = std::ranges::any_of(
+            file, [](const auto &entry) { return entry.second == MachineRole::Witness; });
+        const election::SharedVoterSet set = m_administrator.newestSet();
+        if (!m_cluster.master() || (hasWitness && file.size() >= 3) || !set->identity().isSettled)
+            return;
+        const bool isWitness = !hasWitness && file.size() < 3 && m_random.chance(1, 4);
+        m_administrator.join(
+            host, isWitness ? MachineRole::Witness : MachineRole::Voter, broughtToken());
+    }
+
+    /// One state is lost at a time, and the new host gets a configuration that names all machines.
+    void replace(std::size_t host)
+    {
+        std::optional<std::size_t> inviter;
+        for (std::size_t other = 0; other < m_cluster.size(); ++other) {
+            if (!m_administrator.isMember(other))
+                continue;
+            const Machine &machine = m_cluster.machine(other);
+            if (!machine.hasFile() || machine.file()->commitment.isLearner
+                || m_administrator.isLeaving(other))
+                return;
+            if (other != host && machine.configuration() == m_administrator.configuration())
+                inviter = other;
+        }
+        if (!inviter)
+            return;
+        const election::SharedVoterSet set = m_administrator.newestSet();
+        const bool isRedundant = set->isSynchronous()
+            && election::countElectable(set->members()) >= std::min<std::size_t>(set->size(), 2);
+        if (!isRedundant)
+            m_cluster.data()->forgetCommitted();
+        m_administrator.replace(host, *inviter, broughtToken());
+    }
+
+    SimCluster &m_cluster;
+    Random &m_random;
+    Administrator &m_administrator;
+    Faults &m_faults;
+};
+
+void runRandomCommands(SimCluster &cluster)
+{
+    Random &random = cluster.random();
+    const Duration within = cluster.plan().timing.failoverWithin;
+    std::optional<election::DataRules> rules;
+    if (!random.chance(1, 5))
+        rules = {random.chance(3, 4), random.chance(1, 2) ? 0U : 1'000'000U};
+    Administrator administrator(cluster, rules);
+    Faults faults(cluster);
+    RandomCommands commands(cluster, administrator, faults);
+    cluster.runFor(within * 2);
+    cluster.onSetIssued = [&faults](std::size_t) { faults.provokeSetChange(); };
+    if (random.chance(1, 2))
+        cluster.onSetIssued = {};
+    const Duration pace = random.chance(1, 2) ? within * 2 : within;
+    const TrueTime end = cluster.now() + within * 40;
+    while (!cluster.isBroken() && cluster.now() < end) {
+        cluster.runFor(random.upTo(pace));
+        if (random.chance(1, 3))
+            commands.injectFault();
+        else
+            commands.typeOne();
+    }
+    // The administrator cancels what is unfinished.
+    cluster.runFor(within * 2);
+    for (std::size_t host = 0; host < cluster.size(); ++host) {
+        if (cluster.machine(host).isDeparting())
+            cluster.machine(host).setDeparting(false);
+    }
+    faults.calm();
+    administrator.applyAll();
+    cluster.runFor(within * 8);
+    for (std::size_t host = 0; host < cluster.size(); ++host) {
+        const Machine &machine = cluster.machine(host);
+        if (machine.isWell() && std::ranges::count(machine.view().waitingFor, machine.id()) > 0)
+            administrator.adopt(host);
+    }
+    expectMaster(cluster, within * 4, "the end of all faults");
+    if (!cluster.isBroken() && cluster.master()
+        && !cluster.runUntil([&] { return administrator.isSettled(); }, within * 20))
+        cluster.judge().report(3, cluster.now(), "the voter set does not follow the configuration");
+}
+
+} // namespace
+
+void runMembership(SimCluster &cluster)
+{
+    constexpr std::uint64_t kSeedsPerStory = 4;
+    const std::uint64_t seed = cluster.plan().seed;
+    if (seed % kSeedsPerStory == 0)
+        runMembershipStory(cluster, seed / kSeedsPerStory % membershipStoryCount());
+    else
+        runRandomCommands(cluster);
+}
+
+} // namespace clustd::sim
