@@ -75,12 +75,12 @@ class Administrator:
 
     def join(self, rng, name=None):
         cluster = self.cluster
-        if len(cluster.members()) + len(self._busy) >= plan.MACHINES_MAX or not (line := self._invite(rng, "--new")):
+        if len(cluster.members()) + len(self._busy) >= plan.MACHINES_MAX or not (invitation := self._invite(rng, "--new")):
             return []
         host = self.spares.take(rng, self._busy, name)
         has_witness = self._busy or cluster.unfinished or cluster.round.vacancies or any(map(cluster.is_witness, cluster.members()))
         # Without --replace-data, a host with data must be refused.
-        return [self._join_job(host, line, not has_witness and rng.random() < 0.15, replaces_data=rng.random() < 0.9)]
+        return [self._join_job(rng, host, invitation, not has_witness and rng.random() < 0.15, replaces_data=rng.random() < 0.9)]
 
     def join_namesake(self, rng):
         return self.join(rng, rng.choice(self.cluster.members()).name)
@@ -98,8 +98,8 @@ class Administrator:
         if any(host.address == address and host not in self.spares.idle() for host in cluster.lab.hosts):
             return []
         host = self.spares.take(rng, name=name, address=address)
-        line = self._invite(rng, name)
-        return [self._join_job(host, line, is_witness, replaces_data=True)] if line else []
+        invitation = self._invite(rng, name)
+        return [self._join_job(rng, host, invitation, is_witness, replaces_data=True)] if invitation else []
 
     def remove(self, rng):
         """Takes a machine out of the file that is dead, or that only looks dead."""
@@ -203,15 +203,20 @@ class Administrator:
         return []
 
     def _invite(self, rng, argument):
+        """Returns the inviting host and the join command, or None."""
         for host in self._pick(rng, self._running()):
             wait_until(lambda: self.cluster.status(host), now() + self.cluster.failover_within)
             job = Job("invite", host, f"clustd invite {argument}")
             self.cluster.run(job)
             if job.outcome is Outcome.DONE and job.reply["invitations"]:
-                return job.reply["invitations"][0]["command"]
+                return host, job.reply["invitations"][0]["command"]
         return None
 
-    def _join_job(self, host, line, is_witness, replaces_data):
+    def _join_job(self, rng, host, invitation, is_witness, replaces_data):
+        inviter, line = invitation
+        if inviter.is_cut_off and rng.random() < 0.8:
+            self.cluster.say(f"{host} is on the same side of the partition as {inviter}")
+            host.set_cut_off(True)
         option = " --witness" if is_witness else " --replace-data" if replaces_data and self.spares.has_data(host) else ""
         self.spares.mark_used(host)
         return Job("join", host, line + option)

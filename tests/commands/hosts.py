@@ -38,7 +38,8 @@ NO_EARLY_UNITS = "[Unit]\nDefaultDependencies=no\n"
 LOG_TO_FILE = "[Service]\nStandardOutput=append:/exchange/log\nStandardError=append:/exchange/log\n"
 # This stand-in passes its streams to the test, which runs the command on the other host.
 SSH = """#!/usr/bin/python3 -IS
-import json, socket, sys
+import json, signal, socket, sys
+signal.signal(signal.SIGINT, signal.SIG_DFL)
 server = socket.socket(socket.AF_UNIX)
 server.connect("/exchange/ssh")
 socket.send_fds(server, [json.dumps(sys.argv[-2:]).encode()], [0, 1, 2])

@@ -43,7 +43,7 @@ class Spares:
         for host in idle:
             if host.address == address:
                 return host
-        if idle and rng.random() < 0.6:
+        if len(idle) >= SPARES_MAX or (idle and rng.random() < 0.6):
             host = rng.choice(idle)
             if name:
                 cluster.say(f"{host} is renamed to {name}")
