@@ -89,6 +89,8 @@ def _complete(administrator):
         if all(job.outcome is Outcome.REFUSED or job.kind == "apply" for job in cluster.unfinished):
             _purge_leftovers(administrator)
             _repair_files(administrator, attempt)
+        elif attempt >= 2:
+            _repair_files(administrator, attempt)  # The command may be waiting for a dead machine to be removed.
         pause = min(attempt + 1, 4) * cluster.failover_within
         if wait_until(lambda: not _problem(cluster, row), now() + pause, 0.25) and not wait_until(lambda: _problem(cluster, row), now() + STABLE_TIME, 0.25):
             cluster.unfinished.clear()
