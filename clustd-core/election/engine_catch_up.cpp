@@ -139,6 +139,13 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
     const Member *own = next.find(m_self.machine);
     if (own && !own->isWitness && countElectable(next.members()) == 1)
         return {};
+    // The majorities stay the same, and no machine but this one becomes electable.
+    const auto isNoRisk = [this](const Member &present, const Member &later) {
+        return present.id == later.id
+            && (later.isWitness || !present.isWitness || later.id == m_self.machine);
+    };
+    if (std::ranges::equal(m_set->members(), next.members(), isNoRisk))
+        return {};
     // Writes after the barrier reach a majority of the present set, which overlaps every majority
     // of the next one.
     updateCommitRule();

@@ -58,6 +58,7 @@ enum class Mutation {
     EmptyCopyWins, ///< D8: nobody looks at what the others have before the first master
     // Membership, J1-J6
     SynchronousFromFile, ///< J1: the master's own configuration decides whether commits wait
+    LastByFile, ///< J1
     NoFloor, ///< J1: writes from the synchronous time may be lost after it
     ChangeWithoutData, ///< J2: the set changes whoever has the data
     LearnerVotes, ///< J3: the vote of a replacement counts at once

@@ -1,5 +1,7 @@
 #include "sim/administrator.h"
 
+#include "election/last_machine.h"
+
 #include <algorithm>
 
 namespace clustd::sim {
@@ -141,6 +143,18 @@ void Administrator::maintenanceOn(std::size_t host)
 void Administrator::leave(std::size_t host)
 {
     m_cluster.say(host, "clustd leave");
+    Machine &machine = m_cluster.machine(host);
+    if (machine.isWell()
+        && election::isLastMachine(
+            machine.view(), machine.id(), machine.configuration().size() == 1)) {
+        // The command would end the cluster and keep the service here. The run goes on instead.
+        // A master that needs this machine's vote ends with its lease, which the command waits for.
+        if (const auto master = m_cluster.master(); master && master != host
+            && !m_cluster.machine(*master).file()->set->contains(machine.id()))
+            m_cluster.judge().report(1, m_cluster.now(),
+                machine.id().value() + " keeps the service as the last machine, beside a master");
+        return;
+    }
     m_isLeaving[host] = true;
     obtain({ApprovalAsked::Command::Leave, m_cluster.machine(host).id()},
         m_cluster.now() + m_cluster.plan().timing.failoverWithin * 2,

@@ -77,6 +77,16 @@ void staleReplicaAfterSynchronousEnds(SimCluster &cluster)
     expectMaster(cluster, cluster.plan().timing.failoverWithin * 4, "the end of the maintenance");
 }
 
+/// J1: the standby of a single voter gets a file that names no other machine, and then leaves.
+void standbyWithAFileOfItsOwn(SimCluster &cluster)
+{
+    GrownCluster grown(cluster, 2, std::nullopt);
+    grown.administrator.putBackOldFile(1, 0, true);
+    grown.wait(2);
+    grown.administrator.leave(1);
+    grown.wait(4);
+}
+
 /// J2: of five voters, the two up-to-date replicas leave.
 void upToDateReplicasLeave(SimCluster &cluster)
 {
@@ -214,9 +224,9 @@ void reloadEverywhere(SimCluster &cluster)
 }
 
 constexpr std::array kMembershipStories{oldFileOnThePrimary, staleReplicaAfterSynchronousEnds,
-    upToDateReplicasLeave, witnessesTakeOver, replicaReplacedWhileThePrimaryReboots,
-    onlyVoterReplacedFromStaleStandby, onlyVoterAdopted, firstFileAfterLeaving,
-    maintenanceEverywhere, threeBecomeOne, reloadEverywhere};
+    standbyWithAFileOfItsOwn, upToDateReplicasLeave, witnessesTakeOver,
+    replicaReplacedWhileThePrimaryReboots, onlyVoterReplacedFromStaleStandby, onlyVoterAdopted,
+    firstFileAfterLeaving, maintenanceEverywhere, threeBecomeOne, reloadEverywhere};
 
 } // namespace
 

@@ -123,6 +123,8 @@ constexpr std::array kMutations = {
         "a master promotes a database that a reload has brought (D9)", 6, Family::Data},
     MutationCase{Mutation::SynchronousFromFile, "synchronous-from-file",
         "the master's own file decides whether commits wait (J1)", 6, Family::Membership},
+    MutationCase{Mutation::LastByFile, "last-by-file",
+        "a machine whose file names no other is the last one (J1)", 1, Family::Membership},
     MutationCase{Mutation::NoFloor, "no-floor",
         "max_lag applies to writes from the synchronous time (J1)", 6, Family::Membership},
     MutationCase{Mutation::ChangeWithoutData, "change-without-data",

@@ -1,0 +1,22 @@
+#include "election/last_machine.h"
+
+#include "election/mutation.h"
+
+#include <algorithm>
+
+namespace clustd::election {
+
+bool isLastMachine(const View &view, const NodeId &self, bool isListedAlone)
+{
+    if (mutated(Mutation::LastByFile))
+        return isListedAlone;
+    // A set also changes without other members, for example when the cluster's number settles.
+    const auto isOnlySelf = [&self](const SharedVoterSet &set) {
+        return set && set->size() == 1 && set->contains(self);
+    };
+    return isOnlySelf(view.set) && (!view.oldSet || isOnlySelf(view.oldSet))
+        && (!view.master || view.master->machine == self)
+        && std::ranges::count(view.learners, self) == 0;
+}
+
+} // namespace clustd::election
