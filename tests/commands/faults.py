@@ -43,7 +43,9 @@ class Faults:
             self.take_away(master or victim, "power_cut")
             for host in away:
                 cluster.bring_back(host)
-            return None
+            # They get time for an election among themselves.
+            since = now()
+            return wait_until(lambda: cluster.is_served(since), since + 2 * cluster.failover_within)
         return self.take_away(victim, kind, checks_claim=not attempts and rng.random() < 0.7)
 
     def interrupt(self, attempt, is_hangup=False):

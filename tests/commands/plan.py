@@ -50,7 +50,7 @@ def command_weights(situation):
     return {
         "join": (0, 50, 30, 2, 1, 0)[size],
         "join_namesake": 0.5,
-        "replace": 12 if situation.vacancies else 3 * has_others,
+        "replace": 12 if situation.vacancies else (7 if situation.away else 3) * has_others,
         "remove": 1.5 * bool(situation.away or situation.vacancies),
         "leave": (0, 1, 2, 3, 6, 9)[size],
         "leave_all": 0.7 * has_others,
@@ -73,6 +73,11 @@ def fault_during_command(rng):
 
 def first_move(rng):
     return Move(("init",), fault_during_command(rng), rng.random())
+
+
+def last_move(rng, situation):
+    """Returns the move that ends a round, or None. If a command has weakened the protection of the data, this fault shows it."""
+    return Move(fault="swap") if situation.away and situation.machines >= 2 and rng.random() < 0.5 else None
 
 
 def next_move(rng, situation):
