@@ -40,15 +40,24 @@ QString toleranceText(const ClusterStatus &status)
     if (!hasQuorum(status) && status.election == u"etcd")
         return u"etcd does not answer"_s;
     if (!hasQuorum(status))
-        return u"%1 of %2 voters reachable, %3 are needed"_s.arg(status.quorum.reachable)
+        return u"%1 of %2 voters reachable, %3 %4 needed"_s.arg(status.quorum.reachable)
             .arg(status.quorum.voters)
-            .arg(status.quorum.needed);
+            .arg(status.quorum.needed)
+            .arg(status.quorum.needed == 1 ? u"is"_s : u"are"_s);
     if (const QString why = whyNoneMayBeLost(status); !why.isEmpty())
         return u"can lose no more machines: "_s + why;
     if (status.canLose == 0)
         return u"can lose no more machines"_s;
     return status.canLose == 1 ? u"can lose 1 more machine"_s
                                : u"can lose %1 more machines"_s.arg(status.canLose);
+}
+
+/// A machine that is configured as a voter is a standby until it is in the voter set (S7).
+QString roleInForce(const NodeRow &node, const ClusterStatus &status)
+{
+    const bool isOutside = status.election == u"quorum" && !status.set.voters.empty()
+        && !node.id.isEmpty() && !status.set.voters.contains(node.id);
+    return isOutside && node.role == u"voter" ? u"standby"_s : node.role;
 }
 
 /// "web failed on cm-3, starting on cm-1"
@@ -101,9 +110,9 @@ QString machineTable(const ClusterStatus &status)
     for (const NodeRow &node : status.nodes) {
         const bool isKnown = !node.version.isEmpty() && node.state != u"unreachable";
         const QString id = node.id.isEmpty() ? u"(not seen yet)"_s : node.id;
-        rows.push_back({node.id == status.self ? id + u" (this)"_s : id, node.role, node.state,
-            isKnown ? (node.healthy ? u"healthy"_s : u"unhealthy"_s) : u"-"_s, node.link,
-            rttText(node.rttUs), isKnown ? QString::number(node.term) : u"-"_s,
+        rows.push_back({node.id == status.self ? id + u" (this)"_s : id, roleInForce(node, status),
+            node.state, isKnown ? (node.healthy ? u"healthy"_s : u"unhealthy"_s) : u"-"_s,
+            node.link, rttText(node.rttUs), isKnown ? QString::number(node.term) : u"-"_s,
             isKnown ? QString::number(node.priority) : u"-"_s,
             isKnown ? spanText(node.uptimeS) : u"-"_s, node.uri, node.detail});
     }

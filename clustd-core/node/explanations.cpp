@@ -126,10 +126,11 @@ QString Explanations::why(const election::View &view, const control::ClusterStat
     if (status.quorum.reachable < status.quorum.needed && m_facts.fleet)
         return u"etcd does not answer, and nobody else decides who is master"_s;
     if (status.quorum.reachable < status.quorum.needed)
-        return u"no quorum: this machine reaches %1 of %2 voters, %3 are needed"_s
+        return u"no quorum: this machine reaches %1 of %2 voters, %3 %4 needed"_s
             .arg(status.quorum.reachable)
             .arg(status.quorum.voters)
-            .arg(status.quorum.needed);
+            .arg(status.quorum.needed)
+            .arg(status.quorum.needed == 1 ? u"is"_s : u"are"_s);
     if (!view.isEligible && !view.whyNotEligible.empty())
         return u"an election is due, but this machine does not stand: %1"_s.arg(
             QString::fromStdString(view.whyNotEligible));
@@ -259,9 +260,10 @@ Explanations::Follower Explanations::followerWithout(const QStringList &down) co
     const config::ElectionMode mode = m_facts.self.config.cluster.election;
     const bool isNaive = mode == config::ElectionMode::Naive;
     if (mode == config::ElectionMode::Quorum && left < int(view.set->majority())) {
-        answer.why = u"%1 of %2 voters would be left, %3 are needed"_s.arg(left)
+        answer.why = u"%1 of %2 voters would be left, %3 %4 needed"_s.arg(left)
                          .arg(view.set->size())
-                         .arg(view.set->majority());
+                         .arg(view.set->majority())
+                         .arg(view.set->majority() == 1 ? u"is"_s : u"are"_s);
         return answer;
     }
     const QString master = view.master

@@ -144,7 +144,9 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
     row.copy = m_repair.progress();
     if (m_step == Step::Resting && row.isUp() && row.detail.isEmpty()) {
         row.state = toText(Phase::Stopped);
-        row.detail = u"shut down until a master is elected"_s;
+        row.detail = m_topology.master.isEmpty()
+            ? u"shut down until a master is elected"_s
+            : u"shut down until the primary on %1 answers"_s.arg(m_topology.master);
     }
 }
 

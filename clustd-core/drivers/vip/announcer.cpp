@@ -407,7 +407,8 @@ void Announcer::tellConflict()
         if (held.rival)
             rivals
                 += u"%1 also answers for %2, so some clients reach it: run 'ip address del %2/%3 "
-                   u"dev %4' there, or use another address for the service"_s
+                   u"dev %4' there, or use another address for the service. If keepalived or "
+                   u"another clustd runs there, stop that instead"_s
                        .arg(nameOf(*held.rival), textOf(held.address))
                        .arg(held.address.length)
                        .arg(QString::fromLocal8Bit(m_interface.name.data()));

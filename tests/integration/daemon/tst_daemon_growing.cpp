@@ -76,6 +76,7 @@ private Q_SLOTS:
         QTRY_COMPARE_WITH_TIMEOUT(status(1)[u"master"_s].toString(), u"cm-1"_s, kWait);
         QCOMPARE(m_hosts->contents(0), m_hosts->contents(1));
         QTRY_COMPARE_WITH_TIMEOUT(m_hosts->clustd(0, {u"check"_s, u"--peers"_s}).code, 0, kWait);
+        QTRY_VERIFY_WITH_TIMEOUT(says(0, " standby "), kWait);
         // The second can serve, and its end stops nothing.
         QTRY_COMPARE_WITH_TIMEOUT(
             m_hosts->clustd(0, {u"switchover"_s, u"--dry-run"_s}).code, 0, kWait);
