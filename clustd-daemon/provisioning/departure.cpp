@@ -121,9 +121,9 @@ bool Departure::haveVotersChanged() const
 bool Departure::isLastByStoredState() const
 {
     using config::ElectionMode;
-    // Only the quorum election keeps its voter set up to date.
+    // Only the quorum election keeps its voter set up to date. A learner may lack the data.
     const ElectionMode mode = m_config.cluster.election;
-    return isOnlyVoter(m_config)
+    return isOnlyVoter(m_config) && !storedCommitment(m_config).isLearner
         && (mode == ElectionMode::Quorum
             || (mode == ElectionMode::Naive && m_config.cluster.machines.empty()));
 }
@@ -404,7 +404,8 @@ Result<void> Departure::recordStop(bool mayHaveHadMaster)
 {
     if (mayHaveHadMaster) {
         m_options.report(u"waiting until no other machine can hold a lease"_s);
-        std::this_thread::sleep_for(std::max(storedPromise(m_config), m_config.timing.promise));
+        std::this_thread::sleep_for(
+            std::max(storedCommitment(m_config).promise, m_config.timing.promise));
     }
     return m_record.store({{kStage, kStopped}});
 }

@@ -18,7 +18,6 @@ namespace {
 
 constexpr const char *kVoteName = "vote";
 constexpr const char *kCommitmentName = "commitment";
-constexpr const char *kLeftLine = "left";
 
 Result<void> removeStateFiles(const config::Config &config, const QList<const char *> &names)
 {
@@ -78,17 +77,14 @@ Result<void> forgetCluster(const config::Config &config)
 
 Result<void> recordLeft(const config::Config &config)
 {
-    const Result<void> written
-        = writeStateFile(config, kCommitmentName, QByteArray(kLeftLine) + '\n');
+    const Result<void> written = writeStateFile(config, kCommitmentName, "left\n");
     return written ? removeMembership(config) : written;
 }
 
 Result<void> forgetLeft(const config::Config &config)
 {
-    const bool hasLeft = runner::readStateFile(config.stateDir, kCommitmentName)
-                             .split('\n')
-                             .contains(QByteArray(kLeftLine));
-    return hasLeft ? removeStateFiles(config, {kCommitmentName}) : Result<void>();
+    return storedCommitment(config).hasLeft ? removeStateFiles(config, {kCommitmentName})
+                                            : Result<void>();
 }
 
 Result<void> beginCluster(const config::Config &config)
@@ -122,10 +118,9 @@ bool isOnlyVoter(const config::Config &config)
     return storedVoters(config) == QStringList{QString::fromStdString(config.cluster.id.value())};
 }
 
-Duration storedPromise(const config::Config &config)
+election::Commitment storedCommitment(const config::Config &config)
 {
-    return storage::parseCommitment(runner::readStateFile(config.stateDir, kCommitmentName) + '\n')
-        .promise;
+    return storage::parseCommitment(runner::readStateFile(config.stateDir, kCommitmentName) + '\n');
 }
 
 Result<void> storeDeparture(const config::Config &config)

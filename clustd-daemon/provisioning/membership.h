@@ -23,8 +23,8 @@ namespace clustd::provisioning {
 [[nodiscard]] QStringList storedVoters(const config::Config &config);
 /// Whether the stored voter set is exactly this machine.
 [[nodiscard]] bool isOnlyVoter(const config::Config &config);
-/// The longest promise that this machine may have given (V3). Zero if none is stored.
-[[nodiscard]] Duration storedPromise(const config::Config &config);
+/// The longest promise that this machine may have given (V3), and whether it is a learner (J3).
+[[nodiscard]] election::Commitment storedCommitment(const config::Config &config);
 
 /// Stores the admission which says that this machine is gone. The daemon announces it after its
 /// next reload. Errors: also Refused, if there is no join key.

@@ -153,6 +153,15 @@ private Q_SLOTS:
         QVERIFY(!isServiceStarted());
     }
 
+    void aLearnerIsNeverLast()
+    {
+        m_host->daemon.runs = false;
+        m_host->storeVoters({"a"});
+        QVERIFY(writeStateFile(m_host->config(), "commitment", "learner\n"));
+        QVERIFY(!leave(Force::Always).value().wasLast);
+        QVERIFY(!isServiceStarted());
+    }
+
     void theLastWaitsForItsPromiseUnlessItWasMaster()
     {
         m_host->daemon.runs = false;
