@@ -50,8 +50,11 @@ bool MembershipRequests::isLast(bool isForced) const
     if (cluster.election != config::ElectionMode::Quorum)
         return cluster.election == config::ElectionMode::Naive && cluster.machines.empty();
     const election::View view = m_parts.facts.election.view();
-    const bool isOnlyVoter
-        = view.set && !view.oldSet && view.set->size() == 1 && view.set->contains(self.nodeId());
+    // A set also changes without other members, for example when the cluster's number settles.
+    const auto isOnlySelf = [&self](const election::SharedVoterSet &set) {
+        return set && set->size() == 1 && set->contains(self.nodeId());
+    };
+    const bool isOnlyVoter = isOnlySelf(view.set) && (!view.oldSet || isOnlySelf(view.oldSet));
     if (!isOnlyVoter || (view.master && view.master->machine != self.nodeId())
         || std::ranges::count(view.learners, self.nodeId()) > 0)
         return false;
