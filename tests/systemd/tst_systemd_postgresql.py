@@ -64,6 +64,7 @@ def becomes_a_database(first):
 
 
 def moves(first):
+    until("the replicas have caught up", lambda: '"can_lose":1' in run(first, "clustd status --json").stdout)
     moved = run(first, "clustd switchover --wait 30s")
     check(f"switchover: {moved.stdout}{moved.stderr}", moved.returncode == 0)
     until("a healthy cluster", lambda: run(first, "clustd status").returncode == 0)
