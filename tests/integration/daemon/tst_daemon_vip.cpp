@@ -18,7 +18,7 @@ namespace {
 const QString kFloating4 = u"10.99.1.100"_s;
 const QString kFloating6 = u"fd00:99::100"_s;
 
-QString drivers(int)
+QString vipDrivers(int)
 {
     return u"drivers:\n  - name: address\n    type: vip\n"
            "    address: [%1/24, '%2/64']\n    interface: eth0\n"_s.arg(kFloating4, kFloating6);
@@ -99,7 +99,7 @@ private:
     [[nodiscard]] DaemonCluster::Options options() const
     {
         DaemonCluster::Options options = m_network->options();
-        options.drivers = drivers;
+        options.drivers = vipDrivers;
         return options;
     }
     /// Runs @p command on a machine that is not of the cluster.
