@@ -170,7 +170,7 @@ void CopyFetch::copy()
     if (!isOwn)
         argv = QStringList{m_settings.programs + u"/pg_basebackup"_s, u"-D"_s, fresh, u"-X"_s,
                    u"stream"_s, u"-c"_s, u"fast"_s, u"-d"_s,
-                   m_source.connection + u" application_name='%1'"_s.arg(m_nameAtMaster)}
+                   m_source.withKeepalives() + u" application_name='%1'"_s.arg(m_nameAtMaster)}
             + m_places->mapping();
     if (!isOwn && m_isMasterDamaged)
         argv += u"--no-verify-checksums"_s;

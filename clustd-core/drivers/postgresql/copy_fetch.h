@@ -45,6 +45,15 @@ public:
     {
         QString host; ///< Of the master
         QString connection; ///< To it, without a database
+
+        /// Without keepalives, a tool waits for hours on a master that has lost power. The user's
+        /// own settings come later and win.
+        [[nodiscard]] QString withKeepalives() const
+        {
+            return QStringLiteral("connect_timeout=10 keepalives_idle=10 keepalives_interval=5 "
+                                  "keepalives_count=4 tcp_user_timeout=30000 ")
+                + connection;
+        }
     };
     void start(const Source &source, Former former);
     /// Another master: what is under way goes on, and the next try is made there.

@@ -139,7 +139,7 @@ void CopyRepair::awaitCheckpoint(quint64 parting)
 void CopyRepair::tryRewind(quint64 parting)
 {
     QStringList argv{m_settings.programs + u"/pg_rewind"_s, u"-D"_s, m_folder.path(),
-        u"--source-server"_s, m_source.connection + u" dbname=postgres"_s};
+        u"--source-server"_s, m_source.withKeepalives() + u" dbname=postgres"_s};
     if (!m_settings.configFile.isEmpty() && m_folder.version() >= kRewindKnowsConfig)
         argv += u"--config-file="_s + m_settings.configFile;
     (void)m_folder.setStandby(false); // In the way of a crash recovery

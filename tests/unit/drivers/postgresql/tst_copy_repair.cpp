@@ -28,6 +28,7 @@ while read -r line; do
 done
 )";
 constexpr auto kTool = R"(#!/bin/sh
+echo "$*" >"$0.arguments"
 echo x >>"$0.runs"
 case "$*" in *host=dead*) echo 'error: connection to server failed'; exit 1 ;; esac
 until [ -e "$0.go" ]; do sleep 0.01; done
@@ -104,6 +105,26 @@ private Q_SLOTS:
         QTRY_COMPARE(m_ended->size(), 1);
         QVERIFY(m_ended->first().first().toBool());
         QCOMPARE(runsOf(u"pg_basebackup"_s), 1);
+    }
+
+    void toolsNoticeAMasterThatHasLostPower_data()
+    {
+        QTest::addColumn<QString>("tool");
+        QTest::newRow("base backup") << u"pg_basebackup"_s;
+        QTest::newRow("rewind") << u"pg_rewind"_s;
+    }
+
+    void toolsNoticeAMasterThatHasLostPower()
+    {
+        QFETCH(QString, tool);
+        if (tool == u"pg_rewind")
+            m_repair->rewind(source(u"cm-2"_s), 100);
+        else
+            m_repair->fetch(source(u"cm-2"_s), CopyFetch::Former::Beginning);
+        QTRY_COMPARE(runsOf(tool), 1);
+        QFile arguments(at(tool + u".arguments"_s));
+        QVERIFY(arguments.open(QIODevice::ReadOnly));
+        QVERIFY(arguments.readAll().contains("keepalives_idle="));
     }
 
     void theNextTryAsksTheNewMaster()
