@@ -14,8 +14,7 @@ namespace clustd::runner {
 class KnownMachines
 {
 public:
-    KnownMachines() = default; ///< None
-    explicit KnownMachines(const config::Config &config);
+    void load(const config::Config &config);
 
     /// @p said, without a master that the file does not have: its data are not copied then.
     /// Nothing: no daemon would say this.
@@ -25,6 +24,9 @@ private:
     QString m_self;
     QString m_ownHost;
     QStringList m_hosts; ///< At which the others are reached
+    /// The most machines that any file has listed. After a departure, the daemon may name that many
+    /// until it has reloaded too.
+    qsizetype m_countMax = 1;
 };
 
 } // namespace clustd::runner

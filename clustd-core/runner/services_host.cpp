@@ -78,7 +78,7 @@ void ServicesHost::greet(Begin begin)
 
 void ServicesHost::follow(const config::Config &config)
 {
-    m_machines = KnownMachines(config);
+    m_machines.load(config);
     if (m_said)
         take(*m_said);
 }

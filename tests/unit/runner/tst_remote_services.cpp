@@ -237,6 +237,19 @@ private Q_SLOTS:
         QTRY_COMPARE(alarms.isEmpty() ? QString() : alarms[0].code, alarm);
     }
 
+    void followsWhileTheDaemonStillNamesAMachineThatHasLeft()
+    {
+        Both f;
+        f.host.follow(clusterOf({u"ws://10.0.0.2:3001"_s, u"ws://10.0.0.3:3001"_s}));
+        f.host.follow(clusterOf({u"ws://10.0.0.2:3001"_s}));
+        drivers::Topology topology;
+        topology.master = u"cm-2"_s;
+        topology.host = u"10.0.0.2"_s;
+        topology.machines = QStringList{u"cm-1"_s, u"cm-2"_s, u"cm-3"_s};
+        f.remote->tell(topology);
+        QTRY_VERIFY(f.services.asked.value(0).startsWith(u"follow cm-2 at 10.0.0.2"));
+    }
+
     void followsAnewOnceTheFileHasTheMaster()
     {
         Both f;
