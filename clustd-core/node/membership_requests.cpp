@@ -1,6 +1,7 @@
 #include "node/membership_requests.h"
 
 #include "drivers/contract/driver_type.h"
+#include "election/last_machine.h"
 #include "node/node_text.h"
 
 #include <QCborArray>
@@ -49,14 +50,8 @@ bool MembershipRequests::isLast(bool isForced) const
     const config::Cluster &cluster = self.config.cluster;
     if (cluster.election != config::ElectionMode::Quorum)
         return cluster.election == config::ElectionMode::Naive && cluster.machines.empty();
-    const election::View view = m_parts.facts.election.view();
-    // A set also changes without other members, for example when the cluster's number settles.
-    const auto isOnlySelf = [&self](const election::SharedVoterSet &set) {
-        return set && set->size() == 1 && set->contains(self.nodeId());
-    };
-    const bool isOnlyVoter = isOnlySelf(view.set) && (!view.oldSet || isOnlySelf(view.oldSet));
-    if (!isOnlyVoter || (view.master && view.master->machine != self.nodeId())
-        || std::ranges::count(view.learners, self.nodeId()) > 0)
+    if (!election::isLastMachine(
+            m_parts.facts.election.view(), self.nodeId(), cluster.machines.empty()))
         return false;
     const auto couldServe = [this](const mesh::PeerView &peer) {
         const HeardPeer *heard = m_parts.facts.peers.find(peer.id);

@@ -84,7 +84,7 @@ private Q_SLOTS:
         QCOMPARE(machine.copy(), (DataCopy{Term{6}, 120, true}));
         // After a restart, before anybody is master.
         machine.begin();
-        QCOMPARE(machine.copy(), (DataCopy{Term{6}, 120, true}));
+        QCOMPARE(machine.copy(), (DataCopy{Term{6}, 120, true, 0, false}));
         QCOMPARE(machine.startAs(u"n1"_s, Term{8}), u"ok"_s);
         QCOMPARE(machine.copy(), (DataCopy{Term{8}, 120, true}));
         // Who cannot say it does not stand, and votes with what is known.
@@ -107,7 +107,7 @@ private Q_SLOTS:
         QVERIFY(hasFailed);
         QVERIFY(!isSaid);
         machine.setOffset("0\n");
-        QCOMPARE(machine.copy(), (DataCopy{{}, 0, true}));
+        QCOMPARE(machine.copy(), (DataCopy{{}, 0, true, 0, false}));
     }
 };
 
