@@ -7,6 +7,7 @@ a second host and a witness join, and does `clustd leave` give them back?
 Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces).
 """
 
+import concurrent.futures
 import itertools
 import json
 import sys
@@ -98,6 +99,33 @@ def survives_a_signal_at_any_step(_):
     good(box, "systemctl disable --now web; rm /etc/clustd/*")
 
 
+def warns_of_what_it_cannot_change(_):
+    """A unit that restarts by itself, and a backup of keepalived that was left running."""
+    box, backup = hosts[1:]
+    good(box, "mkdir -p /run/systemd/system/web.service.d /etc/keepalived && printf '[Service]\\nRestart=always\\n' >/run/systemd/system/web.service.d/restart.conf && "
+        f"echo 'virtual_ipaddress {{ {NET}.100 }}' >/etc/keepalived/keepalived.conf && ip address add {NET}.100/24 dev eth0 && "
+        "systemctl daemon-reload && systemctl enable --now web && systemctl start keepalived")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        init = pool.submit(run, box, f"clustd init --vip {NET}.100/24 --service web --replace-keepalived")
+        until("keepalived has ended", lambda: run(box, "systemctl is-active keepalived").returncode != 0)
+        good(backup, f"ip address add {NET}.100/24 dev eth0")
+        said = init.result().stderr
+    check(f"no word of the backup: {said}", f"another machine has taken {NET}.100" in said)
+    check(f"no word of Restart=always: {said}", "Restart=always" in said)
+    good(backup, f"ip address del {NET}.100/24 dev eth0")
+    good(box, "rm -r /etc/keepalived /run/systemd/system/web.service.d && systemctl daemon-reload && clustd leave && "
+        f"ip address del {NET}.100/24 dev eth0 && systemctl disable --now web && rm /etc/clustd/*")
+
+
+def removing_the_package_keeps_a_shared_unit(_):
+    """These are the lines of debian/clustd.prerm."""
+    box = hosts[1]
+    good(box, "systemctl enable --now web && clustd init --service web --everywhere")
+    good(box, f"systemctl stop clustd && clustd stop --config {FILE} --keep-units")
+    check("the unit is stopped", worker(box))
+    good(box, f"clustd leave --config {FILE} --yes --force && systemctl disable --now web && rm /etc/clustd/*")
+
+
 def begins_with_what_runs(first):
     good(first, "systemctl enable --now web && systemctl start job.timer")
     before = worker(first)
@@ -163,7 +191,8 @@ def all_leave(first):
         check("clustd is left", run(box, f"systemctl is-active clustd || systemctl is-enabled clustd || ls {FILE}").returncode != 0)
 
 
-STORY = [connects, survives_a_signal_at_any_step, begins_with_what_runs, no_second_cluster, grows, a_timer_makes_up_for_nothing, all_leave]
+STORY = [connects, survives_a_signal_at_any_step, warns_of_what_it_cannot_change, removing_the_package_keeps_a_shared_unit,
+    begins_with_what_runs, no_second_cluster, grows, a_timer_makes_up_for_nothing, all_leave]
 
 
 if __name__ == "__main__":
