@@ -31,7 +31,7 @@ def commands_in(text):
         elif fence is not None:
             if not fence and words and words[0] in PROGRAMS:
                 yield number, line.strip()
-        elif line.startswith("    ") and words:
+        elif line.startswith("    ") and words and not "".join(prose[-2:]).strip():  # After text it continues a list item.
             if words[0] not in PROGRAMS:
                 raise Unknown(f"line {number}: no known command: {line.strip()}")
             yield number, line.strip()
