@@ -80,6 +80,11 @@ Result<Departure::Plan> Departure::plan()
         return Plan{.isLast = true};
     if (isForced)
         return Plan{.whyUnannounced = why.what};
+    if (hasAnswered && isLastIfForced())
+        return fail(ErrorCode::Refused, {},
+            u"this machine is the only voter, but its configuration still lists machines that are "
+            u"unreachable or witnesses"_s,
+            u"let them leave first, or add --force to end the cluster and keep the service here"_s);
     why.remedy += (why.remedy.isEmpty() ? u"with"_s : u". With"_s)
         + u" --force this machine leaves all the same, which can stop the service or lose data "
           u"that only this machine has"_s;
@@ -118,14 +123,22 @@ bool Departure::haveVotersChanged() const
         && storedVoters(m_config) != m_record.value(u"voters"_s).toVariant().toStringList();
 }
 
+bool Departure::isLastIfForced()
+{
+    const Result<QCborMap> reply
+        = m_daemon.request(u"leave"_s, {{u"dry_run"_s, true}, {u"force"_s, true}});
+    return reply && reply->value(u"last"_s).toBool();
+}
+
 bool Departure::isLastByStoredState() const
 {
-    using config::ElectionMode;
-    // Only the quorum election keeps its voter set up to date. A learner may lack the data.
-    const ElectionMode mode = m_config.cluster.election;
-    return isOnlyVoter(m_config) && !storedCommitment(m_config).isLearner
-        && (mode == ElectionMode::Quorum
-            || (mode == ElectionMode::Naive && m_config.cluster.machines.empty()));
+    const config::Cluster &cluster = m_config.cluster;
+    // The naive election keeps whatever voter set it has found.
+    if (cluster.election == config::ElectionMode::Naive)
+        return cluster.machines.empty() && storedVoters(m_config).size() == 1;
+    // A learner may lack the data.
+    return cluster.election == config::ElectionMode::Quorum && isOnlyVoter(m_config)
+        && !storedCommitment(m_config).isLearner;
 }
 
 Result<Departure::Plan> Departure::planWithDaemon()
@@ -141,6 +154,12 @@ Result<Departure::Plan> Departure::planWithDaemon()
             .voters = textsIn(reply->value(u"voters"_s)),
             .down = textsIn(reply->value(u"down"_s)),
             .endsSynchronous = reply->value(u"ends_synchronous"_s).toBool()};
+        // The link to a machine that has just lost power is not down yet.
+        const control::ClusterStatus status = m_daemon.status().value_or(control::ClusterStatus());
+        for (const control::NodeRow &row : status.nodes) {
+            if (row.link == u"suspect" && !planned->down.contains(row.id))
+                planned->down += row.id;
+        }
     } else if (reply.error().code != u"unknown-method") {
         return fail(control::toError(reply.error(), {}));
     } else if (m_config.cluster.machines.empty() && isOnlyVoter(m_config)) {
@@ -161,16 +180,14 @@ Result<Departure::Plan> Departure::planWithDaemon()
 /// With etcd or the naive election there is no voter set that could decide.
 Result<Departure::Plan> Departure::planWithoutVotes()
 {
-    if (isLastByStoredState())
-        return Plan{.isLast = true};
     const Result<control::ClusterStatus> status = m_daemon.status();
     if (!status)
         return fail(status.error());
     if (m_config.cluster.election == config::ElectionMode::Etcd)
         return Plan();
+    // The daemon confirms this when it is asked to let the services go.
     if (m_config.cluster.machines.empty())
-        return fail(ErrorCode::Refused, {}, u"this machine is not known to be the only one"_s,
-            u"see 'clustd status'"_s);
+        return Plan{.isLast = true};
     if (!status->master)
         return fail(ErrorCode::Refused, {}, u"there is no master"_s, u"see 'clustd status'"_s);
     return Plan();
@@ -370,7 +387,8 @@ Result<void> Departure::stopAsLast()
     if (m_daemon.isRunning()) {
         const DaemonAccess::Answer armed
             = m_daemon.send({}, u"let_go"_s, {}, DaemonAccess::kUsualTimeout);
-        if (!armed && armed.error().code == u"refused" && m_options.force != Force::Always)
+        if (!armed && armed.error().code == u"refused"
+            && !(m_options.force == Force::Always && isLastByStoredState()))
             return refuse(control::toError(armed.error(), {}));
         wasMaster = armed && armed->value(u"master"_s).toBool();
     }

@@ -67,6 +67,7 @@ private:
     [[nodiscard]] std::optional<Plan> resumedPlan();
     [[nodiscard]] Result<Plan> planWithDaemon();
     [[nodiscard]] Result<Plan> planWithoutVotes();
+    [[nodiscard]] bool isLastIfForced();
     [[nodiscard]] bool isLastByStoredState() const;
     [[nodiscard]] bool haveVotersChanged() const;
     [[nodiscard]] Result<void> endMembership(Plan &plan);

@@ -153,6 +153,30 @@ private Q_SLOTS:
         QVERIFY(!isServiceStarted());
     }
 
+    void aRefusalSaysIfForceWouldKeepTheService()
+    {
+        m_host->daemon.script[u"leave"_s] = [](const QCborMap &params) -> DaemonAccess::Answer {
+            return params[u"force"_s].toBool() ? QCborMap{{u"last"_s, true}}
+                                               : ScriptedDaemon::error(u"refused"_s);
+        };
+        const Result<Departure::Outcome> outcome = leave();
+        QCOMPARE(errorOf(outcome), ErrorCode::Refused);
+        QVERIFY(outcome.error().remedy.contains(u"keep the service here"));
+    }
+
+    void withTheNaiveElectionTheDaemonSaysWhoIsLast()
+    {
+        QByteArray yaml = m_host->read(u"config.yml"_s);
+        const qsizetype others = yaml.indexOf("    - {uri: 'ws://127.0.0.2");
+        yaml.replace(others, yaml.indexOf("drivers:") - others, "  election: naive\n");
+        m_host->write(u"config.yml"_s, yaml);
+        m_host->daemon.script[u"let_go"_s]
+            = [](const QCborMap &) { return ScriptedDaemon::error(u"refused"_s); };
+        QCOMPARE(errorOf(leave(Force::Always)), ErrorCode::Refused);
+        m_host->daemon.script.clear();
+        QVERIFY(leave().value().wasLast);
+    }
+
     void aLearnerIsNeverLast()
     {
         m_host->daemon.runs = false;
