@@ -1,19 +1,6 @@
 # The process that runs the services, with root's rights, and what it and the daemon say to each other.
-set(words)
-foreach(file runner/messages.h runner/packets.h election/effects.h election/incarnation_memory.cpp control/control_api.h control/row_fields.h
-        drivers/contract/news.h drivers/contract/orders.h drivers/contract/replication.h drivers/contract/service_report.h
-        notify/notification.h storage/state_file.cpp)
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/clustd-core/${file})
-    file(SHA256 ${PROJECT_SOURCE_DIR}/clustd-core/${file} hash)
-    string(APPEND words ${hash})
-endforeach()
-string(SHA256 words "${words}")
-string(SUBSTRING ${words} 0 16 CLUSTD_RUNNER_LANGUAGE)
-configure_file(language.h.in ${CMAKE_CURRENT_BINARY_DIR}/language/runner/language.h @ONLY)
-
 add_library(clustd_runner_line STATIC packet_socket.cpp)
 target_link_libraries(clustd_runner_line PUBLIC clustd_mastership clustd_notify)
-target_include_directories(clustd_runner_line PUBLIC ${CMAKE_CURRENT_BINARY_DIR}/language)
 clustd_qt_target(clustd_runner_line)
 
 add_library(clustd_runner STATIC

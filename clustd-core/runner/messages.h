@@ -16,8 +16,8 @@
 #include <variant>
 #include <vector>
 
-/// What the runner and the daemon say to each other. Both are the same program, or one that speaks
-/// the same (language.h), so there is no version; packets.h makes bytes of it.
+/// What the runner and the daemon say to each other. Both have the same kProtocolVersion
+/// (protocol_version.h), so messages carry no version; packets.h encodes them.
 namespace clustd::runner {
 
 // ---- daemon -> runner

@@ -10,8 +10,8 @@
 #include "output.h"
 #include "plan_directory.h"
 #include "runner/control_socket.h"
-#include "runner/language.h"
 #include "runner/packets.h"
+#include "runner/protocol_version.h"
 #include "runner/runner.h"
 #include "util/clock.h"
 #include "util/log_categories.h"
@@ -107,7 +107,7 @@ ExitCode runDaemon(const Arguments &arguments, std::vector<Descriptor> files)
     DaemonProcess::hideMemory();
     QCoreApplication application(arguments.argc(), arguments.argv());
     setUpApplication();
-    if (qgetenv(DaemonProcess::kLanguageName) != runner::kLanguage)
+    if (qgetenv(DaemonProcess::kLanguageName) != runner::kProtocolVersion)
         return report({ErrorCode::System, {},
             u"the process that runs the services is of another release"_s, {}});
     const std::optional<QByteArray> packet

@@ -6,7 +6,7 @@
 #include "output.h"
 #include "process_tree.h"
 #include "runner/daemon_process.h"
-#include "runner/language.h"
+#include "runner/protocol_version.h"
 #include "util/clock.h"
 #include "version.h"
 
@@ -66,7 +66,7 @@ QString whyNotExchange(const config::Config &config, pid_t daemon)
     if (config.cluster.election == config::ElectionMode::Naive)
         return u"with 'election: naive' there is no lease within which it could be exchanged"_s;
     QFile file(placeOf(daemon, "environ"));
-    const QByteArray expected = QByteArray(DaemonProcess::kLanguageName) + '=' + runner::kLanguage;
+    const QByteArray expected = QByteArray(DaemonProcess::kLanguageName) + '=' + runner::kProtocolVersion;
     if (!file.open(QIODevice::ReadOnly))
         return u"what runs cannot be examined: %1"_s.arg(file.errorString());
     return file.readAll().split('\0').contains(expected)

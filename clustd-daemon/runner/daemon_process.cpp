@@ -2,7 +2,7 @@
 
 #include "drivers/processes/orphans.h"
 #include "guard/process_scan.h"
-#include "runner/language.h"
+#include "runner/protocol_version.h"
 #include "util/clock.h"
 #include "util/process_start.h"
 
@@ -83,7 +83,7 @@ Result<void> DaemonProcess::start(
     for (const int file : files)
         numbers += (numbers.isEmpty() ? "" : ",") + QByteArray::number(file);
     QByteArray entry = QByteArray(kFilesName) + '=' + numbers;
-    QByteArray language = QByteArray(kLanguageName) + '=' + runner::kLanguage;
+    QByteArray language = QByteArray(kLanguageName) + '=' + runner::kProtocolVersion;
     std::vector<char *> environment;
     for (char **one = environ; *one != nullptr; ++one)
         environment.push_back(*one);

@@ -26,7 +26,7 @@ class DaemonProcess : public QObject
 public:
     /// What tells the child which files it has got: "7,8".
     static constexpr const char *kFilesName = "CLUSTD_DAEMON_FILES";
-    /// The language of the runner (runner/language.h): nobody else need try.
+    /// Holds the runner's kProtocolVersion. A daemon with another version refuses to start.
     static constexpr const char *kLanguageName = "CLUSTD_DAEMON_LANGUAGE";
     /// This very file, also where an upgrade has put another one in its place.
     static constexpr const char *kSameProgram = "/proc/self/exe";
