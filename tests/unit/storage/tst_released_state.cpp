@@ -44,7 +44,9 @@ private Q_SLOTS:
         QTest::newRow("630c58b") << true;
         QTest::newRow("f3ffb2d") << true;
         QTest::newRow("55baaf5") << true;
-        QCOMPARE(QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 4);
+        QTest::newRow("d189b20a") << true;
+        // tst_released_membership opens the other five.
+        QCOMPARE(QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 5 + 5);
     }
 
     void opens()
