@@ -24,12 +24,14 @@ add_library(clustd_daemon STATIC
     process_context.cpp
     process_tree.cpp
     reader_watch.cpp
+    runner/config_reader.cpp
     runner/control_socket.cpp
     runner/daemon_process.cpp
     runner/http_ports.cpp
     runner/kept_config.cpp
     runner/machine_list.cpp
     runner/other_instances.cpp
+    runner/remote_config.cpp
     runner/renewal.cpp
     runner/renewed_files.cpp
     runner/runner.cpp

@@ -1,9 +1,7 @@
 #include "daemon.h"
 
 #include "commands/command.h"
-#include "logging.h"
 #include "runner/daemon_process.h"
-#include "runner/kept_config.h"
 #include "runner/remote/remote_sender.h"
 #include "runner/remote/remote_services.h"
 #include "runner/remote/remote_store.h"
@@ -23,6 +21,7 @@ using namespace Qt::Literals::StringLiterals;
 Daemon::Daemon(Setup setup)
     : m_setup(std::move(setup))
     , m_runner(std::move(m_setup.runner))
+    , m_config(m_runner)
 {
     m_statusTimer.setSingleShot(true);
     m_statusTimer.setInterval(100);
@@ -55,6 +54,9 @@ Result<void> Daemon::start()
     });
     connect(services.get(), &runner::RemoteServices::leaveAsked, this, &Daemon::leave);
     connect(services.get(), &runner::RemoteServices::reloadAsked, this, &Daemon::onReload);
+    node.reread = [this, &remote = *services](bool isDryRun, node::FreshConfig::Handler then) {
+        m_config.read(isDryRun, remote, std::move(then));
+    };
     node.services = std::move(services);
     node.localSocket = std::move(m_setup.localSocket);
     node.httpPorts = std::move(m_setup.httpPorts);
@@ -72,7 +74,6 @@ Result<void> Daemon::start()
         m_runner.say(runner::Remember{
             QByteArray(reinterpret_cast<const char *>(bytes.data()), qsizetype(bytes.size()))});
     };
-    node.reread = [this](bool isDryRun) { return readConfig(isDryRun); };
     node.handout = [this](const config::Host &host) { return handoutFor(host); };
     node.admit = [this](const QString &line) { m_runner.say(runner::Admit{line}); };
     m_node = std::make_unique<node::Node>(std::move(node), m_clock);
@@ -96,11 +97,8 @@ Result<void> Daemon::start()
             m_node->setInstances(others->addresses, others->comesLast);
         if (const auto *known = std::get_if<runner::AdmissionsKnown>(&news))
             m_node->setAdmissions(known->lines, known->hasKey);
-        const auto *renewed = std::get_if<runner::FilesRenewed>(&news);
-        const auto config = renewed ? KeptConfig::inForce(renewed->config) : std::nullopt;
-        if (config)
-            m_node->takeRenewedFiles(*config);
     });
+    connect(&m_config, &RemoteConfig::filesRenewed, m_node.get(), &node::Node::takeRenewedFiles);
     connect(&m_runner, &runner::RunnerLine::lost, this, [] {
         // The guard stops everything that ran there, and this process can stop nothing.
         qCCritical(lcDaemon, "the process that runs the services is gone -> ending at once");
@@ -150,20 +148,6 @@ std::unique_ptr<storage::Journal> Daemon::makeJournal()
                 Q_EMIT journal->fileFailed(failed->why);
         });
     return journal;
-}
-
-Result<config::Config> Daemon::readConfig(bool isDryRun)
-{
-    const auto answer = m_runner.ask<runner::ConfigRead>(runner::ReadConfig{isDryRun});
-    if (!answer)
-        return fail(ErrorCode::System, {}, u"reading the configuration takes too long"_s,
-            u"see whether its disk responds, then try again"_s);
-    std::optional<config::Config> config = KeptConfig::inForce(answer->config);
-    if (!answer->faults.isEmpty() || !config)
-        return fail(ErrorCode::Config, {}, answer->faults);
-    if (!isDryRun)
-        setLogLevel(config->log.level);
-    return std::move(*config);
 }
 
 node::Handout Daemon::handoutFor(const config::Host &host)

@@ -4,6 +4,7 @@
 #include "node/node.h"
 #include "runner/messages.h"
 #include "runner/remote/runner_line.h"
+#include "runner/remote_config.h"
 #include "signal_watcher.h"
 
 #include <QObject>
@@ -43,7 +44,6 @@ private:
     void onReload();
     void leave();
     void tellManager(runner::TellManager::What what, const QString &status = {});
-    [[nodiscard]] Result<config::Config> readConfig(bool isDryRun);
     [[nodiscard]] node::Handout handoutFor(const config::Host &host);
     [[nodiscard]] std::unique_ptr<storage::Journal> makeJournal();
 
@@ -51,6 +51,7 @@ private:
     SystemClock m_clock;
     SignalWatcher m_signals;
     runner::RunnerLine m_runner;
+    RemoteConfig m_config;
     std::unique_ptr<node::Node> m_node;
     Instant m_lastWatchdog{};
     QString m_lastStatus;

@@ -28,68 +28,81 @@ FileOrders::FileOrders(const OwnMachine &self, mastership::Services &services, E
 {
     connect(&services, &mastership::Services::said, this, [this](const drivers::News &news) {
         if (const auto *examined = drivers::newsOf<drivers::FreshExamined>(news))
-            finish(examined->lacks);
+            onExamined(examined->lacks);
     });
 }
 
 void FileOrders::reload(bool isDryRun, Done then)
 {
-    if (m_reread && m_services.isActive() && !m_self.advise) {
-        const Result<config::Config> fresh = m_reread(true);
-        if (fresh && fresh->drivers != m_self.config.drivers) {
-            m_waiting.push_back({isDryRun, std::move(then), m_self.clock.now() + kExaminedWithin});
-            m_services.examineFresh(fresh->drivers);
-            return;
-        }
-    }
-    then(takeFile(isDryRun));
+    if (!m_reread)
+        return then(
+            fail(ErrorCode::Refused, {}, u"this daemon has no configuration file to reload"_s));
+    m_orders.push_back({isDryRun, std::move(then)});
+    if (m_orders.size() == 1)
+        readFile();
 }
 
 void FileOrders::look()
 {
-    if (!m_waiting.empty() && m_self.clock.now() >= m_waiting.front().giveUpAt)
-        finish({});
+    if (m_self.clock.now() >= m_giveUpAt)
+        onExamined({});
+}
+
+void FileOrders::readFile()
+{
+    m_reread(m_orders.front().isDryRun, [this](const Result<FreshConfig> &fresh) { onRead(fresh); });
+}
+
+void FileOrders::onRead(const Result<FreshConfig> &fresh)
+{
+    if (!fresh)
+        return finish(fail(fresh.error()));
+    if (!m_services.isActive() || m_self.advise || fresh->config.drivers == m_self.config.drivers)
+        return finish(takeFile(*fresh));
+    m_examined = *fresh;
+    m_giveUpAt = m_self.clock.now() + kExaminedWithin;
+    m_services.examineFresh(fresh->config.drivers);
 }
 
 /// @param lacks empty: nothing, or nobody knows
-void FileOrders::finish(const QString &lacks)
+void FileOrders::onExamined(const QString &lacks)
 {
-    for (const Waiting &order : std::exchange(m_waiting, {})) {
-        if (lacks.isEmpty()) {
-            order.then(takeFile(order.isDryRun));
-            continue;
-        }
-        const Error refusal{ErrorCode::Refused, u"drivers"_s,
-            u"the service runs here, and could not with the new ones, so nothing was changed: "_s
-                + lacks,
-            {}};
-        if (!order.isDryRun)
-            m_events.record(EventKind::ConfigRefused, {{u"text"_s, refusal.text()}});
-        order.then(fail(refusal));
-    }
+    const std::optional<FreshConfig> fresh = std::exchange(m_examined, std::nullopt);
+    if (!fresh)
+        return;
+    if (lacks.isEmpty())
+        return finish(takeFile(*fresh));
+    finish(fail(ErrorCode::Refused, u"drivers"_s,
+        u"the service runs here, and could not with the new ones, so nothing was changed: "_s
+            + lacks));
 }
 
-Result<QStringList> FileOrders::takeFile(bool isDryRun)
+void FileOrders::finish(const Result<QStringList> &result)
 {
-    if (!m_reread)
-        return fail(ErrorCode::Refused, {}, u"this daemon has no configuration file to reload"_s);
-    const Result<config::Config> fresh = m_reread(isDryRun);
-    if (!fresh) {
-        if (!isDryRun)
-            m_events.record(EventKind::ConfigRefused, {{u"text"_s, fresh.error().text()}});
-        return fail(fresh.error());
-    }
+    if (!result && !m_orders.front().isDryRun)
+        m_events.record(EventKind::ConfigRefused, {{u"text"_s, result.error().text()}});
+    // The order stays in the queue during this call, so a reload from within it only waits.
+    m_orders.front().then(result);
+    m_orders.pop_front();
+    if (!m_orders.empty())
+        readFile();
+}
+
+QStringList FileOrders::takeFile(const FreshConfig &fresh)
+{
     QStringList lines;
     bool needsRestart = false;
-    for (const config::Difference &difference : config::configDifferences(m_self.config, *fresh)) {
+    for (const config::Difference &difference :
+        config::configDifferences(m_self.config, fresh.config)) {
         lines << u"%1: %2%3"_s.arg(difference.key, difference.what,
             difference.needsRestart ? u" (takes effect when the daemon is restarted)"_s
                                     : QString());
         needsRestart = needsRestart || difference.needsRestart;
     }
-    if (isDryRun)
+    if (m_orders.front().isDryRun)
         return lines;
-    needsRestart = m_take(*fresh, lines) || needsRestart;
+    fresh.accept();
+    needsRestart = m_take(fresh.config, lines) || needsRestart;
     m_alarms.set(false, u"config-invalid"_s, m_self.id(), {});
     m_events.record(EventKind::ConfigReloaded, {{u"changes"_s, QCborArray::fromStringList(lines)}});
     m_alarms.set(needsRestart, u"restart-required"_s, m_self.id(),

@@ -4,10 +4,12 @@
 #include "node/alarms.h"
 #include "node/event_log.h"
 #include "node/own_machine.h"
+#include "node/setup.h"
 #include "util/result.h"
 
+#include <deque>
 #include <functional>
-#include <vector>
+#include <optional>
 
 namespace clustd::node {
 
@@ -17,8 +19,7 @@ class FileOrders : public QObject
 {
     Q_OBJECT
 public:
-    /// Reads it; with true only to look at it. Null: there is none.
-    using Reread = std::function<Result<config::Config>(bool isDryRun)>;
+    using Reread = decltype(Setup::reread);
     /// Takes over what can be while all runs. True: something else needs a restart, as a line for
     /// people may say.
     using Take = std::function<bool(const config::Config &fresh, QStringList &lines)>;
@@ -29,21 +30,22 @@ public:
     FileOrders(const OwnMachine &self, mastership::Services &services, EventLog &events,
         Alarms &alarms, Reread reread, Take take);
 
-    /// @p then comes once, maybe at once.
+    /// Reloads run one at a time and never block. @p then is called once, possibly at once.
     void reload(bool isDryRun, Done then);
     /// To be called every second or so.
     void look();
 
 private:
-    void finish(const QString &lacks);
-    [[nodiscard]] Result<QStringList> takeFile(bool isDryRun);
+    void readFile();
+    void onRead(const Result<FreshConfig> &fresh);
+    void onExamined(const QString &lacks);
+    [[nodiscard]] QStringList takeFile(const FreshConfig &fresh);
+    void finish(const Result<QStringList> &result);
 
-    /// Until it is known whether the new drivers could run here.
-    struct Waiting
+    struct Order
     {
         bool isDryRun = false;
         Done then;
-        Instant giveUpAt{};
     };
 
     const OwnMachine &m_self;
@@ -52,7 +54,10 @@ private:
     Alarms &m_alarms;
     const Reread m_reread;
     const Take m_take;
-    std::vector<Waiting> m_waiting;
+    std::deque<Order> m_orders; ///< The first one is under way
+    /// Set while the preflight check of its drivers runs, at most until m_giveUpAt.
+    std::optional<FreshConfig> m_examined;
+    Instant m_giveUpAt{};
 };
 
 } // namespace clustd::node

@@ -24,6 +24,16 @@ struct Handout
     QByteArray seal = {};
 };
 
+/// A configuration that was read for a reload and is not in force yet.
+struct FreshConfig
+{
+    using Handler = std::function<void(const Result<FreshConfig> &)>;
+
+    config::Config config;
+    /// To be called just before the node applies it, and before the next read. Not after a dry run.
+    std::function<void()> accept;
+};
+
 /// What a Node is made from.
 struct Setup
 {
@@ -48,8 +58,9 @@ struct Setup
     bool advise = false;
     QString configTrouble; ///< Why an older configuration than the file's is in force
     QString version;
-    /// Reads the configuration again; with true only to look at it. Null: there is no file.
-    std::function<Result<config::Config>(bool isDryRun)> reread;
+    /// Reads the configuration without blocking and calls @p then once. Only one read is under way
+    /// at a time. Null: there is no file.
+    std::function<void(bool isDryRun, FreshConfig::Handler then)> reread;
     /// Null: no machine can join.
     std::function<Handout(const config::Host &)> handout;
     /// Passes on an admission that another machine has told. Null: nobody could verify it.

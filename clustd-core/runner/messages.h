@@ -58,13 +58,13 @@ struct StopAgain
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
-/// The configuration was read again and has other drivers. They do not travel: the runner takes no
-/// command from anybody but the file. Answered by DriversTaken.
+/// The configuration that was accepted last has other drivers. They do not travel: the runner takes
+/// no command from anybody but the file. Ignored after a ConfigRead::driversRefusal.
 struct TakeDrivers
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
-/// See mastership::Services::examineFresh(), for the drivers of the file as it is now. Answered by
+/// See mastership::Services::examineFresh(), for the drivers of the last ConfigRead. Answered by
 /// drivers::FreshExamined.
 struct ExamineFresh
 {
@@ -121,7 +121,14 @@ struct TellManager
 struct ReadConfig
 {
     bool isDryRun = false;
-    [[nodiscard]] auto fields() { return std::tie(isDryRun); }
+    Instant askedAt{}; ///< Identifies the request, also among those of earlier daemons
+    [[nodiscard]] auto fields() { return std::tie(isDryRun, askedAt); }
+};
+/// The daemon puts the configuration of the last ConfigRead into force. Never after a dry run.
+struct AcceptConfig
+{
+    Instant askedAt{};
+    [[nodiscard]] auto fields() { return std::tie(askedAt); }
 };
 /// The configuration as this host reads it (config::Host). Answered by ConfigReadFor.
 struct ReadConfigFor
@@ -157,7 +164,7 @@ struct Here
 using ToServices = std::variant<Remember, Order, MoveDeadline, CleanUp, Restart, StopAgain,
     TakeDrivers, drivers::DriverOrder, ExamineFresh, Up, Leaving>;
 using ToStorage = std::variant<StoreVote, SetVoteAside, StoreFile, ProbeStorage, JournalLine>;
-using ToRunner = std::variant<TellManager, ReadConfig, ReadConfigFor, Admit, Here>;
+using ToRunner = std::variant<TellManager, ReadConfig, ReadConfigFor, Admit, Here, AcceptConfig>;
 using FromDaemon = std::variant<ToServices, ToStorage, ToRunner, Notify>;
 
 // ---- runner -> daemon
@@ -216,7 +223,9 @@ struct ConfigRead
 {
     QString faults; ///< Empty: there are none
     QByteArray config; ///< As Begin::config
-    [[nodiscard]] auto fields() { return std::tie(faults, config); }
+    Instant askedAt{}; ///< From ReadConfig
+    QString driversRefusal; ///< Why its drivers cannot replace the running ones; empty: they can
+    [[nodiscard]] auto fields() { return std::tie(faults, config, askedAt, driversRefusal); }
 };
 struct ConfigReadFor
 {
@@ -257,11 +266,6 @@ struct Instances
 
     friend bool operator==(const Instances &, const Instances &) = default;
 };
-struct DriversTaken
-{
-    QString refusal; ///< Empty: they are taken over
-    [[nodiscard]] auto fields() { return std::tie(refusal); }
-};
 /// The outcome of each way: its name, why it failed, what it printed.
 struct Delivered
 {
@@ -286,6 +290,6 @@ using FromServices = std::variant<drivers::News, AreYouThere, Leave, Reload>;
 using FromStorage = std::variant<VoteStored, FileNotStored, FileStored, StorageProbed>;
 /// The last ones are answers, and what concerns one part alone.
 using FromRunner = std::variant<Begin, FromServices, FromStorage, JournalFailed, ConfigRead,
-    ConfigReadFor, AdmissionsKnown, FilesRenewed, Instances, DriversTaken, Delivered>;
+    ConfigReadFor, AdmissionsKnown, FilesRenewed, Instances, Delivered>;
 
 } // namespace clustd::runner

@@ -316,21 +316,19 @@ void ServiceControl::notePlanHeld(quint64 number)
         m_chain, [this, number] { m_chain->notePlanHeld(number); }, Qt::QueuedConnection);
 }
 
-Result<void> canReplace(
-    const config::Config &config, const std::vector<drivers::DriverConfig> &drivers)
+Result<void> canReplace(const std::vector<drivers::DriverConfig> &old,
+    const std::vector<drivers::DriverConfig> &fresh, const drivers::ProcessScope &scope)
 {
     drivers::Activation any;
     any.token = Term{1};
-    const Result<guard::FencePlan> plan = drivers::fencePlanOf(
-        drivers::both(config.drivers, drivers), config::scopeOf(config), any);
+    const Result<guard::FencePlan> plan
+        = drivers::fencePlanOf(drivers::both(old, fresh), scope, any);
     return plan ? Result<void>() : fail(plan.error());
 }
 
 Result<void> ServiceControl::reconfigure(const std::vector<drivers::DriverConfig> &all)
 {
     const std::vector<drivers::DriverConfig> drivers = driversHere(all, m_isWitness);
-    if (const Result<void> possible = canReplace(m_config, drivers); !possible)
-        return possible;
     m_config.drivers = drivers;
     m_examination.setDrivers(drivers);
     if (m_advise)

@@ -16,10 +16,10 @@
 
 namespace clustd::runner {
 
-/// Whether the guard can hold the fences of the drivers of @p config and of @p drivers at once, as
-/// it must while these take their place. Errors: Config.
-[[nodiscard]] Result<void> canReplace(
-    const config::Config &config, const std::vector<drivers::DriverConfig> &drivers);
+/// Whether the guard can hold the fences of @p old and @p fresh at once, as it must while one
+/// replaces the other. Thread: any; may read files. Errors: Config.
+[[nodiscard]] Result<void> canReplace(const std::vector<drivers::DriverConfig> &old,
+    const std::vector<drivers::DriverConfig> &fresh, const drivers::ProcessScope &scope);
 
 /// The services of this process. The driver chain runs on a thread of its own: a hung script or
 /// disk must neither cost a lease nor keep one.
@@ -43,6 +43,7 @@ public:
         const election::ServiceCommand &command, const mastership::Masters &masters) override;
     void moveDeadline(const election::DeadlineMoved &deadline) override;
     void restart(const std::vector<std::string> &drivers) override;
+    /// Never fails: the caller has checked canReplace(), which may block.
     [[nodiscard]] Result<void> reconfigure(
         const std::vector<drivers::DriverConfig> &drivers) override;
     void stopAgain() override;
@@ -53,6 +54,11 @@ public:
     [[nodiscard]] bool isActive() const override { return m_token.has_value(); }
 
     [[nodiscard]] const drivers::ProcessScope &scope() const { return m_scope; }
+    /// The drivers that were last handed to the chain; none on a witness.
+    [[nodiscard]] const std::vector<drivers::DriverConfig> &configuredDrivers() const
+    {
+        return m_config.drivers;
+    }
 
 private:
     void givePlan(Term token, const guard::FencePlan &plan);

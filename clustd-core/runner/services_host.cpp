@@ -208,11 +208,10 @@ void ServicesHost::take(const ExamineFresh &)
 void ServicesHost::take(const TakeDrivers &)
 {
     const auto drivers = m_latestDrivers();
-    const Result<void> taken = drivers ? m_services.reconfigure(*drivers)
-                                       : fail(ErrorCode::Config, {}, u"there is none"_s);
-    if (taken)
+    if (drivers && m_services.reconfigure(*drivers))
         Q_EMIT driversTaken();
-    m_line.say(DriversTaken{taken ? QString() : taken.error().what});
+    else
+        qCCritical(lcDaemon, "the daemon asks for drivers that were refused -> it is ignored");
 }
 
 } // namespace clustd::runner

@@ -20,8 +20,8 @@ class ServicesHost : public QObject
     Q_OBJECT
 public:
     /// @param services and @p line outlive this object
-    /// @param latestDrivers of the configuration that was last read without an error; nothing: none
-    /// @param freshDrivers of the file as it is now; nothing: it has errors
+    /// @param latestDrivers of the configuration that was accepted last; nothing: they are refused
+    /// @param freshDrivers of the file that was read last; nothing: it has errors
     /// @param lease L: no deadline is accepted that is further away; nothing: there are no leases
     using FindDrivers = std::function<std::optional<std::vector<drivers::DriverConfig>>()>;
     ServicesHost(mastership::Services &services, DaemonLine &line, std::optional<Duration> lease,

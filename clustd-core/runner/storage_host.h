@@ -27,6 +27,8 @@ public:
     [[nodiscard]] Result<void> open(const storage::MachineNames &names);
     /// Keeps @p bytes in a small file of the folder, which no daemon can change.
     void keepFile(const QString &name, const QByteArray &bytes);
+    /// Like keepFile(), but does not read the file first, so it never blocks.
+    void writeFile(const QString &name, const QByteArray &bytes) { m_store.writeFile(name, bytes); }
     /// Adds what is stored.
     void complete(Begin &begin) const;
     /// S7: open() has found the state that `clustd init` writes, so nobody was master yet.

@@ -162,13 +162,11 @@ void KeptConfig::begin(const config::Loaded &loaded) const
     write(m_file, gather(loaded, loaded.yaml));
 }
 
-void KeptConfig::reread(const config::Loaded &loaded) const
+void KeptConfig::reread(const config::Loaded &loaded, const config::Config &begun) const
 {
     const std::optional<Content> before = read(m_file);
     Content now = gather(loaded, before ? before->begunWith : loaded.yaml);
-    if (before
-        && !isSameEtcd(
-            readFor(before->host, before->begunWith, before->file).asFarAsRead, *loaded.config))
+    if (before && !isSameEtcd(begun, *loaded.config))
         now.etcd = before->etcd;
     if (before)
         now.running = before->running;
@@ -183,11 +181,11 @@ void KeptConfig::noteDriversTaken() const
     }
 }
 
-Result<bool> KeptConfig::rereadFiles() const
+Result<KeptConfig::Files> KeptConfig::readFiles(const QByteArray &content)
 {
-    const std::optional<Content> before = read(m_file);
+    const std::optional<Content> before = fromBytes(content);
     if (!before)
-        return false;
+        return Files();
     const config::Loaded latest = readFor(before->host, before->latest, before->file);
     for (const yaml::Finding &fault : latest.findings.faults) {
         // Of the others, some may well be gone by now.
@@ -195,13 +193,19 @@ Result<bool> KeptConfig::rereadFiles() const
             return fail(fault.toError(before->file));
     }
     const config::Config &fresh = latest.asFarAsRead;
-    Content now = *before;
-    now.httpToken = fresh.http.token;
-    if (isSameEtcd(readFor(before->host, before->begunWith, before->file).asFarAsRead, fresh))
-        now.etcd = filesOf(fresh.cluster.etcd);
-    if (now.httpToken == before->httpToken && now.etcd == before->etcd)
+    const bool isSame
+        = isSameEtcd(readFor(before->host, before->begunWith, before->file).asFarAsRead, fresh);
+    return Files{fresh.http.token, isSame ? filesOf(fresh.cluster.etcd) : before->etcd};
+}
+
+bool KeptConfig::takeFiles(const Files &files) const
+{
+    std::optional<Content> content = read(m_file);
+    if (!content || (content->httpToken == files.httpToken && content->etcd == files.etcd))
         return false;
-    write(m_file, now);
+    content->httpToken = files.httpToken;
+    content->etcd = files.etcd;
+    write(m_file, *content);
     return true;
 }
 

@@ -26,21 +26,22 @@ constexpr quint32 kAnswerMost = 1024 * 1024;
 } // namespace
 
 OtherInstances::OtherInstances(
-    const KeptConfig &kept, runner::DaemonLine &line, const runner::ServicesHost &host)
-    : m_kept(kept)
-    , m_line(line)
+    runner::DaemonLine &line, const runner::ServicesHost &host, Worker &worker)
+    : m_line(line)
     , m_host(host)
+    , m_worker(worker)
 {
+    m_look.setSingleShot(true);
     connect(&m_look, &QTimer::timeout, this, &OtherInstances::look);
-    follow();
 }
 
-void OtherInstances::follow()
+void OtherInstances::follow(const config::Config &config)
 {
-    const config::Config config = m_kept.latest().asFarAsRead;
-    m_file = config.file;
-    m_own = {config.cluster.avoid, config.cluster.failback.has_value()};
-    m_listedAt = {};
+    ++m_reloads;
+    m_survey.file = config.file;
+    m_survey.own = {config.cluster.avoid, config.cluster.failback.has_value()};
+    m_survey.listedAt.reset();
+    m_look.stop();
     m_clients.clear();
     m_masterOf.clear();
     look();
@@ -53,36 +54,65 @@ void OtherInstances::tell()
 
 void OtherInstances::look()
 {
-    const QDateTime changed = QFileInfo(QFileInfo(m_file).path()).lastModified();
-    if (std::exchange(m_listedAt, changed) != changed) {
-        list();
-        readAvoidance();
-        m_look.start(m_avoided.isEmpty() ? kListEvery : kAskAvoidedEvery);
+    QStringList connected;
+    for (const auto &[name, client] : m_clients) {
+        if (client)
+            connected += name;
     }
-    for (const QString &name : std::as_const(m_avoided))
-        ask(name);
-    weigh();
+    m_worker.run(
+        [before = m_survey, connected] {
+            Survey survey = before;
+            survey.update(connected);
+            return survey;
+        },
+        [this, reloads = m_reloads](const Survey &survey) {
+            if (reloads != m_reloads)
+                return;
+            m_survey = survey;
+            m_look.start(survey.avoided.isEmpty() ? kListEvery : kAskAvoidedEvery);
+            for (const QString &name : survey.avoided)
+                ask(name);
+            weigh();
+        });
 }
 
-void OtherInstances::list()
+void OtherInstances::Survey::update(const QStringList &connected)
 {
-    const std::optional<config::Instance> own = config::Instance::ofFile(m_file);
-    m_addresses.clear();
-    if (!own)
+    const QDateTime changed = QFileInfo(QFileInfo(file).path()).lastModified();
+    if (std::exchange(listedAt, changed) != changed) {
+        list();
+        readAvoidance();
+    }
+    sockets.clear();
+    for (const QString &name : std::as_const(avoided)) {
+        if (connected.contains(name))
+            continue;
+        config::Config other;
+        other.file = fileOf(name);
+        if (const std::optional<ControlSocket::Running> running = ControlSocket::find(other))
+            sockets[name] = running->uri;
+    }
+}
+
+void OtherInstances::Survey::list()
+{
+    const std::optional<config::Instance> self = config::Instance::ofFile(file);
+    addresses.clear();
+    if (!self)
         return;
     for (const config::Instance &one : config::Instance::all()) {
         const QUrl uri = config::loadConfig(one.file()).asFarAsRead.server.remoteAddress;
-        if (one != *own && !uri.isEmpty())
-            m_addresses.insert(one.name(), uri.toString());
+        if (one != *self && !uri.isEmpty())
+            addresses.insert(one.name(), uri.toString());
     }
 }
 
 /// With the files of all that are avoided, and of those that these avoid.
-void OtherInstances::readAvoidance()
+void OtherInstances::Survey::readAvoidance()
 {
-    const QString own = QFileInfo(m_file).completeBaseName();
-    QMap<QString, config::AvoidingFile> files{{own, m_own}};
-    QStringList names = m_own.avoid;
+    const QString self = QFileInfo(file).completeBaseName();
+    QMap<QString, config::AvoidingFile> files{{self, own}};
+    QStringList names = own.avoid;
     while (!names.isEmpty()) {
         const QString name = names.takeFirst();
         if (files.contains(name))
@@ -91,29 +121,26 @@ void OtherInstances::readAvoidance()
         files[name] = {cluster.avoid, cluster.failback.has_value()};
         names += cluster.avoid;
     }
-    const config::AntiAffinity avoidance(own, files);
-    m_avoided = avoidance.apartFrom();
-    m_stronger = avoidance.givesWayTo();
+    const config::AntiAffinity avoidance(self, files);
+    avoided = avoidance.apartFrom();
+    stronger = avoidance.givesWayTo();
 }
 
-QString OtherInstances::fileOf(const QString &name) const
+QString OtherInstances::Survey::fileOf(const QString &name) const
 {
-    return QFileInfo(m_file).absolutePath() + u'/' + name + u".yml"_s;
+    return QFileInfo(file).absolutePath() + u'/' + name + u".yml"_s;
 }
 
 void OtherInstances::ask(const QString &name)
 {
     std::unique_ptr<control::ControlClient> &client = m_clients[name];
     if (!client) {
-        config::Config other;
-        other.file = fileOf(name);
-        const std::optional<ControlSocket::Running> running = ControlSocket::find(other);
-        if (!running) {
+        if (!m_survey.sockets.contains(name)) {
             m_masterOf.remove(name);
             return;
         }
         control::ControlClient::Setup setup;
-        setup.uris.push_back(running->uri);
+        setup.uris.push_back(m_survey.sockets.value(name));
         setup.software = ownSoftware();
         setup.hereMax = kAnswerMost;
         client = std::make_unique<control::ControlClient>(std::move(setup));
@@ -134,10 +161,10 @@ void OtherInstances::ask(const QString &name)
 
 void OtherInstances::weigh()
 {
-    const QStringList &counting = m_host.active() ? m_stronger : m_avoided;
+    const QStringList &counting = m_host.active() ? m_survey.stronger : m_survey.avoided;
     const bool comesLast = std::any_of(counting.begin(), counting.end(),
         [this](const QString &name) { return m_masterOf.contains(name); });
-    const runner::Instances now{m_addresses, comesLast};
+    const runner::Instances now{m_survey.addresses, comesLast};
     if (std::exchange(m_told, now) != now)
         tell();
 }

@@ -38,19 +38,23 @@ QByteArray stampOf(const QList<yaml::RenewedFile> &files)
 } // namespace
 
 RenewedFiles::RenewedFiles(
-    const KeptConfig &kept, runner::DaemonLine &line, runner::ServicesHost &host)
+    const KeptConfig &kept, runner::DaemonLine &line, runner::ServicesHost &host, Worker &worker)
     : m_kept(kept)
     , m_line(line)
     , m_host(host)
+    , m_worker(worker)
 {
     m_look.setInterval(kStatEvery);
     connect(&m_look, &QTimer::timeout, this, &RenewedFiles::look);
-    follow();
 }
 
-void RenewedFiles::follow()
+void RenewedFiles::follow(const config::Config &config)
 {
-    m_files = m_kept.latest().asFarAsRead.renewed;
+    ++m_reloads;
+    // The daemon may apply an earlier FilesRenewed after the reload. This one then corrects it.
+    if (std::exchange(m_hasRenewed, false))
+        m_line.say(runner::FilesRenewed{m_kept.content()});
+    m_files = config.renewed;
     m_stamp.clear(); // One may have been renewed since it was read.
     m_failures = 0;
     if (m_files.isEmpty())
@@ -66,22 +70,35 @@ void RenewedFiles::look()
 {
     if (m_checkedAt.secsTo(QDateTime::currentDateTimeUtc()) >= kCheckEveryS)
         checkCertificates();
-    const QByteArray stamp = stampOf(m_files);
-    if (stamp == m_stamp)
+    if (std::exchange(m_isReading, true))
         return;
-    const Result<bool> isOther = m_kept.rereadFiles();
-    if (!isOther && ++m_failures <= kFailuresForgiven)
+    m_worker.run(
+        [files = m_files, known = m_stamp, content = m_kept.content()] {
+            const QByteArray stamp = stampOf(files);
+            return std::pair(stamp,
+                stamp == known ? std::nullopt : std::optional(KeptConfig::readFiles(content)));
+        },
+        [this, reloads = m_reloads](const auto &found) {
+            m_isReading = false;
+            if (reloads == m_reloads && found.second)
+                onRead(found.first, *found.second);
+        });
+}
+
+void RenewedFiles::onRead(const QByteArray &stamp, const Result<KeptConfig::Files> &files)
+{
+    if (!files && ++m_failures <= kFailuresForgiven)
         return;
     m_stamp = stamp;
     m_failures = 0;
-    if (!isOther || m_isRefused)
+    if (!files || m_isRefused)
         m_host.setAlarm(kInvalid,
-            isOther ? QString()
-                    : isOther.error().text() + u" (what was there before stays in use)"_s);
-    m_isRefused = !isOther;
-    if (isOther && *isOther) {
+            files ? QString() : files.error().text() + u" (what was there before stays in use)"_s);
+    m_isRefused = !files;
+    if (files && m_kept.takeFiles(*files)) {
         qCInfo(lcConfig, "a certificate, password or token was renewed -> it is in use");
         m_line.say(runner::FilesRenewed{m_kept.content()});
+        m_hasRenewed = true;
     }
     checkCertificates();
 }
@@ -89,10 +106,14 @@ void RenewedFiles::look()
 void RenewedFiles::checkCertificates()
 {
     m_checkedAt = QDateTime::currentDateTimeUtc();
-    QStringList ending;
-    for (const yaml::Finding &one : config::endingCertificates(m_files, m_checkedAt))
-        ending += u"%1: %2; %3"_s.arg(one.key, one.what, one.remedy);
-    m_host.setAlarm(u"certificate-expires"_s, ending.join(u"; "_s));
+    m_worker.run(
+        [files = m_files, now = m_checkedAt] { return config::endingCertificates(files, now); },
+        [this](const QList<yaml::Finding> &found) {
+            QStringList ending;
+            for (const yaml::Finding &one : found)
+                ending += u"%1: %2; %3"_s.arg(one.key, one.what, one.remedy);
+            m_host.setAlarm(u"certificate-expires"_s, ending.join(u"; "_s));
+        });
 }
 
 } // namespace clustd::daemon

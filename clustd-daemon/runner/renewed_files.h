@@ -3,6 +3,7 @@
 #include "runner/daemon_line.h"
 #include "runner/kept_config.h"
 #include "runner/services_host.h"
+#include "runner/worker.h"
 
 #include <QDateTime>
 #include <QObject>
@@ -17,24 +18,31 @@ namespace clustd::daemon {
 /// Drivers and notifications read theirs at each use. The cluster's secret is none of these: it
 /// changes with a reload, when the other machines know it.
 ///
-/// Thread: the runner's main thread. Owner: the runner. Errors: alarms.
+/// Thread: the runner's main thread; files are read on the worker. Owner: the runner.
+/// Errors: alarms.
 class RenewedFiles : public QObject
 {
     Q_OBJECT
 public:
     /// All outlive this object.
-    RenewedFiles(const KeptConfig &kept, runner::DaemonLine &line, runner::ServicesHost &host);
+    RenewedFiles(const KeptConfig &kept, runner::DaemonLine &line, runner::ServicesHost &host,
+        Worker &worker);
 
-    /// The configuration was read again.
-    void follow();
+    /// To be called at the start and after each reload.
+    void follow(const config::Config &config);
 
 private:
     void look();
+    void onRead(const QByteArray &stamp, const Result<KeptConfig::Files> &files);
     void checkCertificates();
 
     const KeptConfig &m_kept;
     runner::DaemonLine &m_line;
     runner::ServicesHost &m_host;
+    Worker &m_worker;
+    quint64 m_reloads = 0; ///< A result from before the last reload is dropped
+    bool m_isReading = false;
+    bool m_hasRenewed = false; ///< FilesRenewed was sent since the last reload
     QList<yaml::RenewedFile> m_files;
     QByteArray m_stamp; ///< Of the files that are in use
     int m_failures = 0; ///< To read them, since they changed

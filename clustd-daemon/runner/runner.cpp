@@ -70,11 +70,6 @@ std::optional<Duration> leaseOf(const config::Config &config)
         : std::optional(config.timing.lease);
 }
 
-std::optional<std::vector<drivers::DriverConfig>> driversOf(const config::Loaded &loaded)
-{
-    return loaded.config ? std::optional(loaded.config->drivers) : std::nullopt;
-}
-
 /// 63 random bits, never 0.
 Incarnation drawIncarnation()
 {
@@ -133,17 +128,17 @@ Runner::Runner(Setup setup)
     , m_incarnation(drawIncarnation())
     , m_guard(std::move(m_setup.guard), m_incarnation, m_setup.config.timing.fence)
     , m_services(m_setup.config, m_guard, m_setup.advise, m_clock)
+    , m_reader(m_setup.config, *m_setup.kept, m_services, m_worker)
     , m_storage(m_line, m_setup.config.stateDir,
           {m_setup.config.cluster.name.toStdString(), m_setup.config.cluster.id},
           m_setup.config.log.journal)
     , m_host(
-          m_services, m_line, leaseOf(m_setup.config),
-          [kept = m_setup.kept] { return driversOf(kept->latest()); },
-          [file = m_setup.config.file] { return driversOf(config::loadConfig(file)); })
+          m_services, m_line, leaseOf(m_setup.config), [this] { return m_reader.latestDrivers(); },
+          [this] { return m_reader.candidateDrivers(); })
     , m_notify(m_line, config::scopeOf(m_setup.config),
-          [kept = m_setup.kept] { return std::optional(kept->latest().asFarAsRead.notify); })
-    , m_files(*m_setup.kept, m_line, m_host)
-    , m_others(*m_setup.kept, m_line, m_host)
+          [this] { return std::optional(m_reader.latest().config->notify); })
+    , m_files(*m_setup.kept, m_line, m_host, m_worker)
+    , m_others(m_line, m_host, m_worker)
     , m_machines(m_setup.config, *m_setup.kept, m_line, m_host)
     , m_renewal(m_setup.program)
     , m_isFirst(m_setup.start.restarts == 0)
@@ -164,10 +159,17 @@ Runner::Runner(Setup setup)
     connect(&m_leave, &QTimer::timeout, this, &Runner::onNotLeaving);
     connect(&m_line, &runner::DaemonLine::said, this, &Runner::onSaid);
     connect(&m_host, &runner::ServicesHost::driversTaken, this, [this] {
-        m_setup.kept->noteDriversTaken();
-        m_storage.keepFile(QLatin1StringView(drivers::kRunRecordName),
-            drivers::runRecordOf(configInForce().drivers, m_services.scope()));
+        m_reader.recordDriversTaken();
+        m_storage.writeFile(QLatin1StringView(drivers::kRunRecordName), m_reader.runRecord());
     });
+    connect(&m_reader, &ConfigReader::fileRead, this,
+        [this](const runner::ReadConfig &request, const config::Loaded &loaded,
+            const runner::ConfigRead &read) {
+            // The daemon binds its new HTTP ports without waiting for this process again.
+            if (!request.isDryRun && loaded.config)
+                m_ports.follow(*loaded.config);
+            m_line.say(read);
+        });
     connect(&m_services, &mastership::Services::said, &m_others, [this](const drivers::News &news) {
         if (drivers::newsOf<mastership::ServiceReport>(news))
             m_others.weigh();
@@ -225,29 +227,18 @@ void Runner::answer(const runner::TellManager &order)
     }
 }
 
-void Runner::answer(const runner::ReadConfig &question)
+void Runner::answer(const runner::AcceptConfig &order)
 {
-    config::Loaded loaded = config::loadConfig(m_setup.config.file);
-    if (!loaded.config)
-        return m_line.say(runner::ConfigRead{loaded.faultText(), {}});
-    // One that is there already is no reason to refuse what else has changed.
-    if (const auto conflict = harmfulConflict(loaded, Against::Running);
-        conflict && !harmfulConflict(m_setup.kept->latest(), Against::Running))
-        return m_line.say(runner::ConfigRead{conflict->text(loaded.file), {}});
-    if (!question.isDryRun) {
-        loaded.findings.warnings += conflictsWithOtherInstances(loaded);
-        logWarnings(loaded);
-        setLogLevel(loaded.config->log.level);
-        m_setup.kept->reread(loaded);
-        m_files.follow();
-        m_others.follow();
-        m_host.follow(configInForce());
-        m_ports.follow(*loaded.config);
-        m_services.noteRole(loaded.config->cluster.role);
+    if (!m_reader.accept(order.askedAt)) {
+        qCCritical(lcDaemon, "the daemon accepts an unknown configuration -> it is ignored");
+        return;
     }
-    m_line.say(runner::ConfigRead{{}, KeptConfig::contentOf(loaded)});
-    if (!question.isDryRun)
-        m_machines.follow();
+    const config::Loaded &loaded = m_reader.latest();
+    logWarnings(loaded);
+    setLogLevel(loaded.config->log.level);
+    m_services.noteRole(loaded.config->cluster.role);
+    followConfig();
+    m_machines.follow();
 }
 
 void Runner::answer(const runner::ReadConfigFor &question)
@@ -278,9 +269,8 @@ Result<void> Runner::start()
         return opened;
     }
     m_storage.keepFile(QLatin1StringView(config::kKeptName), config::keptNameText(m_setup.config));
-    m_storage.keepFile(QLatin1StringView(drivers::kRunRecordName),
-        drivers::runRecordOf(m_setup.config.drivers, m_services.scope()));
-    m_host.follow(configInForce());
+    m_storage.keepFile(QLatin1StringView(drivers::kRunRecordName), m_reader.runRecord());
+    followConfig();
     const std::vector<config::Machine> &others = m_setup.config.cluster.machines;
     if (m_storage.isBeginning() && m_setup.config.cluster.election == config::ElectionMode::Quorum
         && std::none_of(others.begin(), others.end(),
@@ -294,17 +284,20 @@ Result<void> Runner::start()
     return startDaemon(QString::fromStdString(m_setup.start.lastEnd));
 }
 
-/// What the daemon goes by.
-config::Config Runner::configInForce() const
+/// Hands the latest configuration to the components that depend on it. None of them blocks.
+void Runner::followConfig()
 {
-    return KeptConfig::inForce(m_setup.kept->content()).value_or(m_setup.config);
+    const config::Config &latest = *m_reader.latest().config;
+    m_files.follow(latest);
+    m_others.follow(latest);
+    m_host.follow(m_reader.inForce());
 }
 
 /// Commands find this clustd from then on, and so do the others of this machine: of two that claim
 /// the same thing, the second does not start.
 Result<void> Runner::openSocket()
 {
-    const config::Loaded loaded = m_setup.kept->latest();
+    const config::Loaded &loaded = m_reader.latest();
     // After a boot the same one is to run on all machines.
     if (m_isFirst && harmfulConflict(loaded, Against::Earlier))
         std::this_thread::sleep_for(kOthersStartWithin);
@@ -328,8 +321,7 @@ Result<void> Runner::startDaemon(const QString &lastEnd)
         files.push_back(past.get());
     if (m_socket.descriptor() >= 0)
         files.push_back(m_socket.descriptor());
-    const config::Loaded latest = m_setup.kept->latest();
-    for (const int port : m_ports.open(latest.config ? *latest.config : m_setup.config))
+    for (const int port : m_ports.open(*m_reader.latest().config))
         files.push_back(port);
     if (Result<void> started = m_daemon->start(m_renewal.program(), m_setup.argv, files, rights());
         !started)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "guard/guard_process.h"
+#include "runner/config_reader.h"
 #include "runner/control_socket.h"
 #include "runner/daemon_process.h"
 #include "runner/guard_port.h"
@@ -52,14 +53,15 @@ public:
     [[nodiscard]] Result<void> start();
 
 private:
-    [[nodiscard]] config::Config configInForce() const;
+    void followConfig();
     [[nodiscard]] Result<void> openSocket();
     [[nodiscard]] Result<void> startDaemon(const QString &lastEnd);
     [[nodiscard]] DaemonProcess::Rights rights() const;
     void onSaid(const runner::FromDaemon &message);
     void answer(const runner::Here &) { } ///< Any word is enough, see watch().
     void answer(const runner::TellManager &order);
-    void answer(const runner::ReadConfig &question);
+    void answer(const runner::ReadConfig &question) { m_reader.read(question); }
+    void answer(const runner::AcceptConfig &order);
     void answer(const runner::ReadConfigFor &question);
     void answer(const runner::Admit &heard) { m_machines.admit(heard.line); }
     void onEnded(int status);
@@ -81,6 +83,8 @@ private:
     SignalWatcher m_signals;
     runner::GuardPort m_guard;
     runner::ServiceControl m_services;
+    Worker m_worker;
+    ConfigReader m_reader;
     ServiceManager m_manager;
     runner::DaemonLine m_line;
     runner::StorageHost m_storage;

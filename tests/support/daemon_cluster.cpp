@@ -131,7 +131,12 @@ QString DaemonCluster::stampService()
 
 QStringList DaemonCluster::withHungDisk(const QString &folder)
 {
-    QStringList preloaded{QStringLiteral(CLUSTD_PRELOADED_FIRST), kHungDisk};
+    return withPreloaded(kHungDisk, folder);
+}
+
+QStringList DaemonCluster::withPreloaded(const QString &library, const QString &folder)
+{
+    QStringList preloaded{QStringLiteral(CLUSTD_PRELOADED_FIRST), library};
     preloaded.removeAll(QString());
     // It is loaded into the shell of a service too, whose leaks are not ours.
     return {u"env"_s, u"LD_PRELOAD="_s + preloaded.join(u':'), u"HUNG_FOLDER="_s + folder,

@@ -140,6 +140,8 @@ public:
     /// The words before a daemon's command that let the disk of @p folder hang while
     /// `<folder>.hung` exists, see tests/support/hung_disk.cpp.
     [[nodiscard]] static QStringList withHungDisk(const QString &folder);
+    /// Like withHungDisk(), but preloads @p library.
+    [[nodiscard]] static QStringList withPreloaded(const QString &library, const QString &folder);
 
     /// One span in which the service ran on one machine, by its own stamps.
     struct Run

@@ -4,7 +4,6 @@
 
 namespace clustd::runner {
 
-using namespace Qt::Literals::StringLiterals;
 using Kind = election::ServiceCommand::Kind;
 
 namespace {
@@ -51,11 +50,10 @@ void RemoteServices::countUnread()
 
 Result<void> RemoteServices::reconfigure(const std::vector<drivers::DriverConfig> & /*drivers*/)
 {
-    const std::optional<DriversTaken> answer = m_line.ask<DriversTaken>(TakeDrivers{});
-    if (!answer)
-        return fail(ErrorCode::System, {}, u"the process that runs the services does not answer"_s);
-    return answer->refusal.isEmpty() ? Result<void>()
-                                     : fail(ErrorCode::Config, {}, answer->refusal);
+    if (!m_driversRefusal.isEmpty())
+        return fail(ErrorCode::Config, {}, m_driversRefusal);
+    send(TakeDrivers{});
+    return {};
 }
 
 void RemoteServices::take(const drivers::News &news)

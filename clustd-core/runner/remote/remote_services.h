@@ -18,6 +18,10 @@ public:
     /// @param heartbeat H: the deadline moves with each
     RemoteServices(RunnerLine &line, Term active, Duration heartbeat);
 
+    /// Sets what reconfigure() returns from now on, so that it need not wait for the runner.
+    /// @param refusal ConfigRead::driversRefusal of the configuration that was accepted last
+    void setDriversRefusal(const QString &refusal) { m_driversRefusal = refusal; }
+
     void cleanUp() override { send(CleanUp{}); }
     void carryOut(
         const election::ServiceCommand &command, const mastership::Masters &masters) override;
@@ -55,6 +59,7 @@ private:
     const Duration m_heartbeat;
     std::vector<control::DriverRow> m_rows;
     Term m_active;
+    QString m_driversRefusal;
     Instant m_countedAt{};
     int m_unread = 0; ///< Heartbeats in a row whose deadline found the one before unread
 };

@@ -42,7 +42,7 @@ private Q_SLOTS:
         QVERIFY2(second.config, qPrintable(second.faultText()));
         const daemon::KeptConfig kept;
         kept.begin(first);
-        kept.reread(second);
+        kept.reread(second, *first.config);
         const std::optional<Config> inForce = daemon::KeptConfig::inForce(kept.content());
         QVERIFY(inForce);
         QVERIFY(inForce->timing.lease == first.config->timing.lease);

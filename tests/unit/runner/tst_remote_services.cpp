@@ -253,16 +253,28 @@ private Q_SLOTS:
         QCOMPARE(alarms[1].what, QString());
     }
 
+    /// The runner shares this thread, so a daemon that waited for it would get no answer.
+    void replacesDriversWithoutWaiting()
+    {
+        Both f;
+        f.remote->setDriversRefusal(u"the fence plan is too large"_s);
+        const Result<void> refused = f.remote->reconfigure({});
+        QVERIFY(!refused);
+        QCOMPARE(refused.error().what, u"the fence plan is too large"_s);
+        f.remote->setDriversRefusal({});
+        QVERIFY(f.remote->reconfigure({}));
+        f.remote->cleanUp();
+        QTRY_COMPARE(f.services.asked, (QStringList{u"3 drivers"_s, u"clean up"_s}));
+    }
+
     /// The daemon waits for some answers, so the runner is another thread here.
     void waitsForAnAnswer()
     {
         auto [ours, its] = PacketSocket::makePair();
         std::promise<void> isListening;
         std::unique_ptr<QThread> runner(QThread::create([&isListening, end = &ours] {
-            FakeServices services;
             DaemonLine line;
-            const ServicesHost host(
-                services, line, 1h, [] { return std::vector<drivers::DriverConfig>(3); }, {});
+            connect(&line, &DaemonLine::said, &line, [&line] { line.say(ConfigReadFor{}); });
             line.connectTo(std::move(*end));
             line.say(ServiceReport(
                 GuardSilenceChanged{true})); // Comes before the answer, and is heard after it
@@ -274,14 +286,14 @@ private Q_SLOTS:
         RunnerLine line(std::move(its));
         RemoteServices remote(line, {}, 200ms);
         const test::Heard<GuardSilenceChanged> silence(&remote);
-        QVERIFY(remote.reconfigure({}));
+        QVERIFY(line.ask<ConfigReadFor>(ReadConfigFor{}));
         QVERIFY(silence.isEmpty());
         QTRY_COMPARE(silence.size(), 1);
         runner->quit();
         QVERIFY(runner->wait(10'000));
         QSignalSpy lost(&line, &RunnerLine::lost);
         QVERIFY(lost.wait());
-        QVERIFY(!remote.reconfigure({}));
+        QVERIFY(!line.ask<ConfigReadFor>(ReadConfigFor{}));
     }
 
     void damagedPacketsAreNothing_data()

@@ -1,0 +1,121 @@
+#include "runner/config_reader.h"
+
+#include "commands/instance_conflicts.h"
+#include "config/config_keys.h"
+#include "drivers/chain/former_run.h"
+
+#include <utility>
+
+namespace clustd::daemon {
+
+ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &kept,
+    const runner::ServiceControl &services, Worker &worker)
+    : m_started(started)
+    , m_kept(kept)
+    , m_services(services)
+    , m_worker(worker)
+    , m_latest{kept.latest(), drivers::runRecordOf(started.drivers, services.scope())}
+    , m_taken(started.drivers)
+{
+    // The second parse fails if a file that the configuration names has vanished since the first.
+    m_latest.loaded.config = m_latest.loaded.asFarAsRead = started;
+}
+
+void ConfigReader::read(const runner::ReadConfig &request)
+{
+    m_next = request;
+    if (!m_isReading)
+        startNext();
+}
+
+void ConfigReader::startNext()
+{
+    const runner::ReadConfig request = *std::exchange(m_next, std::nullopt);
+    std::vector<Drivers> replaced{m_services.configuredDrivers()};
+    if (const std::optional<Drivers> waiting = latestDrivers(); waiting && *waiting != m_taken)
+        replaced.push_back(*waiting);
+    m_isReading = true;
+    m_worker.run(
+        [request, latest = m_latest.loaded, replaced, scope = m_services.scope()] {
+            return readFile(request, latest, replaced, scope);
+        },
+        [this, request](const Reading &reading) {
+            m_isReading = false;
+            m_candidate = reading.loaded.config ? std::optional(reading) : std::nullopt;
+            if (m_next)
+                startNext();
+            else
+                Q_EMIT fileRead(request, reading.loaded, reading.answer);
+        });
+}
+
+ConfigReader::Reading ConfigReader::readFile(const runner::ReadConfig &request,
+    const config::Loaded &latest, const std::vector<Drivers> &replaced,
+    const drivers::ProcessScope &scope)
+{
+    Reading reading{config::loadConfig(latest.asFarAsRead.file)};
+    config::Loaded &loaded = reading.loaded;
+    runner::ConfigRead &answer = reading.answer;
+    answer.askedAt = request.askedAt;
+    if (!loaded.config) {
+        answer.faults = loaded.faultText();
+        return reading;
+    }
+    // A conflict that exists already is no reason to refuse other changes.
+    if (const auto conflict = harmfulConflict(loaded, Against::Running);
+        conflict && !harmfulConflict(latest, Against::Running)) {
+        answer.faults = conflict->text(loaded.file);
+        loaded.config.reset();
+        return reading;
+    }
+    answer.config = KeptConfig::contentOf(loaded);
+    if (request.isDryRun)
+        return reading;
+    loaded.findings.warnings += conflictsWithOtherInstances(loaded);
+    reading.runRecord = drivers::runRecordOf(loaded.config->drivers, scope);
+    for (const Drivers &old : replaced) {
+        if (const Result<void> fits = runner::canReplace(old, loaded.config->drivers, scope); !fits)
+            answer.driversRefusal = fits.error().what;
+    }
+    return reading;
+}
+
+bool ConfigReader::accept(Instant askedAt)
+{
+    // A dry run has no run record, and its drivers were not checked. A read that is under way has
+    // not checked its drivers against those of this candidate.
+    if (!m_candidate || m_candidate->answer.askedAt != askedAt || m_candidate->runRecord.isEmpty()
+        || m_isReading)
+        return false;
+    m_latest = *std::exchange(m_candidate, std::nullopt);
+    m_kept.reread(m_latest.loaded, m_started);
+    return true;
+}
+
+void ConfigReader::recordDriversTaken()
+{
+    m_taken = m_latest.loaded.config->drivers;
+    m_kept.noteDriversTaken();
+}
+
+config::Config ConfigReader::inForce() const
+{
+    config::Config config = *m_latest.loaded.config;
+    config::takeKeys(config::KeyRow::AtStart, config, m_started);
+    config.drivers = m_taken;
+    return config;
+}
+
+std::optional<ConfigReader::Drivers> ConfigReader::latestDrivers() const
+{
+    if (!m_latest.answer.driversRefusal.isEmpty())
+        return std::nullopt;
+    return m_latest.loaded.config->drivers;
+}
+
+std::optional<ConfigReader::Drivers> ConfigReader::candidateDrivers() const
+{
+    return m_candidate ? std::optional(m_candidate->loaded.config->drivers) : std::nullopt;
+}
+
+} // namespace clustd::daemon

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <QObject>
+#include <QThreadPool>
+
+#include <memory>
+
+namespace clustd::daemon {
+
+/// Runs blocking jobs, one at a time and in order, off a thread that the lease depends on.
+///
+/// Thread: the one that created it, with an event loop. The worker thread ends when it is idle.
+class Worker
+{
+public:
+    Worker()
+    {
+        m_state->pool.setMaxThreadCount(1);
+        m_state->pool.setExpiryTimeout(kIdleTimeoutMs);
+    }
+    /// Abandons a job that hangs, so that the process can still stop its services and exit.
+    ~Worker()
+    {
+        m_state->pool.clear();
+        if (!m_state->pool.waitForDone(kExitTimeoutMs))
+            [[maybe_unused]] const State *abandoned = m_state.release();
+    }
+    Worker(const Worker &) = delete;
+    Worker &operator=(const Worker &) = delete;
+
+    /// Calls @p job on the worker thread, then @p then with its result from the event loop. The job
+    /// may outlive its caller, so it must capture values only.
+    template <typename Job, typename Then> void run(Job job, Then then)
+    {
+        m_state->pool.start([receiver = &m_state->receiver, job, then] {
+            QMetaObject::invokeMethod(
+                receiver, [then, result = job()] { then(result); }, Qt::QueuedConnection);
+        });
+    }
+
+private:
+    static constexpr int kIdleTimeoutMs = 3000;
+    static constexpr int kExitTimeoutMs = 2000;
+
+    struct State
+    {
+        QObject receiver;
+        QThreadPool pool;
+    };
+    std::unique_ptr<State> m_state = std::make_unique<State>();
+};
+
+} // namespace clustd::daemon
