@@ -97,6 +97,8 @@ Result<void> Daemon::start()
             m_node->setInstances(others->addresses, others->comesLast);
         if (const auto *known = std::get_if<runner::AdmissionsKnown>(&news))
             m_node->setAdmissions(known->lines, known->hasKey);
+        if (const auto *revision = std::get_if<runner::ConfigRevision>(&news))
+            m_node->setRevision(revision->fingerprint, revision->changedAt, revision->isApplied);
     });
     connect(&m_config, &RemoteConfig::filesRenewed, m_node.get(), &node::Node::takeRenewedFiles);
     connect(&m_runner, &runner::RunnerLine::lost, this, [] {

@@ -165,6 +165,11 @@ const QList<AlarmText> &alarmTable()
             u"for the other machines; the former drivers go on meanwhile. A restart of the "
             u"database also waits until the server before it replicates again"_s,
             u"copy the file to those named, and reload there; or repair that server"_s},
+        {u"missed-apply"_s,
+            u"a `clustd apply` was interrupted or left this machine out, so it runs an older "
+            u"configuration"_s,
+            u"`clustd apply` on the machine named. If the difference is intended, delete "
+            u"`revision` in `state_dir` here, and reload"_s},
         {u"drivers-mismatch"_s, u"a driver's `run_on` differs between machines"_s,
             u"make the files agree, and reload"_s},
         {u"unknown-preference"_s,

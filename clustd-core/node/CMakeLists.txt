@@ -17,6 +17,7 @@ add_library(clustd_node STATIC
     http_front.cpp
     joining.cpp
     kept_settings.cpp
+    missed_apply.cpp
     peers.cpp
     node.cpp
     node_wiring.cpp

@@ -156,6 +156,7 @@ PeerDetail ClusterView::ownDetail() const
     detail.alarms = ownAlarms(view);
     detail.areCommitsProtected = m_facts.election.situation().areCommitsProtected;
     detail.accessHash = accessHash(self.config.revoked);
+    detail.revision = self.revisionNow();
     detail.pause = m_facts.settings.now().pause;
     detail.notify = m_facts.notifications.readiness();
     if (view.role == Role::Master)

@@ -262,6 +262,13 @@ void Node::setInstances(const QMap<QString, QString> &addresses, bool comesLast)
     p.policy.tell(p.suitability.now());
 }
 
+void Node::setRevision(const QString &fingerprint, Instant changedAt, bool isApplied)
+{
+    m_parts->self.revision = Revision{fingerprint, 0, isApplied};
+    m_parts->self.revisedAt = changedAt;
+    renewDetail();
+}
+
 void Node::setAdmissions(const QStringList &lines, bool hasKey)
 {
     Components &p = *m_parts;

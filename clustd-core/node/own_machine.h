@@ -1,6 +1,7 @@
 #pragma once
 
 #include "config/config.h"
+#include "node/missed_apply.h"
 #include "util/clock.h"
 
 #include <QMap>
@@ -26,7 +27,13 @@ struct OwnMachine
     bool advise = false; ///< Runs no driver and logs what it would do
     bool hasServiceManager = false; ///< It runs `clustd fence` if guard and fencer are gone
     QMap<QString, QString> instances; ///< As control::ClusterStatus has them
+    std::optional<Revision> revision = {}; ///< With age 0; nothing: not known yet
+    Instant revisedAt{};
 
+    [[nodiscard]] std::optional<Revision> revisionNow() const
+    {
+        return revision ? std::optional(revision->after(clock.now() - revisedAt)) : std::nullopt;
+    }
     [[nodiscard]] const NodeId &nodeId() const { return config.cluster.id; }
     [[nodiscard]] QString id() const { return QString::fromStdString(nodeId().value()); }
     [[nodiscard]] bool isWitness() const

@@ -2,6 +2,7 @@
 
 #include "control/control_api.h"
 #include "mesh/mesh.h"
+#include "node/missed_apply.h"
 #include "notify/notifier.h"
 #include "storage/settings.h"
 #include "wire/messages.h"
@@ -51,6 +52,7 @@ struct PeerDetail
     bool areCommitsProtected = false; ///< See election::Situation.
     QStringList admissions; ///< See Joining
     QByteArray accessHash; ///< First 8 bytes of SHA-256 over the sorted revoked list
+    std::optional<Revision> revision; ///< Nothing: an earlier release
     storage::Pause pause;
     notify::Readiness notify = notify::Readiness::None;
     QDateTime masterSince; ///< Since when the sender is master; invalid: it is not
@@ -74,6 +76,7 @@ struct PeerDetail
             Field("new_data", &PeerDetail::hasNewData, Shown::IfSet),
             Field("synchronous", &PeerDetail::areCommitsProtected, Shown::IfSet),
             Field("admissions", &PeerDetail::admissions, Shown::IfSet),
+            Field("revision", &PeerDetail::revision, Shown::IfSet),
             Field("sight", &PeerDetail::sight, Shown::IfSet),
             Field("delays", &PeerDetail::delays, Shown::IfSet),
             Field("outage", &PeerDetail::outage, Shown::IfSet));

@@ -145,12 +145,29 @@ void Peers::look()
 {
     lookAtStrangers();
     lookAtPreference();
+    checkMissedApply();
     // A machine that is down or was removed lets nobody in, and says nothing that would end its
     // alarm.
     m_alarms.clearWhere(u"access-mismatch"_s, [this](const QString &name) {
         const NodeId machine{name.toStdString()};
         return !(isUp(machine) && counts({machine, {}}));
     });
+}
+
+/// A machine that is down still counts: the apply that it reported was missed all the same.
+void Peers::checkMissedApply()
+{
+    const std::optional<Revision> own = m_self.revisionNow();
+    QString source;
+    for (const auto &[id, heard] : m_all) {
+        const std::optional<Revision> &other = heard.detail.revision;
+        if (own && other && counts({id, heard.incarnation})
+            && hasMissedApply(*own, other->after(m_self.clock.now() - *heard.detailAt)))
+            source = text(id);
+    }
+    m_alarms.set(!source.isEmpty(), u"missed-apply"_s, m_self.id(),
+        u"%1 has missed a 'clustd apply' and runs an older configuration than %2: run 'clustd "
+        u"apply' on %2"_s.arg(m_self.id(), source));
 }
 
 void Peers::compareAccess()

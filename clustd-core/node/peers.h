@@ -60,6 +60,7 @@ private:
     [[nodiscard]] std::vector<mesh::PeerView> machinesOnEtcd() const;
     void lookAtStrangers();
     void lookAtPreference();
+    void checkMissedApply();
     void compareAccess(const NodeId &machine, const PeerDetail &detail);
 
     const OwnMachine &m_self;

@@ -5,6 +5,7 @@ clustd_qt_target(clustd_runner_line)
 
 add_library(clustd_runner STATIC
     admissions.cpp
+    config_revision.cpp
     daemon_line.cpp
     guard_port.cpp
     known_machines.cpp

@@ -256,6 +256,14 @@ struct FilesRenewed
     QByteArray config; ///< As Begin::config
     [[nodiscard]] auto fields() { return std::tie(config); }
 };
+/// The last change of the configuration that was accepted last; see config_revision.h.
+struct ConfigRevision
+{
+    QString fingerprint;
+    Instant changedAt{}; ///< May be before this machine's boot
+    bool isApplied = false; ///< The change was made by `clustd apply`
+    [[nodiscard]] auto fields() { return std::tie(fingerprint, changedAt, isApplied); }
+};
 /// What else runs on this machine, see control::ClusterStatus::instances.
 struct Instances
 {
@@ -290,6 +298,6 @@ using FromServices = std::variant<drivers::News, AreYouThere, Leave, Reload>;
 using FromStorage = std::variant<VoteStored, FileNotStored, FileStored, StorageProbed>;
 /// The last ones are answers, and what concerns one part alone.
 using FromRunner = std::variant<Begin, FromServices, FromStorage, JournalFailed, ConfigRead,
-    ConfigReadFor, AdmissionsKnown, FilesRenewed, Instances, Delivered>;
+    ConfigReadFor, AdmissionsKnown, FilesRenewed, Instances, Delivered, ConfigRevision>;
 
 } // namespace clustd::runner

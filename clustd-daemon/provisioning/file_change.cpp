@@ -3,6 +3,7 @@
 #include "config/config_differences.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/membership.h"
+#include "runner/config_revision.h"
 #include "util/trusted_file.h"
 
 #include <QFile>
@@ -107,6 +108,8 @@ Result<void> FileChange::put()
         if (done)
             done = replaceTrustedFile(m_file, m_fresh.yaml);
     }
+    if (done)
+        runner::recordApply(m_fresh);
     const Result<QStringList> reloaded = done ? reload(false) : fail(done.error());
     m_isInstalled = reloaded.has_value();
     if (m_isInstalled)

@@ -10,6 +10,7 @@
 #include "drivers/processes/command_run.h"
 #include "drivers/processes/driver_processes.h"
 #include "logging.h"
+#include "runner/config_revision.h"
 #include "util/capability.h"
 #include "util/clock.h"
 #include "util/escaped_text.h"
@@ -291,6 +292,13 @@ void Runner::followConfig()
     m_files.follow(latest);
     m_others.follow(latest);
     m_host.follow(m_reader.inForce());
+    config::Loaded loaded = m_reader.latest();
+    loaded.config->stateDir = m_setup.config.stateDir; // Another one needs a restart.
+    m_revisionWorker.run([loaded] { return runner::updateRevision(loaded); },
+        [this](const runner::ConfigRevision &revision) {
+            m_revision = revision;
+            m_line.say(revision);
+        });
 }
 
 /// Commands find this clustd from then on, and so do the others of this machine: of two that claim
@@ -339,6 +347,8 @@ Result<void> Runner::startDaemon(const QString &lastEnd)
     m_line.connectTo(std::move(ours));
     m_host.greet(std::move(begin));
     m_others.tell();
+    if (m_revision)
+        m_line.say(*m_revision);
     m_machines.follow();
     if (m_isAskedToEnd || m_isBeginningAnew) // While there was none to tell
         askToLeave();

@@ -93,6 +93,8 @@ private:
     RenewedFiles m_files;
     OtherInstances m_others;
     MachineList m_machines;
+    Worker m_revisionWorker; ///< A hung state directory must not hold up a reload
+    std::optional<runner::ConfigRevision> m_revision;
     HttpPorts m_ports;
     ControlSocket m_socket;
     std::unique_ptr<DaemonProcess> m_daemon;

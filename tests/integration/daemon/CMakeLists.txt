@@ -54,6 +54,7 @@ clustd_test(NAME tst_daemon_process LABEL integration TIMEOUT 900 SOURCES tst_da
 clustd_test(NAME tst_daemon_ready LABEL integration TIMEOUT 900 SOURCES tst_daemon_ready.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_sets LABEL integration TIMEOUT 900 SOURCES tst_daemon_sets.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_slow_reload LABEL integration TIMEOUT 900 SOURCES tst_daemon_slow_reload.cpp LIBS clustd_daemon_cluster DEPENDS hung_reads)
+clustd_test(NAME tst_daemon_missed_apply LABEL integration TIMEOUT 900 SOURCES tst_daemon_missed_apply.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_strangers LABEL integration TIMEOUT 900 SOURCES tst_daemon_strangers.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_addresses LABEL integration TIMEOUT 900 SOURCES tst_daemon_addresses.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_http LABEL integration TIMEOUT 900 SOURCES tst_daemon_http.cpp LIBS clustd_daemon_cluster)

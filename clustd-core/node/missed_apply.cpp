@@ -1,0 +1,22 @@
+#include "node/missed_apply.h"
+
+#include <algorithm>
+
+namespace clustd::node {
+
+Revision Revision::after(Duration span) const
+{
+    // The age may come from another machine, and the sum must not overflow.
+    constexpr std::int64_t kAgeMaxMs = std::int64_t{1} << 50;
+    return {fingerprint,
+        std::clamp<std::int64_t>(ageMs, 0, kAgeMaxMs) + span / std::chrono::milliseconds(1),
+        isApplied};
+}
+
+bool hasMissedApply(const Revision &own, const Revision &other)
+{
+    return other.isApplied && other.fingerprint != own.fingerprint && other.ageMs < own.ageMs
+        && other.ageMs >= kApplyGrace.count();
+}
+
+} // namespace clustd::node

@@ -1,0 +1,99 @@
+#include "runner/config_revision.h"
+
+#include "crypto/cluster_secret.h"
+#include "util/clock.h"
+#include "util/log_categories.h"
+#include "util/trusted_file.h"
+#include "yaml/yaml_document.h"
+
+#include <QDataStream>
+#include <QDateTime>
+#include <QIODevice>
+#include <QMessageAuthenticationCode>
+
+#include <algorithm>
+
+namespace clustd::runner {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr qsizetype kFingerprintBytes = 8;
+constexpr qsizetype kRevisionBytesMax = 256;
+
+void writeValues(QDataStream &out, const yaml::YamlNode &node)
+{
+    out << node.key << node.text;
+    for (const yaml::YamlNode &child : node.children) {
+        // Machines join and leave without an apply.
+        if (node.key == u"cluster" && child.key == u"machines")
+            continue;
+        out << true;
+        writeValues(out, child);
+    }
+    out << false;
+}
+
+/// Covers all keys and values but `cluster.machines`; comments and layout do not count. The file
+/// may contain passwords, so this is a MAC under a key derived from the stretched cluster secret:
+/// without the secret, nobody can test guesses against it. Empty if there is no such key.
+QString fingerprintOf(const config::Loaded &loaded)
+{
+    const config::Cluster &cluster = loaded.config->cluster;
+    const auto keys = crypto::keysOf(cluster.secret, cluster.name.toStdString());
+    const auto own
+        = keys ? keys->credentialsFor(crypto::PeerRole::Driver, "revision") : fail(keys.error());
+    if (!own)
+        return {};
+    QByteArray values;
+    QDataStream out(&values, QIODevice::WriteOnly);
+    writeValues(out, yaml::parseYaml(loaded.yaml).root);
+    const QByteArray key(reinterpret_cast<const char *>(own->psk.data()), crypto::Key32::size());
+    return QString::fromLatin1(
+        QMessageAuthenticationCode::hash(values, key, QCryptographicHash::Sha256)
+            .first(kFingerprintBytes)
+            .toHex());
+}
+
+QString revisionPath(const config::Loaded &loaded)
+{
+    return loaded.config->stateDir + u'/' + QLatin1StringView(kRevisionName);
+}
+
+/// The record is one line: the fingerprint, the time in ISO 8601, and "applied" or "edited".
+void storeRevision(const config::Loaded &loaded, const QString &fingerprint, const QString &how)
+{
+    const QString line = u"%1 %2 %3\n"_s.arg(
+        fingerprint, QDateTime::currentDateTimeUtc().toString(Qt::ISODateWithMs), how);
+    if (const Result<void> stored = replaceTrustedFile(revisionPath(loaded), line.toLatin1());
+        !stored)
+        qCDebug(lcConfig).noquote() << stored.error().text();
+}
+
+} // namespace
+
+void recordApply(const config::Loaded &loaded)
+{
+    storeRevision(loaded, fingerprintOf(loaded), u"applied"_s);
+}
+
+ConfigRevision updateRevision(const config::Loaded &loaded)
+{
+    using namespace std::chrono;
+    const QString fingerprint = fingerprintOf(loaded);
+    const QByteArray line
+        = readTrustedFile(revisionPath(loaded), kRevisionBytesMax).value_or(QByteArray());
+    const QStringList words = QString::fromLatin1(line).trimmed().split(u' ');
+    const QDateTime time = QDateTime::fromString(words.value(1), Qt::ISODateWithMs);
+    if (words.value(0) != fingerprint || !time.isValid()) {
+        const Instant now = clusterNow();
+        storeRevision(loaded, fingerprint, u"edited"_s);
+        return {fingerprint, now, false};
+    }
+    const milliseconds age = std::clamp<milliseconds>(
+        milliseconds(time.msecsTo(QDateTime::currentDateTimeUtc())), {}, years(100));
+    return {fingerprint, clusterNow() - age, words.value(2) == u"applied"};
+}
+
+} // namespace clustd::runner
