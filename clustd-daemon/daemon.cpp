@@ -21,7 +21,7 @@ using namespace Qt::Literals::StringLiterals;
 Daemon::Daemon(Setup setup)
     : m_setup(std::move(setup))
     , m_runner(std::move(m_setup.runner))
-    , m_config(m_runner)
+    , m_config(m_runner, m_setup.config.file)
 {
     m_statusTimer.setSingleShot(true);
     m_statusTimer.setInterval(100);
@@ -74,7 +74,9 @@ Result<void> Daemon::start()
         m_runner.say(runner::Remember{
             QByteArray(reinterpret_cast<const char *>(bytes.data()), qsizetype(bytes.size()))});
     };
-    node.handout = [this](const config::Host &host) { return handoutFor(host); };
+    node.handout = [this](const config::Host &host, RemoteConfig::HandoutHandler then) {
+        m_config.readFor(host, std::move(then));
+    };
     node.admit = [this](const QString &line) { m_runner.say(runner::Admit{line}); };
     m_node = std::make_unique<node::Node>(std::move(node), m_clock);
 
@@ -150,24 +152,6 @@ std::unique_ptr<storage::Journal> Daemon::makeJournal()
                 Q_EMIT journal->fileFailed(failed->why);
         });
     return journal;
-}
-
-node::Handout Daemon::handoutFor(const config::Host &host)
-{
-    const auto answer = m_runner.ask<runner::ConfigReadFor>(
-        runner::ReadConfigFor{host.id, host.name, host.addresses});
-    config::Loaded loaded;
-    loaded.host = host;
-    if (!answer)
-        return {loaded};
-    loaded.yaml = answer->yaml;
-    loaded.file = m_setup.config.file;
-    loaded.asFarAsRead.cluster.isUnlisted = answer->isUnlisted;
-    if (answer->id.isEmpty())
-        loaded.findings.faults.push_back({answer->line, answer->key, answer->what, answer->remedy});
-    else
-        loaded.config.emplace().cluster.id = NodeId(answer->id.toStdString());
-    return {loaded, answer->admissions, answer->seal};
 }
 
 void Daemon::onWorked()

@@ -44,7 +44,6 @@ private:
     void onReload();
     void leave();
     void tellManager(runner::TellManager::What what, const QString &status = {});
-    [[nodiscard]] node::Handout handoutFor(const config::Host &host);
     [[nodiscard]] std::unique_ptr<storage::Journal> makeJournal();
 
     Setup m_setup;

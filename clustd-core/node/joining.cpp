@@ -92,12 +92,20 @@ QString Joining::addressOf(const QString &invitation) const
 void Joining::join(const QString &invitation, const serving::Joiner &joiner,
     const control::ClusterStatus &cluster, const serving::Reply &reply)
 {
+    if (!m_handout || !isUsable(invitation, joiner))
+        return decideJoin(invitation, joiner, cluster, {}, reply);
+    m_handout({joiner.id, joiner.host, joiner.addresses}, [=, this](const Handout &handout) {
+        decideJoin(invitation, joiner, cluster, handout, reply);
+    });
+}
+
+void Joining::decideJoin(const QString &invitation, const serving::Joiner &joiner,
+    const control::ClusterStatus &cluster, const Handout &handout, const serving::Reply &reply)
+{
     if (!isUsable(invitation, joiner))
         return refuse(reply, u"forbidden"_s, kTokenUsed);
     const auto *invited = m_invitations.find(invitation.toStdString(), m_self.clock.now());
     const bool isOpen = invited->isForUnlisted && !joiner.name.isEmpty();
-    const Handout handout
-        = m_handout ? m_handout({joiner.id, joiner.host, joiner.addresses}) : Handout();
     QString why = refusal(handout.loaded, isOpen);
     const QString id
         = isOpen || !why.isEmpty() ? joiner.name : text(handout.loaded.config->cluster.id);

@@ -42,6 +42,8 @@ public:
     void tell(const election::View &view, Alarms &alarms) const;
 
 private:
+    void decideJoin(const QString &invitation, const serving::Joiner &joiner,
+        const control::ClusterStatus &cluster, const Handout &handout, const serving::Reply &reply);
     /// Sends the configuration, unless another machine has used the invitation meanwhile.
     void handOut(const QString &invitation, const serving::Joiner &joiner, const QString &id,
         const QCborMap &data, const serving::Reply &reply);
@@ -57,7 +59,7 @@ private:
     const mesh::Mesh &m_mesh;
     EventLog &m_events;
     Approvals &m_approvals;
-    const std::function<Handout(const config::Host &)> m_handout;
+    const decltype(Setup::handout) m_handout;
     const std::function<void(const QString &)> m_admit;
     serving::Invitations m_invitations;
     QStringList m_admissions;

@@ -61,8 +61,8 @@ struct Setup
     /// Reads the configuration without blocking and calls @p then once. Only one read is under way
     /// at a time. Null: there is no file.
     std::function<void(bool isDryRun, FreshConfig::Handler then)> reread;
-    /// Null: no machine can join.
-    std::function<Handout(const config::Host &)> handout;
+    /// Calls @p then once, without blocking. Null: no machine can join.
+    std::function<void(const config::Host &, std::function<void(const Handout &)> then)> handout;
     /// Passes on an admission that another machine has told. Null: nobody could verify it.
     std::function<void(const QString &)> admit;
 };

@@ -136,7 +136,8 @@ struct ReadConfigFor
     QString id;
     QString name;
     QStringList addresses;
-    [[nodiscard]] auto fields() { return std::tie(id, name, addresses); }
+    Instant askedAt{}; ///< As in ReadConfig
+    [[nodiscard]] auto fields() { return std::tie(id, name, addresses, askedAt); }
 };
 /// Another machine has told an admission (admissions.h) that is not known here.
 struct Admit
@@ -238,9 +239,10 @@ struct ConfigReadFor
     QString remedy;
     QStringList admissions; ///< Those that `yaml` has had
     QByteArray seal; ///< See JoinKey::seal(); empty: there is no key
+    Instant askedAt{}; ///< From ReadConfigFor
     [[nodiscard]] auto fields()
     {
-        return std::tie(yaml, isUnlisted, id, line, key, what, remedy, admissions, seal);
+        return std::tie(yaml, isUnlisted, id, line, key, what, remedy, admissions, seal, askedAt);
     }
 };
 /// What the other machines are to hear.

@@ -90,34 +90,9 @@ std::optional<QByteArray> PacketSocket::receiveFirst(const Descriptor &end, int 
     return packet;
 }
 
-void PacketSocket::waitFor(const std::function<bool(const QByteArray &)> &isIt, int milliseconds)
-{
-    const Instant end = clusterNow() + std::chrono::milliseconds(milliseconds);
-    for (Instant now = clusterNow(); now < end && !m_isLost; now = clusterNow()) {
-        pollfd watched{m_end.get(), POLLIN, 0};
-        const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - now);
-        if (::poll(&watched, 1, int(left.count())) <= 0)
-            continue;
-        const std::optional<QByteArray> packet = receive();
-        if (packet && isIt(*packet))
-            break;
-        if (packet)
-            m_kept.push_back(*packet);
-    }
-    if (!m_kept.empty())
-        QMetaObject::invokeMethod(this, &PacketSocket::onReadable, Qt::QueuedConnection);
-}
-
 void PacketSocket::onReadable()
 {
     const QPointer<PacketSocket> self(this);
-    while (!m_kept.empty()) {
-        const QByteArray packet = std::move(m_kept.front());
-        m_kept.pop_front();
-        Q_EMIT received(packet);
-        if (!self)
-            return;
-    }
     for (int i = 0; i < kPacketsPerTurn; ++i) {
         const std::optional<QByteArray> packet = receive();
         if (!packet)

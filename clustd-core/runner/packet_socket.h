@@ -7,8 +7,6 @@
 #include <QObject>
 #include <QSocketNotifier>
 
-#include <deque>
-#include <functional>
 #include <optional>
 #include <utility>
 
@@ -39,8 +37,6 @@ public:
     [[nodiscard]] Instant unreadSince() const;
     /// What has come and was not told yet. Nothing: there is none now, or none will come.
     [[nodiscard]] std::optional<QByteArray> receive();
-    /// Waits until @p isIt has said yes to a packet; the others are received() afterwards.
-    void waitFor(const std::function<bool(const QByteArray &)> &isIt, int milliseconds);
     /// Waits for the first packet on what is no PacketSocket yet.
     [[nodiscard]] static std::optional<QByteArray> receiveFirst(
         const Descriptor &end, int milliseconds);
@@ -57,7 +53,6 @@ private:
     QByteArray m_buffer;
     QSocketNotifier m_notifier;
     Instant m_unreadSince{}; ///< Unless all is read
-    std::deque<QByteArray> m_kept; ///< By waitFor()
     bool m_isLost = false;
 };
 

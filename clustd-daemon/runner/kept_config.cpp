@@ -237,10 +237,4 @@ std::optional<config::Config> KeptConfig::inForce(const QByteArray &content)
     return all ? std::optional(configInForce(*all)) : std::nullopt;
 }
 
-config::Loaded KeptConfig::latestFor(const config::Host &host) const
-{
-    const std::optional<Content> content = read(m_file);
-    return content ? readFor(host, content->latest, content->file) : config::Loaded();
-}
-
 } // namespace clustd::daemon

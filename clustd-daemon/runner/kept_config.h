@@ -50,8 +50,6 @@ public:
     [[nodiscard]] static QByteArray contentOf(const config::Loaded &loaded);
     /// Nothing for damaged bytes.
     [[nodiscard]] static std::optional<config::Config> inForce(const QByteArray &content);
-    /// latest(), as the machine @p host would read it.
-    [[nodiscard]] config::Loaded latestFor(const config::Host &host) const;
 
 private:
     int m_file; ///< memfd_create(2)

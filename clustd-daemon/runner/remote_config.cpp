@@ -18,12 +18,15 @@ constexpr std::chrono::seconds kConfigReadTimeout{4};
 
 } // namespace
 
-RemoteConfig::RemoteConfig(runner::RunnerLine &line)
+RemoteConfig::RemoteConfig(runner::RunnerLine &line, QString file)
     : m_line(line)
+    , m_file(std::move(file))
 {
     connect(&line, &runner::RunnerLine::heard, this, [this](const runner::FromRunner &message) {
         if (const auto *answer = std::get_if<runner::ConfigRead>(&message))
             onRead(*answer);
+        else if (const auto *handout = std::get_if<runner::ConfigReadFor>(&message))
+            onReadFor(*handout);
         else if (const auto *renewed = std::get_if<runner::FilesRenewed>(&message))
             onRenewed(*renewed);
     });
@@ -64,6 +67,37 @@ void RemoteConfig::onRead(const runner::ConfigRead &answer)
             };
             finish(answer.askedAt, node::FreshConfig{*config, accept});
         });
+}
+
+void RemoteConfig::readFor(const config::Host &host, HandoutHandler then)
+{
+    Instant askedAt = clusterNow();
+    while (m_handouts.contains(askedAt)) // The clock may be coarse.
+        askedAt += Duration(1);
+    m_handouts[askedAt] = {host, std::move(then)};
+    m_line.say(runner::ReadConfigFor{host.id, host.name, host.addresses, askedAt});
+    QTimer::singleShot(kConfigReadTimeout, this, [this, askedAt] {
+        if (const auto request = m_handouts.extract(askedAt))
+            request.mapped().second({});
+    });
+}
+
+void RemoteConfig::onReadFor(const runner::ConfigReadFor &answer)
+{
+    const auto request = m_handouts.extract(answer.askedAt);
+    if (!request)
+        return;
+    const auto &[host, then] = request.mapped();
+    config::Loaded loaded;
+    loaded.host = host;
+    loaded.yaml = answer.yaml;
+    loaded.file = m_file;
+    loaded.asFarAsRead.cluster.isUnlisted = answer.isUnlisted;
+    if (answer.id.isEmpty())
+        loaded.findings.faults.push_back({answer.line, answer.key, answer.what, answer.remedy});
+    else
+        loaded.config.emplace().cluster.id = NodeId(answer.id.toStdString());
+    then({loaded, answer.admissions, answer.seal});
 }
 
 void RemoteConfig::onRenewed(const runner::FilesRenewed &renewed)

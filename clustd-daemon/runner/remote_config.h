@@ -7,6 +7,8 @@
 #include <QObject>
 #include <QTimer>
 
+#include <map>
+
 namespace clustd::daemon {
 
 /// The daemon's side of a reload; ConfigReader is the runner's. It never waits for the runner, and
@@ -17,12 +19,17 @@ class RemoteConfig : public QObject
 {
     Q_OBJECT
 public:
+    using HandoutHandler = std::function<void(const node::Handout &)>;
+
     /// @param line outlives this object
-    explicit RemoteConfig(runner::RunnerLine &line);
+    /// @param file names the configuration in messages
+    RemoteConfig(runner::RunnerLine &line, QString file);
 
     /// Implements node::Setup::reread. Errors: Config; System if reading takes too long.
     /// @param services learns whether it may take the drivers when the configuration is accepted
     void read(bool isDryRun, runner::RemoteServices &services, node::FreshConfig::Handler then);
+    /// Implements node::Setup::handout. The handout is empty if reading takes too long.
+    void readFor(const config::Host &host, HandoutHandler then);
 
 Q_SIGNALS:
     /// Certificates, passwords or tokens were renewed in place.
@@ -30,6 +37,7 @@ Q_SIGNALS:
 
 private:
     void onRead(const runner::ConfigRead &answer);
+    void onReadFor(const runner::ConfigReadFor &answer);
     void onRenewed(const runner::FilesRenewed &renewed);
     void finish(Instant askedAt, const Result<node::FreshConfig> &result);
 
@@ -41,7 +49,9 @@ private:
     };
 
     runner::RunnerLine &m_line;
+    const QString m_file;
     std::optional<Request> m_request;
+    std::map<Instant, std::pair<config::Host, HandoutHandler>> m_handouts; ///< By askedAt
     QTimer m_timeout;
     Worker m_worker;
 };

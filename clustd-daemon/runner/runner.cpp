@@ -62,6 +62,7 @@ const QString kUpgradeAlarm = u"upgrade-failed"_s;
 constexpr std::chrono::milliseconds kLeaveMost = 10s; ///< Beside stopping the services
 constexpr std::chrono::seconds kOthersStartWithin{3}; ///< Of the same machine, when it boots
 constexpr Duration kTrialMost = 10s; ///< For a look at the configuration
+constexpr int kHandoutsMax = 64; ///< Further requests time out in the daemon
 
 /// In naive mode a master holds no lease.
 std::optional<Duration> leaseOf(const config::Config &config)
@@ -69,6 +70,29 @@ std::optional<Duration> leaseOf(const config::Config &config)
     return config.cluster.election == config::ElectionMode::Naive
         ? std::nullopt
         : std::optional(config.timing.lease);
+}
+
+/// Parses @p yaml as the machine that wants to join would. Blocks.
+runner::ConfigReadFor readConfigFor(
+    const runner::ReadConfigFor &question, const QByteArray &yaml, const QString &file)
+{
+    config::LoadOptions options;
+    options.host = config::Host{question.id, question.name, question.addresses};
+    const config::Loaded loaded = config::parseConfig(yaml, file, options);
+    runner::ConfigReadFor answer;
+    answer.askedAt = question.askedAt;
+    answer.yaml = loaded.yaml;
+    answer.isUnlisted = loaded.asFarAsRead.cluster.isUnlisted;
+    if (loaded.config)
+        answer.id = QString::fromStdString(loaded.config->cluster.id.value());
+    else if (!loaded.findings.faults.isEmpty()) {
+        const yaml::Finding &fault = loaded.findings.faults.first();
+        answer.line = fault.line;
+        answer.key = fault.key;
+        answer.what = fault.what;
+        answer.remedy = fault.remedy;
+    }
+    return answer;
 }
 
 /// 63 random bits, never 0.
@@ -244,22 +268,23 @@ void Runner::answer(const runner::AcceptConfig &order)
 
 void Runner::answer(const runner::ReadConfigFor &question)
 {
-    const config::Loaded loaded
-        = m_setup.kept->latestFor({question.id, question.name, question.addresses});
-    runner::ConfigReadFor answer;
-    answer.yaml = loaded.yaml;
-    answer.isUnlisted = loaded.asFarAsRead.cluster.isUnlisted;
-    if (loaded.config)
-        answer.id = QString::fromStdString(loaded.config->cluster.id.value());
-    else if (!loaded.findings.faults.isEmpty()) {
-        const yaml::Finding &fault = loaded.findings.faults.first();
-        answer.line = fault.line;
-        answer.key = fault.key;
-        answer.what = fault.what;
-        answer.remedy = fault.remedy;
-    }
-    m_machines.complete(answer);
-    m_line.say(answer);
+    if (m_handouts >= kHandoutsMax)
+        return;
+    ++m_handouts;
+    m_stateWorker.run(
+        [question, &machines = std::as_const(m_machines), yaml = m_reader.latest().yaml,
+            file = m_setup.config.file] {
+            runner::ConfigReadFor answer = readConfigFor(question, yaml, file);
+            machines.complete(answer);
+            return answer;
+        },
+        [this, question](const runner::ConfigReadFor &read) {
+            --m_handouts;
+            // After a reload, the admissions may claim changes that the earlier text lacks.
+            if (read.yaml != m_reader.latest().yaml)
+                return answer(question);
+            m_line.say(read);
+        });
 }
 
 Result<void> Runner::start()
@@ -294,7 +319,7 @@ void Runner::followConfig()
     m_host.follow(m_reader.inForce());
     config::Loaded loaded = m_reader.latest();
     loaded.config->stateDir = m_setup.config.stateDir; // Another one needs a restart.
-    m_revisionWorker.run([loaded] { return runner::updateRevision(loaded); },
+    m_stateWorker.run([loaded] { return runner::updateRevision(loaded); },
         [this](const runner::ConfigRevision &revision) {
             m_revision = revision;
             m_line.say(revision);

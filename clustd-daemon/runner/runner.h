@@ -93,7 +93,9 @@ private:
     RenewedFiles m_files;
     OtherInstances m_others;
     MachineList m_machines;
-    Worker m_revisionWorker; ///< A hung state directory must not hold up a reload
+    /// For the state directory, which may hang without holding up a reload. Its jobs use m_machines.
+    Worker m_stateWorker;
+    int m_handouts = 0; ///< ReadConfigFor requests that are not answered yet
     std::optional<runner::ConfigRevision> m_revision;
     HttpPorts m_ports;
     ControlSocket m_socket;

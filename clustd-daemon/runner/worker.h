@@ -28,8 +28,8 @@ public:
     Worker(const Worker &) = delete;
     Worker &operator=(const Worker &) = delete;
 
-    /// Calls @p job on the worker thread, then @p then with its result from the event loop. The job
-    /// may outlive its caller, so it must capture values only.
+    /// Calls @p job on the worker thread, then @p then with its result from the event loop. What
+    /// the job captures by reference must be destroyed after this worker.
     template <typename Job, typename Then> void run(Job job, Then then)
     {
         m_state->pool.start([receiver = &m_state->receiver, job, then] {

@@ -6,8 +6,6 @@
 
 #include <QObject>
 
-#include <optional>
-
 namespace clustd::runner {
 
 /// The daemon's end of what it and the runner say to each other.
@@ -25,31 +23,11 @@ public:
     /// See PacketSocket.
     [[nodiscard]] Instant unreadSince() const { return m_socket.unreadSince(); }
 
-    /// Waits for the answer; what else comes meanwhile is heard later. Nothing after @p most.
-    template <typename Answer>
-    [[nodiscard]] std::optional<Answer> ask(const FromDaemon &question, int most = kAnswerWithinMs)
-    {
-        say(question);
-        std::optional<FromRunner> answer;
-        m_socket.waitFor(
-            [&answer](const QByteArray &packet) {
-                answer = unpack<FromRunner>(packet);
-                return answer && std::holds_alternative<Answer>(*answer);
-            },
-            most);
-        return answer && std::holds_alternative<Answer>(*answer)
-            ? std::optional(std::get<Answer>(*answer))
-            : std::nullopt;
-    }
-
 Q_SIGNALS:
     void heard(const clustd::runner::FromRunner &news);
     void lost();
 
 private:
-    /// The runner reads a file; a lease bears more than that.
-    static constexpr int kAnswerWithinMs = 2000;
-
     PacketSocket m_socket;
 };
 

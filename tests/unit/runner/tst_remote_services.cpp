@@ -9,12 +9,8 @@
 #include "support/heard.h"
 #include "util/clock.h"
 
-#include <QEventLoop>
 #include <QSignalSpy>
 #include <QTest>
-#include <QThread>
-
-#include <future>
 
 #include <unistd.h>
 
@@ -267,33 +263,13 @@ private Q_SLOTS:
         QTRY_COMPARE(f.services.asked, (QStringList{u"3 drivers"_s, u"clean up"_s}));
     }
 
-    /// The daemon waits for some answers, so the runner is another thread here.
-    void waitsForAnAnswer()
+    void noticesThatTheRunnerIsGone()
     {
         auto [ours, its] = PacketSocket::makePair();
-        std::promise<void> isListening;
-        std::unique_ptr<QThread> runner(QThread::create([&isListening, end = &ours] {
-            DaemonLine line;
-            connect(&line, &DaemonLine::said, &line, [&line] { line.say(ConfigReadFor{}); });
-            line.connectTo(std::move(*end));
-            line.say(ServiceReport(
-                GuardSilenceChanged{true})); // Comes before the answer, and is heard after it
-            isListening.set_value();
-            QEventLoop().exec();
-        }));
-        runner->start();
-        isListening.get_future().wait();
         RunnerLine line(std::move(its));
-        RemoteServices remote(line, {}, 200ms);
-        const test::Heard<GuardSilenceChanged> silence(&remote);
-        QVERIFY(line.ask<ConfigReadFor>(ReadConfigFor{}));
-        QVERIFY(silence.isEmpty());
-        QTRY_COMPARE(silence.size(), 1);
-        runner->quit();
-        QVERIFY(runner->wait(10'000));
         QSignalSpy lost(&line, &RunnerLine::lost);
+        ours.reset();
         QVERIFY(lost.wait());
-        QVERIFY(!line.ask<ConfigReadFor>(ReadConfigFor{}));
     }
 
     void damagedPacketsAreNothing_data()
