@@ -132,17 +132,21 @@ inline void addVote(Samples &samples)
 {
     const storage::StateOwner owner{"web", NodeId{"cm-1"}};
     const std::vector<election::Member> members{{NodeId{"cm-1"}, false}, {NodeId{"cm-2"}, true}};
-    for (const bool isSettled : {false, true}) {
+    const auto sample = [&](bool isSettled, const election::SetPolicy &policy) {
         const election::DurableState state{Term{1},
             election::NodeIncarnation{NodeId{"cm-2"}, Incarnation{2}},
             std::make_shared<const election::VoterSet>(
-                election::Epoch{Term{3}, 4}, members, election::Identity{5, isSettled})};
-        samples[isSettled ? "content/vote" : "content/first-vote"]
-            = storage::formatState(owner, state).toHex();
-    }
-    samples["content/commitment"]
-        = storage::formatCommitment({std::chrono::microseconds(6), "naive", {NodeId{"cm-3"}}})
-              .toHex();
+                election::Epoch{Term{3}, 4}, members, election::Identity{5, isSettled}, policy)};
+        return storage::formatState(owner, state).toHex();
+    };
+    samples["content/first-vote"] = sample(false, {});
+    samples["content/vote"] = sample(true, {});
+    samples["content/synchronous-vote"] = sample(true, {election::Replication::Synchronous});
+    samples["content/asynchronous-vote"]
+        = sample(true, {election::Replication::Asynchronous, {Term{7}, 8}, true});
+    const election::Commitment commitment{
+        std::chrono::microseconds(6), "naive", {NodeId{"cm-3"}}, true, true};
+    samples["content/commitment"] = storage::formatCommitment(commitment).toHex();
 }
 
 /// The content of Begin::config, ConfigRead::config and FilesRenewed::config.

@@ -112,7 +112,8 @@ private Q_SLOTS:
         QCOMPARE(memberCount<IncarnationMemory>(), 8U);
         QCOMPARE(memberCount<IncarnationMemory::Mastership>(), 5U);
         QCOMPARE(memberCount<DurableState>(), 4U);
-        QCOMPARE(memberCount<Commitment>(), 3U);
+        QCOMPARE(memberCount<Commitment>(), 5U);
+        QCOMPARE(memberCount<SetPolicy>(), 3U);
         QCOMPARE(memberCount<Member>(), 2U);
         QCOMPARE(memberCount<Identity>(), 2U);
         struct VoterSetMembers
@@ -120,6 +121,7 @@ private Q_SLOTS:
             Epoch epoch;
             std::vector<Member> members;
             Identity identity;
+            SetPolicy policy;
         };
         QCOMPARE(sizeof(VoterSet), sizeof(VoterSetMembers));
     }
