@@ -50,7 +50,8 @@ void FileOrders::look()
 
 void FileOrders::readFile()
 {
-    m_reread(m_orders.front().isDryRun, [this](const Result<FreshConfig> &fresh) { onRead(fresh); });
+    m_reread(
+        m_orders.front().isDryRun, [this](const Result<FreshConfig> &fresh) { onRead(fresh); });
 }
 
 void FileOrders::onRead(const Result<FreshConfig> &fresh)

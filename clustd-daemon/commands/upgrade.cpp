@@ -66,7 +66,8 @@ QString whyNotExchange(const config::Config &config, pid_t daemon)
     if (config.cluster.election == config::ElectionMode::Naive)
         return u"with 'election: naive' there is no lease within which it could be exchanged"_s;
     QFile file(placeOf(daemon, "environ"));
-    const QByteArray expected = QByteArray(DaemonProcess::kLanguageName) + '=' + runner::kProtocolVersion;
+    const QByteArray expected
+        = QByteArray(DaemonProcess::kLanguageName) + '=' + runner::kProtocolVersion;
     if (!file.open(QIODevice::ReadOnly))
         return u"what runs cannot be examined: %1"_s.arg(file.errorString());
     return file.readAll().split('\0').contains(expected)

@@ -31,7 +31,8 @@ public:
 
     /// Reads the file; fileRead() follows. Of several requests that wait, only the last is served.
     void read(const runner::ReadConfig &request);
-    /// Makes the candidate the latest configuration. Returns false if @p askedAt is not its request.
+    /// Makes the candidate the latest configuration. Returns false if @p askedAt is not its
+    /// request.
     [[nodiscard]] bool accept(Instant askedAt);
     /// Records that the drivers of the latest configuration are in force.
     void recordDriversTaken();

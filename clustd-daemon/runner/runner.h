@@ -93,7 +93,8 @@ private:
     RenewedFiles m_files;
     OtherInstances m_others;
     MachineList m_machines;
-    /// For the state directory, which may hang without holding up a reload. Its jobs use m_machines.
+    /// For the state directory, which may hang without holding up a reload. Its jobs use
+    /// m_machines.
     Worker m_stateWorker;
     int m_handouts = 0; ///< ReadConfigFor requests that are not answered yet
     std::optional<runner::ConfigRevision> m_revision;

@@ -4,6 +4,7 @@
 #include <QThreadPool>
 
 #include <memory>
+#include <tuple>
 
 namespace clustd::daemon {
 
@@ -23,7 +24,7 @@ public:
     {
         m_state->pool.clear();
         if (!m_state->pool.waitForDone(kExitTimeoutMs))
-            [[maybe_unused]] const State *abandoned = m_state.release();
+            std::ignore = m_state.release();
     }
     Worker(const Worker &) = delete;
     Worker &operator=(const Worker &) = delete;

@@ -30,8 +30,7 @@ class TestDaemonMissedApply : public QObject
         hosts.start(i);
         QTRY_COMPARE_WITH_TIMEOUT(hosts.contents(0), hosts.contents(i), kWait);
         QTRY_VERIFY_WITH_TIMEOUT(
-            !hosts.clustd(0, {u"reload"_s, u"--dry-run"_s}).out.contains("machines"),
-            kWait);
+            !hosts.clustd(0, {u"reload"_s, u"--dry-run"_s}).out.contains("machines"), kWait);
     }
 
 private Q_SLOTS:

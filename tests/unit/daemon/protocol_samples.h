@@ -6,10 +6,9 @@
 #include "storage/state_file.h"
 
 #include <cstdlib>
+#include <cxxabi.h>
 #include <functional>
 #include <typeinfo>
-
-#include <cxxabi.h>
 
 /// A sample of everything that the daemon and the runner send each other.
 namespace clustd::test::protocol {
@@ -73,8 +72,7 @@ template <typename Packet, typename Message = Packet>
 void addPackets(Samples &samples, const QByteArray &direction)
 {
     if constexpr (runner::detail::IsVariant<Message>::value) {
-        const auto addEach = [&]<typename... Inner>(const std::variant<Inner...> *)
-        {
+        const auto addEach = [&]<typename... Inner>(const std::variant<Inner...> *) {
             (addPackets<Packet, Inner>(samples, direction), ...);
         };
         addEach(static_cast<const Message *>(nullptr));
@@ -100,7 +98,8 @@ inline void addEnumerators(Samples &samples)
     using What = runner::TellManager::What;
     using Unfinished = election::IncarnationMemory::Unfinished;
     using notify::Occasion;
-    samples["enum/ServiceCommand"] = numbersOf(Kind::Start, Kind::Reassert, Kind::Stop, Kind::Fence);
+    samples["enum/ServiceCommand"]
+        = numbersOf(Kind::Start, Kind::Reassert, Kind::Stop, Kind::Fence);
     samples["enum/TellManager"]
         = numbersOf(What::Ready, What::Status, What::Stopping, What::Reloading, What::Watchdog);
     samples["enum/Unfinished"]

@@ -20,16 +20,13 @@ class TestReleasedMembership : public QObject
 {
     Q_OBJECT
 
-    static QString uriOf(const QString &id)
-    {
-        return u"ws://127.0.0.%1:2347%1"_s.arg(id.back());
-    }
+    static QString uriOf(const QString &id) { return u"ws://127.0.0.%1:2347%1"_s.arg(id.back()); }
 
     static QString describe(const Admission &admission)
     {
         const auto &role = admission.entry.role;
         return admission.entry.id
-            + (!role ? u" gone"_s
+            + (!role                                        ? u" gone"_s
                     : *role == election::MachineRole::Voter ? u" voter"_s
                                                             : u" standby"_s);
     }
@@ -54,12 +51,26 @@ private Q_SLOTS:
         QTest::addColumn<QString>("voters");
         QTest::addColumn<QString>("admissions");
         QTest::addColumn<QString>("departure");
-        QTest::newRow("init") << "cm-1" << "cm-1" << "" << "";
-        QTest::newRow("join") << "cm-3" << "cm-1, cm-2, cm-3" << "cm-2 voter, cm-3 voter" << "";
-        QTest::newRow("leaving") << "cm-3" << "cm-1, cm-2" << "cm-2 voter, cm-3 standby"
+        QTest::newRow("init") << "cm-1"
+                              << "cm-1"
+                              << ""
+                              << "";
+        QTest::newRow("join") << "cm-3"
+                              << "cm-1, cm-2, cm-3"
+                              << "cm-2 voter, cm-3 voter"
+                              << "";
+        QTest::newRow("leaving") << "cm-3"
+                                 << "cm-1, cm-2"
+                                 << "cm-2 voter, cm-3 standby"
                                  << "cm-3 gone";
-        QTest::newRow("remaining") << "cm-1" << "cm-1, cm-2" << "cm-2 voter, cm-3 gone" << "";
-        QTest::newRow("left") << "cm-3" << "" << "" << "";
+        QTest::newRow("remaining") << "cm-1"
+                                   << "cm-1, cm-2"
+                                   << "cm-2 voter, cm-3 gone"
+                                   << "";
+        QTest::newRow("left") << "cm-3"
+                              << ""
+                              << ""
+                              << "";
     }
 
     void opens()
