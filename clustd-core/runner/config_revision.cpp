@@ -8,7 +8,7 @@
 
 #include <QDataStream>
 #include <QDateTime>
-#include <QIODevice>
+#include <QFile>
 #include <QMessageAuthenticationCode>
 
 #include <algorithm>
@@ -61,6 +61,11 @@ QString revisionPath(const config::Loaded &loaded)
     return loaded.config->stateDir + u'/' + QLatin1StringView(kRevisionName);
 }
 
+QByteArray readRevision(const config::Loaded &loaded)
+{
+    return readTrustedFile(revisionPath(loaded), kRevisionBytesMax).value_or(QByteArray());
+}
+
 /// The record is one line: the fingerprint, the time in ISO 8601, and "applied" or "edited".
 void storeRevision(const config::Loaded &loaded, const QString &fingerprint, const QString &how)
 {
@@ -73,18 +78,24 @@ void storeRevision(const config::Loaded &loaded, const QString &fingerprint, con
 
 } // namespace
 
-void recordApply(const config::Loaded &loaded)
+QByteArray recordApply(const config::Loaded &loaded)
 {
+    QByteArray previous = readRevision(loaded);
     storeRevision(loaded, fingerprintOf(loaded), u"applied"_s);
+    return previous;
+}
+
+void undoApplyRecord(const config::Loaded &loaded, const QByteArray &previous)
+{
+    if (previous.isEmpty() || !replaceTrustedFile(revisionPath(loaded), previous))
+        QFile::remove(revisionPath(loaded));
 }
 
 ConfigRevision updateRevision(const config::Loaded &loaded)
 {
     using namespace std::chrono;
     const QString fingerprint = fingerprintOf(loaded);
-    const QByteArray line
-        = readTrustedFile(revisionPath(loaded), kRevisionBytesMax).value_or(QByteArray());
-    const QStringList words = QString::fromLatin1(line).trimmed().split(u' ');
+    const QStringList words = QString::fromLatin1(readRevision(loaded)).trimmed().split(u' ');
     const QDateTime time = QDateTime::fromString(words.value(1), Qt::ISODateWithMs);
     if (words.value(0) != fingerprint || !time.isValid()) {
         const Instant now = clusterNow();

@@ -12,8 +12,11 @@ namespace clustd::runner {
 inline constexpr const char *kRevisionName = "revision"; ///< In the state directory
 
 /// Records that `clustd apply` has brought @p loaded, which must have a config, to this machine. To
-/// be called before the reload.
-void recordApply(const config::Loaded &loaded);
+/// be called before the reload. Returns the previous record, which is empty if there was none.
+QByteArray recordApply(const config::Loaded &loaded);
+
+/// Takes back recordApply(), which returned @p previous.
+void undoApplyRecord(const config::Loaded &loaded, const QByteArray &previous);
 
 /// Returns the revision of @p loaded, which must have a config. Unless it is the recorded one, it
 /// is recorded as a change that was made just now by other means than `clustd apply`.

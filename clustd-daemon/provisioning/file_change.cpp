@@ -109,11 +109,13 @@ Result<void> FileChange::put()
             done = replaceTrustedFile(m_file, m_fresh.yaml);
     }
     if (done)
-        runner::recordApply(m_fresh);
+        m_formerRevision = runner::recordApply(m_fresh);
     const Result<QStringList> reloaded = done ? reload(false) : fail(done.error());
     m_isInstalled = reloaded.has_value();
     if (m_isInstalled)
         return {};
+    if (m_formerRevision)
+        runner::undoApplyRecord(m_fresh, *m_formerRevision);
     // A reload without an answer may have taken effect.
     Error why = reloaded.error();
     const bool mayBeInForce = why.code == ErrorCode::Timeout || why.code == ErrorCode::Unreachable;
@@ -141,6 +143,8 @@ Result<void> FileChange::undo(const QByteArray &previous)
     m_isInstalled = false;
     if (Result<void> unchanged = expectFile(m_fresh.yaml); !unchanged)
         return unchanged;
+    if (m_formerRevision)
+        runner::undoApplyRecord(m_fresh, *m_formerRevision);
     const auto reloadAfter = [this](const Result<void> &written) {
         const Result<QStringList> reloaded = written ? reload(false) : fail(written.error());
         return reloaded ? Result<void>() : fail(reloaded.error());

@@ -54,6 +54,7 @@ private:
     QJsonObject m_offer; ///< The question that was checked
     config::Loaded m_former;
     config::Loaded m_fresh;
+    std::optional<QByteArray> m_formerRevision; ///< From runner::recordApply()
     QByteArray m_backup; ///< FILE.old before `put`; empty if there was none
     bool m_isInstalled = false;
 };

@@ -77,10 +77,12 @@ private Q_SLOTS:
         QCOMPARE(second.isApplied, isSame);
     }
 
-    void anApplyThatWasUndoneDoesNotCount()
+    void anApplyThatWasUndoneLeavesTheEarlierRecord()
     {
-        recordApply(file("page", "mail"));
-        QVERIFY(!updateRevision(file()).isApplied);
+        recordApply(file());
+        const config::Loaded refused = file("page", "mail");
+        undoApplyRecord(refused, recordApply(refused));
+        QVERIFY(updateRevision(file()).isApplied);
     }
 
     void theTimeOfTheChangeSurvivesARestart()
