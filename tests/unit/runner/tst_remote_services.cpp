@@ -9,12 +9,8 @@
 #include "support/heard.h"
 #include "util/clock.h"
 
-#include <QEventLoop>
 #include <QSignalSpy>
 #include <QTest>
-#include <QThread>
-
-#include <future>
 
 #include <unistd.h>
 
@@ -266,35 +262,27 @@ private Q_SLOTS:
         QCOMPARE(alarms[1].what, QString());
     }
 
-    /// The daemon waits for some answers, so the runner is another thread here.
-    void waitsForAnAnswer()
+    /// The runner shares this thread, so a daemon that waited for it would get no answer.
+    void replacesDriversWithoutWaiting()
+    {
+        Both f;
+        f.remote->setDriversRefusal(u"the fence plan is too large"_s);
+        const Result<void> refused = f.remote->reconfigure({});
+        QVERIFY(!refused);
+        QCOMPARE(refused.error().what, u"the fence plan is too large"_s);
+        f.remote->setDriversRefusal({});
+        QVERIFY(f.remote->reconfigure({}));
+        f.remote->cleanUp();
+        QTRY_COMPARE(f.services.asked, (QStringList{u"3 drivers"_s, u"clean up"_s}));
+    }
+
+    void noticesThatTheRunnerIsGone()
     {
         auto [ours, its] = PacketSocket::makePair();
-        std::promise<void> isListening;
-        std::unique_ptr<QThread> runner(QThread::create([&isListening, end = &ours] {
-            FakeServices services;
-            DaemonLine line;
-            const ServicesHost host(
-                services, line, 1h, [] { return std::vector<drivers::DriverConfig>(3); }, {});
-            line.connectTo(std::move(*end));
-            line.say(ServiceReport(
-                GuardSilenceChanged{true})); // Comes before the answer, and is heard after it
-            isListening.set_value();
-            QEventLoop().exec();
-        }));
-        runner->start();
-        isListening.get_future().wait();
         RunnerLine line(std::move(its));
-        RemoteServices remote(line, {}, 200ms);
-        const test::Heard<GuardSilenceChanged> silence(&remote);
-        QVERIFY(remote.reconfigure({}));
-        QVERIFY(silence.isEmpty());
-        QTRY_COMPARE(silence.size(), 1);
-        runner->quit();
-        QVERIFY(runner->wait(10'000));
         QSignalSpy lost(&line, &RunnerLine::lost);
+        ours.reset();
         QVERIFY(lost.wait());
-        QVERIFY(!remote.reconfigure({}));
     }
 
     void damagedPacketsAreNothing_data()

@@ -1,0 +1,59 @@
+#pragma once
+
+#include "node/setup.h"
+#include "runner/remote/remote_services.h"
+#include "runner/worker.h"
+
+#include <QObject>
+#include <QTimer>
+
+#include <map>
+
+namespace clustd::daemon {
+
+/// The daemon's side of a reload; ConfigReader is the runner's. It never waits for the runner, and
+/// parses on a worker thread, so that the main thread keeps sending heartbeats.
+///
+/// Thread: the daemon's main thread. Owner: the daemon.
+class RemoteConfig : public QObject
+{
+    Q_OBJECT
+public:
+    using HandoutHandler = std::function<void(const node::Handout &)>;
+
+    /// @param line outlives this object
+    /// @param file names the configuration in messages
+    RemoteConfig(runner::RunnerLine &line, QString file);
+
+    /// Implements node::Setup::reread. Errors: Config; System if reading takes too long.
+    /// @param services learns whether it may take the drivers when the configuration is accepted
+    void read(bool isDryRun, runner::RemoteServices &services, node::FreshConfig::Handler then);
+    /// Implements node::Setup::handout. The handout is empty if reading takes too long.
+    void readFor(const config::Host &host, HandoutHandler then);
+
+Q_SIGNALS:
+    /// Certificates, passwords or tokens were renewed in place.
+    void filesRenewed(const clustd::config::Config &config);
+
+private:
+    void onRead(const runner::ConfigRead &answer);
+    void onReadFor(const runner::ConfigReadFor &answer);
+    void onRenewed(const runner::FilesRenewed &renewed);
+    void finish(Instant askedAt, const Result<node::FreshConfig> &result);
+
+    struct Request
+    {
+        Instant askedAt;
+        runner::RemoteServices *services = nullptr;
+        node::FreshConfig::Handler then;
+    };
+
+    runner::RunnerLine &m_line;
+    const QString m_file;
+    std::optional<Request> m_request;
+    std::map<Instant, std::pair<config::Host, HandoutHandler>> m_handouts; ///< By askedAt
+    QTimer m_timeout;
+    Worker m_worker;
+};
+
+} // namespace clustd::daemon
