@@ -100,7 +100,9 @@ std::optional<QByteArray> readSecretFile(const Section &cluster, Reading &readin
     auto read = readTrustedFile(*path, kSecretFileBytesMax + 1);
     if (!read && read.error().isDistrust()) {
         const Error why = toError(read.error(), *path, ErrorCode::Config);
-        cluster.fault(key, *path + u": "_s + why.what, why.remedy);
+        // A name that leads to no file may be the secret itself, written under the wrong key.
+        const QString name = QFileInfo::exists(*path) ? *path : u"the file it names"_s;
+        cluster.fault(key, name + u": "_s + why.what, why.remedy);
         return std::nullopt;
     }
     if (!read) {
