@@ -356,7 +356,7 @@ private Q_SLOTS:
         for (int i = 0; i < 16; ++i)
             many += "{address: 10.0.0." + QByteArray::number(i + 1) + "/24, interface: eth0},";
         QByteArray fences;
-        for (const char *name : {"b", "c", "d", "e"})
+        for (const char *name : {"b", "c", "d", "e", "f"})
             fences += "    run: x\n    fence_addresses: [" + many
                 + "]\n  - name: " + QByteArray(name) + "\n    type: exec\n";
         row("fences that no guard holds", withDriver(fences + "    run: x\n"), 10, "drivers",
@@ -694,6 +694,18 @@ private Q_SLOTS:
         QVERIFY(!text.isEmpty());
         QVERIFY2(!text.contains(QString::fromUtf8(kGoodSecret.left(8))), qPrintable(text));
         QVERIFY2(!text.contains(u"hunter2"), qPrintable(text));
+    }
+
+    void neverPrintsASecretThatNamesAFileInAnUntrustedDirectory()
+    {
+        const QTemporaryDir directory;
+        QVERIFY(QFile::setPermissions(
+            directory.path(), QFile::permissions(directory.path()) | QFile::WriteOther));
+        const QString text
+            = parseConfig(changed("secret:", "secret_file:"), directory.filePath(u"config.yml"_s))
+                  .faultText();
+        QVERIFY2(text.contains(u"others can write to it"), qPrintable(text));
+        QVERIFY2(!text.contains(QString::fromUtf8(kGoodSecret.left(8))), qPrintable(text));
     }
 
     void reportsAFileThatCannotBeRead()

@@ -5,6 +5,7 @@
 #include "config/config_loader.h"
 #include "config/machine_entry.h"
 #include "drivers/exec/exec_settings.h"
+#include "support/ocf_agents.h"
 #include "unit/config/sample_config.h"
 
 #include <QDir>
@@ -429,6 +430,8 @@ private Q_SLOTS:
     void shippedExamplesAreValid()
     {
         QFETCH(QString, path);
+        if (path.endsWith(u"/ocf.yml") && !clustd::test::hasOcfAgents())
+            QSKIP(clustd::test::kNoOcfAgents);
         const QByteArray yaml = contents(path);
         const auto readAs = [&path](const QString &id, const QByteArray &text) {
             LoadOptions options;

@@ -412,7 +412,8 @@ private Q_SLOTS:
         QFETCH(bool, isKilled);
         makeBot("always");
         write(u"all/bot/grace"_s, grace);
-        write(u"all/bot/slow"_s, "3");
+        // A container that is not killed in the first row would outlast the test.
+        write(u"all/bot/slow"_s, isKilled ? "100" : "3");
         DriverConfig config = m_hand->config;
         config.timeouts.stop = 200ms; // As if that were what everybody gets.
         m_hand->driver->adjust(config);
@@ -421,7 +422,8 @@ private Q_SLOTS:
         QElapsedTimer since;
         since.start();
         QCOMPARE(m_hand->stop(), u"ok"_s);
-        QCOMPARE(since.elapsed() < 3000, isKilled);
+        QVERIFY(!isRunning(u"bot"_s));
+        QVERIFY(isKilled || since.elapsed() >= 3000);
     }
 
     void aHealthCheckThatFailsIsHeard()

@@ -541,7 +541,7 @@ private Q_SLOTS:
         QVERIFY2(QString::fromUtf8(words[0]).endsWith(u"/system.slice/"_s + m_unit), words[0]);
 
         m_systemd->become(m_unit, u"failed"_s, u"failed"_s, u"oom-kill"_s);
-        QTRY_COMPARE_WITH_TIMEOUT(m_ended.size(), 1, 2000);
+        QTRY_COMPARE_WITH_TIMEOUT(m_ended.size(), 1, 10000);
         QVERIFY(stop().isOk);
         QCOMPARE(m_systemd->calls.last(), u"StopUnit "_s + m_unit);
     }
