@@ -3,6 +3,7 @@
 #include "control/control_client.h"
 #include "support/free_ports.h"
 
+#include <QCryptographicHash>
 #include <QDeadlineTimer>
 #include <QDir>
 #include <QEventLoop>
@@ -15,6 +16,7 @@
 
 #include <algorithm>
 #include <map>
+#include <numeric>
 
 #include <poll.h>
 #include <signal.h>
@@ -77,6 +79,10 @@ DaemonCluster::DaemonCluster(Options options)
         writeConfig(i);
     if (m_options.hasOwnProgram)
         install();
+    // As after `clustd init`. Without a state, a single machine first listens for 10 s (V4).
+    if (m_options.machines == 1 && m_options.etcd.isEmpty()
+        && !inventState(0, "term 1\nset 1 1\nvoter cm-1\n"))
+        qFatal("cannot write to %s", qPrintable(stateDirectory(0)));
 }
 
 DaemonCluster::~DaemonCluster()
@@ -102,6 +108,37 @@ QString DaemonCluster::configFile(int i) const
 QString DaemonCluster::host(int i) const
 {
     return m_options.host ? m_options.host(i) : u"127.0.0.1"_s;
+}
+
+QString DaemonCluster::stateDirectory(int i) const
+{
+    return m_folder.filePath(u"state-"_s + id(i));
+}
+
+bool DaemonCluster::writeState(int i, const QString &name, const QByteArray &text) const
+{
+    const auto own = QFileDevice::ReadOwner | QFileDevice::WriteOwner;
+    QFile file(stateDirectory(i) + u'/' + name);
+    return QDir().mkpath(stateDirectory(i))
+        && QFile::setPermissions(stateDirectory(i), own | QFileDevice::ExeOwner)
+        && file.open(QIODevice::WriteOnly) && file.setPermissions(own)
+        && file.write(text) == text.size();
+}
+
+bool DaemonCluster::inventState(int i, const QByteArray &lines) const
+{
+    const QByteArray text
+        = "clustd-state 1\ncluster clustd\nmachine " + id(i).toUtf8() + '\n' + lines;
+    const QByteArray sum = QCryptographicHash::hash(text, QCryptographicHash::Sha256).toHex();
+    return QDir(stateDirectory(i)).removeRecursively()
+        && writeState(i, u"vote"_s, text + "sha256 " + sum + '\n');
+}
+
+bool DaemonCluster::hasStoredSet(int i, const QJsonObject &set) const
+{
+    const QString line = u"\nset %1 %2\n"_s.arg(set[u"term"_s].toInt()).arg(set[u"n"_s].toInt());
+    QFile file(stateDirectory(i) + u"/vote"_s);
+    return file.open(QIODevice::ReadOnly) && file.readAll().contains(line.toLatin1());
 }
 
 QString DaemonCluster::program() const
@@ -250,32 +287,56 @@ void DaemonCluster::start(int i)
 
 void DaemonCluster::startAll()
 {
-    start(0);
-    // On a busy machine the others could be there before it, and elect one of them.
-    const auto isThere = [this] { return !isRunning(0) || status(0).contains(u"set"_s); };
-    if (!QTest::qWaitFor(isThere, kWait))
-        qWarning() << id(0) << "does not answer";
-    for (int i = 1; i < m_options.machines; ++i)
+    for (int i = 0; i < m_options.machines; ++i)
         start(i);
 }
 
-QString DaemonCluster::startOnFirst()
+QString DaemonCluster::startOnFirst(QList<int> machines)
 {
-    startAll();
+    if (machines.isEmpty()) {
+        machines.resize(m_options.machines);
+        std::iota(machines.begin(), machines.end(), 0);
+    }
+    QList<int> others = machines;
+    others.removeOne(0);
+    // The order of succession alone is not enough: a machine that is late is passed over (C1).
+    for (const int i : std::as_const(others)) {
+        if (!writeState(i, u"settings.json"_s, R"({"schema": 1, "maintenance": {"on": true}})"))
+            return u"cannot write to %1"_s.arg(stateDirectory(i));
+    }
+    for (const int i : std::as_const(machines))
+        start(i);
     if (const int master = waitForMaster(); master != 0)
         return master < 0 ? u"no master that all agree on"_s : u"%1 is master"_s.arg(id(master));
+    for (const int i : std::as_const(others)) {
+        if (const CommandResult off = command(i, {u"maintenance"_s, u"off"_s}); off.code != 0)
+            return u"%1 stays in maintenance: %2"_s.arg(id(i), QString::fromUtf8(off.err));
+    }
     const auto count = [this] { return runs().size(); };
     if (!m_options.drivers && !QTest::qWaitFor([&] { return count() == 1; }, kWait))
         return u"the service ran %1 times"_s.arg(count());
-    // Who has just got its vote may still ask for others', and is not the successor for a moment.
-    const auto isSettled = [this] {
+
+    // A voter acknowledges no heartbeat while it stores a new set (S1). If a test cut off the other
+    // voter at that moment, a slow disk would cost the master its lease.
+    const auto isSetStored = [&] {
         const QJsonObject now = status(0);
-        const QJsonArray nodes = now[u"nodes"_s].toArray();
-        return (now[u"election"_s] != u"quorum"_s || now[u"set"_s][u"n"_s].toInt() == 2)
-            && std::none_of(nodes.begin(), nodes.end(),
-                [](const QJsonValue &node) { return node[u"state"_s].toString() == u"starting"; });
+        const QJsonObject set = now[u"set"_s].toObject();
+        return now[u"election"_s].toString(u"quorum"_s) != u"quorum"
+            || (set[u"n"_s].toInt() >= 2 && std::all_of(others.cbegin(), others.cend(), [&](int i) {
+                   return hasStoredSet(i, set);
+               }));
     };
-    return isSeen(isSettled) ? QString() : u"a machine has no vote, or the set is not in force"_s;
+    if (!isSeen(isSetStored))
+        return u"not all machines have stored the voter set"_s;
+    const auto seesAllFollow = [&](int i) {
+        const QJsonArray nodes = status(i)[u"nodes"_s].toArray();
+        return std::count_if(nodes.begin(), nodes.end(), [](const QJsonValue &node) {
+            return node[u"state"_s].toString() == u"follower";
+        }) == others.size();
+    };
+    if (!isSeen([&] { return std::all_of(machines.cbegin(), machines.cend(), seesAllFollow); }))
+        return u"not all machines follow"_s;
+    return {};
 }
 
 void DaemonCluster::strike(int i, Fault fault)
@@ -409,7 +470,7 @@ CommandResult DaemonCluster::command(int i, const QStringList &arguments, int ti
 /// Tests ask all the time, and a process for each question kept the machine busy.
 std::optional<QJsonObject> DaemonCluster::askSocket(int i) const
 {
-    const QDir state(m_folder.filePath(u"state-"_s + id(i)));
+    const QDir state(stateDirectory(i));
     const QStringList sockets = state.entryList({u"control-*"_s}, QDir::System);
     if (!isRunning(i) || sockets.size() != 1)
         return std::nullopt;

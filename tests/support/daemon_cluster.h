@@ -69,12 +69,13 @@ public:
     DaemonCluster &operator=(const DaemonCluster &) = delete;
 
     void start(int i);
-    /// Machine 0 a little before the others, so that it is the first master.
+    /// Starts all machines. Any of them may become the first master.
     void startAll();
-    /// startAll(), then waits (bounded) until machine 0 is master for all, the service runs, if it
-    /// is the stamping one, and the voter set is in force, so that machine 1 is the successor.
-    /// Empty when it is so, else what is not.
-    [[nodiscard]] QString startOnFirst();
+    /// Starts @p machines (empty: all) so that machine 0 is the first master: the others stay in
+    /// maintenance until it is elected. Waits (bounded) until the stamping service runs, if there
+    /// is one, and all machines have stored the voter set and may take over.
+    /// Returns an empty string on success, else the step that failed.
+    [[nodiscard]] QString startOnFirst(QList<int> machines = {});
 
     /// What can happen to one machine.
     enum class Fault {
@@ -127,6 +128,9 @@ public:
     [[nodiscard]] quint16 port(int i) const { return m_ports.at(size_t(i)); }
     [[nodiscard]] QString log(int i) const;
     void writeConfig(int i);
+    /// Replaces the state of machine @p i, which must be off, by a file `vote` in which @p lines
+    /// follow the names of cluster and machine.
+    [[nodiscard]] bool inventState(int i, const QByteArray &lines) const;
     /// From now on the file of machine @p i names these machines (itself among them or not);
     /// written anew.
     void list(int i, const QList<int> &machines);
@@ -156,6 +160,9 @@ public:
 
 private:
     [[nodiscard]] QString host(int i) const;
+    [[nodiscard]] QString stateDirectory(int i) const;
+    [[nodiscard]] bool writeState(int i, const QString &name, const QByteArray &text) const;
+    [[nodiscard]] bool hasStoredSet(int i, const QJsonObject &set) const;
     /// The active master that all running machines except @p unasked name, or -1.
     [[nodiscard]] int agreedMaster(int unasked = -1) const;
     [[nodiscard]] QList<qint64> fencersOf(int i) const;

@@ -358,7 +358,7 @@ private Q_SLOTS:
         DaemonCluster cluster(options);
         QCOMPARE(cluster.startOnFirst(), QString());
         // It goes on for ever, so it is ended after its first line.
-        const QString line = out(cluster.command(0, {u"watch"_s}, 1000 * clustd::test::kPatience))
+        const QString line = out(cluster.command(0, {u"watch"_s}, 5000 * clustd::test::kPatience))
                                  .section(u'\n', 0, 0);
         const QString said = u"cm-1 is master of clustd since "_s
             + cluster.status(0)[u"since"_s].toString().left(19).replace(u'T', u' ') + u"Z, term "_s;

@@ -43,12 +43,12 @@ private Q_SLOTS:
     void aPreferenceThatFitsNobodyIsSaidOnceTheyKnowEachOther()
     {
         DaemonCluster::Options options;
-        options.clusterExtra = [](int) { return u"  prefer: [cm-9, CM-2]\n"_s; };
+        options.clusterExtra = [](int) { return u"  prefer: [cm-9, CM-2]\n  failback: 100ms\n"_s; };
         DaemonCluster cluster(options);
         QVERIFY(!cluster.command(0, {u"check"_s}).err.contains("cluster.prefer"));
         cluster.startAll();
         QTRY_VERIFY_WITH_TIMEOUT(cluster.alarms(0).contains(u"unknown-preference"_s), kWait);
-        QCOMPARE(cluster.activeMaster(0), u"cm-2"_s);
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), u"cm-2"_s, kWait);
         const auto checked = cluster.command(0, {u"check"_s});
         QCOMPARE(checked.code, 0);
         QVERIFY2(checked.err.contains("cluster.prefer: 'cm-9' is no machine"), checked.err);

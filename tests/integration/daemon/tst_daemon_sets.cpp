@@ -35,11 +35,9 @@ private Q_SLOTS:
         const QList<int> three{0, 1, 2};
         const QList<int> five{0, 1, 2, 3, 4};
         const QList<int> four{0, 1, 2, 3};
-        for (const int i : three) {
+        for (const int i : three)
             cluster.list(i, three);
-            cluster.start(i);
-        }
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(2), u"cm-1"_s, kWait);
+        QCOMPARE(cluster.startOnFirst(three), QString());
         QCOMPARE(voters(cluster, 1), (QStringList{u"cm-1"_s, u"cm-2"_s, u"cm-3"_s}));
 
         const auto edit = [&](int i, const QList<int> &machines) {

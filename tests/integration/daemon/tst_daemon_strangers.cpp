@@ -3,7 +3,6 @@
 
 #include "support/daemon_cluster.h"
 
-#include <QCryptographicHash>
 #include <QDir>
 #include <QFile>
 #include <QJsonArray>
@@ -33,30 +32,13 @@ DaemonCluster::Options withStranger()
     return options;
 }
 
-/// Gives machine @p i a state that it never had; @p lines follow those that name the owner.
-bool inventState(const DaemonCluster &cluster, int i, const QByteArray &lines)
-{
-    const QString folder = cluster.folder() + u"/state-"_s + cluster.id(i);
-    const QByteArray text
-        = "clustd-state 1\ncluster clustd\nmachine " + cluster.id(i).toUtf8() + '\n' + lines;
-    QFile file(folder + u"/vote"_s);
-    return QDir(folder).removeRecursively() && QDir().mkpath(folder)
-        && QFile::setPermissions(
-            folder, QFileDevice::ReadOwner | QFileDevice::WriteOwner | QFileDevice::ExeOwner)
-        && file.open(QIODevice::WriteOnly)
-        && file.setPermissions(QFileDevice::ReadOwner | QFileDevice::WriteOwner)
-        && file.write(text + "sha256 "
-               + QCryptographicHash::hash(text, QCryptographicHash::Sha256).toHex() + '\n')
-        > 0;
-}
-
 /// The state of a machine that is the only voter of a cluster of its own: it elects itself, in
 /// whatever term it likes, and sends heartbeats to all that it knows.
 bool inventCluster(const DaemonCluster &cluster, int i, int term)
 {
     const QByteArray number = QByteArray::number(term);
-    return inventState(cluster, i,
-        "term " + number + "\nset " + number + " 1\nvoter " + cluster.id(i).toUtf8() + '\n');
+    return cluster.inventState(
+        i, "term " + number + "\nset " + number + " 1\nvoter " + cluster.id(i).toUtf8() + '\n');
 }
 
 bool hasIdentity(const DaemonCluster &cluster, int i)
@@ -75,11 +57,9 @@ private Q_SLOTS:
     void aStrangerWithInventedTermsMovesNothing()
     {
         DaemonCluster cluster(withStranger());
-        for (const int i : kThree) {
+        for (const int i : kThree)
             cluster.list(i, kThree);
-            cluster.start(i);
-        }
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(2), u"cm-1"_s, kWait);
+        QCOMPARE(cluster.startOnFirst(kThree), QString());
         QTRY_COMPARE_WITH_TIMEOUT(cluster.runs().size(), size_t(1), kWait);
         const int term = cluster.status(0)[u"term"_s].toInt();
         // One that knew most of them would find out that its own state is the wrong one (S6).
@@ -113,8 +93,8 @@ private Q_SLOTS:
         for (const int i : kThree)
             QTRY_VERIFY_WITH_TIMEOUT(hasIdentity(cluster, i), kWait);
         cluster.cutPower(1);
-        QVERIFY(inventState(cluster, 1,
-            "term 900\nset 900 4\nidentity 1\nvoter cm-2\nvoter stage-1\nvoter stage-2\n"));
+        QVERIFY(cluster.inventState(
+            1, "term 900\nset 900 4\nidentity 1\nvoter cm-2\nvoter stage-1\nvoter stage-2\n"));
         cluster.start(1);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-1"_s, kWait);
         QVERIFY(QFile::exists(cluster.folder() + u"/state-cm-2/vote.foreign"_s));
@@ -134,11 +114,9 @@ private Q_SLOTS:
     void aStrangerLearnsHowThingsAreAndOrdersNothing()
     {
         DaemonCluster cluster(withStranger());
-        for (const int i : kThree) {
+        for (const int i : kThree)
             cluster.list(i, kThree);
-            cluster.start(i);
-        }
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(2), u"cm-1"_s, kWait);
+        QCOMPARE(cluster.startOnFirst(kThree), QString());
         cluster.start(kStranger);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(kStranger), u"cm-1"_s, kWait);
 
