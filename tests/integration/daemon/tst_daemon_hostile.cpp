@@ -153,9 +153,12 @@ private Q_SLOTS:
         QTRY_VERIFY_WITH_TIMEOUT(cluster.alarms(1).contains(u"stop-failed"_s), kWait);
         QCOMPARE(cluster.status(1)[u"master"_s].toString(), u"cm-1"_s);
 
+        const int term = cluster.status(1)[u"term"_s].toInt();
         QFile mended(cluster.folder() + u"/mended"_s);
         QVERIFY(mended.open(QIODevice::WriteOnly));
-        QVERIFY(cluster.waitForSuccessor(0) > 0);
+        // If the successor is late, cm-1 may win the next term itself (M6).
+        QTRY_VERIFY_WITH_TIMEOUT(cluster.status(1)[u"term"_s].toInt() > term, kWait);
+        QVERIFY(cluster.waitForMaster() >= 0);
         QTRY_VERIFY_WITH_TIMEOUT(!cluster.alarms(1).contains(u"stop-failed"_s), kWait);
     }
 

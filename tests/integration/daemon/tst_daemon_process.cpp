@@ -105,7 +105,7 @@ private Q_SLOTS:
         };
         DaemonCluster cluster(options);
         cluster.start(0);
-        QTRY_VERIFY_WITH_TIMEOUT(cluster.childPid(0) > 0, kWait);
+        QCOMPARE(cluster.waitForMaster(), 0);
         for (const qint64 pid : {cluster.guardPid(0), cluster.childPid(0)}) {
             for (const int fd : {0, 1, 2})
                 QCOMPARE(

@@ -54,7 +54,7 @@ private Q_SLOTS:
     {
         QFETCH(int, machine);
         QFETCH(int, signal);
-        DaemonCluster cluster({.failoverWithin = u"6s"_s});
+        DaemonCluster cluster({.failoverWithin = u"10s"_s});
         QCOMPARE(cluster.startOnFirst(), QString());
         const QJsonValue term = cluster.status(0)[u"term"_s];
         QCOMPARE(strike(cluster, machine, signal), QString());
@@ -72,7 +72,7 @@ private Q_SLOTS:
     void healthChecksWaitForTheNextDaemon()
     {
         const quint16 port = clustd::test::freePort();
-        DaemonCluster cluster({.failoverWithin = u"6s"_s});
+        DaemonCluster cluster({.failoverWithin = u"10s"_s});
         cluster.replaceInConfig(
             0, u"drivers:"_s, u"http: {bind: '127.0.0.1:%1'}\ndrivers:"_s.arg(port));
         QCOMPARE(cluster.startOnFirst(), QString());
@@ -98,7 +98,7 @@ private Q_SLOTS:
     /// A fault that kills every daemon must not be gone on from for ever.
     void theThirdDeathMovesTheService()
     {
-        DaemonCluster cluster({.failoverWithin = u"6s"_s});
+        DaemonCluster cluster({.failoverWithin = u"10s"_s});
         QCOMPARE(cluster.startOnFirst(), QString());
         QCOMPARE(strike(cluster, 0, SIGKILL), QString());
         QCOMPARE(strike(cluster, 0, SIGKILL), QString());

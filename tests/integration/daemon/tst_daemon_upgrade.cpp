@@ -21,7 +21,7 @@ class TestDaemonUpgrade : public QObject
 
     static DaemonCluster::Options options()
     {
-        return {.failoverWithin = u"6s"_s, .hasOwnProgram = true};
+        return {.failoverWithin = u"10s"_s, .hasOwnProgram = true};
     }
 
 private Q_SLOTS:

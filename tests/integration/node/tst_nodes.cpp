@@ -218,7 +218,7 @@ private Q_SLOTS:
         QStringList wrong;
         const auto isSettled = [&] {
             const control::ClusterStatus status = first->requests().status();
-            const QString state = status.nodes.at(last).state;
+            const QString state = status.nodes.at(std::size_t(last)).state;
             if (state == u"starting" && status.canLose > 0)
                 wrong += state;
             return state == u"follower" && status.canLose == 1;
