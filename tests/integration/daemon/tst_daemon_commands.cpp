@@ -382,8 +382,7 @@ private Q_SLOTS:
     void withoutAMajorityStatusSaysWhatToDo()
     {
         DaemonCluster cluster({});
-        cluster.startAll();
-        QVERIFY(cluster.waitForMaster() >= 0);
+        QCOMPARE(cluster.startOnFirst(), QString());
         cluster.cutPower(1);
         cluster.cutPower(2);
         QTRY_COMPARE_WITH_TIMEOUT(cluster.command(0, {u"status"_s}).code, 6, kWait);
