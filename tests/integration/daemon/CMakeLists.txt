@@ -27,7 +27,7 @@ add_dependencies(clustd_daemon_cluster stamp_service hung_disk clustd)
 
 # A program of its own, so that the everyday suite does not compile the others.
 set(CLUSTD_TEST_PROGRAM)
-clustd_test(NAME tst_daemon_failover LABEL integration EVERYDAY SHARDS 4 TIMEOUT 900 SOURCES tst_daemon_failover.cpp LIBS clustd_daemon_cluster)
+clustd_test(NAME tst_daemon_failover LABEL integration EVERYDAY SHARDS 6 TIMEOUT 900 SOURCES tst_daemon_failover.cpp LIBS clustd_daemon_cluster)
 set(CLUSTD_TEST_PROGRAM integration_daemon)
 clustd_test(NAME tst_daemon_truth LABEL integration TIMEOUT 600 SOURCES tst_daemon_truth.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_replaced LABEL integration TIMEOUT 900 SOURCES tst_daemon_replaced.cpp LIBS clustd_daemon_cluster)
