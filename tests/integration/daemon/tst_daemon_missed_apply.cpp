@@ -39,6 +39,7 @@ private Q_SLOTS:
         EmptyHosts hosts(3);
         QCOMPARE(hosts.clustd(0, {u"init"_s, u"--address"_s, hosts.member(0)}).code, 0);
         hosts.start(0);
+        QTRY_COMPARE_WITH_TIMEOUT(hosts.clustd(0, {u"is-master"_s}).code, 0, kWait);
         join(hosts, 1);
         hosts.stop(1);
         QFile file(hosts.file(0));
