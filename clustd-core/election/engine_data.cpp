@@ -87,6 +87,12 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
         if (theirs.origin != m_dataRead->origin)
             return Refusal::OlderData;
     }
+    // J1: this machine would not replicate from a master that its file does not list, and commits
+    // would wait. Where it has the same data, it is the better master.
+    const bool isListed
+        = !m_wanted.complete || std::ranges::count(m_wanted.others, asker.machine) > 0;
+    if (!isListed && isSynchronous() && position == own && standingRefusal().empty())
+        return Refusal::OlderData;
     if (position && *position >= own)
         return std::nullopt;
     // A machine that does not stand itself holds up nobody for less than that.

@@ -40,6 +40,12 @@ void recoverFrom(ElectionByHand &hand, std::initializer_list<const char *> other
     hand.persisted();
 }
 
+bool isPreVoteGranted(ElectionByHand &hand, const DataPosition &position)
+{
+    const Effects effects = hand.tell(node("n2"), PreVote{1, {}, hand.set, position});
+    return sent<PreVoteReply>(effects).at(0).granted;
+}
+
 Approval approvalFor(ElectionByHand &hand, ApprovalAsked::Command command, const char *machine)
 {
     return hand.step(ApprovalAsked{command, NodeId{machine}}).approval.value();
@@ -115,13 +121,22 @@ private Q_SLOTS:
         status.membership.emplace();
         hand.tell(node("n2"), status);
         hand.step(DataRead{{}, true, hand.at(hand.now())});
-        const auto isGranted = [&](const DataPosition &position) {
-            return sent<PreVoteReply>(hand.tell(node("n2"), PreVote{1, {}, hand.set, position}))
-                .at(0)
-                .granted;
-        };
-        QVERIFY(!isGranted({Term{3}, 499}));
-        QVERIFY(isGranted(floor));
+        QVERIFY(!isPreVoteGranted(hand, {Term{3}, 499}));
+        QVERIFY(isPreVoteGranted(hand, floor));
+    }
+
+    void anUnlistedVoterIsElectedOnlyForNewerData()
+    {
+        ElectionByHand::Setup setup
+            = storedWith(voters({"n1", "n2", "n3"}), {Replication::Synchronous});
+        setup.wanted = voters({"n1", "n3"});
+        ElectionByHand hand(setup);
+        configureDatabase(hand, true);
+        hand.wakeUntil(1300ms);
+        hand.status(node("n2"));
+        hand.step(DataRead{{Term{3}, 500}, true, hand.at(hand.now())});
+        QVERIFY(!isPreVoteGranted(hand, {Term{3}, 500}));
+        QVERIFY(isPreVoteGranted(hand, {Term{3}, 501}));
     }
 
     void onlyAnEmptyStateDirectoryMakesALearner_data()
