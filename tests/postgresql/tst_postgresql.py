@@ -285,6 +285,21 @@ class TestSynchronous(TestPostgresql):
         self.assertIn("there are no data yet -> mend", (replica.folder / "log").read_text(errors="replace"))
         self.assert_nothing_is_lost()
 
+    def test_a_promotion_cancels_a_pending_rebuild(self):
+        old = self.primary()
+        old.cut_power()
+        for machine in self.machines:
+            if machine is not old:
+                machine.command("rebuild")  # It is accepted until the machine misses the master.
+        self.writer.goes_on()
+        promoted = self.primary()
+        old.start()
+        self.await_replicas(2)
+        until("a switchover", lambda: promoted.command("switchover", "--to", old.id, "--wait", "30s").returncode == 0)
+        self.await_replicas(2)
+        self.assertNotIn("a new copy was asked for", (promoted.folder / "log").read_text(errors="replace"))
+        self.assert_nothing_is_lost()
+
     def test_status_counts_copies(self):
         """One is damaged and cannot be fetched: after the next loss commits would wait, though there are votes enough."""
         primary = self.primary()

@@ -30,6 +30,7 @@ done)";
 
 void PostgresqlDriver::promote()
 {
+    m_isRebuildAsked = false; // These data are the cluster's now.
     setStep(Step::Promoting);
     beginPromotion();
 }
