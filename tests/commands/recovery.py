@@ -95,7 +95,8 @@ def _complete(administrator):
         if wait_until(lambda: not _problem(cluster, row), now() + pause, 0.25) and not wait_until(lambda: _problem(cluster, row), now() + STABLE_TIME, 0.25):
             cluster.unfinished.clear()
             return ""
-        if now() >= deadline and attempt >= ATTEMPTS_MIN and (problem := _problem(cluster, row)):
+        is_down_for_good = attempt >= 1 and not cluster.is_served(now() - cluster.bound)
+        if (is_down_for_good or (now() >= deadline and attempt >= ATTEMPTS_MIN)) and (problem := _problem(cluster, row)):
             return problem
 
 
