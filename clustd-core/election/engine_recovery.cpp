@@ -190,7 +190,8 @@ void ElectionEngine::onMessage(const Received &event, const Recover &message)
     reply.wanted = m_wanted.complete ? m_wanted.wanted : WantedMembers{};
     // Where the own set has gone no further, those of the one before may have elected somebody.
     reply.set = m_provenSet ? m_provenSet : m_set;
-    reply.promise = m_timing.promise;
+    // V3: the asker may have made the same promise as this machine, to a master with longer times.
+    reply.promise = std::max(m_timing.promise, m_commitment.promise);
     send(event.from, std::move(reply));
 }
 
