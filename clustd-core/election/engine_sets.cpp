@@ -214,11 +214,15 @@ void ElectionEngine::considerSetChange()
         issueSet(aim, "all at once");
         return;
     }
-    // J5: a master that is about to lose its vote lets its successor become the only voter.
+    // J5: a master that is about to lose its vote hands over to the future only voter.
     const bool isUnseated = wouldUnseat(m_set->members(), aim, m_self.machine);
     HandOverAsked asked;
     asked.reason = HandOverReason::SetChange;
-    const bool canHandOver = isUnseated && handOverRefusal(asked).empty();
+    if (aim.size() == 1)
+        asked.to = aim.front().id;
+    const Member *heir = asked.to ? m_set->find(*asked.to) : nullptr;
+    const bool canHandOver
+        = isUnseated && (!asked.to || (heir && !heir->isWitness)) && handOverRefusal(asked).empty();
     if (canHandOver && aim.size() == 1)
         startHandOver(asked);
     else if (isAsynchronousDue)
