@@ -36,6 +36,18 @@ class TestReleasedState : public QObject
 private Q_SLOTS:
     void init() { QTest::failOnWarning(QRegularExpression(u".*"_s)); }
 
+    /// The standby of a cluster that was synchronous until its third machine left.
+    void opensFormatTwo()
+    {
+        const QTemporaryDir folder;
+        copyTo(folder, u"5746792c"_s);
+        VoteStore store(folder.path(), {"clustd", NodeId{"cm-2"}});
+        QVERIFY(store.open());
+        const election::SetPolicy expected{
+            election::Replication::Asynchronous, {Term{9}, 18'308'480}};
+        QVERIFY(store.load().value().value().set->policy() == expected);
+    }
+
     /// Each is that of cm-3, a machine in maintenance that had voted for cm-2 in term 2.
     void opens_data()
     {
@@ -45,8 +57,8 @@ private Q_SLOTS:
         QTest::newRow("f3ffb2d") << true;
         QTest::newRow("55baaf5") << true;
         QTest::newRow("d189b20a") << true;
-        // tst_released_membership opens the other five.
-        QCOMPARE(QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 5 + 5);
+        // tst_released_membership opens five more, and opensFormatTwo() one.
+        QCOMPARE(QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 5 + 5 + 1);
     }
 
     void opens()
