@@ -258,11 +258,11 @@ Result<void> Departure::endMembership(Plan &plan)
         && m_config.cluster.election != ElectionMode::Etcd) {
         if (Result<void> stored = m_record.store({{kStage, kRequested}}); !stored)
             return stored;
-        const Result<void> removed
+        Result<void> removed
             = m_config.cluster.election == ElectionMode::Naive ? handOver() : awaitRemoval(plan);
         if (!removed && m_options.force == Force::Always && !DeferredSignals::isInterrupted()) {
             plan.whyUnannounced = removed.error().what;
-            m_options.report(consequences(plan).last());
+            m_options.report(consequences(plan).constLast());
         } else if (!removed && m_isRequested) {
             return fail(m_record.failure(removed.error()));
         } else if (!removed) {

@@ -26,7 +26,7 @@ private Q_SLOTS:
         QVERIFY(Unfinished::allOf(host.file()).isEmpty());
         QVERIFY(record.store());
         QCOMPARE(Unfinished::allOf(host.file()).size(), 1);
-        QCOMPARE(Unfinished::allOf(host.file()).first().text(),
+        QCOMPARE(Unfinished::allOf(host.file()).constFirst().text(),
             u"'clustd leave --all' is unfinished on this machine; type 'clustd leave --all --sudo' "
             u"again to finish it"_s);
         Unfinished::removeAllOf(host.file());
