@@ -223,9 +223,11 @@ void ElectionEngine::considerSetChange()
     const Member *heir = asked.to ? m_set->find(*asked.to) : nullptr;
     const bool canHandOver
         = isUnseated && (!asked.to || (heir && !heir->isWitness)) && handOverRefusal(asked).empty();
-    if (canHandOver && aim.size() == 1)
+    if (canHandOver && aim.size() == 1) {
         startHandOver(asked);
-    else if (isAsynchronousDue)
+        return;
+    }
+    if (isAsynchronousDue)
         endSynchronous();
     else if (isSynchronousDue)
         issueSet(m_set->members(), m_set->identity(), {Replication::Synchronous},
