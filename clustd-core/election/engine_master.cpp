@@ -183,6 +183,7 @@ void ElectionEngine::endMandate(const std::optional<NodeId> &successor, const st
     m_alarms.clear(ElectionAlarm::StopFailed, m_self.machine, token, m_effects.notices);
     notice(EventKind::Inactive, m_self.machine, token,
         "all drivers of token " + number(token) + " have stopped");
+    m_effects.deadlines.clear(); // A single voter may have renewed its lease earlier in this step.
     notice(EventKind::Released, m_self.machine, token,
         why + " -> released up to term " + number(m_term)
             + (successor ? ", successor " + successor->value() : ""));
