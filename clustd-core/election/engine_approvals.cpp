@@ -24,6 +24,7 @@ void ElectionEngine::on(const ApprovalAsked &event)
         || peer->membership.isLeaving || mutated(Mutation::ApprovalsOverlap))
         return;
     m_mandate->reservation = {event, m_now + m_timing.failoverWithin};
+    m_mandate->reservedAt = m_now;
     peer->isEligible = false;
 }
 
@@ -53,6 +54,9 @@ Approval ElectionEngine::decide(const ApprovalAsked &asked)
         return {Verdict::Pending,
             "a command for " + reservation->approved.machine.value() + " is in progress"};
     if (asked.machine == m_self.machine && !isDeparting(asked.machine)) {
+        // A delayed status can make a machine look eligible again until its next one.
+        if (m_now < m_mandate->reservedAt + 2 * m_timing.heartbeat)
+            return {Verdict::Pending, "a command for another machine is in progress"};
         HandOverAsked handOver;
         handOver.reason = HandOverReason::Maintenance;
         handOver.byPerson = true;

@@ -69,6 +69,7 @@ struct Mandate
         Instant until;
     };
     std::optional<Reservation> reservation;
+    Instant reservedAt = Instant::min(); ///< When the last reservation began.
     std::optional<NodeId> restartTurn; ///< J6: the machine that may restart its database server.
 
     struct Asker

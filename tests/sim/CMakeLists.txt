@@ -34,6 +34,11 @@ add_test(NAME sim_data COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --data --
 set_tests_properties(sim_data PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 add_test(NAME sim_membership COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --membership --seeds 500)
 set_tests_properties(sim_membership PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
+# Seeds that once broke a promise.
+foreach(seed 3000002676 3000014017)
+    add_test(NAME sim_seed_${seed} COMMAND clustd-sim --seed ${seed})
+    set_tests_properties(sim_seed_${seed} PROPERTIES LABELS sim TIMEOUT 300)
+endforeach()
 # Can it fail? Every deliberate change of a rule is to be caught.
 if(NOT CLUSTD_SANITIZER)
     add_test(NAME sim_mutations COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --mutations --jobs 1)

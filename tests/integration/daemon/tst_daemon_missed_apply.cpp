@@ -14,7 +14,8 @@ class TestDaemonMissedApply : public QObject
     {
         QStringList machines;
         const QJsonObject status = hosts.clustd(i, {u"status"_s, u"--json"_s}).json();
-        for (const QJsonValue alarm : status[u"alarms"_s].toArray()) {
+        const QJsonArray alarms = status[u"alarms"_s].toArray();
+        for (const QJsonValue alarm : alarms) {
             if (alarm[u"code"_s] == u"missed-apply"_s)
                 machines += alarm[u"node"_s].toString();
         }

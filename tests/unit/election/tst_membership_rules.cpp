@@ -220,6 +220,9 @@ private Q_SLOTS:
             approvalFor(hand, Command::Maintenance, "n3").verdict == Approval::Verdict::Approved);
         hand.status(node("n3"), false);
         QVERIFY(
+            approvalFor(hand, Command::Maintenance, "n1").verdict == Approval::Verdict::Pending);
+        hand.wakeUntil(hand.now() + 2 * hand.timing.heartbeat);
+        QVERIFY(
             approvalFor(hand, Command::Maintenance, "n1").verdict == Approval::Verdict::Refused);
     }
 
