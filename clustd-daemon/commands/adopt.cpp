@@ -51,7 +51,8 @@ ExitCode executeAdopt(const Arguments &arguments)
     const bool replacesVoter = ids.contains(status->self);
     const QString what = replacesVoter
         ? u"%1 replaces the only voter, or it has left a cluster before. It cannot tell whether "
-          u"the previous voters are dead or only partitioned.\nIf you confirm that they are gone for "
+          u"the previous voters are dead or only partitioned.\nIf you confirm that they are gone "
+          u"for "
           u"good, it continues without them. If one of them is still running, two masters may be "
           u"active at the same time.\nA replacement's own data never count: a database continues "
           u"from a replica, and writes that only the previous voter had are lost."_s.arg(

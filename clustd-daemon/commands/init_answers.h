@@ -1,7 +1,7 @@
 #pragma once
 
-#include "provisioning/new_cluster.h"
 #include "commands/questions.h"
+#include "provisioning/new_cluster.h"
 
 namespace clustd::daemon {
 
