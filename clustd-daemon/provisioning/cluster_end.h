@@ -34,7 +34,7 @@ private:
     const Departure::Options m_options;
     Unfinished m_record;
     QJsonObject m_names; ///< Host -> id, of the machines that have yet to leave
-    QStringList m_hosts; ///< The same hosts, in the order in which they leave
+    QStringList m_hosts; ///< The other hosts, in the order in which they leave.
 };
 
 /// Another machine's part in `leave --all`. The step `check` takes the CommandLock. The step

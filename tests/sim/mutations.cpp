@@ -128,7 +128,7 @@ constexpr std::array kMutations = {
     MutationCase{Mutation::NoFloor, "no-floor",
         "max_lag applies to writes from the synchronous time (J1)", 6, Family::Membership},
     MutationCase{Mutation::ChangeWithoutData, "change-without-data",
-        "the voter set changes whoever has the committed writes (J2)", 6, Family::Membership},
+        "the voter set changes before replicas catch up (J2)", 6, Family::Membership},
     MutationCase{Mutation::LearnerVotes, "learner-votes",
         "the vote of a replacement counts before it has caught up (J2, J3)", 6, Family::Membership},
     MutationCase{Mutation::BroughtDataCompete, "brought-data-compete",

@@ -13,7 +13,7 @@ namespace clustd::test::protocol {
 /// The content of tests/golden/runner-protocol.txt.
 struct GoldenFile
 {
-    QMap<QByteArray, QByteArray> checksums; ///< Of the samples of each version so far
+    QMap<QByteArray, QByteArray> checksums; ///< The checksum of the samples, by version.
     Samples samples; ///< Of the current version
 
     static GoldenFile parse(const QByteArray &text)
