@@ -22,7 +22,7 @@ template <typename T> void fillValue(T &value, int number);
 /// another order, the bytes therefore change.
 template <typename... Field> void fillFields(Field &...fields)
 {
-    [[maybe_unused]] const auto numberOf = [&](const void *field) {
+    [[maybe_unused]] const auto numberOf = [&]([[maybe_unused]] const void *field) {
         return (1 + ... + int(std::less<const void *>()(&fields, field)));
     };
     (fillValue(fields, numberOf(&fields)), ...);
