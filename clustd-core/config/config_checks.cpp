@@ -108,17 +108,9 @@ private:
     /// D1 to D3 of docs/RULES.md: the machines' votes see to it that the newest data win.
     void data()
     {
-        const std::vector<Machine> &others = m_config.cluster.machines;
-        const auto count = [&](MachineRole role) {
-            return std::count_if(others.begin(), others.end(), [role](const Machine &one) {
-                return one.role == role;
-            }) + (m_config.cluster.role == role ? 1 : 0);
-        };
-        const auto copies = count(MachineRole::Voter);
-        const auto witnesses = count(MachineRole::Witness);
-        // D3, D4: the machines with data are a majority without the others, or two.
-        const bool isSafe = copies == 2 ? witnesses == 1 && count(MachineRole::Standby) == 0
-                                        : copies > 2 && witnesses == 0;
+        const std::vector<MachineRole> roles = rolesOf(m_config.cluster);
+        const auto copies = std::ranges::count(roles, MachineRole::Voter);
+        const auto witnesses = std::ranges::count(roles, MachineRole::Witness);
         QString first;
         for (std::size_t i = 0; i < m_config.drivers.size(); ++i) {
             const drivers::DriverConfig &driver = m_config.drivers[i];
@@ -133,7 +125,7 @@ private:
                 warn(path + u".synchronous"_s,
                     u"is in force from the third vote on; until then commits wait for no replica"_s,
                     u"add machines; the third may be a witness"_s);
-            if (kept->isSynchronous && copies + witnesses >= 3 && !isSafe)
+            if (kept->isSynchronous && !allowsSynchronous(roles))
                 fault(path + u".synchronous"_s,
                     u"needs three or more voters, or two and one witness; there are %1 and %2"_s
                         .arg(copies)
@@ -432,6 +424,23 @@ Tolerance toleranceOf(const Cluster &cluster)
     tolerance.needed = tolerance.voters / 2 + 1;
     tolerance.mayFail = tolerance.voters == 0 ? 0 : tolerance.voters - tolerance.needed;
     return tolerance;
+}
+
+bool allowsSynchronous(const std::vector<MachineRole> &roles)
+{
+    const auto voters = std::ranges::count(roles, MachineRole::Voter);
+    const auto witnesses = std::ranges::count(roles, MachineRole::Witness);
+    if (voters + witnesses < 3)
+        return true;
+    return voters == 2 ? witnesses == 1 && roles.size() == 3 : voters > 2 && witnesses == 0;
+}
+
+std::vector<MachineRole> rolesOf(const Cluster &cluster)
+{
+    std::vector<MachineRole> roles{cluster.role};
+    for (const Machine &machine : cluster.machines)
+        roles.push_back(machine.role);
+    return roles;
 }
 
 void checkConfig(const Config &config, const yaml::LineMap &lines, yaml::Findings &findings)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "election/voter_set.h"
 #include "util/instant.h"
 
 #include <map>
@@ -19,13 +20,22 @@ public:
     /// Reserves @p name for the host at @p address.
     /// @return the address of another host that holds the name; then nothing is reserved
     [[nodiscard]] std::optional<std::string> claim(
-        std::string name, const std::string &address, Instant now);
+        const std::string &name, const std::string &address, Instant now);
+    /// Records that the holder of @p name is about to write its configuration with @p role.
+    void commit(const std::string &name, MachineRole role);
+    /// The machine leaves, so its name and its place are free again.
+    void release(const std::string &name);
+
+    /// The roles of all committed claims except that of @p name, by name in lower case.
+    [[nodiscard]] std::map<std::string, MachineRole> rolesBeside(
+        const std::string &name, Instant now) const;
 
 private:
     struct Claim
     {
         std::string address;
         Instant until;
+        std::optional<MachineRole> role = {};
     };
     std::map<std::string, Claim> m_claims;
 };

@@ -1,5 +1,7 @@
 #include "node/approvals.h"
 
+#include "config/config_checks.h"
+#include "drivers/contract/driver_type.h"
 #include "node/node_text.h"
 
 #include <QCborArray>
@@ -19,9 +21,10 @@ constexpr std::chrono::milliseconds kApprovalRetryInterval = 50ms;
 
 } // namespace
 
-Approvals::Approvals(
-    const OwnMachine &self, mastership::ElectionLoop &election, serving::ControlServer &control)
+Approvals::Approvals(const OwnMachine &self, const DriverRollout &rollout,
+    mastership::ElectionLoop &election, serving::ControlServer &control)
     : m_self(self)
+    , m_rollout(rollout)
     , m_election(election)
     , m_control(control)
 {
@@ -39,14 +42,20 @@ void Approvals::obtainUntil(
 {
     ask(request, [this, request, reply, deadline](const auto &answer) {
         const QString code = answer ? QString() : answer.error().code;
-        const bool isWorthWaiting = code == u"busy"
-            || (code == u"no-master" && m_election.view().isEligible
-                && !m_election.view().isPaused);
+        const bool isWorthWaiting = code == u"busy" || (code == u"no-master" && expectsMaster());
         if (!isWorthWaiting || m_self.clock.now() >= deadline)
             return reply(answer);
         QTimer::singleShot(kApprovalRetryInterval, &m_context,
             [this, request, reply, deadline] { obtainUntil(request, reply, deadline); });
     });
+}
+
+/// A daemon that has just started may not have heard the master yet.
+bool Approvals::expectsMaster() const
+{
+    const election::View view = m_election.view();
+    return (view.isEligible && !view.isPaused)
+        || m_self.clock.now() < m_self.startedAt + kApprovalTimeout;
 }
 
 void Approvals::ask(const ApprovalRequest &request, const serving::Reply &reply)
@@ -76,6 +85,8 @@ void Approvals::decide(const ApprovalRequest &request, const serving::Reply &rep
         return refuse(reply, u"no-master"_s, u"%1 is not master"_s.arg(m_self.id()));
     if (request.command == ApprovalRequest::Command::Join)
         return decideJoin(request, reply);
+    if (request.command == ApprovalRequest::Command::Leave && !request.isDryRun)
+        m_claims.release(request.id.toStdString());
     using Command = election::ApprovalAsked::Command;
     m_undecided.push_back(reply);
     m_election.feed(election::ApprovalAsked{
@@ -131,7 +142,39 @@ void Approvals::decideJoin(const ApprovalRequest &request, const serving::Reply 
         return refuse(reply, u"refused"_s,
             u"the host at %1 is joining under the name %2. Give this host its own name "
             u"(hostnamectl set-hostname NAME), then join again"_s.arg(text(*holder), request.id));
+    if (request.isWitness) {
+        const auto role
+            = *request.isWitness ? election::MachineRole::Witness : election::MachineRole::Voter;
+        if (const QString why = roleRefusal(request.id, role); !why.isEmpty())
+            return refuse(reply, u"refused"_s, why);
+        m_claims.commit(request.id.toStdString(), role);
+    }
     reply(QCborMap());
+}
+
+/// A joining host checks the configuration that it was given, which lacks the hosts that are
+/// joining at the same time.
+QString Approvals::roleRefusal(const QString &name, election::MachineRole role) const
+{
+    const drivers::DriverConfig *driver = dataDriverOf(m_rollout.wanted());
+    if (driver == nullptr || !driver->type->data(driver->own)->isSynchronous || isListed(name))
+        return {};
+    std::vector<election::MachineRole> roles = config::rolesOf(m_self.config.cluster);
+    roles.push_back(role);
+    QStringList joining;
+    for (const auto &[other, itsRole] :
+        m_claims.rolesBeside(name.toStdString(), m_self.clock.now())) {
+        joining += text(other);
+        if (!isListed(text(other)))
+            roles.push_back(itsRole);
+    }
+    if (config::allowsSynchronous(roles))
+        return {};
+    return u"synchronous replication needs three or more voters, or two voters and one witness. "
+           u"With %1 as a %2, the cluster would have neither%3"_s.arg(name,
+               role == election::MachineRole::Witness ? u"witness"_s : u"voter"_s,
+               joining.isEmpty() ? QString()
+                                 : u", because of the recent join of "_s + joining.join(u", "_s));
 }
 
 } // namespace clustd::node

@@ -2,6 +2,7 @@
 
 #include "election/name_claims.h"
 #include "mastership/election_loop.h"
+#include "node/driver_rollout.h"
 #include "node/own_machine.h"
 #include "serving/control_server.h"
 
@@ -21,8 +22,8 @@ class Approvals
 {
 public:
     /// All outlive this object. @p control is not used before the first call.
-    Approvals(const OwnMachine &self, mastership::ElectionLoop &election,
-        serving::ControlServer &control);
+    Approvals(const OwnMachine &self, const DriverRollout &rollout,
+        mastership::ElectionLoop &election, serving::ControlServer &control);
 
     /// Asks the master, and asks again while it cannot decide or an election is likely under way.
     void obtain(const serving::ApprovalRequest &request, const serving::Reply &reply);
@@ -40,11 +41,14 @@ public:
 private:
     void obtainUntil(
         const serving::ApprovalRequest &request, const serving::Reply &reply, Instant deadline);
+    [[nodiscard]] bool expectsMaster() const;
+    [[nodiscard]] QString roleRefusal(const QString &name, election::MachineRole role) const;
     void decideJoin(const serving::ApprovalRequest &request, const serving::Reply &reply);
     void forward(const election::Approval &approval);
     [[nodiscard]] QString hostOf(const QString &name) const;
 
     const OwnMachine &m_self;
+    const DriverRollout &m_rollout;
     mastership::ElectionLoop &m_election;
     serving::ControlServer &m_control;
     election::NameClaims m_claims;

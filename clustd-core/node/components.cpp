@@ -95,10 +95,10 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , topology(self, mesh, peers, election, *services)
     , disk(*store, alarms, self.id(), self.config.timing, clock)
     , pause(self, settings, peers, election, policy, events)
-    , file(self, *services, events, alarms, setup.reread, std::move(takeFile))
+    , file(self, rollout, *services, events, alarms, setup.reread, std::move(takeFile))
     , role({self, peers, explanations, settings, suitability, failures, change, events, election,
           policy})
-    , approvals(self, election, control)
+    , approvals(self, rollout, election, control)
     , membership({facts, explanations, alarms, approvals, role})
     , joining(self, mesh, events, approvals, setup)
     , requests({facts, clusterView, explanations, events, role, pause, file, joining, notifications,

@@ -29,6 +29,11 @@ public:
 
     /// The file has @p fresh from now on; those that waited are forgotten.
     void want(const Drivers &fresh);
+    /// The drivers of the configuration that was accepted last, whether they wait or not.
+    [[nodiscard]] const Drivers &wanted() const
+    {
+        return m_waiting ? *m_waiting : m_self.config.drivers;
+    }
     /// What they wait for, for people; empty: nothing waits.
     [[nodiscard]] QString waitText() const;
     /// The drivers that need not wait any more, once. To be called when a machine was heard, and

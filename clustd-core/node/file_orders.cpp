@@ -17,9 +17,10 @@ constexpr std::chrono::seconds kExaminedWithin{3};
 
 } // namespace
 
-FileOrders::FileOrders(const OwnMachine &self, mastership::Services &services, EventLog &events,
-    Alarms &alarms, Reread reread, Take take)
+FileOrders::FileOrders(const OwnMachine &self, const DriverRollout &rollout,
+    mastership::Services &services, EventLog &events, Alarms &alarms, Reread reread, Take take)
     : m_self(self)
+    , m_rollout(rollout)
     , m_services(services)
     , m_events(events)
     , m_alarms(alarms)
@@ -93,8 +94,10 @@ QStringList FileOrders::takeFile(const FreshConfig &fresh)
 {
     QStringList lines;
     bool needsRestart = false;
-    for (const config::Difference &difference :
-        config::configDifferences(m_self.config, fresh.config)) {
+    // Drivers that wait for their turn have been reloaded already.
+    config::Config accepted = m_self.config;
+    accepted.drivers = m_rollout.wanted();
+    for (const config::Difference &difference : config::configDifferences(accepted, fresh.config)) {
         lines << u"%1: %2%3"_s.arg(difference.key, difference.what,
             difference.needsRestart ? u" (takes effect when the daemon is restarted)"_s
                                     : QString());

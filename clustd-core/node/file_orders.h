@@ -2,6 +2,7 @@
 
 #include "mastership/services.h"
 #include "node/alarms.h"
+#include "node/driver_rollout.h"
 #include "node/event_log.h"
 #include "node/own_machine.h"
 #include "node/setup.h"
@@ -27,8 +28,8 @@ public:
     using Done = std::function<void(const Result<QStringList> &)>;
 
     /// All outlive this.
-    FileOrders(const OwnMachine &self, mastership::Services &services, EventLog &events,
-        Alarms &alarms, Reread reread, Take take);
+    FileOrders(const OwnMachine &self, const DriverRollout &rollout, mastership::Services &services,
+        EventLog &events, Alarms &alarms, Reread reread, Take take);
 
     /// Reloads run one at a time and never block. @p then is called once, possibly at once.
     void reload(bool isDryRun, Done then);
@@ -49,6 +50,7 @@ private:
     };
 
     const OwnMachine &m_self;
+    const DriverRollout &m_rollout;
     mastership::Services &m_services;
     EventLog &m_events;
     Alarms &m_alarms;

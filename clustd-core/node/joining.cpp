@@ -121,11 +121,12 @@ void Joining::decideJoin(const QString &invitation, const serving::Joiner &joine
     const QCborMap data{{u"config"_s, QString::fromUtf8(handout.loaded.yaml)}, {u"open"_s, isOpen},
         {u"admissions"_s, QCborArray::fromStringList(handout.admissions)},
         {u"seal"_s, QString::fromLatin1(handout.seal)},
-        {u"has_master"_s, cluster.master.has_value()}};
+        {u"has_master"_s, cluster.master.has_value()}, {u"reserves_role"_s, true}};
     if (!isOpen || m_approvals.isListed(id))
         return handOut(invitation, joiner, id, data, reply);
-    // J3: only the master can tell whether another host is joining under the same name.
-    m_approvals.obtain({serving::ApprovalRequest::Command::Join, id, false, addresses},
+    // J3: only the master knows which other hosts are joining, and under which names.
+    m_approvals.obtain(
+        {serving::ApprovalRequest::Command::Join, id, false, addresses, joiner.isWitness},
         [=, this](const auto &answer) {
             if (answer || answer.error().code == u"unsupported")
                 handOut(invitation, joiner, id, data, reply);

@@ -61,6 +61,7 @@ struct ApprovalRequest
     QString id; ///< The machine that the command is about.
     bool isDryRun = false;
     QStringList addresses = {}; ///< Of a joining host, the one that it connected from first.
+    std::optional<bool> isWitness = {}; ///< As in Joiner.
 };
 
 struct PauseRequest
@@ -79,6 +80,8 @@ struct Joiner
     QString name = {}; ///< The id that it would take where the file does not list it
     QString nonce = {}; ///< By which it is known when it asks again; empty: it will not
     QList<quint16> ports = {}; ///< It wants to know whether they can be reached from here
+    /// The role that it joins with. Only the last request before it writes its file names one.
+    std::optional<bool> isWitness = {};
 };
 
 /// Under which names machines may join. Only who has the secret can make their tokens.

@@ -57,6 +57,12 @@ std::optional<std::int64_t> readForMs(MapReader &reader)
     return forMs ? std::optional<std::int64_t>(*forMs) : std::nullopt;
 }
 
+std::optional<bool> readWitness(MapReader &reader, const wire::Request &request)
+{
+    const bool isWitness = reader.boolean(u"witness"_s);
+    return request.params.contains(u"witness"_s) ? std::optional(isWitness) : std::nullopt;
+}
+
 /// In the order of ApprovalRequest::Command.
 const QStringList kApprovedCommands{u"maintenance"_s, u"leave"_s, u"join"_s};
 
@@ -348,7 +354,7 @@ void ControlServer::approve(
     if (!requester->isMachine())
         return refuse(requester, request, u"forbidden"_s, u"only a machine may ask for approval"_s);
     MapReader reader(request.params);
-    reader.allowOnly({u"command"_s, u"machine"_s, u"dry_run"_s, u"addresses"_s});
+    reader.allowOnly({u"command"_s, u"machine"_s, u"dry_run"_s, u"addresses"_s, u"witness"_s});
     const qsizetype command
         = kApprovedCommands.indexOf(reader.textOrNull(u"command"_s).value_or(QString()));
     if (command < 0)
@@ -356,8 +362,9 @@ void ControlServer::approve(
     const QString id = readName(reader, u"machine"_s);
     const bool isDryRun = reader.boolean(u"dry_run"_s);
     const QStringList addresses = reader.texts(u"addresses"_s);
+    const std::optional<bool> isWitness = readWitness(reader, request);
     if (isWellFormed(requester, request, reader))
-        m_backend.approve({ApprovalRequest::Command(command), id, isDryRun, addresses},
+        m_backend.approve({ApprovalRequest::Command(command), id, isDryRun, addresses, isWitness},
             replyTo(requester, request, kUsualWaitMs));
 }
 
@@ -365,9 +372,11 @@ bool ControlServer::askApproval(
     const NodeId &master, const ApprovalRequest &request, const Reply &reply)
 {
     const auto to = m_machines.find(master);
-    const QCborMap params{{u"command"_s, kApprovedCommands.at(qsizetype(request.command))},
+    QCborMap params{{u"command"_s, kApprovedCommands.at(qsizetype(request.command))},
         {u"machine"_s, request.id}, {u"dry_run"_s, request.isDryRun},
         {u"addresses"_s, QCborArray::fromStringList(request.addresses)}};
+    if (request.isWitness)
+        params[u"witness"_s] = *request.isWitness;
     return to != m_machines.end()
         && ask(to->second, u"approve"_s, params, {}, std::chrono::seconds(1), reply,
             [](const QString &) {});
@@ -481,13 +490,15 @@ void ControlServer::join(const std::shared_ptr<Requester> &requester, const wire
 {
     constexpr qsizetype kPortsMost = 4;
     MapReader reader(request.params);
-    reader.allowOnly({u"id"_s, u"host"_s, u"addresses"_s, u"name"_s, u"nonce"_s, u"ports"_s});
+    reader.allowOnly(
+        {u"id"_s, u"host"_s, u"addresses"_s, u"name"_s, u"nonce"_s, u"ports"_s, u"witness"_s});
     const auto text
         = [&reader](const QString &key) { return reader.textOrNull(key).value_or(QString()); };
     Joiner joiner{text(u"id"_s), text(u"host"_s), reader.texts(u"addresses"_s),
         readName(reader, u"name"_s), readName(reader, u"nonce"_s)};
     for (const QString &port : reader.texts(u"ports"_s).mid(0, kPortsMost))
         joiner.ports += port.toUShort();
+    joiner.isWitness = readWitness(reader, request);
     if (isWellFormed(requester, request, reader))
         m_backend.join(requester->name, joiner, replyTo(requester, request, kUsualWaitMs));
 }

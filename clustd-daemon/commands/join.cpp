@@ -287,9 +287,11 @@ ExitCode enter(const config::Config &checked, const Result<Member> &self, bool i
     FirstStart &start, const JoinRequest &request, const JoinRequest::Answer &first,
     const Arguments &arguments)
 {
-    // Asking again reserves the name now, and brings the machines that have joined meanwhile.
-    const auto answer
-        = request.key() ? request.ask(QString::fromStdString(checked.cluster.id.value())) : first;
+    // Asking again reserves name and role, and brings the machines that have joined meanwhile.
+    const auto answer = request.key()
+        ? request.ask(QString::fromStdString(checked.cluster.id.value()), {},
+            first.reservesRole ? std::optional(isWitness) : std::nullopt)
+        : first;
     if (!answer)
         return reportRefusal(arguments, answer.error(), request.inviter().toString());
     const Result<OwnFile> own = ownFileOf(request, *answer, checked.file, self, isWitness);

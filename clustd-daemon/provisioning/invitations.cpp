@@ -5,6 +5,7 @@
 #include "crypto/cluster_secret.h"
 #include "provisioning/join_notes.h"
 #include "provisioning/membership.h"
+#include "provisioning/programs.h"
 #include "yaml/yaml_document.h"
 
 #include <QCborArray>
@@ -43,6 +44,20 @@ config::Host hostOf(const config::Machine &machine)
     if (isAddress)
         result.addresses += host;
     return result;
+}
+
+/// Whether the file differs from what the daemon has read. After a join, clustd writes the new
+/// machine into the file and then reloads it, so a difference in the machines gets time to end.
+bool hasUnreadChanges(DaemonAccess &daemon)
+{
+    constexpr std::chrono::seconds kReloadTimeout{3};
+    QStringList changes;
+    const auto isSettled = [&] {
+        const Result<QCborMap> reply = daemon.request(u"reload"_s, {{u"dry_run"_s, true}});
+        changes = reply ? textsIn(reply->value(u"changes"_s)) : QStringList();
+        return changes.size() != 1 || !changes.constFirst().startsWith(u"cluster.machines:");
+    };
+    return !waitUntil(isSettled, kReloadTimeout) || !changes.isEmpty();
 }
 
 } // namespace
@@ -109,8 +124,7 @@ Result<QList<Invitation>> invite(const config::Loaded &loaded, DaemonAccess &dae
     const bool isOpen = machines.first().isEmpty();
     if (std::optional<Error> why = isOpen ? whyNotForMore(loaded) : std::nullopt)
         return fail(std::move(*why));
-    const Result<QCborMap> changed = daemon.request(u"reload"_s, {{u"dry_run"_s, true}});
-    if (changed && !changed->value(u"changes"_s).toArray().isEmpty())
+    if (hasUnreadChanges(daemon))
         return fail(ErrorCode::Refused, loaded.file, u"has changed since the daemon read it"_s,
             u"run 'clustd reload' first"_s);
     const Result<runner::JoinKey> joinKey = joinKeyOf(config);

@@ -47,7 +47,7 @@ Result<void> JoinRequest::writeNote(bool isDone) const
 }
 
 tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
-    const QString &name, const QList<quint16> &ports) const
+    const QString &name, const QList<quint16> &ports, std::optional<bool> isWitness) const
 {
     const config::Host host = config::Host::ofThisMachine();
     QCborMap params{{u"id"_s, host.id}, {u"host"_s, host.name},
@@ -61,6 +61,8 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
         params[u"name"_s] = name;
         params[u"nonce"_s] = QString::fromLatin1(m_nonce);
         params[u"ports"_s] = numbers;
+        if (isWitness)
+            params[u"witness"_s] = *isWitness;
     }
     const DaemonAccess::Answer data = m_sender(*crypto::parseToken(m_token), m_inviter, params);
     if (!data)
@@ -69,6 +71,7 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     answer.yaml = data->value(u"config"_s).toString().toUtf8();
     answer.isOpen = data->value(u"open"_s).toBool();
     answer.hasMaster = data->value(u"has_master"_s).toBool();
+    answer.reservesRole = data->value(u"reserves_role"_s).toBool();
     for (const QCborValue port : data->value(u"closed"_s).toArray())
         answer.closed += quint16(port.toInteger());
     if (!m_key)

@@ -40,13 +40,15 @@ public:
         JoinNotes notes;
         bool isOpen = false; ///< The line is also for a machine that the file does not list
         bool hasMaster = false;
+        bool reservesRole = false; ///< An earlier release refuses a request that names a role.
         QList<quint16> closed; ///< Of the ports that were asked about
     };
     /// May be asked again, by this machine alone. Errors: those of the protocol.
     /// @param name the id that this machine takes if it is not listed
     /// @param ports of this machine, to which the other one tries to connect
-    [[nodiscard]] tl::expected<Answer, wire::ResponseError> ask(
-        const QString &name, const QList<quint16> &ports = {}) const;
+    /// @param isWitness reserves the role; only for the last request before the file is written
+    [[nodiscard]] tl::expected<Answer, wire::ResponseError> ask(const QString &name,
+        const QList<quint16> &ports = {}, std::optional<bool> isWitness = {}) const;
 
 private:
     [[nodiscard]] Result<void> writeNote(bool isDone) const;

@@ -45,6 +45,10 @@ private Q_SLOTS:
         QVERIFY(change(0, u"others"_s, u"master"_s).contains("waits until it has stopped on cm-2"));
         QTRY_VERIFY_WITH_TIMEOUT(cluster.alarms(1).contains(u"reload-waits"_s), kWait);
         QCOMPARE(jobsOf(cluster, 0), 0);
+        // The file was accepted, so `invite` and `doctor` must not ask for another reload.
+        const CommandResult again = cluster.command(0, {u"reload"_s, u"--dry-run"_s, u"--json"_s});
+        QVERIFY2(
+            again.code == 0 && again.json().value(u"changes"_s).toArray().isEmpty(), again.out);
         const CommandResult compared = cluster.command(0, {u"check"_s, u"--peers"_s});
         QVERIFY2(compared.out.contains("drivers.job.run_on: others there, master in this file"),
             compared.out);

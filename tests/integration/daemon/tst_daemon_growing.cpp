@@ -218,6 +218,15 @@ private Q_SLOTS:
         QVERIFY2(joined.code == 0, joined.err.constData());
     }
 
+    void aMachineThatHasJustStartedCanLeave()
+    {
+        join(1);
+        QTRY_VERIFY_WITH_TIMEOUT(
+            m_hosts->clustd(1, {u"status"_s, u"--json"_s}).json().contains(u"self"_s), kWait);
+        const CommandResult left = m_hosts->clustd(1, {u"leave"_s});
+        QVERIFY2(left.code == 0, left.err.constData());
+    }
+
     void machinesLeaveOneAfterTheOther()
     {
         growToThree();
