@@ -47,7 +47,7 @@ Result<void> Daemon::start()
     node.journal = makeJournal();
     node.makeSender = [this] { return std::make_unique<runner::RemoteSender>(m_runner); };
     auto services = std::make_unique<runner::RemoteServices>(
-        m_runner, begin.active, m_setup.config.timing.heartbeat);
+        m_runner, begin.active, m_setup.config.timing.uncappedHeartbeat);
     connect(services.get(), &runner::RemoteServices::hung, this, [] {
         qCCritical(lcDaemon, "the process that runs the services hangs -> ending at once");
         std::_Exit(static_cast<int>(ExitCode::Failed));

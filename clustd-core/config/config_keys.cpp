@@ -269,6 +269,9 @@ const QList<KeyRow> &keyTable()
         {u"`log.journal`"_s, AtStart, u"`events.jsonl` in `state_dir`"_s,
             u"file of the event journal; `none`: only in memory"_s,
             {of<&Config::log, &Log::journal>()}},
+        {u"`timing.suspension`"_s, AtStart, u"`30s`, or F if that is longer"_s,
+            u"how long a master without a lease keeps its service suspended before it kills it"_s,
+            {of<&Config::timing, &Timing::suspension>(u"timing.suspension"_s)}},
         {u"`timing.heartbeat`, `lease`, `fence`, `promise`, `stagger`, `campaign`, `rtt`, "
          u"`write`"_s,
             AtStart, u"derived from F"_s,

@@ -310,7 +310,7 @@ void readTiming(const Section &top, Config &config, Reading &reading)
 {
     const Section timing = subsection(top, u"timing"_s,
         {u"heartbeat"_s, u"lease"_s, u"fence"_s, u"promise"_s, u"stagger"_s, u"campaign"_s,
-            u"rtt"_s, u"write"_s},
+            u"rtt"_s, u"write"_s, u"suspension"_s},
         reading);
     election::TimingOverrides &overrides = config.timingOverrides;
     // With the shortest failover_within, the heartbeat is twice as long.
@@ -324,7 +324,10 @@ void readTiming(const Section &top, Config &config, Reading &reading)
     overrides.campaign = timing.duration(u"campaign"_s, kSpan);
     overrides.rtt = timing.duration(u"rtt"_s, kShort);
     overrides.write = timing.duration(u"write"_s, kShort);
-    config.timing = election::Timing::derive(config.timing.failoverWithin, overrides);
+    overrides.suspension = timing.duration(u"suspension"_s, {1s, 1s});
+    config.timing = config.cluster.election == ElectionMode::Quorum
+        ? election::Timing::deriveForQuorum(config.timing.failoverWithin, overrides)
+        : election::Timing::derive(config.timing.failoverWithin, overrides);
 }
 
 } // namespace clustd::config

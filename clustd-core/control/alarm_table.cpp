@@ -118,6 +118,10 @@ const QList<AlarmText> &alarmTable()
         {u"slow-disk"_s,
             u"storing the vote took longer than `timing.write`, and has not been faster since"_s,
             u"use a faster disk for `state_dir`, or a higher `failover_within`"_s},
+        {u"near-miss"_s,
+            u"within the last hour, a stall of the master or of the network used more than half of "
+            u"the tolerated stall. The service was not moved, and `clustd status` still says OK"_s,
+            u"remove the cause, or set the `failover_within` that the alarm names"_s},
         {u"http-failed"_s,
             u"clustd cannot listen on `http.bind` or `http.agent`, so load balancers take this "
             u"machine for down"_s,

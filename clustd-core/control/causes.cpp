@@ -80,8 +80,13 @@ std::vector<Clue> cluesOf(const TimelineEvent &event)
             .node = node,
             .withinMs = kLookBackMs,
             .unless = kinds(K::Active, K::ServiceHealthy)}};
+    case K::ServiceResumed:
+        return {{.wanted = kinds(K::ServiceSuspended), .node = node, .withinMs = kLookBackMs}};
+    case K::ServiceSuspended:
     case K::Fencing:
-        return {{.wanted = kinds(K::QuorumLost, K::Stalled), .node = node},
+        return {{.wanted = kinds(K::QuorumLost, K::Stalled, K::ServiceSuspended),
+                    .node = node,
+                    .unless = kinds(K::ServiceResumed)},
             {.wanted = kinds(K::LinkDown), .node = node, .unless = kinds(K::LinkUp)}};
     case K::QuorumLost:
         return {

@@ -285,6 +285,9 @@ struct ClusterStatus
     std::optional<HearsayRow> hearsay = {}; ///< Only without `master`
     std::vector<LinkRow> brokenLinks = {}; ///< Between machines that are both running
     bool synchronous = false; ///< J1: commits wait for replicas, and a majority has stored that.
+    bool suspends = false; ///< U1: the master suspends the service if its lease runs out.
+    std::int64_t typicalFailoverMs = 0; ///< 0: not known, as is the next.
+    std::int64_t toleratedStallMs = 0;
 
     [[nodiscard]] const NodeRow *find(const QString &id) const;
 
@@ -310,7 +313,10 @@ struct ClusterStatus
             Field("outage", &ClusterStatus::outage, Shown::IfSet),
             Field("hearsay", &ClusterStatus::hearsay, Shown::IfSet),
             Field("broken_links", &ClusterStatus::brokenLinks, Shown::IfSet),
-            Field("synchronous", &ClusterStatus::synchronous, Shown::IfSet));
+            Field("synchronous", &ClusterStatus::synchronous, Shown::IfSet),
+            Field("suspends", &ClusterStatus::suspends, Shown::IfSet),
+            Field("typical_failover_ms", &ClusterStatus::typicalFailoverMs, Shown::IfSet),
+            Field("tolerated_stall_ms", &ClusterStatus::toleratedStallMs, Shown::IfSet));
     }
     friend bool operator==(const ClusterStatus &, const ClusterStatus &) = default;
 };

@@ -60,7 +60,7 @@ std::optional<QString> Downtime::meet(const TimelineEvent &event)
     if (isLoss(event.kind))
         m_serving = event.word("node"_L1);
     else if (event.kind == K::Demoting || event.kind == K::Fencing
-        || event.kind == K::SwitchoverRequested)
+        || event.kind == K::ServiceSuspended || event.kind == K::SwitchoverRequested)
         m_serving = event.node;
     return std::nullopt;
 }
@@ -88,8 +88,10 @@ std::optional<Gap> Downtime::take(const TimelineEvent &event)
     const auto isOneOf = [&event](std::initializer_list<K> kinds) {
         return std::find(kinds.begin(), kinds.end(), event.kind) != kinds.end();
     };
-    if (isOneOf({K::Demoting, K::Fencing, K::Inactive, K::Stopping})) {
+    if (isOneOf({K::Demoting, K::Fencing, K::Inactive, K::Stopping, K::ServiceSuspended})) {
         lose(event.node, event.timeMs);
+    } else if (event.kind == K::ServiceResumed && event.node == m_serving) {
+        m_isLost = false;
     } else if (event.kind == K::Started) {
         // A master that dies says nothing itself; the first of the others that misses it does.
         lose(event.node, missedMs);

@@ -3,6 +3,7 @@
 #include "control/event_text.h"
 #include "control/printable.h"
 #include "control/text_table.h"
+#include "control/timing_advice.h"
 #include "control/verdict.h"
 
 #include <algorithm>
@@ -264,6 +265,9 @@ QString statusDetails(const ClusterStatus &status)
     if (!status.why.isEmpty())
         text += u"why     "_s + printable(status.why) + u'\n';
     text += u"quorum  "_s + printable(quorumText(status)) + u'\n';
+    if (status.toleratedStallMs > 0)
+        text += u"timing  %1\n"_s.arg(
+            tradeOffText(status.typicalFailoverMs, status.toleratedStallMs));
     // What is left when not even SIGKILL ends the service (A3).
     if (!status.lastResort.isEmpty())
         text += u"fencing if SIGKILL cannot end a service: %1; %2\n"_s.arg(
@@ -298,7 +302,10 @@ QString statusLine(const ClusterStatus &status, const QDateTime &now)
     const Verdict verdict = verdictOf(status);
     const bool isEnding = verdict == Verdict::Starting && isStopping(status);
     QString line = verdictWord(status) + u": "_s;
-    if (verdict == Verdict::NotServed && status.outage) {
+    if (isSuspended(status)) {
+        line += u"%1 is master of %2, term %3, but has suspended the service; %4"_s.arg(
+            *status.master, status.cluster, QString::number(status.term), toleranceText(status));
+    } else if (verdict == Verdict::NotServed && status.outage) {
         line += u"the service of %1 has been down%2: %3"_s.arg(
             status.cluster, sinceText(status.outage->since, now), outageText(status));
         if (status.paused)

@@ -64,6 +64,8 @@ struct Story
     bool hasStarted = false; ///< The machine's daemon has started
     bool hasRestarted = false; ///< Service: its driver has started again
     bool isWell = false; ///< Service: it works again
+    bool wasSuspended = false; ///< The master has suspended its service.
+    std::optional<std::int64_t> suspendedMs; ///< For so long, if it has resumed.
     std::int64_t stalledMs = 0; ///< The machine is known not to have run for so long
     std::int64_t awayMs = 0; ///< From the loss to being back; 0: not known
 };

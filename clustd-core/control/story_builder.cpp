@@ -188,6 +188,14 @@ std::uint32_t StoryBuilder::placeOf(const TimelineEvent &event)
     case EventKind::Fencing:
     case EventKind::Inactive:
         return roleStory(event, isServing);
+    case EventKind::ServiceSuspended: {
+        const std::uint32_t story
+            = find([&node](const Story &one) { return isOf(one, node) && isUnderWay(one); });
+        return story == kNone ? open(Kind::Connection, {node}) : story;
+    }
+    case EventKind::ServiceResumed:
+        return orElse(find([](const Story &one) { return one.wasSuspended && !one.suspendedMs; }),
+            about(node));
     case EventKind::SwitchoverRequested:
         return roleStory(event, true);
     case EventKind::MaintenanceOn:

@@ -75,6 +75,13 @@ void StoryBuilder::learn(Story &story, const TimelineEvent &event, const std::op
         story.isBack = story.isBack || event.word("node"_L1) != event.node;
     } else if (event.kind == K::Stalled && story.machines.contains(event.node)) {
         story.stalledMs = event.detail().value(u"ms"_s).toInteger();
+    } else if (event.kind == K::ServiceSuspended && !isRole) {
+        story.wasSuspended = true;
+        story.machines = {event.node};
+        story.key = number;
+    } else if (event.kind == K::ServiceResumed) {
+        story.suspendedMs = event.detail().value(u"ms"_s).toInteger();
+        story.isBack = true;
     } else if (event.kind == K::DriverStarted) {
         story.hasRestarted = true;
     } else if (event.kind == K::ServiceHealthy) {
@@ -136,7 +143,9 @@ void StoryBuilder::learnCause(Story &story, const TimelineEvent &event)
         take(Cause::Stopped, {}, event.word("reason"_L1));
     } else if (event.kind == K::MasterDied) {
         take(Cause::DaemonDied);
-    } else if ((event.kind == K::Fencing || event.kind == K::QuorumLost) && isOwn
+    } else if ((event.kind == K::Fencing || event.kind == K::QuorumLost
+                   || event.kind == K::ServiceSuspended)
+        && isOwn
         && event.node != m_state.restartedMaster) { // It hears nobody yet, but is master no more.
         take(Cause::CutOff);
     } else if (event.kind == K::Started && isOwn && story.wentDown

@@ -37,6 +37,8 @@ enum class Phrase : std::uint8_t {
     AskedBy,
     Rule,
     Stalled,
+    Suspended,
+    SuspendedFor,
     Unreachable,
     UnreachableFor,
     AwayFor,
@@ -76,6 +78,8 @@ constexpr std::array kStorySentences{
     "asked by %1",
     "automatic (%1)",
     "%1 did not run for %2",
+    "%1 lost its lease and suspended the service",
+    "%1 suspended the service for %2 and stayed master",
     "%1 became unreachable",
     "%1 was unreachable for %2",
     "%1 was stopped, and back after %2",
@@ -207,6 +211,10 @@ private:
 
     [[nodiscard]] QString connection() const
     {
+        if (m_story.suspendedMs)
+            return said(Phrase::SuspendedFor, m_machine, duration(*m_story.suspendedMs));
+        if (m_story.wasSuspended)
+            return said(Phrase::Suspended, m_machine);
         const QString away = m_story.awayMs > 0 ? duration(m_story.awayMs) : QString();
         QString machine = m_machine;
         if (m_story.machines.size() == 2) {

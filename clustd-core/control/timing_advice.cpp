@@ -82,4 +82,12 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
             seconds < kDaySeconds ? u" (ask again after a busy day)"_s : QString())};
 }
 
+QString tradeOffText(std::int64_t failoverMs, std::int64_t toleratedStallMs)
+{
+    // The tolerated stall is a promise, so it is rounded down.
+    const std::int64_t step = toleratedStallMs < 1000 ? 10 : toleratedStallMs < 10'000 ? 100 : 1000;
+    return u"fails over in about %1; tolerates a stall of %2"_s.arg(
+        durationText((failoverMs + 5) / 10 * 10), durationText(toleratedStallMs / step * step));
+}
+
 } // namespace clustd::control

@@ -14,4 +14,7 @@ struct TimingAdvice
 /// For a quorum election whose times all follow from `failover_within`. Thread: any.
 [[nodiscard]] TimingAdvice adviseTiming(const ClusterStatus &status);
 
+/// "fails over in about 1.1 s; tolerates a stall of 960 ms"
+[[nodiscard]] QString tradeOffText(std::int64_t failoverMs, std::int64_t toleratedStallMs);
+
 } // namespace clustd::control

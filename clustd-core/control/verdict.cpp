@@ -108,6 +108,17 @@ bool isStopping(const ClusterStatus &status)
     });
 }
 
+bool isSuspended(const ClusterStatus &status)
+{
+    const NodeRow *master = status.master ? status.find(*status.master) : nullptr;
+    return master != nullptr && master->state == u"suspended";
+}
+
+bool isAdvisory(const AlarmRow &alarm)
+{
+    return alarm.code == u"near-miss";
+}
+
 bool isMasterLost(const ClusterStatus &status)
 {
     return std::any_of(status.nodes.begin(), status.nodes.end(), [&status](const NodeRow &node) {
@@ -126,14 +137,14 @@ Verdict verdictOf(const ClusterStatus &status)
         return Verdict::NoQuorum;
     if (isMasterLost(status))
         return Verdict::NoMaster;
-    if (isServiceDown(status))
+    if (isServiceDown(status) || isSuspended(status))
         return Verdict::NotServed;
     if (!status.active)
         return Verdict::Starting;
     if (status.paused)
         return Verdict::Paused;
     const bool isWeak = status.canLose == 0 && status.election != u"naive";
-    return !status.alarms.empty() || isWeak || !status.brokenLinks.empty()
+    return !std::ranges::all_of(status.alarms, isAdvisory) || isWeak || !status.brokenLinks.empty()
             || isAnyoneMissing(status)
         ? Verdict::Degraded
         : Verdict::Ok;

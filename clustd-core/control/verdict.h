@@ -34,4 +34,9 @@ enum class Verdict {
 /// Always true in a naive election, which needs none.
 [[nodiscard]] bool hasQuorum(const ClusterStatus &status);
 
+/// U1: the master has suspended the service.
+[[nodiscard]] bool isSuspended(const ClusterStatus &status);
+/// The alarm gives advice for the future, and the cluster works as it should.
+[[nodiscard]] bool isAdvisory(const AlarmRow &alarm);
+
 } // namespace clustd::control

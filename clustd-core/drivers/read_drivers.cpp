@@ -85,6 +85,8 @@ void readCommon(const Section &section, DriverConfig &driver, Reading &reading)
                   {{u"handover"_s, OnFailure::Handover}, {u"ignore"_s, OnFailure::Ignore}})
               .value_or(driver.onFailure);
     driver.restarts = readRestarts(section).value_or(driver.restarts);
+    driver.suspends = section.choice<bool>(u"suspend"_s, {{u"true"_s, true}, {u"false"_s, false}})
+                          .value_or(driver.suspends);
 }
 
 /// Which keys there may be depends on the type; that one alone is told from all others before.
@@ -139,6 +141,8 @@ void takeAdvice(const Section &section, const yaml::LineMap &lines, DriverConfig
         driver.retries = advice.retries;
     if (!lines.contains(section.path(u"on_failure"_s)))
         driver.onFailure = advice.onFailure;
+    if (!lines.contains(section.path(u"suspend"_s)))
+        driver.suspends = advice.suspends;
 }
 
 /// The same for all ways to write one value: the order of keys, quotation marks, units of time.
@@ -271,7 +275,10 @@ const QList<KeyText> &commonKeys()
             u"how often a failed driver is restarted on the same machine before the role moves"_s},
         {u"on_failure"_s, u"`handover`, `ignore`"_s,
             u"handover; `dns`, `webhook`, `pgbouncer`: ignore"_s,
-            u"`ignore`: the driver is restarted and an alarm is raised, but the role stays"_s}};
+            u"`ignore`: the driver is restarted and an alarm is raised, but the role stays"_s},
+        {u"suspend"_s, u"`true`, `false`"_s, u"false; `vip`, `postgresql`: true"_s,
+            u"when the lease runs out, the service is frozen instead of killed, and resumes if no "
+            u"other machine was elected"_s}};
     return keys;
 }
 

@@ -70,6 +70,7 @@ struct Candidacy
 
     Term term;
     VoteTally tally;
+    Instant endsAt = kNever; ///< U5: votes that come later do not count.
     Instant begunAt; ///< Own vote and own data must be as of then, or later
     std::optional<Instant>
         askedAt; ///< Just before RequestVote was sent; nothing while the own vote is written

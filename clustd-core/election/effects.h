@@ -76,6 +76,7 @@ struct SelfChanged
     std::optional<DataRules> data = {}; ///< Nothing: the service has no data, or none is kept here
     bool isDeparting = false; ///< J4: `clustd leave` has begun here. It implies `maintenance`.
     bool isRestartDue = false; ///< J6: a reload needs a restart of the database server.
+    bool isSuspendable = false; ///< U1: the service runs here, and every driver can be suspended.
 
     friend bool operator==(const SelfChanged &, const SelfChanged &) = default;
 };
@@ -230,7 +231,8 @@ struct DurableWrite
 };
 
 /// What a master goes through, in order: None -> Starting -> Active -> Stopping or Fencing -> None.
-enum class Phase { None, Starting, Active, Stopping, Fencing };
+/// Suspended lies between Active and either Active again or Fencing.
+enum class Phase { None, Starting, Active, Stopping, Fencing, Suspended };
 /// NodeStatus::state of a machine in @p phase; of Phase::None that of one with nothing to do.
 [[nodiscard]] const char *stateText(Phase phase);
 /// Whether a machine that says so has a mandate: from before the first start until the last stop.
@@ -249,7 +251,11 @@ struct ServiceCommand
         Start,
         Reassert, ///< The master stays master after a heal: announce again, check
         Stop, ///< Stop by the ordinary path, then by force; answer ServiceStopped or StopFailed
-        Fence ///< Stop by force, SIGKILL at the latest after D/4; answer ServiceStopped
+        Fence, ///< Stop by force, SIGKILL at the latest after D/4; answer ServiceStopped
+        /// U1: freeze the processes and remove the virtual IPs; answer FenceNow if that fails.
+        /// Stop and Fence kill a suspended service without thawing it.
+        Suspend,
+        Resume ///< U3: undo Suspend as soon as the guard holds the deadline again.
     };
     Kind kind = Kind::Start;
     Term token;

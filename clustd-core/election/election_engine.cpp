@@ -151,6 +151,8 @@ Effects ElectionEngine::step(const Event &event, Instant now)
 void ElectionEngine::actOnDeadlines()
 {
     considerLease();
+    if (isSuspended())
+        considerSuspension();
     if (m_master && !m_mandate && m_now >= m_masterUntil)
         loseMaster(EventKind::MasterLost);
     if (m_recovery && m_now >= m_askStateAt)
@@ -195,7 +197,7 @@ void ElectionEngine::tick()
         // J5: a set of two needs both members, so the master passes through it quickly.
         if (m_oldSet && (m_set->policy().isTransitional || m_oldSet->policy().isTransitional))
             m_tickAt = m_now + m_timing.heartbeat / 8;
-    } else if (m_mandate && mutated(Mutation::HeartbeatsWhileFencing)) {
+    } else if (m_mandate && m_mandate->isFencing() && mutated(Mutation::HeartbeatsWhileFencing)) {
         sendHeartbeats();
     }
     tellStatus();
@@ -226,7 +228,11 @@ Instant ElectionEngine::nextDeadline() const
 {
     Instant next = m_tickAt;
     if (isLeading())
-        next = std::min(next, m_mandate->lease.fenceAt());
+        next = std::min(next, leaseDeadline());
+    if (isSuspended())
+        next = std::min(next, m_mandate->suspension->probeAt);
+    if (m_lastMaster && m_now < m_awaitMasterUntil)
+        next = std::min(next, m_awaitMasterUntil);
     if (m_master && !m_mandate)
         next = std::min(next, m_masterUntil);
     if (m_recovery)
@@ -358,8 +364,13 @@ void ElectionEngine::hear(const NodeIncarnation &from, bool isBehind)
         peer->reached.reset();
         peer->quietUntil.reset();
     }
+    if (m_lastMaster && m_lastMaster->machine == from.machine && *m_lastMaster != from)
+        m_lastMaster.reset();
+    const bool wasIsolated = isIsolated();
     if (!isBehind)
         peer->heardAt = m_now;
+    if (wasIsolated && !isIsolated())
+        m_awaitMasterUntil = m_now + m_timing.promise;
 }
 
 void ElectionEngine::on(const PeerUp &event)
@@ -367,9 +378,13 @@ void ElectionEngine::on(const PeerUp &event)
     if (event.peer.machine != m_self.machine && !m_peers.find(event.peer.machine))
         meetStranger(event.peer.machine);
     send(event.peer, ownStatus());
-    // G8: a lease that was gone on with is nearly over.
-    if (isLeading() && m_mandate->lease.isInherited() && !mutated(Mutation::RenewalWaits))
+    // G8: a lease that was gone on with is nearly over. So may be one whose links were silent.
+    if (isLeading() && !mutated(Mutation::RenewalWaits)
+        && (m_mandate->lease.isInherited()
+            || m_now > m_mandate->lease.q() + m_timing.heartbeat * 3 / 2))
         sendHeartbeats();
+    if (isSuspended())
+        sendProbe();
     // G3: a link is the first chance to say that a former incarnation is dead.
     for (const Incarnation &dead : m_deadIncarnations)
         send(event.peer, Released{dead, kForEver, std::nullopt, m_set});
@@ -390,6 +405,7 @@ void ElectionEngine::on(const SelfChanged &event)
         fresh.service.data = m_machine.service.data;
         fresh.service.origin = m_machine.service.origin;
     }
+    m_machine.isSuspendable = fresh.isSuspendable; // The others need not know.
     const bool isNews = m_machine != fresh;
     const bool wasRestartDue = m_machine.isRestartDue;
     m_machine = std::move(fresh);

@@ -26,7 +26,8 @@ namespace clustd::election {
 /// engine_voter.cpp V1-V3, V5, V6, engine_recovery.cpp V4, engine_view.cpp V7,
 /// engine_candidate.cpp C1-C4, engine_master.cpp M1-M6, engine_sets.cpp S1-S4,
 /// engine_members.cpp S5, engine_identity.cpp S6, engine_data.cpp D1, D2, D4,
-/// engine_catch_up.cpp J1-J3, engine_approvals.cpp J4, engine_restarts.cpp J6; engine_memory.cpp
+/// engine_catch_up.cpp J1-J3, engine_approvals.cpp J4, engine_restarts.cpp J6,
+/// engine_suspension.cpp U1-U6; engine_memory.cpp
 /// what another process goes on with, engine_invariants.cpp what holds after each step.
 class ElectionEngine final : public Election
 {
@@ -212,7 +213,26 @@ private:
     void startHandOver(const HandOverAsked &asked);
     [[nodiscard]] std::optional<NodeId> successor(const std::optional<NodeId> &to) const;
     void command(ServiceCommand::Kind kind, const std::string &reason);
-    [[nodiscard]] bool isLeading() const { return m_mandate && !m_mandate->isFencing(); }
+    [[nodiscard]] bool isLeading() const
+    {
+        return m_mandate && !m_mandate->isFencing() && !isSuspended();
+    }
+    [[nodiscard]] Instant leaseDeadline() const;
+
+    // Suspension: engine_suspension.cpp
+    [[nodiscard]] bool isSuspended() const
+    {
+        return m_mandate && m_mandate->phase == Phase::Suspended;
+    }
+    [[nodiscard]] bool maySuspend() const;
+    void suspend(const std::string &why);
+    void considerSuspension();
+    void sendProbe();
+    void onProbeAnswered(const NodeId &voter, Term itsTerm);
+    void considerResuming();
+    [[nodiscard]] Instant campaignEnd(Instant preVoteAt) const;
+    [[nodiscard]] bool isIsolated() const;
+    [[nodiscard]] bool awaitsLastMaster() const;
 
     // The voter set: engine_sets.cpp
     void meetSet(const SharedVoterSet &set, const NodeId &from);
@@ -326,10 +346,16 @@ private:
     Instant m_restartedAt = kNever; ///< J6: the server has not replicated since then.
     bool m_hasRestartTurn = false; ///< J6: by the last heartbeat.
 
+    // U, suspension
+    std::optional<NodeIncarnation> m_lastMaster; ///< U6: until it is known to have stepped down.
+    Instant m_awaitMasterUntil = Instant::min(); ///< U6
+    Instant m_resumePromiseUntil = Instant::min(); ///< U5: no release ends this promise early.
+
     // C: at most one of these
     std::optional<Turn> m_turn;
     std::optional<Question> m_question;
     std::optional<Candidacy> m_candidacy;
+    Instant m_preVoteAt; ///< When the last pre-vote began.
     Instant m_newestIncarnationAt
         = Instant::min(); ///< When another machine's incarnation was first heard, the latest
     Instant m_standFrom

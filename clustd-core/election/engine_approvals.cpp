@@ -46,6 +46,8 @@ void ElectionEngine::applyReservation(Peer &peer)
 
 Approval ElectionEngine::decide(const ApprovalAsked &asked)
 {
+    if (isSuspended())
+        return {Verdict::Pending, "the master has suspended the service until a majority answers"};
     const bool isSteady = isLeading() && m_mandate->phase != Phase::Stopping;
     if (!isSteady || (m_machine.maintenance && asked.machine != m_self.machine))
         return {Verdict::Pending, "the master is handing over"};

@@ -67,7 +67,7 @@ bool ElectionEngine::mayStand() const
     // C4: under a pause a role is handed over on a person's word alone (M5), and that word covers
     // the election that follows.
     const bool isAllowed = !m_isPaused || m_now < m_calledUntil;
-    return !m_mandate && !m_candidacy && !m_recovery && isAllowed
+    return !m_mandate && !m_candidacy && !m_recovery && isAllowed && !awaitsLastMaster()
         && m_now >= std::max(m_promise.freeForAll(), m_standFrom) && standingRefusal().empty();
 }
 
@@ -148,6 +148,7 @@ void ElectionEngine::ask()
 {
     m_turn.reset();
     m_extraTurns = 0;
+    m_preVoteAt = m_now;
     const Duration span = std::max(2 * m_timing.rtt, m_timing.heartbeat / 2);
     m_question.emplace(m_random.next() >> 1U, m_now + span, m_set);
     if (isVoter())
@@ -160,6 +161,8 @@ void ElectionEngine::ask()
 void ElectionEngine::onMessage(const Received &event, const PreVoteReply &message)
 {
     m_highestAnswer = std::max(m_highestAnswer, message.term);
+    if (isSuspended())
+        return onProbeAnswered(event.from.machine, message.term);
     if (!m_question || message.nonce != m_question->nonce())
         return;
     const NodeId &voter = event.from.machine;
@@ -201,9 +204,11 @@ void ElectionEngine::stand()
 {
     endCampaign();
     const Term term{std::max({m_term, m_highestAnswer, highestToken()}).value() + 1};
+    const Instant endsAt = mutated(Mutation::NoPreVote) ? kNever : campaignEnd(m_preVoteAt);
     setTerm(term, m_self, true, "a majority would vote for this machine");
     promiseTo(m_self, term, m_timing.promise);
     m_candidacy.emplace(term, m_set, m_now);
+    m_candidacy->endsAt = endsAt;
     m_effects.isDataWanted = m_effects.isDataWanted || m_machine.data;
     if (isVoter())
         m_candidacy->tally.count(m_self.machine, votesAsLearner(claimedData()));

@@ -55,8 +55,9 @@ void ElectionEngine::checkMandate() const
         CLUSTD_ASSERT(!mandate.renewal && mandate.recoverAskers.empty());
         return;
     }
-    // M3: whoever is past q + L - D is stopping by force.
-    CLUSTD_ASSERT(m_now < mandate.lease.fenceAt());
+    // M3, U1: a master that is past q + L - D is stopping by force, or is suspended outside M4.
+    CLUSTD_ASSERT(isSuspended() == mandate.suspension.has_value());
+    CLUSTD_ASSERT(isSuspended() ? !mandate.renewal : m_now < mandate.lease.fenceAt());
     // M4
     CLUSTD_ASSERT((mandate.renewal ? mandate.renewal->term : mandate.heartbeatTerm) == m_term);
 }

@@ -20,6 +20,10 @@ void ElectionEngine::win()
         giveUp("the votes arrived when the lease had nearly expired");
         return;
     }
+    if (m_now >= m_candidacy->endsAt) {
+        giveUp("the votes arrived too long after the pre-vote");
+        return;
+    }
     const Term term = m_candidacy->term;
     const std::size_t votes = m_candidacy->tally.granters().size();
     m_candidacy.reset();
@@ -27,6 +31,7 @@ void ElectionEngine::win()
     m_mandate.emplace(term, askedAt, std::move(lease));
     m_lastToken = term;
     m_master = m_self;
+    m_lastMaster.reset();
     m_replication = {};
     endLearning("this machine was elected with its own data");
     m_lossAcceptedUntil = Instant::min();
@@ -57,6 +62,7 @@ void ElectionEngine::sendHeartbeats()
         own.isCaughtUp = peer.membership.isLearner && hasCaughtUp(peer.id);
         own.asksPosition = m_mandate->barriers.areRequested(m_now);
         own.mayRestart = m_mandate->restartTurn == peer.id;
+        own.isResuming = isSuspended();
         // J3: a later incarnation may be yet another machine.
         sendNow({peer.id, own.isCaughtUp ? peer.incarnation : Incarnation{}}, own);
     }
@@ -67,7 +73,7 @@ void ElectionEngine::sendHeartbeats()
 void ElectionEngine::onMessage(const Received &event, const HeartbeatAck &message)
 {
     // M3: there is no way back from fencing.
-    if (!isLeading() || !message.ok)
+    if (!m_mandate || m_mandate->isFencing() || !message.ok)
         return;
     const std::optional<Instant> sentAt = m_mandate->lease.sentAt(message.seq, message.term);
     if (!sentAt)
@@ -81,6 +87,8 @@ void ElectionEngine::onMessage(const Received &event, const HeartbeatAck &messag
     }
     m_mandate->lease.count(
         event.from.machine, mutated(Mutation::LeaseFromReceipt) ? m_now : *sentAt);
+    if (isSuspended())
+        return considerResuming();
     renewLease();
     if (std::exchange(m_mandate->awaitsPartner, false) || m_oldSet)
         considerSetChange();
@@ -95,7 +103,13 @@ void ElectionEngine::renewLease()
         answerRecoverAskers();
 }
 
-/// M3: at q + L - D.
+/// When the service is suspended or fenced unless the lease is renewed.
+Instant ElectionEngine::leaseDeadline() const
+{
+    return maySuspend() ? m_mandate->lease.suspendAt() : m_mandate->lease.fenceAt();
+}
+
+/// M3, U1: at q + L - D.
 void ElectionEngine::considerLease()
 {
     if (!isLeading())
@@ -103,8 +117,15 @@ void ElectionEngine::considerLease()
     // M1: q of a machine that is the majority by itself is now, also after a stall.
     if (m_set->size() == 1)
         renewLease();
-    if (m_now >= m_mandate->lease.fenceAt())
-        startFencing("no majority answered for " + milliseconds(m_now - m_mandate->lease.q()));
+    if (m_now < leaseDeadline())
+        return;
+    const std::string why
+        = "no majority answered for " + milliseconds(m_now - m_mandate->lease.q());
+    // After a stall that outlasted the lease, the service has been running without one.
+    if (maySuspend() && m_now < m_mandate->lease.until())
+        suspend(why);
+    else
+        startFencing(why);
 }
 
 void ElectionEngine::startFencing(const std::string &why)
@@ -113,8 +134,9 @@ void ElectionEngine::startFencing(const std::string &why)
     m_mandate->renewal.reset();
     m_mandate->recoverAskers.clear();
     notice(EventKind::Fencing, m_self.machine, m_mandate->token,
-        why + " -> stopping by force, lease ends in "
-            + milliseconds(m_mandate->lease.until() - m_now));
+        m_mandate->suspension ? why + " -> killing the suspended service"
+                              : why + " -> stopping by force, lease ends in "
+                + milliseconds(m_mandate->lease.until() - m_now));
     command(ServiceCommand::Kind::Fence, why);
     if (mutated(Mutation::ReleasedBeforeStopped)) {
         m_promise.drop();
@@ -124,7 +146,7 @@ void ElectionEngine::startFencing(const std::string &why)
 
 void ElectionEngine::on(const FenceNow &event)
 {
-    if (isLeading())
+    if (isLeading() || isSuspended())
         startFencing(event.reason);
 }
 
@@ -199,10 +221,12 @@ void ElectionEngine::endMandate(const std::optional<NodeId> &successor, const st
 
 void ElectionEngine::seeNumber(Term seen, const NodeId &where)
 {
-    if (!isLeading() || seen <= m_term)
+    if (m_mandate->isFencing() || seen <= m_term)
         return;
     const std::string why = where.value() + " is at term " + number(seen);
-    if (mutated(Mutation::FenceOnAnyHigherTerm))
+    // U4: without a lease, the higher term may be that of an elected master.
+    if ((isSuspended() && !mutated(Mutation::RenewalWhileSuspended))
+        || mutated(Mutation::FenceOnAnyHigherTerm))
         startFencing(why);
     else
         startRenewal(Term{seen.value() + 1}, why);
@@ -255,6 +279,8 @@ void ElectionEngine::askForRenewal()
 
 void ElectionEngine::on(const HandOverAsked &event)
 {
+    if (isSuspended() && event.reason == HandOverReason::Shutdown && !event.isTrial)
+        startFencing("clustd stops");
     const std::string why = handOverRefusal(event);
     m_effects.answers.push_back(
         {event.request, why.empty(), why, why.empty() ? successor(event.to) : std::nullopt});

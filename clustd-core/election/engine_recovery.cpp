@@ -173,7 +173,7 @@ void ElectionEngine::concludeRecovery()
 void ElectionEngine::onMessage(const Received &event, const Recover &message)
 {
     // V4a: a master answers when it knows that it still is one, see answerRecoverAskers().
-    if (isLeading()) {
+    if (isLeading() || isSuspended()) {
         auto &askers = m_mandate->recoverAskers;
         const bool isKnown = std::any_of(askers.begin(), askers.end(),
             [&](const Mandate::Asker &asker) { return asker.node == event.from; });

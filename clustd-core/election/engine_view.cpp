@@ -76,8 +76,9 @@ void ElectionEngine::onMessage(const Received &event, const NodeStatus &message)
     if (!peer)
         return;
     // Each heartbeat of a master is answered, so silence tells it more.
-    const Duration usual = std::clamp(message.pace ? message.pace->heartbeat : m_timing.heartbeat,
-        m_timing.heartbeat, kPromiseMax);
+    const Duration usual
+        = std::clamp(message.pace ? message.pace->heartbeat : m_timing.uncappedHeartbeat,
+            m_timing.heartbeat, kPromiseMax);
     const Duration quietMax = m_mandate ? Duration::zero() : (kQuietTicks - 1) * usual;
     if (message.quiet)
         // T3: a machine with longer times speaks more rarely.
@@ -85,6 +86,7 @@ void ElectionEngine::onMessage(const Received &event, const NodeStatus &message)
             = peer->heardAt + std::min(*message.quiet, quietMax) + 2 * (usual - m_timing.heartbeat);
     else
         peer->quietUntil.reset();
+    peer->slowness = message.quiet ? Duration::zero() : 2 * (usual - m_timing.heartbeat);
     // Such a release says only how much later than usual it may speak, now and then.
     if (message.pace)
         peer->ownPromise.reset();

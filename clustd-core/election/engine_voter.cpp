@@ -40,6 +40,8 @@ std::optional<Refusal> ElectionEngine::voteRefusal(const NodeIncarnation &asker,
         return Refusal::Engaged; // V1
     if (m_now < m_promise.freeAt(asker) && !mutated(Mutation::NoPreVote))
         return Refusal::Promised; // V1
+    if (m_now < m_resumePromiseUntil && m_promise.holder() != asker)
+        return Refusal::Promised; // U5
     if (const std::optional<Refusal> refusal = dataRefusal(asker, askerData, dataFrom))
         return refusal;
     if (term && *term < m_term)
@@ -72,7 +74,7 @@ Duration ElectionEngine::freeIn(const NodeIncarnation &asker, Refusal refusal) c
     case Refusal::Promised:
         break;
     }
-    return std::max<Duration>(m_promise.freeAt(asker) - m_now,
+    return std::max<Duration>(std::max(m_promise.freeAt(asker), m_resumePromiseUntil) - m_now,
         m_transition.isOver() ? Duration(1us) : m_timing.heartbeat);
 }
 
@@ -156,6 +158,12 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
             refuseHeartbeat(from, message, isReleased ? "released" : "engaged");
             return;
         }
+        // U4: a suspended service does nothing, so another master is no split brain.
+        if (m_mandate->suspension) {
+            if (isSuspended())
+                startFencing(from.machine.value() + " is master in term " + number(message.term));
+            return;
+        }
         // M4: two machines hold mandates. An assumption broke, and the younger mandate stays.
         m_twoMastersUntil = m_now + kTwoMastersShown;
         m_alarms.raise(ElectionAlarm::TwoMasters, from.machine, message.term,
@@ -180,6 +188,11 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
         refuseHeartbeat(from, message, isReleased ? "released" : "older term");
         return;
     }
+    // T4: this machine cannot tell whether a master was elected in the other way meanwhile.
+    if (message.isResuming && !m_transition.isOver()) {
+        refuseHeartbeat(from, message, "the way of electing has changed");
+        return;
+    }
     m_transition.end();
     considerTransition();
     if (m_candidacy)
@@ -196,6 +209,8 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
         setTerm(message.term, std::nullopt, false, "heartbeat from " + from.machine.value());
     const Duration seen = m_heardPace.promiseAfter(from, message.seq, m_now, m_timing);
     promiseTo(from, message.term, message.promise > Duration::zero() ? message.promise : seen);
+    if (message.isResuming && isSynchronous())
+        m_resumePromiseUntil = m_promise.until();
     follow(from, message.term, m_promise.until() - m_now);
     m_alarms.compareTimes(
         m_self.machine, m_timing.promise, from.machine, message.promise, m_term, m_effects.notices);
@@ -264,6 +279,8 @@ void ElectionEngine::follow(const NodeIncarnation &master, Term term, Duration p
     m_masterHeardAt = m_now;
     m_masterUntil = m_now + patience;
     m_masterTerm = term;
+    m_lastMaster = master;
+    m_awaitMasterUntil = Instant::min();
     if (m_master == master)
         return;
     m_master = master;
@@ -296,6 +313,8 @@ void ElectionEngine::takeIn(
     const bool isPromiseMatched = m_promise.forget(released);
     if (m_master && !m_mandate && *m_master == released.node && m_masterTerm <= released.upTo)
         loseMaster(released.upTo == kForEver ? EventKind::MasterDied : EventKind::MasterReleased);
+    if (m_lastMaster == released.node && m_masterTerm <= released.upTo)
+        m_lastMaster.reset();
     // M6: a relay may be quicker than the machine itself, and it names no successor.
     const bool isSuccessorNews = successor && (isNews || isPromiseMatched || m_freedBy == released);
     if (isPromiseMatched)

@@ -10,6 +10,8 @@ std::string mandateRefusal(
                            : "this machine is not master, and no master is known";
     if (here.phase == Phase::Fencing)
         return "it is already being stopped by force";
+    if (here.phase == Phase::Suspended)
+        return "the service is suspended until a majority answers";
     if (here.phase == Phase::Stopping)
         return "a handover is already in progress";
     if (isPaused && !asked.byPerson)

@@ -22,7 +22,7 @@ public:
         m_seq = seq;
         m_at = now;
         Duration promise = own.promise;
-        while (gap > 2 * own.heartbeat && promise < 7 * gap)
+        while (gap > 2 * own.uncappedHeartbeat && promise < 7 * gap)
             promise *= 2;
         return promise;
     }

@@ -54,6 +54,8 @@ public:
     {
         return m_q + m_lease - (m_isInherited ? m_fence / 2 : m_fence);
     }
+    /// q + L - D: without renewal, a service that allows it is suspended from here on (U1).
+    [[nodiscard]] Instant suspendAt() const { return m_q + m_lease - m_fence; }
 
 private:
     struct Sent

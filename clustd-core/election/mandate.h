@@ -33,6 +33,17 @@ struct Renewal
         askedAt; ///< Just before the first RequestVote; nothing while the own vote is written
 };
 
+/// U1 to U4: the lease has run out, and the master tries to get it back.
+struct Suspension
+{
+    Instant since;
+    Instant probeAt; ///< When the next probe is due.
+    std::vector<NodeId> answered = {}; ///< The voters that answered since the last heartbeat.
+    bool mayHeartbeat = false; ///< Each probe allows one round of heartbeats.
+    Instant heartbeatsSince = kNever; ///< Since then, heartbeats have kept the promises alive.
+    Instant heartbeatAt = Instant::min(); ///< The latest of them.
+};
+
 /// What an engaged machine holds, from the win until everything has stopped.
 struct Mandate
 {
@@ -55,6 +66,7 @@ struct Mandate
     Lease lease;
     std::optional<Renewal> renewal;
     std::optional<HandOver> handOver;
+    std::optional<Suspension> suspension; ///< It stays set while a suspended service is killed.
     bool isReissueDue = false; ///< S2: a set of a former master goes round
     bool isReassertDue = false; ///< A machine is heard again: announce the service anew
     bool awaitsPartner = false; ///< J5: the next acknowledgement may allow a set of two.

@@ -60,6 +60,7 @@ struct Heartbeat
     bool asksPosition = false; ///< J2: acknowledgements are to report the data position.
     bool isCaughtUp = false; ///< J3: the receiving incarnation is no longer a learner.
     bool mayRestart = false; ///< J6: it is the receiver's turn to restart its database server.
+    bool isResuming = false; ///< U3: the sender's service is suspended.
 };
 
 struct HeartbeatAck

@@ -69,6 +69,13 @@ enum class Mutation {
     ApprovalsOverlap, ///< J4: the master approves commands without waiting for the previous one
     TwoVotersRemain, ///< J5
     RestartsAtOnce, ///< J6
+    // Suspension, U1-U6
+    ResumeWithoutMajority, ///< U3: one acknowledgement is enough
+    RenewalWhileSuspended, ///< U4: a higher term leads to M4, and not to a fence
+    HeartbeatsWhileSuspended, ///< U2: they are sent whether the voters answer or not
+    SuspendedForEver, ///< U4: no limit
+    NoWaitForMaster, ///< U6
+    ThawWithoutGuard, ///< G9: the service is thawed, and the guard keeps its lifted deadline
     // A register decides, E1-E10
     PatienceFromTakeOver, ///< E3: the others count from the holder's first write, not its last
     UnansweredWriteCounts, ///< E2: a write without an answer renews the lease

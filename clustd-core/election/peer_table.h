@@ -16,6 +16,7 @@ struct Peer
     Incarnation incarnation; ///< Of its last message; 0: never heard
     Instant heardAt = Instant::min(); ///< Any message of the election
     std::optional<Instant> quietUntil; ///< V7, by its own word; nothing: it knows no such rule
+    Duration slowness{}; ///< T3: how much later it is missed, if it knows no such rule.
     /// T3: of a release that waits for a master as long as its own file says; nothing: of one that
     /// waits for as long as the master needs, or it is not known.
     std::optional<Duration> ownPromise;
@@ -40,7 +41,7 @@ struct Peer
     /// What silence counts from.
     [[nodiscard]] Instant lastSign() const
     {
-        return std::max(heardAt, quietUntil.value_or(heardAt));
+        return std::max(heardAt + slowness, quietUntil.value_or(heardAt));
     }
     /// Nothing is known to be missing there.
     [[nodiscard]] bool canServe() const { return service.lastRun != LastRun::CannotStart; }

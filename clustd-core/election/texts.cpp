@@ -100,13 +100,16 @@ const char *stateText(Phase phase)
         return "demoting";
     case Phase::Fencing:
         return "fencing";
+    case Phase::Suspended:
+        return "suspended";
     }
     return "";
 }
 
 bool saysEngaged(const NodeStatus &status)
 {
-    constexpr std::array kEngaged{Phase::Starting, Phase::Active, Phase::Stopping, Phase::Fencing};
+    constexpr std::array kEngaged{
+        Phase::Starting, Phase::Active, Phase::Stopping, Phase::Fencing, Phase::Suspended};
     return std::any_of(kEngaged.begin(), kEngaged.end(),
         [&](Phase phase) { return status.state == stateText(phase); });
 }

@@ -1,5 +1,7 @@
 #include "election/timing.h"
 
+#include "util/kill_margin.h"
+
 #include <algorithm>
 
 namespace clustd::election {
@@ -44,7 +46,32 @@ Timing Timing::derive(Duration failoverWithin, const TimingOverrides &overrides)
     t.promise = overrides.promise.value_or(stretched(t.lease) + 10ms);
     t.stagger = overrides.stagger.value_or(std::max(2 * t.rtt, t.heartbeat / 2));
     t.campaign = overrides.campaign.value_or(std::max(4 * t.rtt + 2 * t.write, t.heartbeat));
+    t.suspension = overrides.suspension.value_or(std::max<Duration>(30s, failoverWithin));
+    t.uncappedHeartbeat = t.heartbeat;
     return t;
+}
+
+Timing Timing::deriveForQuorum(Duration failoverWithin, TimingOverrides overrides)
+{
+    const Timing uncapped = derive(failoverWithin, overrides);
+    // A machine counts as unheard after a few H, so H must stay above the round trip.
+    const Duration cap = std::max<Duration>(200ms, uncapped.rtt * 6 / 5);
+    if (!overrides.heartbeat && cap + 1ms < uncapped.heartbeat)
+        overrides.heartbeat = std::chrono::round<std::chrono::milliseconds>(cap);
+    Timing timing = derive(failoverWithin, overrides);
+    timing.uncappedHeartbeat = uncapped.heartbeat;
+    return timing;
+}
+
+Duration Timing::toleratedStall(bool isSuspendable) const
+{
+    // The stall may begin just before the next heartbeat is due.
+    return lease - (isSuspendable ? killMargin(fence) : fence) - heartbeat;
+}
+
+Duration Timing::resumeRoundTripMax() const
+{
+    return std::min({lease / 4, heartbeat + rtt, (lease - fence) / 2});
 }
 
 Duration Timing::worstCaseFailover() const
@@ -52,6 +79,16 @@ Duration Timing::worstCaseFailover() const
     // Last heartbeat under way, its promise on a slow clock, two turns, one repeated question,
     // pre-vote and vote, two durable writes.
     return rtt / 2 + slowed(promise) + 2 * stagger + 3 * rtt + 2 * write;
+}
+
+Duration comfortableFailoverWithin(Duration stall, bool isSuspendable)
+{
+    for (const Duration within :
+        std::initializer_list<Duration>{500ms, 1s, 2s, 3s, 5s, 8s, 10s, 15s, 20s, 30s, 45s}) {
+        if (Timing::deriveForQuorum(within).toleratedStall(isSuspendable) >= 2 * stall)
+            return within;
+    }
+    return 60s;
 }
 
 std::vector<TimingViolation> violations(const Timing &t)
@@ -62,7 +99,7 @@ std::vector<TimingViolation> violations(const Timing &t)
             text(t.failoverWithin), "use a value from 200ms to 60s"});
     const std::pair<const char *, Duration> spans[] = {{"heartbeat", t.heartbeat},
         {"lease", t.lease}, {"fence", t.fence}, {"promise", t.promise}, {"stagger", t.stagger},
-        {"campaign", t.campaign}, {"rtt", t.rtt}, {"write", t.write}};
+        {"campaign", t.campaign}, {"rtt", t.rtt}, {"write", t.write}, {"suspension", t.suspension}};
     for (const auto &[key, span] : spans) {
         if (span <= 0ms)
             found.push_back(

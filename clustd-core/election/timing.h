@@ -17,7 +17,8 @@ inline constexpr Duration kPromiseMax = std::chrono::minutes(1);
 /// What the configuration may set by hand; what is absent follows from failoverWithin.
 struct TimingOverrides
 {
-    std::optional<Duration> heartbeat, lease, fence, promise, stagger, campaign, rtt, write;
+    std::optional<Duration> heartbeat, lease, fence, promise, stagger, campaign, rtt, write,
+        suspension;
 };
 
 /// All spans of the election, in one place. RULES.md explains each; letters are those of the
@@ -33,15 +34,35 @@ struct Timing
     Duration campaign{}; ///< C: how long a candidate waits for votes
     Duration rtt{}; ///< Longest round trip that failoverWithin must bear
     Duration write{}; ///< W: longest durable write that it must bear
+    Duration suspension{}; ///< U1: how long a service may stay suspended before it is killed.
+    /// H as it would be without the cap of deriveForQuorum(). Checks for hung processes use it, so
+    /// that they grow more patient with F.
+    Duration uncappedHeartbeat{};
 
     /// Everything from F, then the overrides. Does not judge; see violations().
     [[nodiscard]] static Timing derive(
         Duration failoverWithin, const TimingOverrides &overrides = {});
 
+    /// As derive(), but H is capped: each interval between heartbeats is lost to the tolerated
+    /// stall, and heartbeats between machines are cheap.
+    [[nodiscard]] static Timing deriveForQuorum(
+        Duration failoverWithin, TimingOverrides overrides = {});
+
+    /// The mean time from a power cut of the master until another machine is elected.
+    [[nodiscard]] Duration typicalFailover() const { return promise - heartbeat / 2; }
+    /// The longest stall or partition of the master that never moves or restarts the service.
+    [[nodiscard]] Duration toleratedStall(bool isSuspendable) const;
+    /// U3: the longest round trip of a heartbeat that resumes a suspended service.
+    [[nodiscard]] Duration resumeRoundTripMax() const;
+
     /// Left side of (I4): the latest that an election of rank 2 decided by its first campaign may
     /// end.
     [[nodiscard]] Duration worstCaseFailover() const;
 };
+
+/// The smallest round value of `failover_within` at which @p stall uses at most half of the
+/// tolerated stall of a quorum election, or the largest value that is allowed.
+[[nodiscard]] Duration comfortableFailoverWithin(Duration stall, bool isSuspendable);
 
 /// An inequality of the timing that does not hold, with its numbers.
 struct TimingViolation

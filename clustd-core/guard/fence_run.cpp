@@ -151,6 +151,12 @@ void FenceRun::fail(std::string_view culprit, const char *how)
     m_hasFailed = true;
 }
 
+bool FenceRun::hasCommands() const
+{
+    return std::ranges::any_of(m_plan->steps(),
+        [](const FencePlan::Step &step) { return step.kind == FencePlan::StepKind::Run; });
+}
+
 bool FenceRun::killOnce(bool isChildless)
 {
     bool isDone = isChildless;
@@ -173,7 +179,11 @@ bool FenceRun::killOnce(bool isChildless)
         } else if (step.kind == FencePlan::StepKind::KillCgroup) {
             std::array<const char *, 1> directory{};
             m_plan->words(step, directory);
-            isDone = killCgroupOnce(directory[0]) && isDone;
+            // G9: a suspended service has no lease, so systemd must not restart it even for a
+            // moment. It stays frozen until the commands have told systemd to stop it.
+            const bool isKilledLast
+                = m_phase == Phase::KillFirst && hasCommands() && isCgroupFrozen(directory[0]);
+            isDone = (isKilledLast || killCgroupOnce(directory[0])) && isDone;
         }
     }
     return isDone;

@@ -69,6 +69,7 @@ private:
     enum class Phase { KillFirst, Commands, Addresses, KillLast };
 
     void enterKilling(Phase phase, Instant now);
+    [[nodiscard]] bool hasCommands() const;
     bool killOnce(bool isChildless);
     void startCommand(const FencePlan::Step &step, Instant now);
     void commandFailed(const char *how);

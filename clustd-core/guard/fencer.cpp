@@ -9,6 +9,7 @@
 #include "guard/realtime.h"
 #include "guard/timespec.h"
 #include "util/clock.h"
+#include "util/priority.h"
 
 #include <algorithm>
 #include <array>
@@ -92,6 +93,7 @@ private:
             seen.isGuardRunnable = guard && guard->isRunnable();
         }
         seen.fence = m_page.fence();
+        seen.isSuspendable = m_page.isSuspendable();
         seen.isRunnerAlive = isRunnerAlive();
         return seen;
     }
@@ -263,8 +265,10 @@ alignas(FencerLoop) std::array<std::byte, sizeof(FencerLoop)> s_loop;
     sigprocmask(SIG_SETMASK, &all, nullptr);
     prctl(PR_SET_NAME, "clustd-fencer");
     prctl(PR_SET_CHILD_SUBREAPER, 1); // of what fence commands leave behind
-    if (wantsRealtime)
+    if (wantsRealtime) {
         becomeRealtime(true);
+        raiseSessionPriority();
+    }
     auto *loop = new (s_loop.data()) FencerLoop(pipe, guard, page, plans, lastResort);
     loop->run();
     _exit(0);

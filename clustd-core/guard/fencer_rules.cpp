@@ -1,8 +1,16 @@
 #include "guard/fencer_rules.h"
 
+#include "util/kill_margin.h"
+
 #include <algorithm>
 
 namespace clustd::guard {
+
+Instant FencerRules::dueAt(const GuardView &view)
+{
+    const bool mayWait = view.isSuspendable && view.isGuardAlive && view.isRunnerAlive;
+    return view.deadline - (mayWait ? killMargin(view.fence) : view.fence / 4);
+}
 
 bool FencerRules::isGuardAtWork(const GuardView &view, Instant now)
 {
@@ -23,9 +31,8 @@ FencerAction FencerRules::look(const GuardView &view, Instant now)
         if (!view.isRunnerAlive || isHanging)
             return FencerAction::Fence;
     }
-    return mayRun && now >= view.deadline - view.fence / 4 && !isGuardAtWork(view, now)
-        ? FencerAction::Fence
-        : FencerAction::Wait;
+    return mayRun && now >= dueAt(view) && !isGuardAtWork(view, now) ? FencerAction::Fence
+                                                                     : FencerAction::Wait;
 }
 
 Instant FencerRules::nextLook(const GuardView &view, Instant now) const
@@ -36,7 +43,10 @@ Instant FencerRules::nextLook(const GuardView &view, Instant now) const
         return now + (view.active ? 2ms : 20ms);
     if (!view.active || view.active == m_fenced)
         return kNever;
-    const Instant due = view.deadline - view.fence / 4;
+    // Until then, the service may cease to be suspendable.
+    if (const Instant first = view.deadline - view.fence / 4; now < first)
+        return first;
+    const Instant due = dueAt(view);
     // Past it the guard is at work, or this would not be asked: it is given until it rests.
     return now < due ? due : std::max(now + view.fence / 16, view.lastLook + view.fence / 4);
 }

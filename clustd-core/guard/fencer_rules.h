@@ -21,6 +21,7 @@ struct GuardView
     bool isGuardRunnable = false; ///< The guard waits for nothing but the processor
     unsigned takeOvers = 0; ///< How often one has taken the fence from the other
     Duration fence{}; ///< D
+    bool isSuspendable = false;
 };
 
 /// For how long one may stand still in the middle of a fence before the other takes it over.
@@ -47,7 +48,8 @@ enum class FencerAction {
 /// What the runner has stopped by itself is left alone. If guard and runner are both dead nobody
 /// can renew the lease or stop anything: then it acts at once. A runner that has lost its guard
 /// must stop everything and end (G4); one that has not stopped it within D, or not ended within
-/// kPatience, hangs and is killed.
+/// kPatience, hangs and is killed. A suspendable service is left until killMargin() before the
+/// deadline, because guard and runner may wake from a stall and suspend it (G9).
 class FencerRules
 {
 public:
@@ -62,6 +64,7 @@ public:
     void fenced(Term token) { m_fenced = token; }
 
 private:
+    [[nodiscard]] static Instant dueAt(const GuardView &view);
     [[nodiscard]] static bool isGuardAtWork(const GuardView &view, Instant now);
 
     std::optional<Term> m_fenced;

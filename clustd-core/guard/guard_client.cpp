@@ -62,14 +62,25 @@ bool GuardClient::sendHello(Incarnation incarnation, Duration fence)
 
 bool GuardClient::sendPlan(Term token, Instant deadline, const FencePlan &plan)
 {
+    if (m_page) // It may still hold the distant deadline of a suspension.
+        m_page->sayDeadline(token, deadline);
     return send(PlanMessage{token, deadline}, &plan);
 }
 
-bool GuardClient::sendDeadline(Term token, Instant deadline)
+bool GuardClient::sendDeadline(Term token, Instant deadline, bool isSuspendable)
+{
+    if (m_page) {
+        m_page->sayDeadline(token, deadline);
+        m_page->saySuspendable(isSuspendable ? token : Term{});
+    }
+    return send(DeadlineMessage{token, deadline, isSuspendable});
+}
+
+bool GuardClient::sendSuspended(Term token, Instant deadline)
 {
     if (m_page)
         m_page->sayDeadline(token, deadline);
-    return send(DeadlineMessage{token, deadline});
+    return send(SuspendedMessage{token, deadline});
 }
 
 bool GuardClient::sendStopped(Term token)

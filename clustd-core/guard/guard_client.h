@@ -50,7 +50,9 @@ public:
     /// G1; answered by PlanConfirmed or PlanRefused. Again with the same token: replaces the plan
     /// in force.
     bool sendPlan(Term token, Instant deadline, const FencePlan &plan);
-    bool sendDeadline(Term token, Instant deadline);
+    bool sendDeadline(Term token, Instant deadline, bool isSuspendable = false);
+    /// G9: sendPlan() ends the suspension.
+    bool sendSuspended(Term token, Instant deadline);
     bool sendStopped(Term token);
     /// Answered by Pong. Not sent while other messages wait: a guard that does not read answers
     /// nothing.

@@ -5,6 +5,7 @@
 #include "guard/realtime.h"
 #include "guard/timespec.h"
 #include "util/clock.h"
+#include "util/priority.h"
 #include "util/process_start.h"
 
 #include <algorithm>
@@ -182,6 +183,8 @@ int GuardLoop::run()
 {
     if (!setUp())
         return 1;
+    if (m_options.wantsRealtime) // Runner and daemon share this session.
+        raiseSessionPriority();
     m_page->looked(clusterNow());
     startFencer();
     if (!startChild())
@@ -329,8 +332,12 @@ bool GuardLoop::handle(const ChildMessage &message)
     } else if (const auto *plan = std::get_if<PlanMessage>(&message)) {
         planGiven(*plan);
     } else if (const auto *moved = std::get_if<DeadlineMessage>(&message)) {
-        perform(m_rules.step(DeadlineGiven{moved->token, moved->deadline}, now),
+        perform(
+            m_rules.step(DeadlineGiven{moved->token, moved->deadline, moved->isSuspendable}, now),
             "has not renewed the lease in time");
+    } else if (const auto *suspended = std::get_if<SuspendedMessage>(&message)) {
+        perform(m_rules.step(SuspendedSaid{suspended->token, suspended->deadline}, now),
+            "has not suspended the service in time");
     } else if (const auto *stopped = std::get_if<StoppedMessage>(&message)) {
         allStopped(stopped->token, now);
     } else if (std::holds_alternative<PingMessage>(message)) {

@@ -19,6 +19,7 @@ enum class Type : std::uint8_t {
     Stopped = 4,
     Leaving = 5,
     Ping = 6,
+    Suspended = 7,
     PlanConfirmed = 16,
     PlanRefused = 17,
     Pong = 18
@@ -111,7 +112,14 @@ struct ChildWriter
     {
         out.number(given.token.value());
         writeSpan(out, given.deadline.time_since_epoch());
+        out.number(static_cast<std::uint8_t>(given.isSuspendable));
         return Type::Deadline;
+    }
+    Type operator()(const SuspendedMessage &said)
+    {
+        out.number(said.token.value());
+        writeSpan(out, said.deadline.time_since_epoch());
+        return Type::Suspended;
     }
     Type operator()(const StoppedMessage &said)
     {
@@ -182,10 +190,15 @@ std::optional<ChildMessage> decodeChildMessage(std::span<const std::byte> packet
     }
     case Type::Deadline: {
         const std::optional<TokenAndDeadline> read = readTokenAndDeadline(in);
-        if (read)
-            message = DeadlineMessage{read->token, read->deadline};
+        const auto isSuspendable = in.number<std::uint8_t>();
+        if (read && isSuspendable <= 1)
+            message = DeadlineMessage{read->token, read->deadline, isSuspendable == 1};
         break;
     }
+    case Type::Suspended:
+        if (const std::optional<TokenAndDeadline> read = readTokenAndDeadline(in))
+            message = SuspendedMessage{read->token, read->deadline};
+        break;
     case Type::Stopped:
         message = StoppedMessage{Term(in.number<std::uint64_t>())};
         break;

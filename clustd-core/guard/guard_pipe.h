@@ -37,6 +37,13 @@ struct DeadlineMessage
 {
     Term token;
     Instant deadline;
+    bool isSuspendable = false;
+};
+/// G9: see SuspendedSaid.
+struct SuspendedMessage
+{
+    Term token;
+    Instant deadline;
 };
 /// G2: everything of the token has stopped.
 struct StoppedMessage
@@ -52,7 +59,7 @@ struct PingMessage
 {
 };
 using ChildMessage = std::variant<HelloMessage, PlanMessage, DeadlineMessage, StoppedMessage,
-    LeavingMessage, PingMessage>;
+    LeavingMessage, PingMessage, SuspendedMessage>;
 
 // ---- guard -> runner
 // -----------------------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 #include "guard/guard_rules.h"
 
 #include "util/assert.h"
+#include "util/kill_margin.h"
 
 #include <algorithm>
 
@@ -21,12 +22,43 @@ GuardRules::GuardRules(Duration fence)
     CLUSTD_ASSERT(fence > Duration::zero());
 }
 
+/// G3 and G4: act at deadline - D/2, and already now when the next look, D/8 from here, would come
+/// after that.
+bool GuardRules::isTooLate(Instant deadline, Instant now) const
+{
+    return now + m_fence / 8 > deadline - m_fence / 2;
+}
+
+/// G9: from deadline - D on, a suspendable service is looked at every D/8. If a look is missed, the
+/// whole machine has probably stalled, and the runner has had no time to suspend the service.
+void GuardRules::noteStall(Instant now)
+{
+    const Instant due = std::max(m_steppedAt + m_fence / 8, m_deadline - m_fence);
+    if (m_token && m_isSuspendable && now > due + m_fence / 8)
+        m_graceUntil = std::min(now + m_fence / 4, m_deadline - killMargin(m_fence));
+    m_steppedAt = now;
+}
+
+GuardAction GuardRules::takePlan(const PlanGiven &given, Instant now)
+{
+    if (!m_acting && m_token == given.token && !m_isSuspended) {
+        m_deadline = std::max(m_deadline, given.deadline);
+        return GuardAction::ConfirmPlan;
+    }
+    // Not confirmed, nothing of it starts or thaws (G1). Another token's plan waits for Stopped of
+    // this one.
+    if (m_acting || (m_token && m_token != given.token) || isTooLate(given.deadline, now))
+        return GuardAction::None;
+    m_isSuspendable = m_token.has_value();
+    m_isSuspended = false;
+    m_token = given.token;
+    m_deadline = given.deadline;
+    return GuardAction::ConfirmPlan;
+}
+
 GuardAction GuardRules::step(const GuardEvent &event, Instant now)
 {
-    // G3 and G4: act at deadline - D/2, and already now when the next look, D/8 from here, would
-    // come after that.
-    const auto isTooLate
-        = [this, now](Instant deadline) { return now + m_fence / 8 > deadline - m_fence / 2; };
+    noteStall(now);
     const auto act = [this] {
         m_acting = true;
         m_lastResortTaken = false;
@@ -46,26 +78,23 @@ GuardAction GuardRules::step(const GuardEvent &event, Instant now)
         m_token.reset();
         return GuardAction::None;
     }
-    if (!m_acting && m_token && isTooLate(m_deadline))
+    if (!m_acting && m_token && isTooLate(m_deadline, now) && now >= m_graceUntil)
         return act();
 
     return std::visit(Overloaded{
-                          [&](const PlanGiven &given) {
+                          [&](const PlanGiven &given) { return takePlan(given, now); },
+                          [&](const DeadlineGiven &given) {
                               if (!m_acting && m_token == given.token) {
                                   m_deadline = std::max(m_deadline, given.deadline);
-                                  return GuardAction::ConfirmPlan;
+                                  m_isSuspendable = given.isSuspendable;
                               }
-                              // Not confirmed, nothing of it starts (G1). Another token's plan
-                              // waits for Stopped of this one.
-                              if (m_acting || m_token || isTooLate(given.deadline))
-                                  return GuardAction::None;
-                              m_token = given.token;
-                              m_deadline = given.deadline;
-                              return GuardAction::ConfirmPlan;
+                              return GuardAction::None;
                           },
-                          [&](const DeadlineGiven &given) {
-                              if (!m_acting && m_token == given.token)
-                                  m_deadline = std::max(m_deadline, given.deadline);
+                          [&](const SuspendedSaid &said) {
+                              if (!m_acting && m_token == said.token) {
+                                  m_deadline = std::max(m_deadline, said.deadline);
+                                  m_isSuspended = true;
+                              }
                               return GuardAction::None;
                           },
                           [&](const StoppedSaid &) { return GuardAction::None; },
@@ -93,8 +122,10 @@ Instant GuardRules::nextLook(Instant now) const
     const Instant regular = now + m_fence / 8;
     if (!m_acting) {
         // A master that renews its lease does so before, and its guard is not woken for nothing.
-        const Instant first = m_deadline - m_fence / 2 - m_fence / 8;
-        return now < first ? first : regular;
+        const Instant first = m_deadline - (m_isSuspendable ? m_fence : m_fence / 2 + m_fence / 8);
+        if (now < first)
+            return first;
+        return now < m_graceUntil ? std::min(regular, m_graceUntil) : regular;
     }
     return m_token && !m_lastResortTaken ? std::max(now, std::min(regular, m_deadline)) : regular;
 }

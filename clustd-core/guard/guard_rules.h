@@ -24,6 +24,14 @@ struct DeadlineGiven
 {
     Term token;
     Instant deadline;
+    bool isSuspendable = false; ///< G9: the runner will suspend the service if the lease runs out.
+};
+/// G9: the kernel has reported the service frozen, and its virtual IPs are gone. It needs no lease,
+/// and is to be killed by @p deadline unless the plan is given again.
+struct SuspendedSaid
+{
+    Term token;
+    Instant deadline;
 };
 /// G2: everything of @p token has stopped.
 struct StoppedSaid
@@ -43,7 +51,8 @@ struct FenceEnded
 struct Look
 {
 };
-using GuardEvent = std::variant<PlanGiven, DeadlineGiven, StoppedSaid, ChildDied, FenceEnded, Look>;
+using GuardEvent = std::variant<PlanGiven, DeadlineGiven, SuspendedSaid, StoppedSaid, ChildDied,
+    FenceEnded, Look>;
 
 enum class GuardAction {
     None,
@@ -79,11 +88,19 @@ public:
     [[nodiscard]] Instant deadline() const { return m_deadline; }
 
 private:
+    void noteStall(Instant now);
+    [[nodiscard]] bool isTooLate(Instant deadline, Instant now) const;
+    [[nodiscard]] GuardAction takePlan(const PlanGiven &given, Instant now);
+
     Duration m_fence;
     std::optional<Term> m_token; ///< Of the plan in force; nothing when nothing is active
     Instant m_deadline{};
     bool m_acting = false; ///< From the decision to fence until the child is restarted
     bool m_lastResortTaken = false;
+    bool m_isSuspendable = false;
+    bool m_isSuspended = false;
+    Instant m_steppedAt{};
+    Instant m_graceUntil = Instant::min(); ///< G9: after a stall, the runner has until then.
 };
 
 } // namespace clustd::guard

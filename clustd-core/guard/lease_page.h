@@ -47,7 +47,11 @@ public:
     /// Only for the token that is held.
     void renew(Instant deadline) { m_deadline.store(deadline.time_since_epoch().count()); }
     /// Nothing is active any more.
-    void drop() { m_token.store(0); }
+    void drop()
+    {
+        m_token.store(0);
+        m_saidDeadline.store(0); // That of a suspension lies beyond the next lease.
+    }
     /// With each turn of the guard's loop: it is at work.
     void looked(Instant now) { m_lastLook.store(now.time_since_epoch().count()); }
     void setFence(Duration fence) { m_fence.store(fence.count()); }
@@ -83,7 +87,13 @@ public:
     // ---- written by the runner ----
 
     /// Everything of @p token has stopped: holds also if the guard is stopped and hears nothing.
-    void sayStopped(Term token) { m_stopped.store(token.value()); }
+    void sayStopped(Term token)
+    {
+        m_stopped.store(token.value());
+        m_saidDeadline.store(0);
+    }
+    /// G9: the service of @p token will be suspended if its lease runs out; 0: none will.
+    void saySuspendable(Term token) { m_suspendable.store(token.value()); }
     /// Beside the message to the guard, which may be stopped: a runner that is at work and holds
     /// its lease is not to be fenced for that. It sees itself that the guard is silent, and hands
     /// over.
@@ -118,6 +128,7 @@ public:
     {
         return Instant(Duration(std::max(m_deadline.load(), m_saidDeadline.load())));
     }
+    [[nodiscard]] bool isSuspendable() const { return m_suspendable.load() == m_token.load(); }
     [[nodiscard]] Instant lastLook() const { return Instant(Duration(m_lastLook.load())); }
     [[nodiscard]] Duration fence() const { return Duration(m_fence.load()); }
     [[nodiscard]] pid_t runner() const { return m_runner.load(); }
@@ -136,6 +147,7 @@ private:
     std::atomic<std::uint64_t> m_token{0}; ///< 0: nothing is active
     std::atomic<std::uint64_t> m_stopped{0};
     std::atomic<std::uint64_t> m_fenced{0};
+    std::atomic<std::uint64_t> m_suspendable{0};
     std::atomic<std::int64_t> m_deadline{0};
     std::atomic<std::int64_t> m_saidDeadline{0}; ///< By the runner
     std::atomic<std::int64_t> m_lastLook{0};

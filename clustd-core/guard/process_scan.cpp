@@ -223,7 +223,7 @@ bool killGroupOnce(pid_t leader, std::uint64_t start)
     return stat->isDead();
 }
 
-bool killCgroupOnce(std::string_view directory)
+static bool killMembersOnce(std::string_view directory)
 {
     static PathBuffer path;
     if (!join(path, directory, "cgroup.kill"))
@@ -242,6 +242,30 @@ bool killCgroupOnce(std::string_view directory)
     if (access(path.data(), F_OK) != 0)
         return errno == ENOENT;
     return killListed(path.data()) == 0;
+}
+
+bool killCgroupOnce(std::string_view directory)
+{
+    if (!killMembersOnce(directory))
+        return false;
+    // The next process to start in the cgroup of a suspended service would be frozen at once.
+    static PathBuffer path;
+    const int file
+        = join(path, directory, "cgroup.freeze") ? ::open(path.data(), O_WRONLY | O_CLOEXEC) : -1;
+    if (file >= 0) {
+        [[maybe_unused]] const ssize_t written = write(file, "0", 1);
+        close(file);
+    }
+    return true;
+}
+
+bool isCgroupFrozen(std::string_view directory)
+{
+    PathBuffer path;
+    std::array<char, 256> events{};
+    return join(path, directory, "cgroup.events")
+        && readWhole(path.data(), std::span(events).first(events.size() - 1)) > 0
+        && std::strstr(events.data(), "frozen 1") != nullptr;
 }
 
 int openOfProcess(pid_t pid, const char *name, int flags)

@@ -26,6 +26,8 @@ struct ProcessStat
     [[nodiscard]] bool isDead() const { return (state == 'Z' || state == 'X') && threads <= 1; }
     /// The process runs, or would if a processor were free.
     [[nodiscard]] bool isRunnable() const { return state == 'R'; }
+    /// The process waits in the kernel, usually for a page from disk or swap.
+    [[nodiscard]] bool isWaitingForDisk() const { return state == 'D'; }
 };
 
 /// Nothing if there is no such process (errno is ENOENT or ESRCH), or if it cannot be looked at
@@ -51,9 +53,12 @@ std::size_t killDescendantsOnce(pid_t root = 0);
 bool killGroupOnce(pid_t leader, std::uint64_t start);
 
 /// SIGKILL to everything in a cgroup: cgroup.kill for the whole tree, or where the kernel lacks it
-/// (before 5.14, or version 1) the processes of that one directory.
+/// (before 5.14, or version 1) the processes of that one directory. An empty cgroup is thawed.
 /// @return true when nothing is left in it, or there is no such directory
 bool killCgroupOnce(std::string_view directory);
+
+/// Whether the kernel reports all processes of the cgroup as frozen.
+[[nodiscard]] bool isCgroupFrozen(std::string_view directory);
 
 /// Opens a file of a process that is for its user alone (proc(5)): "environ", or "root/var/lib", a
 /// path as the process sees it. Others need the right to trace any process, which clustd's unit

@@ -2,6 +2,7 @@
 
 #include "guard/guard_log.h"
 #include "guard/process_scan.h"
+#include "util/priority.h"
 #include "util/release_startup_memory.h"
 
 #include <array>
@@ -72,11 +73,10 @@ void becomeRealtime(bool isQuiet)
     // each process.
     killMarkedOnce("", std::numeric_limits<std::uint64_t>::max());
 
+    // For OrdinaryScheduling, and where real-time priority is refused.
+    raiseThreadPriority();
     const char *scheduling = askRealtime();
     s_isRealtime = !scheduling;
-    // For OrdinaryScheduling. Forked children do not inherit it.
-    if (s_isRealtime)
-        setpriority(PRIO_PROCESS, 0, -20);
 
     const char *sparing = writeOomScore(-1000) ? nullptr : std::strerror(errno);
 

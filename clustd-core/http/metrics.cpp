@@ -1,6 +1,7 @@
 #include "http/metrics.h"
 
 #include "control/event_names.h"
+#include "control/verdict.h"
 
 #include <algorithm>
 #include <array>
@@ -104,6 +105,8 @@ void addStatus(const control::ClusterStatus &status, Snapshot &shot)
     const bool isMaster = status.master == status.self;
     shot.ofGroup("clustd_active", "1 while the service is active on this machine, else 0",
         isMaster && status.active);
+    shot.ofGroup("clustd_suspended", "1 while the service is suspended on this machine, else 0",
+        isMaster && control::isSuspended(status));
     shot.ofGroup("clustd_term", "Current term, the number of the last election",
         static_cast<double>(status.term));
     shot.ofGroup("clustd_lease_remaining_seconds",
@@ -186,6 +189,9 @@ struct Tally::Families
               "Time without an active master each time this machine took over",
               groupLabels(cluster))
                   .Add({}, bucketsOfGaps()))
+        , suspensions(familyOf<Histogram>(registry, "clustd_suspension_seconds",
+              "How long the service was suspended, each time that it resumed", groupLabels(cluster))
+                          .Add({}, bucketsOfGaps()))
         , refused(familyOf<Counter>(registry, "clustd_handshakes_refused_total",
               "Refused connections from machines and clients, and to machines",
               machineLabels(cluster)))
@@ -207,6 +213,7 @@ struct Tally::Families
     Family<Counter> &elections;
     Family<Counter> &failovers;
     Histogram &gap;
+    Histogram &suspensions;
     Family<Counter> &refused;
     Family<Histogram> &actions;
     Histogram &stalls;
@@ -238,6 +245,8 @@ void Tally::count(const control::EventEntry &entry)
         m_families->elections.Add({{"result", "won"}}).Increment();
     if (kind == K::CandidacyLost)
         m_families->elections.Add({{"result", "lost"}}).Increment();
+    if (kind == K::ServiceResumed)
+        m_families->suspensions.Observe(secondsOf(detail, u"ms"_s));
     if (kind == K::Stalled)
         m_families->stalls.Observe(secondsOf(detail, u"ms"_s));
     const bool isOfDriver

@@ -17,7 +17,8 @@ enum class Standing : std::uint8_t {
     Promoting,
     Active,
     Demoting,
-    Fencing
+    Fencing,
+    Suspended
 };
 
 /// What the thread that decides has last said of this machine.

@@ -26,6 +26,8 @@ const char *toText(Standing standing)
         return "demoting";
     case Standing::Fencing:
         return "fencing";
+    case Standing::Suspended:
+        return "suspended";
     }
     return "";
 }

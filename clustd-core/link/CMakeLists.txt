@@ -3,7 +3,7 @@ add_library(clustd_admission STATIC address.cpp admission.cpp)
 target_link_libraries(clustd_admission PUBLIC clustd_util Qt6::Core Qt6::Network)
 clustd_qt_target(clustd_admission WITHOUT_MOC)
 
-add_library(clustd_link STATIC connection_race.cpp dialer.cpp disconnection.cpp failed_addresses.cpp link.cpp link_handshake.cpp listener.cpp local_channel.cpp ping_meter.cpp
+add_library(clustd_link STATIC connection_race.cpp dialer.cpp disconnection.cpp failed_addresses.cpp link.cpp link_handshake.cpp link_progress.cpp listener.cpp local_channel.cpp ping_meter.cpp
     refusal_reports.cpp tcp_socket.cpp)
 target_link_libraries(clustd_link PUBLIC clustd_admission clustd_util clustd_election clustd_crypto clustd_wire Qt6::Core Qt6::Network
     PRIVATE Qt6::WebSockets)

@@ -67,6 +67,12 @@ inline constexpr Duration kCloseTime = std::chrono::milliseconds(250);
 /// only once.
 inline constexpr Duration kDuplicateTime = std::chrono::seconds(3);
 
+/// A link between machines is stalled if a write is not acknowledged within this time, or within
+/// four round trips if that is longer. It is above the 40 ms of a delayed acknowledgement.
+inline constexpr Duration kStallTimeMin = std::chrono::milliseconds(90);
+/// While a link is stalled, a fresh connection is tried this often beside it.
+inline constexpr std::chrono::milliseconds kFastRedialInterval{50};
+
 inline constexpr Duration kRedialMin = std::chrono::milliseconds(100);
 inline constexpr Duration kRedialMax = std::chrono::seconds(5);
 /// A link that was up for so long starts the backoff anew.

@@ -256,6 +256,8 @@ bool Link::send(const wire::Content &content)
 {
     if (m_stage != Stage::Up)
         return false;
+    if (m_loss)
+        checkProgress();
     // Qt queues without limit when the other side does not read, so what waits is bounded here.
     const qint64 queued = m_socket->bytesToWrite();
     if (queued > kQueueMaxForHeartbeats && std::holds_alternative<election::Heartbeat>(content))

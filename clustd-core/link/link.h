@@ -3,8 +3,10 @@
 #include "crypto/handshake.h"
 #include "link/disconnection.h"
 #include "link/limits.h"
+#include "link/loss_meter.h"
 #include "link/ping_meter.h"
 #include "link/rate_limit.h"
+#include "link/tcp_socket.h"
 #include "util/clock.h"
 #include "wire/messages.h"
 #include "wire/sealed_channel.h"
@@ -106,6 +108,13 @@ public:
     [[nodiscard]] qint64 queuedBytes() const;
     /// A ping beside the regular ones.
     void pingNow();
+    /// For a link to another machine that is up: gives its packets priority, counts those that are
+    /// lost in @p loss, and reports stalled().
+    void watchProgress(std::shared_ptr<LossMeter> loss);
+    /// The network does not deliver what was written.
+    [[nodiscard]] bool isStalled() const;
+    /// The side that dials has no WebSocket yet.
+    [[nodiscard]] bool isConnecting() const { return m_stage == Stage::Connecting; }
 
     [[nodiscard]] wire::Side side() const { return m_side; }
     [[nodiscard]] bool isUp() const { return m_stage == Stage::Up; }
@@ -138,6 +147,7 @@ Q_SIGNALS:
     /// All but Ready, Bye, Ping and Pong, which are answered here. @p at was read after the read
     /// returned (T1).
     void received(const clustd::wire::Content &content, clustd::Instant at);
+    void stalled();
     void lost(const clustd::link::Disconnection &ending);
 
 private:
@@ -173,6 +183,8 @@ private:
     void end();
     void armDeadline(Duration span);
     void setUserTimeout(Duration span);
+    [[nodiscard]] qintptr socketDescriptor() const;
+    void checkProgress();
 
     const wire::Side m_side;
     const Clock &m_clock;
@@ -194,6 +206,10 @@ private:
     QString m_address;
     Others m_otherAddresses;
     PingMeter m_meter;
+    std::shared_ptr<LossMeter> m_loss; ///< Shared by the links to one machine; null for a client.
+    TcpCounters m_counters; ///< At m_checkedAt.
+    Instant m_checkedAt{};
+    bool m_isStalled = false;
     Instant m_upSince{};
     Instant m_lastOpened{};
     std::shared_ptr<RateLimit> m_allowance;

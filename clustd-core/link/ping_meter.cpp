@@ -35,14 +35,4 @@ std::optional<Duration> PingMeter::answered(const wire::Pong &pong, Instant now)
     return sample;
 }
 
-std::int64_t PingMeter::lossPpm() const
-{
-    if (m_asked.size() < 2)
-        return 0;
-    const auto overtaken = static_cast<std::int64_t>(m_asked.size() - 1);
-    const auto lost = std::count_if(
-        m_asked.begin(), m_asked.end() - 1, [](const Asked &a) { return !a.isAnswered; });
-    return lost * 1'000'000 / overtaken;
-}
-
 } // namespace clustd::link

@@ -9,7 +9,7 @@
 
 namespace clustd::link {
 
-/// Round trip and loss of one link, from its sealed pings. Beside the link and not in cluster/,
+/// Round trip of one link, from its sealed pings. Beside the link and not in cluster/,
 /// since clients measure too. Thread: any one.
 class PingMeter
 {
@@ -23,9 +23,6 @@ public:
 
     /// Smoothed as in RFC 6298 §2 (an eighth of each new sample); 0 before the first.
     [[nodiscard]] Duration rtt() const { return m_rtt.value_or(Duration::zero()); }
-    /// Pings of the last 64 that the next one overtook unanswered, in millionths. TCP loses
-    /// nothing: these were late.
-    [[nodiscard]] std::int64_t lossPpm() const;
     /// Whether a ping asked at @p since or later has been answered: the other side's loop was alive
     /// after that.
     [[nodiscard]] bool isAnsweredSince(Instant since) const

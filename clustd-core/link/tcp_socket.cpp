@@ -1,14 +1,18 @@
 #include "link/tcp_socket.h"
 
+#include "util/descriptor.h"
 #include "util/log_categories.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstring>
+#include <net/if.h>
 
 #include <linux/sockios.h>
 #include <linux/tcp.h> // glibc's tcp_info ends before the counter
 #include <netinet/in.h>
+#include <netinet/ip.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
@@ -38,6 +42,55 @@ qint64 unconfirmedBytes(qintptr socket)
 {
     int bytes = 0;
     return ioctl(static_cast<int>(socket), SIOCOUTQ, &bytes) == 0 ? bytes : 0;
+}
+
+std::optional<TcpCounters> tcpCounters(qintptr socket)
+{
+    tcp_info info = {};
+    socklen_t size = sizeof info;
+    if (getsockopt(static_cast<int>(socket), IPPROTO_TCP, TCP_INFO, &info, &size) != 0
+        || size < offsetof(tcp_info, tcpi_dsack_dups) + sizeof info.tcpi_dsack_dups)
+        return std::nullopt;
+    return TcpCounters{info.tcpi_bytes_acked, info.tcpi_data_segs_out,
+        info.tcpi_total_retrans - std::min(info.tcpi_dsack_dups, info.tcpi_total_retrans)};
+}
+
+void markAsControlTraffic(qintptr socket)
+{
+    const auto set = [socket](int level, int option, int value) {
+        setsockopt(static_cast<int>(socket), level, option, &value, sizeof value);
+    };
+    // An IPv6 socket may carry IPv4, and an IPv4 socket ignores the second option.
+    set(IPPROTO_IP, IP_TOS, IPTOS_CLASS_CS6);
+    set(IPPROTO_IPV6, IPV6_TCLASS, IPTOS_CLASS_CS6);
+    // TC_PRIO_INTERACTIVE, the highest that needs no privileges. IP_TOS would overwrite it.
+    constexpr int kInteractive = 6;
+    set(SOL_SOCKET, SO_PRIORITY, kInteractive);
+}
+
+void keepNeighbourEntry(const QHostAddress &address)
+{
+    // The kernel's MSG_PROBE, which glibc calls MSG_PROXY: look the route up, but send nothing.
+    constexpr int kFlags = MSG_CONFIRM | MSG_PROXY | MSG_DONTWAIT;
+    constexpr quint16 kDiscardPort = 9;
+    const auto confirm = [](int family, const auto &to) {
+        const Descriptor udp(::socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+        ::sendto(udp.get(), nullptr, 0, kFlags, reinterpret_cast<const sockaddr *>(&to), sizeof to);
+    };
+    if (address.protocol() == QAbstractSocket::IPv4Protocol) {
+        sockaddr_in to = {};
+        to.sin_family = AF_INET;
+        to.sin_port = htons(kDiscardPort);
+        to.sin_addr.s_addr = htonl(address.toIPv4Address());
+        confirm(AF_INET, to);
+    } else if (address.protocol() == QAbstractSocket::IPv6Protocol) {
+        sockaddr_in6 to = {};
+        to.sin6_family = AF_INET6;
+        to.sin6_port = htons(kDiscardPort);
+        to.sin6_scope_id = if_nametoindex(address.scopeId().toLatin1().constData());
+        std::memcpy(&to.sin6_addr, address.toIPv6Address().c, sizeof to.sin6_addr);
+        confirm(AF_INET6, to);
+    }
 }
 
 } // namespace clustd::link

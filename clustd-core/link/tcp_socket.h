@@ -1,6 +1,6 @@
 #pragma once
 
-#include <QtGlobal>
+#include <QHostAddress>
 
 #include <optional>
 
@@ -22,5 +22,24 @@ void limitSegments(qintptr socket);
 /// Bytes that were written to a TCP connection and that the other side's kernel has not confirmed.
 /// Thread: any.
 [[nodiscard]] qint64 unconfirmedBytes(qintptr socket);
+
+/// What the kernel has counted on a TCP connection since it was made.
+struct TcpCounters
+{
+    quint64 bytesAcked = 0;
+    quint32 segmentsSent = 0; ///< With data, retransmissions included.
+    quint32 segmentsLost = 0; ///< Retransmitted, and not reported as duplicates by the receiver.
+};
+/// Nothing where the kernel does not say (TCP_INFO, Linux 4.19). Thread: any.
+[[nodiscard]] std::optional<TcpCounters> tcpCounters(qintptr socket);
+
+/// Marks the packets of @p socket as network control traffic, for the queues of this machine
+/// (SO_PRIORITY) and for those of switches and routers (DSCP CS6). Thread: any.
+void markAsControlTraffic(qintptr socket);
+
+/// Tells the kernel that its ARP or neighbour entry for the route to @p address is still valid. No
+/// packet is sent. Once an entry has failed, the kernel asks for it only once a second, which would
+/// prolong an outage by as much. Thread: any.
+void keepNeighbourEntry(const QHostAddress &address);
 
 } // namespace clustd::link

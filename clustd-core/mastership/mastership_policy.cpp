@@ -71,6 +71,8 @@ election::SelfChanged MastershipPolicy::self() const
     self.data = m_settings.data;
     self.isDeparting = m_settings.isDeparting;
     self.isRestartDue = m_settings.isRestartDue;
+    // The guard must confirm the plan before a thaw.
+    self.isSuspendable = m_isSuspendable && !m_isGuardSilent;
     self.service = m_service.record();
     self.service.wasUnhealthyLately = m_settings.wasUnhealthyLately;
     if (!m_lacks.empty())
@@ -127,6 +129,9 @@ void MastershipPolicy::on(const MachineExamined &event)
 {
     if (event.lacks.empty())
         m_refuted.clear();
+    // What was missing is back, so a failure from that time says nothing about the next start.
+    if (event.lacks.empty() && !m_lacks.empty())
+        m_service.forgive();
     m_lacks = event.lacks == m_refuted ? std::string() : event.lacks;
     m_service.noteExamined(!m_lacks.empty());
 }
@@ -295,6 +300,11 @@ void MastershipPolicy::on(const PlanRefused &event)
         "over (M2); it retries after 10 s; if state_dir was deleted or restored, restart clustd: "
             + event.why);
     m_actions.fence = election::FenceNow{"the guard does not accept the fence plan"};
+}
+
+void MastershipPolicy::on(const drivers::SuspensionFailed &event)
+{
+    m_actions.fence = election::FenceNow{"the service cannot stay suspended (" + event.why + ")"};
 }
 
 void MastershipPolicy::on(const GuardSilenceChanged &event)

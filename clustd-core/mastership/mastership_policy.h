@@ -35,6 +35,7 @@ public:
     /// After a stall, until a majority has answered what was sent since: nothing is begun.
     [[nodiscard]] bool isUnconfirmed() const { return m_unconfirmedSince != kNever; }
     [[nodiscard]] bool isLeaving() const { return m_isLeaving; }
+    [[nodiscard]] bool isSuspendable() const { return m_isSuspendable; }
     [[nodiscard]] bool isClean() const { return m_isClean; }
     [[nodiscard]] const ServiceWatch &service() const { return m_service; }
 
@@ -59,6 +60,8 @@ private:
     void on(const MachineExamined &event);
     void on(const DataReported &) { }
     void on(const CopiesReported &) { }
+    void on(const drivers::SuspendableChanged &event) { m_isSuspendable = event.isSuspendable; }
+    void on(const drivers::SuspensionFailed &event);
     void on(const RoleSettings &event);
     void on(const HandOverAnswered &event);
 
@@ -92,6 +95,7 @@ private:
     bool m_isClean = false; ///< Before that, this machine may not be master
     bool m_wasCleanedUp = false; ///< Tried at least once
     Instant m_cleanUpAt = Instant::min(); ///< kNever: none is due, or one is under way
+    bool m_isSuspendable = false;
     bool m_isGuardSilent = false;
     Instant m_refusedUntil = kNever; ///< The guard did not take the plan; kNever: it did
     Instant m_refusalShownUntil = kNever; ///< Another machine may be master for months

@@ -59,6 +59,8 @@ Mesh::Private::Private(Mesh &mesh, MeshConfig meshConfig, const Clock &systemClo
             reconfigure(*std::exchange(nextConfig, std::nullopt));
     });
     renewAgain.setSingleShot(true);
+    redialTimer.setSingleShot(true);
+    connect(&redialTimer, &QTimer::timeout, this, [this] { redial(); });
     connect(&renewAgain, &QTimer::timeout, this, &Private::renewLinks);
     deriveKeys();
     configureTargets();
@@ -265,8 +267,8 @@ PeerView Mesh::Private::viewOf(
         view.usesPreviousSecret = view.usesPreviousSecret || isOfOldSecret(*link);
         if (link->meter().rtt() > Duration::zero())
             view.rtt = link->meter().rtt();
-        view.lossPpm = link->meter().lossPpm();
     }
+    view.lossPpm = peer.loss->lossPpm(clock.now());
     const Duration silent = clock.now() - heard;
     // V7: a follower may speak every fourth heartbeat only.
     view.state = silent > 6 * config.heartbeat ? LinkState::Suspect : LinkState::Up;

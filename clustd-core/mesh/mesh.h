@@ -40,6 +40,7 @@ struct MeshConfig
     Duration heartbeat{}; ///< H
     Duration failoverWithin{}; ///< F
     Duration rtt{};
+    Duration fastRedialTime{}; ///< For how long a stalled link is redialled without a back-off.
 };
 
 enum class LinkState { Up, Suspect, Down, Refused };
@@ -115,6 +116,8 @@ Q_SIGNALS:
     /// One of several links of it has ended: what was on its way there may be lost, and the other
     /// side may have seen a peerDown.
     void peerRelinked(const clustd::election::NodeIncarnation &peer);
+    /// A fresh link has taken the place of a stalled one. Urgent messages should be sent again.
+    void peerRecovered(const clustd::election::NodeIncarnation &peer);
     /// Everything but Ready, Bye, Ping, Pong from a machine. @p at was read after the read returned
     /// (T1).
     void peerContent(const clustd::election::NodeIncarnation &peer,

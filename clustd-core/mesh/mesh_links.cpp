@@ -235,11 +235,14 @@ void Mesh::Private::onMachineUp(Link *link)
             old->close(CloseReason::Timeout, u"silent, and a newer daemon has connected"_s);
     }
     const bool isNewIncarnation = peer.links.empty();
+    const bool wasStalled = !isNewIncarnation && peer.links.back()->isStalled();
     if (peer.node != node)
         peer.cameFrom.clear();
     peer.node = node;
     peer.ready = link->peerReady();
     peer.links.push_back(link);
+    link->watchProgress(peer.loss);
+    connect(link, &Link::stalled, this, [this, link] { onStalled(*link); });
     if (link->side() == wire::Side::Server) {
         const QHostAddress now = link->peerAddress();
         const QHostAddress before = std::exchange(peer.cameFrom[now.protocol()], now);
@@ -249,6 +252,7 @@ void Mesh::Private::onMachineUp(Link *link)
                 u"running machine"_s.arg(nameOf(*link), before.toString(), now.toString()));
     } else if (note.target != nullptr) {
         note.target->lastEnding.reset();
+        note.target->lastAddress = link->peerAddress();
         roster.metAt(note.target->uri, node.machine);
         if (std::find(dialledAddresses.begin(), dialledAddresses.end(), link->peerAddress())
             == dialledAddresses.end()) {
@@ -281,6 +285,8 @@ void Mesh::Private::onMachineUp(Link *link)
         Q_EMIT q.peerUp(node, ready);
     if (isOneClosed)
         Q_EMIT q.peerRelinked(node);
+    if (wasStalled)
+        Q_EMIT q.peerRecovered(node);
 }
 
 bool Mesh::Private::decideDuplicates(Peer &peer)
@@ -289,7 +295,8 @@ bool Mesh::Private::decideDuplicates(Peer &peer)
     // One side alone decides, so that never both links are closed; the other side reads both until
     // then.
     while (config.self.machine < peer.node.machine && peer.links.size() > 1) {
-        const bool isOlderAlive = clock.now() - peer.links[0]->lastOpened() <= 2 * config.heartbeat;
+        const bool isOlderAlive = clock.now() - peer.links[0]->lastOpened() <= 2 * config.heartbeat
+            && !peer.links[0]->isStalled();
         auto goes = peer.links.begin() + (isOlderAlive ? 1 : 0);
         const bool isOneOfOldSecret
             = isOfOldSecret(*peer.links[0]) != isOfOldSecret(*peer.links[1]);

@@ -17,8 +17,9 @@
 
 namespace clustd::mesh {
 
-/// Behind Mesh. Four concerns, a file each: what it is told (mesh.cpp), which links may be and
-/// stay (mesh_links.cpp), whom it dials (mesh_dialing.cpp), strangers (mesh_strangers.cpp).
+/// Behind Mesh. Five concerns, a file each: what it is told (mesh.cpp), which links may be and
+/// stay (mesh_links.cpp), whom it dials (mesh_dialing.cpp), stalled links
+/// (mesh_redialing.cpp), strangers (mesh_strangers.cpp).
 class Mesh::Private final : public QObject, public link::Gatekeeper
 {
 public:
@@ -31,6 +32,10 @@ public:
         QUrl uri;
         std::unique_ptr<link::Dialer> dialer;
         std::optional<link::Disconnection> lastEnding; ///< Of an attempt since the last link
+        QHostAddress lastAddress; ///< Where its last link led. A name may not resolve in an outage.
+        Instant redialUntil{}; ///< While its link is stalled; else 0.
+        Instant redialAt{};
+        std::vector<QPointer<link::Link>> attempts; ///< Those of the fast redial, oldest first.
     };
 
     /// A link whose incarnation differs from the one linked, until we know whether that one is
@@ -54,6 +59,9 @@ public:
         std::map<QAbstractSocket::NetworkLayerProtocol, QHostAddress> cameFrom;
         std::optional<wire::Ready> ready;
         QString lastEnding;
+        std::shared_ptr<link::LossMeter> loss = std::make_shared<link::LossMeter>();
+        Duration rtt{}; ///< When a link last stalled.
+        std::size_t keyIndex = 0; ///< In `keys`, of the link that last stalled.
     };
 
     /// What is known of a link beside itself.
@@ -104,6 +112,12 @@ public:
     [[nodiscard]] static bool hasEnded(const crypto::PeerIdentity &identity);
     void endWithItsToken(link::Link &link);
     [[nodiscard]] link::Liveness machineLiveness() const;
+
+    // mesh_redialing.cpp
+    void onStalled(const link::Link &link);
+    void redial();
+    void redial(Target &target, const Peer &peer);
+    static void endRedialing(Target &target);
 
     // mesh_strangers.cpp
     [[nodiscard]] bool isNamed(const NodeId &machine) const;
@@ -161,6 +175,7 @@ public:
     bool isClosing = false;
     bool isFinished = false;
     QTimer renewAgain;
+    QTimer redialTimer;
     MeshAlarms alarms;
     link::RefusalReports reports{{std::chrono::seconds(1)}};
     link::Listener listener; ///< After what its links refer to

@@ -18,6 +18,7 @@ add_library(clustd_node STATIC
     joining.cpp
     kept_settings.cpp
     missed_apply.cpp
+    near_miss.cpp
     peers.cpp
     node.cpp
     node_wiring.cpp

@@ -25,9 +25,10 @@ mesh::MeshConfig meshConfig(const OwnMachine &self)
     for (const QString &entry : c.revoked)
         mesh.revoked.push_back(entry.toStdString());
     mesh.software = u"clustd "_s + self.version;
-    mesh.heartbeat = c.timing.heartbeat;
+    mesh.heartbeat = c.timing.uncappedHeartbeat;
     mesh.failoverWithin = c.timing.failoverWithin;
     mesh.rtt = c.timing.rtt;
+    mesh.fastRedialTime = c.timing.lease + c.timing.suspension;
     return mesh;
 }
 

@@ -155,6 +155,7 @@ PeerDetail ClusterView::ownDetail() const
     }
     detail.alarms = ownAlarms(view);
     detail.areCommitsProtected = m_facts.election.situation().areCommitsProtected;
+    detail.isSuspendable = m_facts.policy.policy().isSuspendable();
     detail.accessHash = accessHash(self.config.revoked);
     detail.revision = self.revisionNow();
     detail.pause = m_facts.settings.now().pause;
@@ -241,6 +242,15 @@ void ClusterView::showMaster(control::ClusterStatus &status, const election::Vie
     const HeardPeer *other = m_facts.peers.find(*master);
     status.synchronous = other != nullptr ? other->detail.areCommitsProtected
                                           : m_facts.election.situation().areCommitsProtected;
+    const config::Config &config = m_facts.self.config;
+    status.suspends = m_facts.lookout.isOfQuorum()
+        && (other != nullptr ? other->detail.isSuspendable
+                             : m_facts.policy.policy().isSuspendable());
+    if (config.cluster.election != config::ElectionMode::Naive) {
+        status.typicalFailoverMs = config.timing.typicalFailover() / std::chrono::milliseconds(1);
+        status.toleratedStallMs
+            = config.timing.toleratedStall(status.suspends) / std::chrono::milliseconds(1);
+    }
     // Its own word is older than what a machine that was started since has seen.
     if (const HeardPeer *known = m_facts.peers.find(*master);
         known != nullptr && known->detail.masterSince.isValid())
@@ -449,10 +459,12 @@ control::ClusterStatus ClusterView::status() const
 QString ClusterView::line() const
 {
     const control::ClusterStatus now = status();
-    QString line = now.master
-        ? u"master %1%2, term %3"_s
-              .arg(*now.master, now.active ? QString() : u" (not active yet)"_s)
-              .arg(now.term)
+    QString line = now.master ? u"master %1%2, term %3"_s
+                                    .arg(*now.master,
+                                        now.active                      ? QString()
+                                            : control::isSuspended(now) ? u" (suspended)"_s
+                                                                        : u" (not active yet)"_s)
+                                    .arg(now.term)
         : now.hearsay ? now.why
                       : u"no master: %1"_s.arg(now.why);
     line += u"; %1 of %2 voters reachable, can lose %3"_s.arg(now.quorum.reachable)

@@ -69,7 +69,8 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , mesh(meshConfig(self), clock)
     , services(std::move(setup.services))
     , suitability(self, settings, *services)
-    , election(electionOf(*this, setup, std::move(stored)), clock, self.config.timing.heartbeat)
+    , election(
+          electionOf(*this, setup, std::move(stored)), clock, self.config.timing.uncappedHeartbeat)
     , policy(policyOf(self, suitability), election, *services, clock)
     , peers(self, mesh, election, alarms)
     , rollout(self, peers, election, alarms)
@@ -94,6 +95,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
           })
     , topology(self, mesh, peers, election, *services)
     , disk(*store, alarms, self.id(), self.config.timing, clock)
+    , nearMiss(self.config.timing)
     , pause(self, settings, peers, election, policy, events)
     , file(self, rollout, *services, events, alarms, setup.reread, std::move(takeFile))
     , role({self, peers, explanations, settings, suitability, failures, change, events, election,

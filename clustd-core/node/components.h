@@ -5,6 +5,7 @@
 #include "node/disk_health.h"
 #include "node/driver_rollout.h"
 #include "node/http_front.h"
+#include "node/near_miss.h"
 #include "node/replication_topology.h"
 #include "node/requests.h"
 #include "node/setup.h"
@@ -50,6 +51,7 @@ struct Components
     StatusSender sender;
     ReplicationTopology topology;
     DiskHealth disk;
+    NearMiss nearMiss;
     PauseOrders pause;
     FileOrders file;
     RoleOrders role;

@@ -110,6 +110,9 @@ QString Explanations::why(const election::View &view, const control::ClusterStat
         return u"%1 was elected"_s.arg(*status.master)
             + (cause.isEmpty() ? QString() : u": "_s + cause);
     }
+    if (control::isSuspended(status))
+        return u"%1 has lost its lease and suspended the service, which resumes when a majority "
+               u"answers, unless another machine was elected"_s.arg(*status.master);
     if (status.master && control::isStopping(status))
         return u"%1 is stopping its drivers"_s.arg(*status.master);
     if (control::isMasterLost(status))

@@ -41,8 +41,9 @@ void HttpFront::serve()
     const config::Config &c = m_facts.self.config;
     // First: on ports that the daemon before has left, requests wait already.
     m_server.publish(role());
-    note(m_server.start({endpointOf(c.http.bind), endpointOf(c.http.agent),
-        c.http.token.toStdString(), c.timing.heartbeat, c.cluster.name, m_facts.self.id()}));
+    note(m_server.start(
+        {endpointOf(c.http.bind), endpointOf(c.http.agent), c.http.token.toStdString(),
+            c.timing.uncappedHeartbeat, c.cluster.name, m_facts.self.id()}));
 }
 
 void HttpFront::publish()
@@ -93,6 +94,9 @@ http::Role HttpFront::role()
         break;
     case Phase::Fencing:
         role.standing = Standing::Fencing;
+        break;
+    case Phase::Suspended:
+        role.standing = Standing::Suspended;
         break;
     }
     return role;

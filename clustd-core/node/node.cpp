@@ -110,6 +110,8 @@ void Node::tick()
     p.policy.tell(p.suitability.now());
     p.topology.tell();
     p.disk.look();
+    const QString nearMiss = p.nearMiss.alarmText(m_clock.now());
+    p.alarms.set(!nearMiss.isEmpty(), u"near-miss"_s, p.self.id(), nearMiss);
     p.peers.look();
     p.failures.tell(p.peers, p.election.situation().master, p.suitability.priority(), p.alarms);
     p.http.look();
@@ -126,7 +128,8 @@ void Node::onStep()
     Components &p = *m_parts;
     const election::Situation situation = p.election.situation();
     const Phase before = std::exchange(m_phase, situation.phase);
-    if (situation.phase == Phase::Fencing && before == Phase::Active)
+    if (situation.phase == Phase::Fencing
+        && (before == Phase::Active || before == Phase::Suspended))
         p.failures.noteLoss();
     p.change.note(situation);
     const bool isOtherMaster = p.history.note(situation);

@@ -99,6 +99,7 @@ private:
     QString m_previousMaster; ///< Whom this machine has replaced as master
     std::string m_lacks; ///< As mastership::MachineExamined has it
     Instant m_stallSaidAt{};
+    Instant m_suspendedAt{}; ///< When the service was last suspended.
     Instant m_inactiveSince = kNever; ///< While leaving
     bool m_areCommitsProtected = false; ///< As the other machines were last told.
     bool m_awaitsElection = false; ///< See drivers::AwaitElection

@@ -30,6 +30,8 @@ void Node::connectMesh()
                     {{u"peer"_s, text(peer.machine)}, {u"uri"_s, ready.uri.value_or(QString())}});
             p.election.feed(election::PeerUp{peer});
         });
+    connect(&p.mesh, &mesh::Mesh::peerRecovered, this,
+        [&p](const election::NodeIncarnation &peer) { p.election.feed(election::PeerUp{peer}); });
     connect(&p.mesh, &mesh::Mesh::peerDown, this,
         [this, &p](const election::NodeIncarnation &peer, const QString &reason) {
             if (p.peers.counts(peer))
@@ -149,6 +151,9 @@ void Node::connectElection()
                 p.policy.tell(
                     mastership::LeaseRenewed{deadline.deadline - p.self.config.timing.lease});
             p.services->moveDeadline(deadline);
+            if (p.lookout.isOfQuorum())
+                p.nearMiss.recordRenewal(deadline.token, deadline.deadline,
+                    p.policy.policy().isSuspendable(), p.self.clock.now());
         });
     connect(&p.election, &ElectionLoop::send, this, &Node::send);
     connect(&p.election, &ElectionLoop::service, this, &Node::order);
@@ -193,6 +198,10 @@ void Node::onNotice(const election::Notice &notice)
 
     QCborMap detail = notice.kind == EventKind::Active ? p.change.detail() : QCborMap();
     detail[u"text"_s] = what;
+    if (notice.kind == EventKind::ServiceSuspended)
+        m_suspendedAt = m_clock.now();
+    if (notice.kind == EventKind::ServiceResumed)
+        detail[u"ms"_s] = qint64((m_clock.now() - m_suspendedAt) / 1ms);
     if (notice.alarm)
         detail[u"code"_s] = QString::fromLatin1(toText(*notice.alarm));
     if (!notice.node.value().empty())
@@ -226,6 +235,8 @@ void Node::onStall(Duration gap)
     const election::Situation situation = p.election.situation();
     const QString decision = situation.phase == Phase::Fencing
         ? u"the lease has expired, stop by force"_s
+        : situation.phase == Phase::Suspended
+        ? u"the service is suspended until a majority answers"_s
         : situation.role == election::Role::Master
         ? u"the lease is still valid, but a majority must confirm it before anything new starts"_s
         : u"continue after hearing from the others"_s;
@@ -306,6 +317,8 @@ void Node::onReport(const mastership::ServiceReport &report)
     }
     p.lookout.noteReport(report);
     p.policy.tell(report);
+    if (std::holds_alternative<drivers::SuspendableChanged>(report))
+        renewDetail();
     p.change.noteService(!p.policy.policy().service().vital().isEmpty());
     if (const auto *started = std::get_if<ServiceStarted>(&report))
         p.election.feed(election::ServiceStarted{started->token});

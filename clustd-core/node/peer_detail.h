@@ -50,6 +50,7 @@ struct PeerDetail
     bool usesOldKey = false;
     bool hasNewData = false; ///< D9: its file names data that have not been elected with yet
     bool areCommitsProtected = false; ///< See election::Situation.
+    bool isSuspendable = false; ///< U1: the service runs there and could be suspended.
     QStringList admissions; ///< See Joining
     QByteArray accessHash; ///< First 8 bytes of SHA-256 over the sorted revoked list
     std::optional<Revision> revision; ///< Nothing: an earlier release
@@ -75,6 +76,7 @@ struct PeerDetail
             Field("old_key", &PeerDetail::usesOldKey),
             Field("new_data", &PeerDetail::hasNewData, Shown::IfSet),
             Field("synchronous", &PeerDetail::areCommitsProtected, Shown::IfSet),
+            Field("suspendable", &PeerDetail::isSuspendable, Shown::IfSet),
             Field("admissions", &PeerDetail::admissions, Shown::IfSet),
             Field("revision", &PeerDetail::revision, Shown::IfSet),
             Field("sight", &PeerDetail::sight, Shown::IfSet),

@@ -11,6 +11,7 @@ add_library(clustd_runner STATIC
     known_machines.cpp
     notify_host.cpp
     service_control.cpp
+    service_suspension.cpp
     services_host.cpp
     storage_host.cpp)
 target_link_libraries(clustd_runner PUBLIC clustd_runner_line clustd_config clustd_drivers clustd_guard clustd_storage PRIVATE OpenSSL::Crypto)

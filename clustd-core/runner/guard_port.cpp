@@ -1,6 +1,7 @@
 #include "runner/guard_port.h"
 
 #include "util/clock.h"
+#include "util/kill_margin.h"
 
 #include <algorithm>
 #include <utility>
@@ -58,7 +59,14 @@ void GuardPort::givePlan(Term token, Instant deadline, const guard::FencePlan &p
 
 void GuardPort::moveDeadline(Term token, Instant deadline)
 {
-    m_client.sendDeadline(token, deadline);
+    m_client.sendDeadline(token, deadline, m_isSuspendable);
+    armKillTimer(deadline);
+    checkAlive();
+}
+
+void GuardPort::saySuspended(Term token, Instant deadline)
+{
+    m_client.sendSuspended(token, deadline);
     armKillTimer(deadline);
     checkAlive();
 }
@@ -86,8 +94,9 @@ void GuardPort::checkAlive()
 /// The guard acts at D/2 before the deadline; this is for when it does not.
 void GuardPort::armKillTimer(Instant deadline)
 {
+    const Duration margin = m_isSuspendable ? killMargin(m_fence) / 2 : m_fence / 4;
     if (!m_isLossTold)
-        m_killTimer.arm(deadline - m_fence / 4 - clusterNow());
+        m_killTimer.arm(deadline - margin - clusterNow());
 }
 
 /// Turns are counted, not time: when this process was stopped or the machine asleep, the guard must

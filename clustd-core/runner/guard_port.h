@@ -26,6 +26,10 @@ public:
     void givePlan(Term token, Instant deadline, const guard::FencePlan &plan);
     /// G2. Never earlier than before for one token.
     void moveDeadline(Term token, Instant deadline);
+    /// G9: the guard learns it with the next deadline.
+    void setSuspendable(bool isSuspendable) { m_isSuspendable = isSuspendable; }
+    /// G9: the service is frozen, and is to be killed by @p deadline. givePlan() ends that.
+    void saySuspended(Term token, Instant deadline);
     /// G2: everything of @p token has stopped.
     void sayStopped(Term token);
     [[nodiscard]] bool isSilent() const { return m_isSilent; }
@@ -57,6 +61,7 @@ private:
     int m_unanswered = 0; ///< Turns of the timer since a question that has no answer yet
     bool m_isAsked = false;
     bool m_isActive = false; ///< The guard holds a plan
+    bool m_isSuspendable = false;
     bool m_isSilent = false;
     bool m_isLossTold = false;
 };

@@ -8,6 +8,7 @@
 #include "drivers/driver_factory.h"
 #include "guard/watchdog.h"
 #include "util/log_categories.h"
+#include "util/priority.h"
 
 #include <algorithm>
 #include <utility>
@@ -50,6 +51,10 @@ QString doingOf(ServiceCommand::Kind kind)
         return u"stop the drivers"_s;
     case ServiceCommand::Kind::Fence:
         return u"stop the drivers by force"_s;
+    case ServiceCommand::Kind::Suspend:
+        return u"suspend the drivers"_s;
+    case ServiceCommand::Kind::Resume:
+        return u"resume the drivers"_s;
     }
     return {};
 }
@@ -79,6 +84,7 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
     if (m_config.drivers.empty())
         m_chain->reconfigure({}, m_scope);
     m_chain->moveToThread(&m_thread);
+    connect(&m_thread, &QThread::started, m_chain, &raiseThreadPriority);
     connect(&m_thread, &QThread::finished, m_chain, &QObject::deleteLater);
     // Direct: the thread object lives where the destructor waits for it, so a queued call would
     // never come.
@@ -112,6 +118,7 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
     connect(&m_guard, &GuardPort::planRefused, this, [this](const QString &why) {
         if (!m_plans.empty())
             m_plans.pop_front();
+        endSuspension(drivers::Suspension::End::Kill);
         refuseStart(why);
     });
     m_startTimer.setSingleShot(true);
@@ -127,6 +134,7 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
 
 ServiceControl::~ServiceControl()
 {
+    endSuspension(drivers::Suspension::End::Kill);
     // Ends its thread when everything has stopped; each stop is bounded by its own timeout.
     QMetaObject::invokeMethod(m_chain, &drivers::MachineDrivers::shutdown, Qt::QueuedConnection);
     m_thread.wait();
@@ -138,6 +146,10 @@ void ServiceControl::onNews(const drivers::News &news)
         return onStopped(ended->token);
     if (const auto *known = drivers::newsOf<drivers::Rows>(news))
         m_rows = known->rows;
+    if (const auto *change = drivers::newsOf<drivers::SuspendableChanged>(news))
+        m_guard.setSuspendable(change->isSuspendable);
+    if (drivers::newsOf<drivers::SuspensionFailed>(news))
+        endSuspension(drivers::Suspension::End::Kill);
     Q_EMIT said(news);
 }
 
@@ -187,6 +199,7 @@ drivers::Activation ServiceControl::activation(
     activation.reason = QString::fromStdString(command.reason);
     activation.deadline = command.deadline;
     activation.lease = m_lease;
+    activation.outageTolerance = m_config.timing.toleratedStall(true);
     return activation;
 }
 
@@ -204,7 +217,7 @@ void ServiceControl::carryOut(const ServiceCommand &command, const Masters &mast
             m_token = token;
             QMetaObject::invokeMethod(
                 this, [this, token] { say(ServiceStarted{token}); }, Qt::QueuedConnection);
-        } else if (command.kind != Kind::Reassert) {
+        } else if (command.kind == Kind::Stop || command.kind == Kind::Fence) {
             QMetaObject::invokeMethod(
                 this, [this, token] { onStopped(token); }, Qt::QueuedConnection);
         }
@@ -217,8 +230,15 @@ void ServiceControl::carryOut(const ServiceCommand &command, const Masters &mast
     case Kind::Reassert:
         QMetaObject::invokeMethod(m_chain, &MachineDrivers::reassert, Qt::QueuedConnection);
         break;
+    case Kind::Suspend:
+        suspend(token);
+        break;
+    case Kind::Resume:
+        resume(command);
+        break;
     case Kind::Stop:
     case Kind::Fence:
+        endSuspension(drivers::Suspension::End::Kill);
         m_start.reset();
         m_startTimer.stop();
         m_stop = command;
@@ -280,6 +300,7 @@ void ServiceControl::onPlanHeld(Term token)
         notePlanHeld(m_plans.front());
         m_plans.pop_front();
     }
+    thawIfGuarded();
     // What is so late would have to stop at once: the timer gives it up.
     if (m_start && m_start->token == token && m_clock.now() < m_deadline - m_config.timing.fence)
         startDrivers();
@@ -307,6 +328,7 @@ void ServiceControl::refuseStart(const QString &why)
 void ServiceControl::givePlan(Term token, const guard::FencePlan &plan)
 {
     m_isPlanGiven = true;
+    m_plan = plan;
     m_guard.givePlan(token, m_deadline, plan);
 }
 
@@ -366,8 +388,10 @@ void ServiceControl::moveDeadline(const election::DeadlineMoved &deadline)
     m_deadline = deadline.deadline;
     if (m_lease)
         m_lease->moveTo(m_deadline);
-    if (m_isPlanGiven)
+    // The guard keeps the deadline of a suspension until it is given the plan again.
+    if (m_isPlanGiven && (!m_suspended || !m_suspended->isFrozen || m_suspended->isResuming))
         m_guard.moveDeadline(deadline.token, deadline.deadline);
+    thawIfGuarded();
 }
 
 void ServiceControl::restart(const std::vector<std::string> &drivers)

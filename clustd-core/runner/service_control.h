@@ -69,6 +69,12 @@ private:
     void refuseStart(const QString &why);
     void notePlanHeld(quint64 number);
     void stop(const election::ServiceCommand &command);
+    // G9: service_suspension.cpp
+    void suspend(Term token);
+    void onSuspended();
+    void resume(const election::ServiceCommand &command);
+    void thawIfGuarded();
+    void endSuspension(drivers::Suspension::End how);
     void onNews(const drivers::News &news);
     void onStopped(Term token);
     void say(const mastership::ServiceReport &report) { Q_EMIT said(report); }
@@ -94,6 +100,15 @@ private:
     Instant m_deadline{};
     std::shared_ptr<drivers::LeaseEnd> m_lease; ///< The same, for drivers
     std::deque<quint64> m_plans; ///< Numbers of those that the guard has not answered; 0: start()
+    guard::FencePlan m_plan; ///< The last one that was given.
+    struct Suspended
+    {
+        std::shared_ptr<drivers::Suspension> control; ///< Shared with the chain's thread.
+        Instant deadline; ///< The guard kills the service by then, in case nobody else does.
+        bool isFrozen = false;
+        bool isResuming = false; ///< The guard has been given the plan again.
+    };
+    std::optional<Suspended> m_suspended;
     std::optional<election::ServiceCommand> m_stop; ///< The last stop that was ordered
     /// Touched by the chain's thread alone: a stop was ordered since the last start. A chain whose
     /// start failed stops itself and says so; for the election that is no stop, since the mandate

@@ -108,6 +108,8 @@ void ServicesHost::tellWhatIsKnown()
         m_line.say(ServiceReport(failure));
     if (m_isChecked)
         m_line.say(ServiceReport(mastership::ServiceChecked{}));
+    if (m_isSuspendable)
+        m_line.say(ServiceReport(drivers::SuspendableChanged{true}));
     if (m_isGuardSilent)
         m_line.say(ServiceReport(mastership::GuardSilenceChanged{true}));
 }
@@ -127,12 +129,15 @@ bool ServicesHost::isQuiet() const
 void ServicesHost::take(const Order &order)
 {
     const Kind kind = order.command.kind;
-    if (order.command.token == Term{} || kind < Kind::Start || kind > Kind::Fence)
+    if (order.command.token == Term{} || kind < Kind::Start || kind > Kind::Resume)
         return; // Nobody wins that one, and what runs under it would not count.
     if (kind == Kind::Start)
         m_token = order.command.token;
-    if (kind != Kind::Reassert)
-        m_isStarted = false;
+    if (kind != Kind::Reassert) {
+        const bool wasSuspended
+            = std::exchange(m_isSuspended, kind == Kind::Suspend && m_isStarted);
+        m_isStarted = kind == Kind::Resume && wasSuspended;
+    }
     election::ServiceCommand command = order.command;
     command.deadline = bounded(command.deadline);
     // They go into the environment of commands, which must not be too large for a stop.

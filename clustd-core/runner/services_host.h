@@ -74,6 +74,8 @@ private:
     void note(const mastership::MachineExamined &report) { m_examined = report; }
     void note(const mastership::DataReported &) { }
     void note(const mastership::CopiesReported &report) { m_copies = report; }
+    void note(const drivers::SuspendableChanged &report) { m_isSuspendable = report.isSuspendable; }
+    void note(const drivers::SuspensionFailed &) { m_isStarted = m_isSuspended = false; }
 
     void take(const Remember &said) { m_memory = said.memory; }
     void take(const Order &order);
@@ -104,6 +106,8 @@ private:
     /// Token of what was ordered to start; 0: nothing, or it has stopped.
     Term m_token;
     bool m_isStarted = false; ///< All of it, and no stop was ordered since
+    bool m_isSuspended = false; ///< No daemon can go on from a suspension.
+    bool m_isSuspendable = false;
     bool m_isChecked = false;
     std::map<std::string, mastership::DriverFailed> m_failures; ///< Not recovered since
     std::map<QString, QString> m_alarms; ///< Raised, by code

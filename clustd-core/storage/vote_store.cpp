@@ -4,6 +4,7 @@
 #include "storage/settings.h"
 #include "util/clock.h"
 #include "util/log_categories.h"
+#include "util/priority.h"
 #include "util/trusted_file.h"
 
 #include <QFile>
@@ -110,6 +111,7 @@ VoteStore::VoteStore(QString directory, StateOwner owner, QObject *parent)
 {
     m_thread.setObjectName(u"vote-store"_s);
     m_worker->moveToThread(&m_thread);
+    connect(&m_thread, &QThread::started, m_worker, &raiseThreadPriority);
     connect(&m_thread, &QThread::finished, m_worker, &QObject::deleteLater);
     m_thread.start();
 }

@@ -34,6 +34,8 @@ constexpr std::array kRows{
     Row{K::Demoting, {"demoting", ""}, S::Info},
     Row{K::Inactive, {"inactive", ""}, S::Info},
     Row{K::Fencing, {"fencing", ""}, S::Warning},
+    Row{K::ServiceSuspended, {"service-suspended", ""}, S::Warning},
+    Row{K::ServiceResumed, {"service-resumed", ""}, S::Info},
     Row{K::Released, {"released", ""}, S::Debug},
     Row{K::CandidacyLost, {"released", "candidacy"}, S::Debug},
     Row{K::QuorumLost, {"quorum-lost", ""}, S::Warning},

@@ -24,6 +24,8 @@ enum class EventKind : std::uint8_t {
     Demoting,
     Inactive,
     Fencing,
+    ServiceSuspended, ///< The lease has run out, and the service is frozen.
+    ServiceResumed,
     Released,
     CandidacyLost, ///< `released`: it never wins the term that it stood for
     QuorumLost,

@@ -132,6 +132,7 @@ CborBytes toMap(const Heartbeat &m)
     addFlag(entries, "asks_position", m.asksPosition);
     addFlag(entries, "caught_up", m.isCaughtUp);
     addFlag(entries, "may_restart", m.mayRestart);
+    addFlag(entries, "resuming", m.isResuming);
     return CborBytes::map(std::move(entries));
 }
 CborBytes toMap(const HeartbeatAck &m)
@@ -509,7 +510,7 @@ std::optional<Content> message(std::string_view name, Fields &f)
 {
     if (name == "heartbeat")
         return Heartbeat{f.term(), f.u("seq"), f.set(), f.promise(), f.flag("asks_position"),
-            f.flag("caught_up"), f.flag("may_restart")};
+            f.flag("caught_up"), f.flag("may_restart"), f.flag("resuming")};
     if (name == "heartbeat-ack")
         return HeartbeatAck{f.term(), f.u("seq"), f.b("ok"), f.set(), f.data()};
     if (name == "pre-vote")

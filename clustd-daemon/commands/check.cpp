@@ -4,6 +4,7 @@
 #include "commands/doctor_checks.h"
 #include "commands/instance_conflicts.h"
 #include "commands/load_config.h"
+#include "commands/stall_tolerance.h"
 #include "config/certificates.h"
 #include "config/config_checks.h"
 #include "config/config_text.h"
@@ -114,6 +115,14 @@ QString summary(const config::Config &config, const Lacks &lacks)
     }
     line(u"quorum"_s, toleranceText(cluster));
     line(u"failover"_s, failoverText(config.timing));
+    if (cluster.election != config::ElectionMode::Naive) {
+        line({}, tradeOffOf(config));
+        const QString why = whyNotSuspended(config);
+        line(u"outage"_s,
+            why.isEmpty()
+                ? u"the service is suspended for up to "_s + durationText(config.timing.suspension)
+                : u"the service is killed, because "_s + why);
+    }
     const QList<NamedSpan> named = spansOf(config.timing);
     QStringList spans;
     spans.reserve(named.size());
@@ -150,6 +159,11 @@ QJsonObject toJson(const config::Config &config)
     }
     QJsonObject timing{{u"failover_within_ms"_s, milliseconds(config.timing.failoverWithin)},
         {u"worst_case_failover_ms"_s, milliseconds(config.timing.worstCaseFailover())}};
+    if (cluster.election != config::ElectionMode::Naive) {
+        timing.insert(u"typical_failover_ms"_s, milliseconds(config.timing.typicalFailover()));
+        timing.insert(u"tolerated_stall_ms"_s, milliseconds(toleratedStallOf(config)));
+        timing.insert(u"suspension_obstacle"_s, whyNotSuspended(config));
+    }
     for (const NamedSpan &span : spansOf(config.timing))
         timing.insert(span.key + u"_ms"_s, milliseconds(span.span));
     const config::Tolerance tolerance = config::toleranceOf(cluster);

@@ -9,7 +9,9 @@ target_sources(clustd_daemon PRIVATE
     commands/doctor_checks.cpp
     commands/doctor_etcd.cpp
     commands/doctor_notify.cpp
+    commands/doctor_priority.cpp
     commands/doctor_timing.cpp
+    commands/stall_tolerance.cpp
     commands/drill.cpp
     commands/driver.cpp
     commands/driver_texts.cpp

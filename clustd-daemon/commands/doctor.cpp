@@ -127,6 +127,8 @@ ExitCode executeDoctor(const Arguments &arguments)
         if (const std::optional<OwnDaemon> own = findOwnDaemon(arguments)) {
             if (isUp)
                 list += examineUse(arguments);
+            if (own->guard)
+                list += examinePriorities(own->guard->pid());
             list += goWhereTheDaemonStands(*own);
         }
     }

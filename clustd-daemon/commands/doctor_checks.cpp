@@ -1,5 +1,6 @@
 #include "commands/doctor_checks.h"
 
+#include "commands/stall_tolerance.h"
 #include "config/config_checks.h"
 #include "guard/watchdog.h"
 #include "http/endpoint.h"
@@ -287,6 +288,13 @@ QList<Finding> examineTiming(const config::Config &config)
             roundedUp(config.timing.worstCaseFailover()),
             durationText(config.timing.failoverWithin)),
         {}}};
+    if (const QString tradeOff = tradeOffOf(config); !tradeOff.isEmpty()) {
+        const QString why = whyNotSuspended(config);
+        list.push_back({u"stalls"_s, Health::Ok,
+            why.isEmpty() ? tradeOff
+                          : u"%1; an outage kills the service, because %2"_s.arg(tradeOff, why),
+            {}});
+    }
     if (config.cluster.election != config::ElectionMode::Quorum)
         return list;
     const config::Tolerance tolerance = config::toleranceOf(config.cluster);

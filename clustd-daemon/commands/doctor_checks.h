@@ -19,6 +19,8 @@ using provisioning::factOf;
 [[nodiscard]] QList<Finding> examineClock();
 /// Rights that the guard wants: locked memory and real-time priority.
 [[nodiscard]] QList<Finding> examineRights();
+/// The priority and the locked memory that the running processes really have.
+[[nodiscard]] Finding examinePriorities(pid_t guard);
 /// What resets this machine when nothing else stops the service, where the file asks for it.
 [[nodiscard]] QList<Finding> examineLastNets(const config::Config &config);
 /// The folder, its file system, and how long a durable write takes there.
@@ -34,7 +36,8 @@ using provisioning::factOf;
 /// The programs and secrets that `notify` needs.
 [[nodiscard]] QList<Finding> examineNotify(const config::Config &config);
 [[nodiscard]] QList<Finding> examineTiming(const config::Config &config);
-/// Whether a smaller `failover_within` would do, by what the running daemons have seen.
+/// Whether a smaller `failover_within` would do, or a larger one is needed, by what the running
+/// daemons have seen.
 [[nodiscard]] Finding examineDelays(
     const config::Config &config, const control::ClusterStatus &status);
 

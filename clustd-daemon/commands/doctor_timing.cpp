@@ -24,7 +24,7 @@ QString obstacleIn(const config::Config &config)
     if (!config.watchdog.isEmpty())
         return u"a watchdog needs 2.2s at least"_s;
     const Timing &set = config.timing;
-    const Timing derived = Timing::derive(set.failoverWithin);
+    const Timing derived = Timing::deriveForQuorum(set.failoverWithin);
     for (const auto span : {&Timing::heartbeat, &Timing::lease, &Timing::fence, &Timing::promise,
              &Timing::stagger, &Timing::campaign, &Timing::rtt, &Timing::write}) {
         if (set.*span != derived.*span)
@@ -33,10 +33,35 @@ QString obstacleIn(const config::Config &config)
     return {};
 }
 
+/// The advice to raise `failover_within`, if a delay has used more than half of the tolerated
+/// stall.
+std::optional<Finding> adviseSlower(const control::ClusterStatus &status)
+{
+    std::chrono::microseconds worst{};
+    QString where;
+    for (const control::NodeRow &node : status.nodes) {
+        if (node.delays && node.delays->worstUs > worst.count()) {
+            worst = std::chrono::microseconds(node.delays->worstUs);
+            where = node.id;
+        }
+    }
+    const std::chrono::milliseconds tolerated(status.toleratedStallMs);
+    if (status.toleratedStallMs == 0 || worst <= tolerated / 2)
+        return std::nullopt;
+    return Finding{u"slower"_s, Health::Warning,
+        u"heartbeats were up to %1 late on %2, and a stall of more than %3 can cause a failover"_s
+            .arg(tensOfMs(worst), where, tensOfMs(tolerated)),
+        u"set 'failover_within: %1' in every file, and restart clustd on one machine after the "
+        u"other, the master last"_s.arg(
+            durationText(election::comfortableFailoverWithin(worst, status.suspends)))};
+}
+
 } // namespace
 
 Finding examineDelays(const config::Config &config, const control::ClusterStatus &status)
 {
+    if (const std::optional<Finding> slower = adviseSlower(status))
+        return *slower;
     const QString subject = u"faster"_s;
     const QString obstacle = obstacleIn(config);
     const control::TimingAdvice advice

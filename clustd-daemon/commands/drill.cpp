@@ -3,6 +3,7 @@
 #include "commands/measured_switchover.h"
 #include "commands/text_table.h"
 #include "control/request_limits.h"
+#include "control/verdict.h"
 #include "output.h"
 
 #include <QDeadlineTimer>
@@ -36,7 +37,7 @@ std::optional<ResponseError> objection(const ClusterStatus &status)
                        u"interrupt the service"_s);
     for (const control::AlarmRow &alarm : status.alarms) {
         // This one stands as long as the mode is on, and says nothing of today.
-        if (!isNaive || alarm.code != u"naive-election")
+        if ((!isNaive || alarm.code != u"naive-election") && !control::isAdvisory(alarm))
             return refused(u"there is an alarm: %1 (%2); 'clustd status' has its remedy"_s.arg(
                 alarm.code, alarm.node));
     }

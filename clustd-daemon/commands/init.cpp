@@ -3,6 +3,7 @@
 #include "commands/init_answers.h"
 #include "commands/load_config.h"
 #include "commands/provisioning_support.h"
+#include "commands/stall_tolerance.h"
 #include "control/control_api.h"
 #include "crypto/cluster_secret.h"
 #include "output.h"
@@ -191,6 +192,7 @@ ExitCode startFirst(const config::Loaded &loaded, FirstStart &start, const Argum
                               + invitations.error().text(),
                           u"'clustd%1 invite' prints them"_s.arg(start.instanceOption())},
             arguments);
+    printNote(u"with three machines, this cluster "_s + tradeOffOf(config));
     if (!trouble.isEmpty())
         printNote(u"the service does NOT run: %1; see 'clustd%2 status'"_s.arg(
             trouble, start.instanceOption()));

@@ -15,6 +15,7 @@
 #include "runner/runner.h"
 #include "util/clock.h"
 #include "util/log_categories.h"
+#include "util/priority.h"
 #include "util/release_startup_memory.h"
 #include "util/trusted_file.h"
 #include "version.h"
@@ -84,6 +85,7 @@ void makeSalt(const config::Config &config)
 /// The guard's child.
 int runServices(const Arguments &arguments, Runner::Setup setup)
 {
+    raiseThreadPriority();
     QCoreApplication application(arguments.argc(), arguments.argv());
     setUpApplication();
     if (setup.start.restarts > 0 && !readAgain(setup))
@@ -97,6 +99,7 @@ int runServices(const Arguments &arguments, Runner::Setup setup)
     if (const Result<void> started = runner.start(); !started)
         return static_cast<int>(report(started.error()));
     releaseStartupPages();
+    lockUsedMemory();
     return QCoreApplication::exec();
 }
 
@@ -140,6 +143,7 @@ ExitCode runDaemon(const Arguments &arguments, std::vector<Descriptor> files)
         return code;
     }
     releaseStartupPages();
+    lockUsedMemory();
     return static_cast<ExitCode>(QCoreApplication::exec());
 }
 

@@ -35,6 +35,9 @@ const QString kCompose = u"  - name: containers\n"
                          "    type: container\n"
                          "    compose: %1\n"_s;
 
+const QString kSuspends
+    = u"    suspend: true  # during a network outage, freeze it instead of killing it\n"_s;
+
 const QString kRunsEverywhere
     = u"    run_on: all    # on every machine; delete this line if it must only run on the "
       u"master,\n"
@@ -44,6 +47,14 @@ const QString kAddress = u"  - name: address\n"
                          "    type: vip\n"
                          "    address: %1\n"
                          "    interface: %2\n"_s;
+
+/// Only the processes of a service can be frozen. A name without a type is that of a service.
+bool isService(const QString &unit)
+{
+    static const QStringList otherTypes{
+        u"timer"_s, u"socket"_s, u"path"_s, u"mount"_s, u"automount"_s, u"target"_s, u"swap"_s};
+    return !unit.contains(u'.') || !otherTypes.contains(unit.section(u'.', -1));
+}
 
 /// A YAML text that means exactly @p value.
 QString single(const QString &value)
@@ -155,12 +166,14 @@ QByteArray configTextOf(const NewCluster &cluster)
         text += kService.arg(names.last(), single(unit));
         if (cluster.areServicesEverywhere)
             text += kRunsEverywhere;
+        else if (isService(unit))
+            text += kSuspends;
     }
     if (!cluster.address.isEmpty())
         text += kAddress.arg(single(cluster.address), single(cluster.interface));
     // After the address, to which its ports may be bound.
     if (!cluster.compose.isEmpty())
-        text += kCompose.arg(single(cluster.compose));
+        text += kCompose.arg(single(cluster.compose)) + kSuspends;
     if (!cluster.composeOptions.isEmpty()) {
         QStringList words = cluster.composeOptions;
         for (QString &word : words)

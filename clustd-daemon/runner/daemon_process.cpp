@@ -4,6 +4,7 @@
 #include "guard/process_scan.h"
 #include "runner/protocol_version.h"
 #include "util/clock.h"
+#include "util/priority.h"
 #include "util/process_start.h"
 
 #include <QList>
@@ -17,6 +18,7 @@
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -50,6 +52,10 @@ void become(const drivers::Account &account, bool bindsLowPorts)
 [[noreturn]] void becomeDaemon(pid_t parent, const char *program, char **argv, char **environment,
     const std::vector<int> &files, const DaemonProcess::Rights &rights)
 {
+    // The daemon could do neither once it has dropped its privileges.
+    raiseThreadPriority();
+    const rlimit unlimited{RLIM_INFINITY, RLIM_INFINITY};
+    ::setrlimit(RLIMIT_MEMLOCK, &unlimited);
     if (rights.account) {
         become(*rights.account, rights.bindsLowPorts);
         ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
@@ -178,7 +184,7 @@ void DaemonProcess::resume() const
 bool DaemonProcess::isStarved() const
 {
     const std::optional<guard::ProcessStat> stat = guard::readProcessStat(m_pid);
-    return stat && stat->isRunnable();
+    return stat && (stat->isRunnable() || stat->isWaitingForDisk());
 }
 
 void DaemonProcess::reap()

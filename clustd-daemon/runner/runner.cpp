@@ -554,7 +554,7 @@ std::chrono::milliseconds Runner::watchInterval() const
 {
     if (!m_services.isActive())
         return m_silentTurns == 0 ? 2 * kIdleWatchInterval : kIdleWatchInterval;
-    const Duration heartbeat = m_setup.config.timing.heartbeat;
+    const Duration heartbeat = m_setup.config.timing.uncappedHeartbeat;
     const Duration span = m_silentTurns == 0 ? heartbeat * 5 / 4 : heartbeat / 4;
     return std::chrono::ceil<std::chrono::milliseconds>(std::max(span, kWatchIntervalMin));
 }

@@ -135,6 +135,12 @@ void ClusterFold::apply(const EventStore &store, const Event &event)
     case EventKind::Fencing:
         setPhase(reporter, LaneState::Fencing, event);
         break;
+    case EventKind::ServiceSuspended:
+        setPhase(reporter, LaneState::Suspended, event);
+        break;
+    case EventKind::ServiceResumed:
+        setPhase(reporter, LaneState::Active, event);
+        break;
     case EventKind::Inactive:
         m_machines[reporter].phase = LaneState::Follower;
         if (m_master == reporter)

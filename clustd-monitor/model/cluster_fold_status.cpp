@@ -35,6 +35,8 @@ QString stateWordOf(LaneState state, bool isStarting)
         return u"demoting"_s;
     case LaneState::Fencing:
         return u"fencing"_s;
+    case LaneState::Suspended:
+        return u"suspended"_s;
     case LaneState::Maintenance:
         return u"maintenance"_s;
     }

@@ -32,6 +32,8 @@ constexpr std::array kRows{
     Row{K::Demoting, W::Quiet, G::Mastership},
     Row{K::Inactive, W::Warning, G::Mastership},
     Row{K::Fencing, W::Grave, G::Mastership},
+    Row{K::ServiceSuspended, W::Grave, G::Mastership},
+    Row{K::ServiceResumed, W::Good, G::Mastership},
     Row{K::Released, W::Quiet, G::Mastership},
     Row{K::CandidacyLost, W::Quiet, G::Mastership},
     Row{K::QuorumLost, W::Grave, G::Mastership},

@@ -24,7 +24,8 @@ enum class LaneState : quint8 {
     Active,
     Demoting, ///< Its drivers are stopping in order
     Fencing, ///< Its drivers are being stopped by force
-    Maintenance
+    Maintenance,
+    Suspended ///< It has lost its lease, and its service is frozen
 };
 
 /// It runs and somebody hears it.

@@ -151,6 +151,14 @@
         <translation>%1 stand %2 lang still</translation>
     </message>
     <message>
+        <source>%1 lost its lease and suspended the service</source>
+        <translation>%1 verlor die Lease und hielt den Dienst an</translation>
+    </message>
+    <message>
+        <source>%1 suspended the service for %2 and stayed master</source>
+        <translation>%1 hielt den Dienst %2 lang an und blieb Master</translation>
+    </message>
+    <message>
         <source>%1 became unreachable</source>
         <translation>%1 wurde unerreichbar</translation>
     </message>
@@ -986,6 +994,14 @@
     <message>
         <source>No quorum</source>
         <translation>Kein Quorum</translation>
+    </message>
+    <message>
+        <source>Suspended</source>
+        <translation>Angehalten</translation>
+    </message>
+    <message>
+        <source>%1 waits for a majority</source>
+        <translation>%1 wartet auf eine Mehrheit</translation>
     </message>
     <message>
         <source>%1 was master</source>
@@ -2159,6 +2175,10 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
     <message>
         <source>fencing</source>
         <translation>Zwangsstopp</translation>
+    </message>
+    <message>
+        <source>suspended</source>
+        <translation>angehalten</translation>
     </message>
     <message>
         <source>maintenance</source>

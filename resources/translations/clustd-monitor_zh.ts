@@ -151,6 +151,14 @@
         <translation>%1 停顿了 %2</translation>
     </message>
     <message>
+        <source>%1 lost its lease and suspended the service</source>
+        <translation>%1 失去租约并挂起了服务</translation>
+    </message>
+    <message>
+        <source>%1 suspended the service for %2 and stayed master</source>
+        <translation>%1 挂起服务 %2，仍为主机</translation>
+    </message>
+    <message>
         <source>%1 became unreachable</source>
         <translation>%1 变为不可达</translation>
     </message>
@@ -982,6 +990,14 @@
     <message>
         <source>No quorum</source>
         <translation>无法定多数</translation>
+    </message>
+    <message>
+        <source>Suspended</source>
+        <translation>已挂起</translation>
+    </message>
+    <message>
+        <source>%1 waits for a majority</source>
+        <translation>%1 正在等待多数派</translation>
     </message>
     <message>
         <source>%1 was master</source>
@@ -2145,6 +2161,10 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
     <message>
         <source>fencing</source>
         <translation>强制停止</translation>
+    </message>
+    <message>
+        <source>suspended</source>
+        <translation>已挂起</translation>
     </message>
     <message>
         <source>maintenance</source>

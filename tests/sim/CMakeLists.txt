@@ -1,5 +1,6 @@
 # The simulator: the election with the deviations of mutation.h switchable, in virtual time.
 add_library(clustd_sim STATIC administrator.cpp drifting_clock.h faults.cpp family_membership.cpp machine_membership.cpp membership_stories.cpp
+    family_suspension.cpp machine_suspension.cpp
     families.cpp family_sets.cpp family_failing.cpp family_register.cpp family_single.cpp going_on_stories.cpp judge.cpp machine.cpp machine_host.cpp machine_policy.cpp mutations.cpp
     network.cpp plan.cpp replicated_data.cpp runner.cpp scheduler.cpp service_stories.cpp sim_cluster.cpp sim_register.cpp stranger.cpp)
 set_target_properties(clustd_sim PROPERTIES UNITY_BUILD ${CLUSTD_PCH} UNITY_BUILD_BATCH_SIZE 40)
@@ -17,8 +18,9 @@ target_link_libraries(clustd-sim PRIVATE clustd_sim Qt6::Core)
 
 add_test(NAME sim_short COMMAND clustd-sim --seeds 100 --jobs 1)
 add_test(NAME sim_short_membership COMMAND clustd-sim --membership --seeds 100 --jobs 1)
-set_tests_properties(sim_short sim_short_membership PROPERTIES LABELS sim TIMEOUT 300)
-clustd_everyday(TESTS sim_short sim_short_membership TARGETS clustd-sim)
+add_test(NAME sim_short_suspension COMMAND clustd-sim --suspension --seeds 100 --jobs 1)
+set_tests_properties(sim_short sim_short_membership sim_short_suspension PROPERTIES LABELS sim TIMEOUT 300)
+clustd_everyday(TESTS sim_short sim_short_membership sim_short_suspension TARGETS clustd-sim)
 
 # A bounded part of what `./dev sim` does; the sanitizers make it some ten times slower. Other tests wait most of the time: it
 # takes what they leave of the processors, and nothing that they want.
@@ -34,6 +36,8 @@ add_test(NAME sim_data COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --data --
 set_tests_properties(sim_data PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 add_test(NAME sim_membership COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --membership --seeds 500)
 set_tests_properties(sim_membership PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
+add_test(NAME sim_suspension COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --suspension --seeds 1000)
+set_tests_properties(sim_suspension PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 # Seeds that once broke a promise.
 foreach(seed 3000002676 3000014017)
     add_test(NAME sim_seed_${seed} COMMAND clustd-sim --seed ${seed})

@@ -5,6 +5,7 @@
 #include "sim/faults.h"
 
 #include <algorithm>
+#include <array>
 
 namespace clustd::sim {
 
@@ -12,6 +13,11 @@ using namespace std::chrono_literals;
 
 Family familyOf(std::uint64_t seed)
 {
+    static constexpr std::array kWithSuspension{Family::Suspension, Family::Chaos,
+        Family::Suspension, Family::Data, Family::Suspension, Family::Single, Family::Sets,
+        Family::Data, Family::Flapping, Family::Membership, Family::Failing};
+    if (seed >= kSuspensionSeeds)
+        return kWithSuspension[(seed - kSuspensionSeeds) % kWithSuspension.size()];
     return seed >= kMembershipSeeds ? Family::Membership
         : seed >= kDataSeeds        ? Family::Data
         : seed >= kRegisterSeeds    ? Family::Register
@@ -47,6 +53,9 @@ Outcome runSeed(std::uint64_t seed, const std::function<void(const std::string &
         break;
     case Family::Register:
         runRegister(cluster);
+        break;
+    case Family::Suspension:
+        runSuspension(cluster);
         break;
     }
     for (std::size_t machine = 0; sayTo && machine < cluster.size(); ++machine)

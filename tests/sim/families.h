@@ -33,6 +33,7 @@ void runFlapping(SimCluster &cluster);
 void runFailing(SimCluster &cluster);
 void runRegister(SimCluster &cluster);
 void runMembership(SimCluster &cluster);
+void runSuspension(SimCluster &cluster);
 
 /// One rule for a service that fails, from a calm beginning: half of the failing family.
 void runServiceStory(SimCluster &cluster);

@@ -198,13 +198,14 @@ private:
             m_cluster.isolate(m_master);
             return;
         case Fault::DeafAndStopHangs:
-            master.holdNextFence(endless);
-            // Its heartbeats arrive until it stops sending them (M3), so the promises begin then.
-            m_limit = m_timing.lease - m_timing.fence + promisedFor() + 3 * m_timing.rtt
-                + 2 * m_timing.write + 2ms;
-            forOthers([&](std::size_t other) { network.cut(other, m_master); });
-            return;
         case Fault::Deaf:
+            if (fault == Fault::DeafAndStopHangs)
+                master.holdNextFence(endless);
+            // Its heartbeats arrive until it stops sending them (M3), so the promises begin then.
+            // Only a master that has stopped its service releases them.
+            if (fault == Fault::DeafAndStopHangs || m_cluster.plan().isSuspendable)
+                m_limit = m_timing.lease - m_timing.fence + promisedFor() + 3 * m_timing.rtt
+                    + 2 * m_timing.write + 2ms;
             forOthers([&](std::size_t other) { network.cut(other, m_master); });
             return;
         case Fault::Mute:

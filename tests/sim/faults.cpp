@@ -143,6 +143,24 @@ void Faults::partition()
     });
 }
 
+void Faults::blip()
+{
+    const election::Timing &timing = m_cluster.plan().timing;
+    const std::optional<std::size_t> master = m_cluster.master();
+    const bool isTotal = !master || m_random.chance(1, 2);
+    m_cluster.sayWorld(isTotal ? "the network fails" : "the master's links fail");
+    const Duration span = timing.lease / 2 + m_random.upTo(timing.promise);
+    const Duration spread = m_random.chance(1, 2) ? timing.rtt : timing.promise * 2;
+    for (std::size_t a = 0; a < m_cluster.size(); ++a) {
+        for (std::size_t b = 0; b < a; ++b) {
+            if (!isTotal && a != *master && b != *master)
+                continue;
+            m_cluster.cutBoth(a, b, kindOfCut());
+            end(span + m_random.upTo(spread), [this, a, b] { m_cluster.healBoth(a, b); });
+        }
+    }
+}
+
 void Faults::changeWeather()
 {
     const election::Timing &timing = m_cluster.plan().timing;
@@ -374,6 +392,8 @@ void Faults::quickFault(std::size_t machine)
 
 void Faults::strike()
 {
+    if (m_cluster.plan().isSuspendable && m_random.chance(1, 4))
+        return blip();
     const std::size_t machine = anyMachine();
     switch (m_random.below(25)) {
     case 24:
@@ -436,7 +456,9 @@ void Faults::provoke(std::size_t machine, const election::Notice &notice)
         K::Fencing, K::Active, K::Demoting};
     const bool isDecision
         = std::find(kDecisions.begin(), kDecisions.end(), notice.kind) != kDecisions.end();
-    if (m_isCalm || !isDecision || !m_random.chance(1, 12))
+    const bool isSuspension
+        = notice.kind == K::ServiceSuspended || notice.kind == K::ServiceResumed;
+    if (m_isCalm || (!isDecision && !isSuspension) || !m_random.chance(1, isSuspension ? 3 : 12))
         return;
     const std::size_t target = m_random.chance(2, 3) ? machine : anyMachine();
     const Duration soon = m_random.chance(1, 2)

@@ -37,6 +37,8 @@ public:
     void deafen(std::size_t machine);
     void mute(std::size_t machine);
     void partition();
+    /// Cuts every link, or only the master's, for about as long as a lease or a promise.
+    void blip();
     void changeWeather();
     void loseFile(std::size_t machine);
     void raiseTerm(std::size_t machine);

@@ -35,7 +35,7 @@ void Judge::activated(std::size_t machine, Term token, TrueTime now)
     ++m_activations;
     for (std::size_t other = 0; other < m_seats.size(); ++other) {
         const Seat &seat = m_seats[other];
-        if (other != machine && seat.token && !seat.isFrozen)
+        if (other != machine && seat.isRunning())
             report(1, now,
                 name(machine) + " became active with token " + number(token) + " while "
                     + name(other) + " is, with token " + number(*seat.token));
@@ -55,6 +55,7 @@ void Judge::activated(std::size_t machine, Term token, TrueTime now)
 
 void Judge::inactivated(std::size_t machine, TrueTime now)
 {
+    m_seats[machine].isSuspended = false;
     if (!m_seats[machine].token)
         return;
     m_seats[machine].token.reset();
@@ -71,7 +72,7 @@ void Judge::thawed(std::size_t machine, bool isOverdue, TrueTime now)
 {
     Seat &seat = m_seats[machine];
     seat.isFrozen = false;
-    if (!seat.token)
+    if (!seat.isRunning())
         return;
     if (isOverdue) {
         // A4: only a resource that checks the token is safe for the moment until the guard acts.
@@ -79,11 +80,28 @@ void Judge::thawed(std::size_t machine, bool isOverdue, TrueTime now)
         return;
     }
     for (std::size_t other = 0; other < m_seats.size(); ++other) {
-        if (other != machine && m_seats[other].token && !m_seats[other].isFrozen)
+        if (other != machine && m_seats[other].isRunning())
             report(1, now,
                 name(machine) + " goes on within its lease after a pause while " + name(other)
                     + " is active");
     }
+}
+
+void Judge::suspended(std::size_t machine)
+{
+    m_seats[machine].isSuspended = true;
+}
+
+void Judge::resumed(std::size_t machine, TrueTime now)
+{
+    Seat &seat = m_seats[machine];
+    if (const std::optional<std::size_t> other = activeMachine())
+        report(1, now, name(machine) + " resumed while " + name(*other) + " is active");
+    seat.isSuspended = false;
+    if (seat.token != m_highestToken)
+        report(2, now,
+            name(machine) + " resumed although token " + number(m_highestToken)
+                + " was active meanwhile");
 }
 
 void Judge::leased(std::size_t machine, Term term, TrueTime until, TrueTime now)
@@ -135,7 +153,7 @@ void Judge::fileChanged(std::size_t machine)
 std::optional<std::size_t> Judge::activeMachine() const
 {
     for (std::size_t machine = 0; machine < m_seats.size(); ++machine) {
-        if (m_seats[machine].token && !m_seats[machine].isFrozen)
+        if (m_seats[machine].isRunning())
             return machine;
     }
     return std::nullopt;

@@ -37,6 +37,9 @@ public:
     /// meanwhile, and the guard is the first to run.
     void frozen(std::size_t machine);
     void thawed(std::size_t machine, bool isOverdue, TrueTime now);
+    /// U1: a suspended service runs nothing. It may resume only if no other one has run since.
+    void suspended(std::size_t machine);
+    void resumed(std::size_t machine, TrueTime now);
     /// Until then nobody else may win, also if the machine dies: others know nothing of that ...
     void leased(std::size_t machine, Term term, TrueTime until, TrueTime now);
     /// ... before they are told that everything has stopped there (V6).
@@ -77,8 +80,11 @@ private:
         std::optional<Term> token; ///< Active with it
         std::optional<TrueTime> since;
         bool isFrozen = false;
+        bool isSuspended = false;
         TrueTime leaseUntil = TrueTime::min();
         std::optional<election::DurableState> stored;
+
+        [[nodiscard]] bool isRunning() const { return token && !isFrozen && !isSuspended; }
     };
 
     std::vector<Seat> m_seats;

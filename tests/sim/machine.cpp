@@ -215,7 +215,8 @@ void Machine::killDaemon(bool goesOn)
     m_cluster.say(m_index, "SIGKILL to the daemon");
     endDaemon();
     if (m_guard && !mutated(Mutation::NoGuard)) {
-        if (goesOn)
+        // G9: no daemon takes over a suspended service.
+        if (goesOn && m_ordered != Ordered::Suspend)
             replaceDaemon();
         else
             tellGuard(guard::ChildDied{});
@@ -275,6 +276,7 @@ void Machine::killBoth()
 void Machine::managerEndsAll()
 {
     Random &random = m_cluster.random();
+    m_ordered = Ordered::Kill;
     const Duration within = m_clock.trueSpan(m_timing.fence / 2);
     const Duration killAt = random.upTo(within / 2);
     callGuard(killAt, [this] {
@@ -286,7 +288,7 @@ void Machine::managerEndsAll()
     callGuard(std::min(stoppedAt, std::max(m_fenceEndsAt, m_cluster.now())) - m_cluster.now(),
         [this] { endService(); });
     // A machine that was paused may have no time left for all that.
-    const TrueTime deadline = m_service ? m_clock.when(m_deadline) : kNoTime;
+    const TrueTime deadline = m_service && !m_isServiceFrozen ? m_clock.when(m_deadline) : kNoTime;
     if (deadline < stoppedAt)
         callGuard(std::max(deadline, m_cluster.now()) - m_cluster.now(), [this] {
             if (m_service)
@@ -477,7 +479,9 @@ void Machine::carryOut(election::Effects &effects)
         m_cluster.judge().leased(
             m_index, moved.token, m_clock.when(moved.deadline), m_cluster.now());
         m_deadline = moved.deadline;
-        tellGuard(guard::DeadlineGiven{moved.token, moved.deadline});
+        if (!m_isServiceFrozen || m_ordered == Ordered::Resume)
+            tellGuard(guard::DeadlineGiven{moved.token, moved.deadline, m_isSuspendable});
+        thawIfGuarded();
         if (m_policy->isUnconfirmed())
             tellPolicy(mastership::LeaseRenewed{moved.deadline - m_timing.lease});
     }

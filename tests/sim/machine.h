@@ -141,7 +141,8 @@ public:
         return m_policy->service().record();
     }
     /// The service does its work here.
-    [[nodiscard]] bool isServing() const { return m_service && m_isUp; }
+    [[nodiscard]] bool isServing() const { return m_service && m_isUp && !m_isServiceFrozen; }
+    [[nodiscard]] bool isSuspended() const { return m_isServiceFrozen; }
     [[nodiscard]] bool isHelping() const { return m_service && m_isHelperUp; }
     [[nodiscard]] const election::NodeIncarnation &node() const { return m_node; }
     [[nodiscard]] election::View view() const;
@@ -206,6 +207,13 @@ private:
     [[nodiscard]] Duration fenceSpan(Duration longest);
     /// A3 is broken for now: only the guard's last resort can help, so it must live.
     [[nodiscard]] bool isStopHeld() const { return m_nextFence > Duration::zero(); }
+
+    // The runner's part of a suspension: machine_suspension.cpp
+    void reportSuspendable();
+    void suspendService(Term token);
+    void saySuspended(Term token);
+    void resumeService(Term token);
+    void thawIfGuarded();
 
     // The guard
     void tellGuard(const guard::GuardEvent &event);
@@ -284,6 +292,11 @@ private:
     std::optional<Term> m_service; ///< Active with that token
     bool m_isUp = false; ///< It was started and works
     bool m_isHelperUp = false;
+    enum class Ordered { Run, Suspend, Resume, Kill };
+    Ordered m_ordered = Ordered::Run; ///< The last order that concerns a suspension.
+    bool m_isServiceFrozen = false;
+    bool m_isSuspendable = false;
+    unsigned m_plansUnconfirmed = 0;
     Instant m_deadline = Instant::max(); ///< q + L of the present or last mandate
 };
 

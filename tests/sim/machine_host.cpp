@@ -138,8 +138,13 @@ void Machine::order(const election::ServiceCommand &command)
     }
     case Kind::Reassert:
         return;
+    case Kind::Suspend:
+        return suspendService(token);
+    case Kind::Resume:
+        return resumeService(token);
     case Kind::Stop:
     case Kind::Fence: {
+        m_ordered = Ordered::Kill;
         const Duration span = command.kind == Kind::Fence
             // M3: SIGKILL after D/4 at the latest.
             ? fenceSpan(m_timing.fence * 3 / 10)
@@ -176,6 +181,7 @@ void Machine::startService(Term token)
 {
     m_cluster.say(m_index, "drivers are told to start, token " + std::to_string(token.value()));
     m_service = token;
+    m_ordered = Ordered::Run;
     m_cluster.judge().activated(m_index, token, m_cluster.now());
     if (keepsData())
         m_cluster.data()->promote(m_index, token);
@@ -194,6 +200,10 @@ void Machine::endService()
     m_service.reset();
     m_isUp = false;
     m_isHelperUp = false;
+    m_isServiceFrozen = false;
+    m_ordered = Ordered::Run;
+    m_plansUnconfirmed = 0;
+    reportSuspendable();
     m_cluster.judge().inactivated(m_index, m_cluster.now());
 }
 
@@ -244,6 +254,13 @@ void Machine::perform(guard::GuardAction action)
     case GuardAction::None:
         return;
     case GuardAction::ConfirmPlan:
+        if (m_plansUnconfirmed > 0) {
+            callGuard(m_cluster.random().upTo(kPipeMax), [this] {
+                m_plansUnconfirmed -= std::min(m_plansUnconfirmed, 1U);
+                thawIfGuarded();
+            });
+            return;
+        }
         callDaemon(m_cluster.random().upTo(kPipeMax),
             [this, token = *m_guard->token()] { onPlanHeld(token); });
         return;
@@ -278,6 +295,7 @@ void Machine::beginGuardFence()
 {
     endDaemon();
     noteDeadIncarnation();
+    m_ordered = Ordered::Kill;
     const Duration span
         = m_service ? fenceSpan(m_timing.fence * 48 / 100) : m_cluster.random().upTo(1ms);
     m_fenceEndsAt = m_cluster.now() + span;

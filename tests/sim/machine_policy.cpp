@@ -200,6 +200,7 @@ void Machine::endStart(Term token, bool isRestart)
     }
     m_isUp = true;
     m_cluster.say(m_index, "the service is up");
+    reportSuspendable();
     dieSoonIfUnfit();
     if (isRestart)
         tellPolicy(mastership::DriverRecovered{kDriver});
@@ -225,6 +226,7 @@ void Machine::findService()
         return;
     if (m_isUp) {
         dieSoonIfUnfit();
+        reportSuspendable();
         tellPolicy(mastership::ServiceChecked{});
     } else {
         failService("it was found stopped", true);
@@ -250,6 +252,7 @@ void Machine::restartService()
 void Machine::failService(const char *why, bool hadStarted)
 {
     m_isUp = false;
+    reportSuspendable();
     m_cluster.say(m_index, std::string("the service fails: ") + why);
     mastership::DriverFailed failure;
     failure.driver = kDriver;

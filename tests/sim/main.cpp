@@ -87,6 +87,27 @@ int runMany(const Batch &batch, const MutationCase *mutation)
 }
 
 /// Each change of the rules must be noticed: by its promise, within so many seeds of its family.
+std::uint64_t firstSeedOf(Family family)
+{
+    switch (family) {
+    case Family::Register:
+        return kRegisterSeeds;
+    case Family::Data:
+        return kDataSeeds;
+    case Family::Membership:
+        return kMembershipSeeds;
+    case Family::Suspension:
+        return kSuspensionSeeds;
+    case Family::Chaos:
+    case Family::Sets:
+    case Family::Single:
+    case Family::Flapping:
+    case Family::Failing:
+        break;
+    }
+    return std::uint64_t(family);
+}
+
 int runMutations(std::uint64_t seedsMax, unsigned threads, const MutationCase *only)
 {
     std::size_t caught = 0;
@@ -96,14 +117,8 @@ int runMutations(std::uint64_t seedsMax, unsigned threads, const MutationCase *o
             continue;
         ++tried;
         Batch batch;
-        const bool isRegister = mutation.family == Family::Register;
-        const bool isMembership = mutation.family == Family::Membership;
-        const bool isOfFive = !isRegister && !isMembership && mutation.family != Family::Data;
-        batch.first = isOfFive ? std::uint64_t(mutation.family)
-            : isRegister       ? kRegisterSeeds
-            : isMembership     ? kMembershipSeeds
-                               : kDataSeeds;
-        batch.step = isOfFive ? kFamilies : 1;
+        batch.first = firstSeedOf(mutation.family);
+        batch.step = batch.first < kRegisterSeeds ? kFamilies : 1;
         batch.first += mutation.skipped * batch.step;
         batch.count = seedsMax;
         batch.threads = threads;
@@ -145,7 +160,7 @@ int main(int argc, char **argv)
     parser.setApplicationDescription(
         u"Runs the real election and the guard's rules in virtual time and checks the promises of "
         "docs/RULES.md.\nA seed names one run: its family (chaos, sets, single, flapping, "
-        "failing, register, data, membership), its "
+        "failing, register, data, membership, suspension), its "
         "machines and all that happens to them."_s);
     parser.addHelpOption();
     const QCommandLineOption seeds(u"seeds"_s,
@@ -157,6 +172,8 @@ int main(int argc, char **argv)
         u"data"_s, u"Run seeds in which the service is a database: they begin at 2000000000."_s);
     const QCommandLineOption membership(u"membership"_s,
         u"Run seeds in which machines join, leave and are replaced: they begin at 3000000000."_s);
+    const QCommandLineOption suspension(u"suspension"_s,
+        u"Run seeds in which the service can be suspended: they begin at 4000000000."_s);
     const QCommandLineOption seed(u"seed"_s, u"Run this one."_s, u"N"_s);
     const QCommandLineOption trace(u"trace"_s, u"With --seed: print the transcript."_s);
     const QCommandLineOption mutations(
@@ -168,8 +185,8 @@ int main(int argc, char **argv)
         u"20000"_s);
     const QCommandLineOption jobs(u"jobs"_s, u"Threads (default: one per core)."_s, u"N"_s,
         QString::number(std::max(1U, std::thread::hardware_concurrency())));
-    parser.addOptions(
-        {seeds, from, fleet, data, membership, seed, trace, mutations, mutation, limit, jobs});
+    parser.addOptions({seeds, from, fleet, data, membership, suspension, seed, trace, mutations,
+        mutation, limit, jobs});
     parser.process(app);
 
     bool isGood = parser.positionalArguments().isEmpty();
@@ -181,10 +198,11 @@ int main(int argc, char **argv)
     };
     const std::uint64_t count = number(seeds);
     const std::uint64_t first = number(from)
-        + (parser.isSet(membership)   ? kMembershipSeeds
-                : parser.isSet(data)  ? kDataSeeds
-                : parser.isSet(fleet) ? kRegisterSeeds
-                                      : 0);
+        + (parser.isSet(suspension)        ? kSuspensionSeeds
+                : parser.isSet(membership) ? kMembershipSeeds
+                : parser.isSet(data)       ? kDataSeeds
+                : parser.isSet(fleet)      ? kRegisterSeeds
+                                           : 0);
     const std::uint64_t caseLimit = number(limit);
     const auto threads = unsigned(std::max<std::uint64_t>(1, number(jobs)));
     const std::uint64_t one = parser.isSet(seed) ? number(seed) : 0;

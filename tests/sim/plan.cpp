@@ -24,6 +24,8 @@ const char *toText(Family family)
         return "data";
     case Family::Membership:
         return "membership";
+    case Family::Suspension:
+        return "suspension";
     }
     return "?";
 }
@@ -86,6 +88,16 @@ election::Timing randomTiming(Random &random)
     return timing;
 }
 
+/// As the daemon derives it, with a suspension that runs out within a run.
+election::Timing suspendableTiming(Random &random)
+{
+    static constexpr Duration kWithin[] = {500ms, 2s, 2s, 5s};
+    const Duration within = kWithin[random.below(std::size(kWithin))];
+    election::TimingOverrides overrides;
+    overrides.suspension = within * 5;
+    return election::Timing::deriveForQuorum(within, overrides);
+}
+
 /// Nothing anywhere, or a database that was there before, and perhaps copies of it.
 void giveData(Plan &plan, Random &random)
 {
@@ -117,7 +129,8 @@ Plan makePlan(Family family, std::uint64_t seed, Random &random)
     Plan plan;
     plan.family = family;
     plan.seed = seed;
-    plan.timing = randomTiming(random);
+    plan.isSuspendable = seed >= kSuspensionSeeds;
+    plan.timing = plan.isSuspendable ? suspendableTiming(random) : randomTiming(random);
 
     std::size_t number = 1;
     const auto add = [&](std::size_t count, MachineRole role) {
@@ -158,7 +171,7 @@ Plan makePlan(Family family, std::uint64_t seed, Random &random)
             machine.priority = 100 + std::int64_t(random.below(3)) * 50;
     }
     const bool isTimed = family == Family::Single || family == Family::Flapping
-        || family == Family::Membership
+        || family == Family::Membership || family == Family::Suspension
         || family == Family::Failing; // What they ask is reckoned by one F.
     plan.hasMixedTimes = !isTimed && seed / kFamilies % 3 == 2;
     Random mixed(seed ^ 0x71ed71e5ULL);

@@ -21,7 +21,8 @@ enum class Family {
     Failing, ///< Services that fail here and there: guarantee 5, it runs where it can
     Register, ///< No mesh: a register decides (E1-E10). All of chaos and single
     Data, ///< Chaos, with a database: no confirmed write is lost (D1-D8)
-    Membership ///< Machines join, leave and are replaced among faults (J1-J6)
+    Membership, ///< Machines join, leave and are replaced among faults (J1-J6)
+    Suspension ///< Outages and stalls of every length, with a service that can be frozen (U1-U6)
 };
 /// Of those that share the seeds below kRegisterSeeds.
 inline constexpr int kFamilies = 5;
@@ -31,6 +32,9 @@ inline constexpr std::uint64_t kRegisterSeeds = 1'000'000'000;
 inline constexpr std::uint64_t kDataSeeds = 2'000'000'000;
 /// And from here on of Family::Membership.
 inline constexpr std::uint64_t kMembershipSeeds = 3'000'000'000;
+/// From here on the service can be suspended. The seeds run Family::Suspension and repeat the
+/// other families of the quorum election.
+inline constexpr std::uint64_t kSuspensionSeeds = 4'000'000'000;
 [[nodiscard]] const char *toText(Family family);
 
 /// How network, disks and daemons behave. Delays are one way.
@@ -83,6 +87,7 @@ struct Plan
     Duration serviceStartMax{}; ///< Longest ordinary start
     Duration serviceStopMax{}; ///< Longest ordinary stop
     bool isFirstStart = false; ///< No machine has a state file yet (V4c)
+    bool isSuspendable = false;
     bool isTracing = false;
 
     [[nodiscard]] MachineFile file() const;

@@ -173,6 +173,12 @@ bool DriverChain::isWorking() const
             [](const ManagedDriver *driver) { return !driver->isVital() || driver->isWorking(); });
 }
 
+bool DriverChain::isSteady() const
+{
+    return m_up && m_isUpTold && !m_descent && !m_busy && !m_isTaking
+        && !m_list.isChangeDue(m_place);
+}
+
 void DriverChain::sayChecked()
 {
     if (!isWorking())

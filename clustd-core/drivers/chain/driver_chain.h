@@ -38,6 +38,10 @@ public:
     [[nodiscard]] bool isWorking() const;
     [[nodiscard]] bool isAnyActive() const;
     [[nodiscard]] bool isUp() const { return m_up.has_value(); }
+    /// Everything was started, and no start or stop is under way or due.
+    [[nodiscard]] bool isSteady() const;
+    /// A process of the service runs that no driver knows (strays.h).
+    [[nodiscard]] bool hasStrays() const { return !straysOfRole().isEmpty(); }
     /// What is wanted, or what something was last started for.
     [[nodiscard]] const Activation &activation() const { return m_up ? *m_up : m_last; }
 

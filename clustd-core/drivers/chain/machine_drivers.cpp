@@ -23,7 +23,10 @@ MachineDrivers::MachineDrivers(
 {
     m_outside.token = kOutside;
     m_rowsTimer.setSingleShot(true);
-    connect(&m_rowsTimer, &QTimer::timeout, this, [this] { Q_EMIT said(Rows{rows()}); });
+    connect(&m_rowsTimer, &QTimer::timeout, this, [this] {
+        Q_EMIT said(Rows{rows()});
+        reportSuspendable();
+    });
     for (const RunOn place : kPlaces) {
         m_chains[static_cast<std::size_t>(place)] = new DriverChain(place, m_list, clock, this);
         connectChain(place);
@@ -169,6 +172,7 @@ void MachineDrivers::onChecked(RunOn place)
             m_roleTook = m_clock.now() - *std::exchange(m_roleSince, std::nullopt);
         say(ServiceChecked{});
     }
+    reportSuspendable();
 }
 
 void MachineDrivers::onProgress()
@@ -182,6 +186,7 @@ void MachineDrivers::onProgress()
         if (m_list.isChangeDue(place))
             chain(place).advance();
     }
+    reportSuspendable();
 }
 
 void MachineDrivers::takeRole()
@@ -238,6 +243,7 @@ void MachineDrivers::fence(Term token, const QString &reason, Duration within)
 
 void MachineDrivers::onStopped(Term token)
 {
+    reportSuspendable();
     say(ServiceEnded{token});
     if (!m_role)
         (void)settlePromotable();

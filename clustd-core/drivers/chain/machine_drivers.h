@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/chain/driver_chain.h"
+#include "drivers/chain/suspension.h"
 #include "drivers/processes/orphans.h"
 
 #include <array>
@@ -41,6 +42,11 @@ public:
     {
         return m_list.fencePlan(activation);
     }
+
+    /// G9: suspends the master's service, and returns when @p suspension has ended. Unless the
+    /// service resumes, it is fenced within @p fenceTime. A failure is a SuspensionFailed.
+    void suspend(Suspension &suspension, Term token, Duration fenceTime,
+        const std::function<void()> &onSuspended);
 
 public Q_SLOTS:
     // What the role asks for: see DriverChain.
@@ -90,6 +96,9 @@ private:
     void connectChain(RunOn place);
     void connectDriver(ManagedDriver &driver);
     void tellPlan();
+    [[nodiscard]] std::vector<ManagedDriver *> activeDrivers() const;
+    [[nodiscard]] Result<QList<QByteArray>> cgroupsOfService() const;
+    void reportSuspendable();
     void prepareStop();
     void onCleanedUp(RunOn place, bool isClean, const QString &why);
     void say(const ServiceReport &report) { Q_EMIT said(report); }
@@ -120,6 +129,8 @@ private:
     Duration m_roleTook{}; ///< See DriverFailed::startTook
     Duration m_outsideTook{}; ///< A start of what runs everywhere
     bool m_isStanding = false; ///< What runs outside of the role is wanted
+    bool m_isSuspendable = false; ///< As it was last reported.
+    QString m_loggedObstacle;
     Pause m_pause;
     AwaitElection m_election;
     Topology m_topology;

@@ -259,6 +259,23 @@ void ManagedDriver::checkNow()
         m_health->checkNow();
 }
 
+void ManagedDriver::suspendChecks()
+{
+    if (!m_health || !m_health->isOn())
+        return;
+    m_health->end();
+    m_driver->cutShort();
+}
+
+void ManagedDriver::resume()
+{
+    if (m_phase != Phase::Started)
+        return;
+    m_driver->resume();
+    if (m_health)
+        m_health->begin(m_orders);
+}
+
 void ManagedDriver::adjust(const DriverConfig &config)
 {
     m_driver->adjust(config);

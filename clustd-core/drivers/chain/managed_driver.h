@@ -84,6 +84,9 @@ public:
     /// The guard holds what it has said by Driver::runningChanged().
     void notePlanHeld();
     void checkNow();
+    /// Abandons a running health check, which the suspension would make fail.
+    void suspendChecks();
+    void resume();
 
     void noteStarted();
     void noteNotStarted(const Outcome &outcome);

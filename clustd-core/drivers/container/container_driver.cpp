@@ -389,6 +389,16 @@ void ContainerDriver::cutShort()
     m_asked.later([this, what] { finish(Outcome::failed(what + u" was interrupted"_s)); });
 }
 
+Result<QList<QByteArray>> ContainerDriver::cgroupsToFreeze() const
+{
+    if (m_step != Step::Up || isStartUnderWay() || clusterNow() < m_byHandUntil)
+        return fail(ErrorCode::System, {}, u"a container is starting or stopping"_s);
+    const QList<QByteArray> groups = m_processes.cgroups();
+    if (groups.contains(QByteArray()))
+        return fail(ErrorCode::System, {}, u"a container has no cgroup (v2)"_s);
+    return groups;
+}
+
 bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*activation*/) const
 {
     if (!m_processes.addFence(plan))

@@ -84,6 +84,16 @@ void ContainerProcesses::kill() const
     }
 }
 
+QList<QByteArray> ContainerProcesses::cgroups() const
+{
+    QList<QByteArray> groups;
+    for (const First &first : m_all) {
+        if (isAlive(first))
+            groups += first.group;
+    }
+    return groups;
+}
+
 bool ContainerProcesses::addFence(guard::FencePlan &plan) const
 {
     return std::all_of(m_all.begin(), m_all.end(), [&plan](const First &first) {

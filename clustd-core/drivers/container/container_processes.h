@@ -26,6 +26,8 @@ public:
     void askToEnd() const;
     /// SIGKILL to all. Does not wait.
     void kill() const;
+    /// The cgroups of those that run. An entry is empty where the kernel names none.
+    [[nodiscard]] QList<QByteArray> cgroups() const;
     /// False if it does not fit.
     [[nodiscard]] bool addFence(guard::FencePlan &plan) const;
 

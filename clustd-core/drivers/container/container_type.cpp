@@ -86,6 +86,8 @@ public:
         return {{ExclusiveResource::Kind::Unit, u"container "_s + own.container, u"container"_s}};
     }
 
+    [[nodiscard]] QString suspensionObstacle(const Settings & /*own*/) const override { return {}; }
+
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
         const auto &own = driver.own.as<ContainerSettings>();

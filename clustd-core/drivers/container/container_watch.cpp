@@ -141,6 +141,9 @@ bool ContainerDriver::restart(const Container &container, const QString &what)
     m_restarting += container.id;
     Q_EMIT runningChanged(); // Before the pause is over, the guard knows of the start.
     QTimer::singleShot(pause, this, m_asked.whileOn([this, container] {
+        // After a suspension the container is killed without a lease, and before its stop begins.
+        if (!m_activation.isLeaseHeld(clusterNow()))
+            return onRestarted({container.id});
         m_docker.startAgain(container, config().timeouts.start,
             m_asked.whileOn(
                 [this, id = container.id](const Result<void> &) { onRestarted({id}); }));

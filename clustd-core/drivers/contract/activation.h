@@ -26,6 +26,8 @@ struct Activation
     /// Who was master before, as far as this machine knows: itself where the role has come back,
     /// empty where nobody is known.
     QString previousMaster = {};
+    /// How long a lost carrier is tolerated, like a network that is silent.
+    Duration outageTolerance{};
 
     /// Whether a driver that runs on other machines too is started as the master's.
     [[nodiscard]] bool isOfMaster() const { return token != Term{} && master == node; }

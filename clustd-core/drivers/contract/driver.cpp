@@ -61,6 +61,11 @@ Advice DriverType::advice(const Settings & /*own*/) const
     return {};
 }
 
+QString DriverType::suspensionObstacle(const Settings & /*own*/) const
+{
+    return u"type: %1 does not support it"_s.arg(name());
+}
+
 void DriverType::check(const DriverConfig & /*driver*/, const Site & /*site*/,
     const yaml::KeyReport & /*report*/) const
 {

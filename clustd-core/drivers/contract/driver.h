@@ -7,6 +7,7 @@
 #include "drivers/contract/process_scope.h"
 #include "guard/fence_plan.h"
 #include "util/instant.h"
+#include "util/result.h"
 
 #include <QObject>
 #include <QString>
@@ -107,6 +108,18 @@ public:
     /// The master stays master after a heal, or all that it started works for the first time:
     /// whoever could not hear of it before is told again.
     virtual void reassert() { }
+
+    // Suspension (G9), only for a type without a DriverType::suspensionObstacle(). The event loop
+    // does not run between suspend() and either resume() or killNow().
+
+    /// The directories of the cgroups that hold all processes of the started service. Errors: why
+    /// the service cannot be suspended at present.
+    [[nodiscard]] virtual Result<QList<QByteArray>> cgroupsToFreeze() const { return {}; }
+    /// The cgroups are frozen. The driver withdraws whatever else serves clients, and verifies that
+    /// nothing has escaped. The call is repeated while the suspension lasts.
+    [[nodiscard]] virtual Outcome suspend() { return Outcome::ok(); }
+    /// The cgroups are thawed.
+    virtual void resume() { }
 
     /// False: it goes on while what comes before it in the file is restarted.
     [[nodiscard]] virtual bool restsOnOthers() const { return true; }

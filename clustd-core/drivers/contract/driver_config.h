@@ -74,10 +74,17 @@ struct DriverConfig
     int retries = 2; ///< Failed checks in a row that are still forgiven
     OnFailure onFailure = OnFailure::Handover;
     RestartLimit restarts;
+    bool suspends = false; ///< U1: when the lease runs out, it may be frozen instead of killed.
     Settings own; ///< Of its type
     /// For comparing files: each key of the entry with a checksum of its value, too short to tell
     /// a password by.
     std::map<QString, QString> written = {};
+
+    /// The driver, or its promotion, runs only under the master's lease.
+    [[nodiscard]] bool needsLease() const
+    {
+        return runOn == RunOn::Master || runOn == RunOn::Promotable;
+    }
 
     friend bool operator==(const DriverConfig &, const DriverConfig &) = default;
 };

@@ -39,6 +39,7 @@ struct Advice
     Duration checkInterval = std::chrono::seconds(1);
     int retries = 2;
     OnFailure onFailure = OnFailure::Handover; ///< Ignore: it is beside the service
+    bool suspends = false;
 
     friend bool operator==(const Advice &, const Advice &) = default;
 };
@@ -78,6 +79,10 @@ public:
     [[nodiscard]] virtual bool mayBringFiles(const Settings & /*own*/) const { return false; }
     /// What its commands in the guard's plan take on an ordinary machine; 0: hardly anything.
     [[nodiscard]] virtual Duration fenceTime() const { return {}; }
+    /// U1: why a driver with these settings cannot be suspended; empty if it can.
+    [[nodiscard]] virtual QString suspensionObstacle(const Settings &own) const;
+    /// Whether a suspension has processes of this type to freeze.
+    [[nodiscard]] virtual bool hasProcesses() const { return true; }
     /// The driver runs on every machine, and what it does on the master is more than that: its
     /// driver heeds Activation::isOfMaster() and isRoleEnding.
     [[nodiscard]] virtual bool isPromotable(const Settings & /*own*/) const { return false; }

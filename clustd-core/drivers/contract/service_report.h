@@ -126,8 +126,22 @@ struct CopiesReported
     [[nodiscard]] auto fields() { return std::tie(number, whole, ruleMembers, ruleAcks); }
 };
 
+/// U1: whether the service that runs here could be suspended at this moment.
+struct SuspendableChanged
+{
+    bool isSuspendable = false;
+    [[nodiscard]] auto fields() { return std::tie(isSuspendable); }
+};
+
+/// The service could not be suspended, or did not stay suspended. It is being killed.
+struct SuspensionFailed
+{
+    std::string why;
+    [[nodiscard]] auto fields() { return std::tie(why); }
+};
+
 using ServiceReport = std::variant<DriverFailed, DriverRecovered, ServiceChecked, ServiceStarted,
     ServiceEnded, ServiceNotStopped, CleanUpEnded, PlanRefused, GuardSilenceChanged, GuardLost,
-    MachineExamined, DataReported, CopiesReported>;
+    MachineExamined, DataReported, CopiesReported, SuspendableChanged, SuspensionFailed>;
 
 } // namespace clustd::drivers

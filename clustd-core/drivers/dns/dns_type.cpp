@@ -65,6 +65,7 @@ public:
     {
         Advice advice;
         advice.onFailure = OnFailure::Ignore;
+        advice.suspends = true;
         return advice;
     }
 
@@ -82,6 +83,9 @@ public:
         own.lookEvery = fresh.as<DnsSettings>().lookEvery;
         return Settings(own) == fresh;
     }
+
+    [[nodiscard]] bool hasProcesses() const override { return false; }
+    [[nodiscard]] QString suspensionObstacle(const Settings & /*own*/) const override { return {}; }
 
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {

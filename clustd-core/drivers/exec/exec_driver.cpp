@@ -1,6 +1,7 @@
 #include "drivers/exec/exec_driver.h"
 
 #include "drivers/processes/command_environment.h"
+#include "drivers/processes/process_table.h"
 #include "util/log_categories.h"
 
 #include <QFile>
@@ -261,6 +262,28 @@ void ExecDriver::killNow()
     if (m_service)
         m_service->signalGroup(SIGKILL);
     m_processes.kill(DriverProcesses::Reach::Descendants);
+}
+
+Result<QList<QByteArray>> ExecDriver::cgroupsToFreeze() const
+{
+    if (m_processes.cgroup().path().isEmpty())
+        return fail(ErrorCode::System, {}, u"clustd may not create a cgroup (v2) for it"_s);
+    if (!m_processes.cgroup().isPopulated())
+        return fail(ErrorCode::System, {}, u"no process runs in its cgroup"_s);
+    return QList{m_processes.cgroup().path()};
+}
+
+/// A login through PAM, as by `su`, moves a process into another cgroup.
+Outcome ExecDriver::suspend()
+{
+    QList<FoundProcess> outside = processesLeft();
+    const QList<pid_t> frozen = m_processes.cgroup().members();
+    outside.removeIf([this, &frozen](const FoundProcess &process) {
+        return frozen.contains(process.pid) || isHelper(process) || isKilled(process.pid)
+            || DriverProcesses::isGone(process.pid, process.startTicks);
+    });
+    return outside.isEmpty() ? Outcome::ok()
+                             : Outcome::failed(toText(outside) + u" runs outside its cgroup"_s);
 }
 
 // ---- commands

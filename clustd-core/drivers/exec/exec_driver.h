@@ -66,6 +66,8 @@ public:
     void check(const Activation &activation, Done then) override;
     void cutShort() override;
     void killNow() override;
+    [[nodiscard]] Result<QList<QByteArray>> cgroupsToFreeze() const override;
+    [[nodiscard]] Outcome suspend() override;
     [[nodiscard]] bool canOutliveUs() const override { return !isSupervisor(); }
     void leaveRunning() override { m_isLeft = true; }
     void addRunning(guard::FencePlan &plan) const override;
@@ -100,6 +102,8 @@ protected:
     }
     /// A `run` program whose start has taken timeouts.start is given as long again.
     [[nodiscard]] virtual bool isGettingOn() { return false; }
+    /// Whether the driver runs @p process for its own purposes, so that it need not be frozen.
+    [[nodiscard]] virtual bool isHelper(const FoundProcess & /*process*/) const { return false; }
     /// The process of `run`; 0: it does not run.
     [[nodiscard]] pid_t servicePid() const { return m_service ? m_service->sessionId() : 0; }
     [[nodiscard]] QList<FoundProcess> processesLeft()

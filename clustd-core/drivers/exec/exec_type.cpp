@@ -184,6 +184,16 @@ public:
         return own.as<ExecSettings>().run.isEmpty();
     }
 
+    [[nodiscard]] QString suspensionObstacle(const Settings &settings) const override
+    {
+        const auto &own = settings.as<ExecSettings>();
+        if (own.run.isEmpty())
+            return u"it has a stop command, and only a program of `run` can be frozen"_s;
+        if (!own.fenceAddresses.empty())
+            return u"clustd could not add its fence_addresses again; use a vip driver for them"_s;
+        return engineBehind(own.run).isNull() ? QString() : u"its container would keep running"_s;
+    }
+
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
         return driver.own.as<ExecSettings>().run.isEmpty() ? u"start and stop"_s : u"run"_s;

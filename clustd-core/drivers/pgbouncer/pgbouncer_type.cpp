@@ -79,8 +79,12 @@ public:
         Advice advice;
         advice.onFailure = OnFailure::Ignore;
         advice.timeouts.stop = kHold;
+        advice.suspends = true;
         return advice;
     }
+
+    [[nodiscard]] bool hasProcesses() const override { return false; }
+    [[nodiscard]] QString suspensionObstacle(const Settings & /*own*/) const override { return {}; }
 
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {

@@ -76,6 +76,10 @@ protected:
     [[nodiscard]] bool isProbed() const override { return true; }
     void checkStart(const Activation &activation, Done done) override;
     [[nodiscard]] bool isGettingOn() override;
+    [[nodiscard]] bool isHelper(const FoundProcess &process) const override
+    {
+        return process.name == u"psql";
+    }
     void onAdjusted() override;
     void complete(ChildSpec &spec, const char *action, Duration within) const override;
 

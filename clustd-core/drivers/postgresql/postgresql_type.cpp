@@ -148,6 +148,7 @@ public:
         Advice advice;
         advice.timeouts.start = std::chrono::minutes(5);
         advice.timeouts.stop = std::chrono::minutes(1);
+        advice.suspends = true;
         return advice;
     }
 
@@ -182,6 +183,8 @@ public:
         const auto &settings = own.as<PostgresqlSettings>();
         return DataKept{settings.isSynchronous, settings.maxLag, true, true};
     }
+
+    [[nodiscard]] QString suspensionObstacle(const Settings & /*own*/) const override { return {}; }
 
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {

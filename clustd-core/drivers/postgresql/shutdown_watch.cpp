@@ -36,19 +36,6 @@ QString receiverOf(pid_t pid)
 
 } // namespace
 
-/// proc(5): the kernel marks each thread of a killed process, and flags one that is exiting.
-bool isKilled(pid_t pid)
-{
-    constexpr int kFlagsAt = 6; ///< Behind the name, in /proc/PID/stat
-    constexpr quint64 kExiting = 0x4;
-    static const QRegularExpression form(u"SigPnd:\\s*([0-9a-f]+)"_s);
-    const quint64 pending
-        = form.match(procFile(pid, "status")).captured(1).toULongLong(nullptr, 16);
-    const QString stat = procFile(pid, "stat").section(u") "_s, -1);
-    return (pending & (1ULL << unsigned(SIGKILL - 1))) != 0 || !readProcess(pid)
-        || (stat.section(u' ', kFlagsAt, kFlagsAt).toULongLong() & kExiting) != 0;
-}
-
 ShutdownWatch::ShutdownWatch(
     const DataFolder &folder, const DiskProbe &disk, QString driver, QObject *parent)
     : QObject(parent)

@@ -42,8 +42,4 @@ private:
     QTimer m_timer;
 };
 
-/// Whether SIGKILL is pending for the process: it may still wait in the kernel, but never runs an
-/// instruction of its own again.
-[[nodiscard]] bool isKilled(pid_t pid);
-
 } // namespace clustd::drivers

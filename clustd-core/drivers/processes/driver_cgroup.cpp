@@ -1,5 +1,6 @@
 #include "drivers/processes/driver_cgroup.h"
 
+#include "util/descriptor.h"
 #include "util/error.h"
 #include "util/log_categories.h"
 
@@ -71,6 +72,13 @@ QList<QByteArray> directoriesBelow(const QByteArray &path)
 
 } // namespace
 
+bool setCgroupFrozen(const QByteArray &directory, bool isFrozen)
+{
+    const Descriptor file(
+        ::open(QByteArray(directory + "/cgroup.freeze").constData(), O_WRONLY | O_CLOEXEC));
+    return file.isOpen() && ::write(file.get(), isFrozen ? "1" : "0", 1) == 1;
+}
+
 DriverCgroup::DriverCgroup(const QByteArray &name)
 {
     const std::optional<QByteArray> parent = ownDirectory();
@@ -82,8 +90,16 @@ bool DriverCgroup::create()
 {
     if (m_path.isEmpty())
         return false;
-    if (::mkdir(m_path.constData(), 0755) == 0 || errno == EEXIST)
+    if (::mkdir(m_path.constData(), 0755) == 0)
         return true;
+    if (errno == EEXIST) {
+        // A previous run has died during a suspension. Its processes must never run again.
+        if (readAll(m_path + "/cgroup.freeze").startsWith('1')) {
+            kill();
+            setCgroupFrozen(m_path, false);
+        }
+        return true;
+    }
     if (!std::exchange(m_isWarned, true)) {
         qCWarning(lcDrivers).noquote()
             << errnoText(u"cannot create cgroup %1"_s.arg(QFile::decodeName(m_path)), errno)

@@ -9,6 +9,10 @@
 
 namespace clustd::drivers {
 
+/// Asks the kernel to freeze or thaw the cgroup (v2) at @p directory (Linux 5.2). It does not wait.
+/// @return false with errno
+bool setCgroupFrozen(const QByteArray &directory, bool isFrozen);
+
 /// One driver's cgroup (v2), below the daemon's own: what is started in it cannot leave it by
 /// forking, by a new session, or by hiding its environment.
 ///

@@ -4,7 +4,9 @@
 #include "util/descriptor.h"
 
 #include <QList>
+#include <QRegularExpression>
 
+#include <csignal>
 #include <cstdlib>
 #include <vector>
 
@@ -16,6 +18,8 @@
 
 namespace clustd::drivers {
 namespace {
+
+using namespace Qt::Literals::StringLiterals;
 
 /// What a kernel gives for arguments and environment is far less on any sane service; a longer
 /// environment is searched in its first part.
@@ -114,6 +118,20 @@ Processes readDescendants()
         }
     }
     return result;
+}
+
+/// proc(5): the kernel marks each thread of a killed process, and flags one that is exiting.
+bool isKilled(pid_t pid)
+{
+    constexpr int kFlagsAt = 6; ///< Behind the name, in /proc/PID/stat
+    constexpr quint64 kExiting = 0x4;
+    static const QRegularExpression form(u"SigPnd:\\s*([0-9a-f]+)"_s);
+    const auto text
+        = [pid](const char *file) { return QString::fromUtf8(readProc(pid, file, kListBytes)); };
+    const quint64 pending = form.match(text("status")).captured(1).toULongLong(nullptr, 16);
+    const QString stat = text("stat").section(u") "_s, -1);
+    return (pending & (1ULL << unsigned(SIGKILL - 1))) != 0 || !readProcess(pid)
+        || (stat.section(u' ', kFlagsAt, kFlagsAt).toULongLong() & kExiting) != 0;
 }
 
 bool hasMark(pid_t pid, const QByteArray &mark)

@@ -36,6 +36,10 @@ using Processes = QHash<pid_t, Process>;
 /// host. May miss one while its sibling ends (proc(5)), so "none" must be confirmed.
 [[nodiscard]] Processes readDescendants();
 
+/// Whether SIGKILL is pending for the process: it may still wait in the kernel, but never runs an
+/// instruction of its own again.
+[[nodiscard]] bool isKilled(pid_t pid);
+
 /// Whether its environment has an entry that begins with @p mark.
 [[nodiscard]] bool hasMark(pid_t pid, const QByteArray &mark);
 

@@ -4,6 +4,7 @@
 #include "drivers/systemd/control_group.h"
 #include "drivers/systemd/package_work.h"
 #include "drivers/systemd/shutdown_order.h"
+#include "drivers/systemd/systemd_examination.h"
 #include "util/clock.h"
 
 #include <QMetaMethod>
@@ -486,6 +487,18 @@ void SystemdDriver::killProcesses()
         return;
     for (const QByteArray &group : std::as_const(m_units.groups))
         killControlGroup(group);
+}
+
+Result<QList<QByteArray>> SystemdDriver::cgroupsToFreeze() const
+{
+    QString why = freezeObstacle(m_last);
+    if (m_step != Step::Up)
+        why = own().unit + u" is not active"_s;
+    else if (why.isEmpty() && (m_units.endsBy != EndsBy::Kill || !areProcessesLeft()))
+        why = own().unit + u" has no process in a cgroup (v2)"_s;
+    if (!why.isEmpty())
+        return fail(ErrorCode::System, {}, why);
+    return m_units.groups;
 }
 
 bool SystemdDriver::areProcessesLeft() const

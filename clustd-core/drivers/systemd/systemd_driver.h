@@ -57,6 +57,7 @@ public:
     void check(const Activation &activation, Done done) override;
     void cutShort() override;
     void killNow() override;
+    [[nodiscard]] Result<QList<QByteArray>> cgroupsToFreeze() const override;
     void leaveRunning() override { m_isLeft = true; }
     [[nodiscard]] bool addFence(
         guard::FencePlan &plan, const Activation &activation) const override;

@@ -30,6 +30,21 @@ bool isContainerOutside(const UnitState &unit)
 
 } // namespace
 
+QString freezeObstacle(const UnitState &unit)
+{
+    const std::optional<Duration> watchdog = unit.limit(u"WatchdogUSec"_s);
+    if (watchdog && *watchdog < kEndless)
+        return u"systemd would kill %1 for its WatchdogSec="_s.arg(unit.unit());
+    // The unit would start again, without a lease, between its kill and the job that stops it.
+    const QString restart = unit.text(u"Restart"_s);
+    if (!restart.isEmpty() && restart != u"no"
+        && unit.limit(u"RestartUSec"_s).value_or(Duration::zero()) < std::chrono::milliseconds(100))
+        return u"%1 has Restart= with a RestartSec= below 100ms"_s.arg(unit.unit());
+    if (isContainerOutside(unit))
+        return u"the container runs outside "_s + unit.unit();
+    return {};
+}
+
 QList<Finding> examineSystemd(const DriverConfig &driver)
 {
     const auto &own = driver.own.as<SystemdSettings>();
@@ -77,6 +92,11 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
             u"%1: the container runs outside %2, so it would survive a kill"_s.arg(
                 name, examined.units.last().unit()),
             u"add --cgroups=split to its 'podman run'"_s};
+    if (const QString why = freezeObstacle(unit);
+        driver.suspends && driver.runOn == RunOn::Master && !why.isEmpty())
+        list += {subject, Health::Warning,
+            u"%1: it is killed instead of suspended, because %2"_s.arg(name, why),
+            u"change the unit, or set 'suspend: false'"_s};
     const QString restart = examined.units.last().text(u"Restart"_s);
     if (!restart.isEmpty() && restart != u"no")
         list += {subject, Health::Warning,

@@ -68,6 +68,13 @@ public:
 
     [[nodiscard]] bool mayBringFiles(const Settings & /*own*/) const override { return true; }
 
+    [[nodiscard]] QString suspensionObstacle(const Settings &settings) const override
+    {
+        return settings.as<SystemdSettings>().unit.endsWith(u".service")
+            ? QString()
+            : u"only a .service unit can be frozen"_s;
+    }
+
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
         const auto &own = driver.own.as<SystemdSettings>();

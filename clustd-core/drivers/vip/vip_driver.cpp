@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <net/if.h>
 #include <utility>
 
 #include <linux/rtnetlink.h>
@@ -46,8 +47,10 @@ VipDriver::~VipDriver()
 
 // ---- actions
 
-void VipDriver::start(const Activation & /*activation*/, Done done)
+void VipDriver::start(const Activation &activation, Done done)
 {
+    m_carrierTolerance = activation.outageTolerance;
+    m_carrierLostAt = kNever;
     m_strays.end();
     const QString why = bringUp();
     m_isUp = why.isEmpty();
@@ -150,6 +153,21 @@ void VipDriver::reassert()
         m_announcer.announce();
 }
 
+Outcome VipDriver::suspend()
+{
+    const QString stuck = m_interface.remove();
+    return stuck.isEmpty() ? Outcome::ok() : Outcome::failed(stuck);
+}
+
+/// If the addresses cannot be added, look() finds them missing.
+void VipDriver::resume()
+{
+    m_carrierLostAt = kNever;
+    if (m_isUp && m_interface.add().isEmpty())
+        m_announcer.announce();
+    m_later.start(0);
+}
+
 void VipDriver::answer(Done done, const QString &why)
 {
     QMetaObject::invokeMethod(
@@ -162,10 +180,30 @@ void VipDriver::answer(Done done, const QString &why)
 
 // ---- what happens to the interface
 
+/// VipInterface::trouble(), except for a carrier that has only just been lost. A switch or a bond
+/// often brings it back sooner than a failover would end.
+QString VipDriver::lastingTrouble()
+{
+    QString trouble = m_interface.trouble();
+    const auto flags = m_interface.found().flags;
+    const Instant now = clusterNow();
+    if ((flags & IFF_UP) == 0 || trouble.isEmpty()) {
+        // The switch may have forgotten where the addresses are.
+        if (std::exchange(m_carrierLostAt, kNever) != kNever && trouble.isEmpty() && m_isUp)
+            m_announcer.announce();
+        return trouble;
+    }
+    m_carrierLostAt = std::min(m_carrierLostAt, now);
+    if (now >= m_carrierLostAt + m_carrierTolerance)
+        return trouble;
+    m_later.start(timerSpan(m_carrierLostAt + m_carrierTolerance - now));
+    return {};
+}
+
 /// Why the addresses cannot be reached, or what is not as it was set up; or nothing.
 QString VipDriver::fault()
 {
-    if (QString trouble = m_interface.trouble(); !trouble.isEmpty())
+    if (QString trouble = lastingTrouble(); !trouble.isEmpty())
         return trouble;
     return textOf(m_interface.missing());
 }
@@ -193,7 +231,7 @@ void VipDriver::look()
 {
     if (!m_isUp)
         return;
-    QString why = m_interface.trouble();
+    QString why = lastingTrouble();
     const QStringList missing = why.isEmpty() ? m_interface.missing() : QStringList();
     if (!missing.isEmpty())
         why = textOf(missing);

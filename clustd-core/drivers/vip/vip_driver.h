@@ -20,12 +20,13 @@ namespace clustd::drivers {
 /// start: they are added, and the neighbours are told. Fails at once where the interface cannot
 /// serve, or where an address is the machine's own.
 /// stop, fence, sweep: they are gone; by all three ways alike, at once.
-/// The kernel tells of each change: an interface that is removed, renamed, down or without its
-/// cable is inDoubt(). An address or a route that somebody takes away or changes is put back as it
-/// was, and is inDoubt() when that happens again within a minute; what a network service takes away
-/// in one go, as often as it looks, counts once. Another machine that answers for
-/// an address is the alarm `address-conflict`; nothing waits for finding that out. Once it has
-/// stopped, whoever adds an address here sees it removed (StrayAddresses).
+/// The kernel tells of each change: an interface that is removed, renamed or down is inDoubt(), as
+/// is one whose carrier stays lost for Activation::outageTolerance. An address or a route that
+/// somebody takes away or changes is put back as it was, and is inDoubt() when that happens again
+/// within a minute; what a network service takes away in one go, as often as it looks, counts once.
+/// Another machine that answers for an address is the alarm `address-conflict`; nothing waits for
+/// finding that out. Once it has stopped, whoever adds an address here sees it removed
+/// (StrayAddresses).
 class VipDriver final : public Driver
 {
     Q_OBJECT
@@ -46,6 +47,8 @@ public:
     void cutShort() override { } // Nothing takes long enough.
     void killNow() override;
     void reassert() override;
+    [[nodiscard]] Outcome suspend() override;
+    void resume() override;
     /// Whoever connects meanwhile is refused at once, instead of waiting a second for an answer.
     [[nodiscard]] bool restsOnOthers() const override { return false; }
     void leaveRunning() override { m_isLeft = true; }
@@ -54,6 +57,7 @@ private:
     [[nodiscard]] QString bringUp();
     [[nodiscard]] QString takeDown();
     [[nodiscard]] QString removeAll();
+    [[nodiscard]] QString lastingTrouble();
     [[nodiscard]] QString fault();
     [[nodiscard]] QString textOf(const QStringList &missing) const;
     void onNews();
@@ -70,6 +74,8 @@ private:
     int m_index = 0; ///< Of the interface at the start
     QHash<QString, Instant> m_putBackAt; ///< When each thing had last been taken away
     Instant m_putBackNext{}; ///< Not before
+    Duration m_carrierTolerance{};
+    Instant m_carrierLostAt = kNever;
     QTimer m_later;
     bool m_isUp = false;
     bool m_isOurs = false; ///< Whatever of the addresses is there, we have put it there

@@ -223,6 +223,16 @@ public:
 
     [[nodiscard]] bool standsAlone() const override { return true; }
 
+    [[nodiscard]] Advice advice(const Settings & /*own*/) const override
+    {
+        Advice advice;
+        advice.suspends = true;
+        return advice;
+    }
+
+    [[nodiscard]] bool hasProcesses() const override { return false; }
+    [[nodiscard]] QString suspensionObstacle(const Settings & /*own*/) const override { return {}; }
+
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
         const auto &own = driver.own.as<VipSettings>();

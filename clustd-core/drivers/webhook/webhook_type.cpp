@@ -55,6 +55,7 @@ public:
     {
         Advice advice;
         advice.onFailure = OnFailure::Ignore;
+        advice.suspends = true;
         return advice;
     }
 
@@ -74,6 +75,13 @@ public:
         WebhookSettings own = running.as<WebhookSettings>();
         own.check = fresh.as<WebhookSettings>().check;
         return Settings(own) == fresh;
+    }
+
+    [[nodiscard]] bool hasProcesses() const override { return false; }
+    [[nodiscard]] QString suspensionObstacle(const Settings &settings) const override
+    {
+        const auto &own = settings.as<WebhookSettings>();
+        return own.isRequired && own.stop ? u"its stop request is required"_s : QString();
     }
 
     [[nodiscard]] QString describe(const DriverConfig &driver) const override

@@ -42,6 +42,8 @@ Headline Headline::of(const ClusterStatus &status)
     const QString master = name(masterId);
     const control::NodeRow *node = masterOf(status);
     const QString downSince = status.outage ? status.outage->since : QString();
+    if (control::isSuspended(status))
+        return {Tone::Bad, tr("Suspended"), tr("%1 waits for a majority").arg(master), downSince};
     switch (control::verdictOf(status)) {
     case Verdict::NoMaster:
         if (status.master)

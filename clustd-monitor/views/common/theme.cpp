@@ -136,6 +136,7 @@ Tone toneOf(LaneState state)
     case LaneState::Active:
         return Tone::Master;
     case LaneState::Demoting:
+    case LaneState::Suspended:
         return Tone::Warning;
     case LaneState::Fencing:
         return Tone::Bad;
@@ -196,6 +197,7 @@ QString stateWord(const QString &state)
         {u"active"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "active")},
         {u"demoting"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "demoting")},
         {u"fencing"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "fencing")},
+        {u"suspended"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "suspended")},
         {u"maintenance"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "maintenance")},
         {u"unreachable"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "unreachable")}};
     const char *word = words.value(state, nullptr);
@@ -241,6 +243,8 @@ QString laneWord(LaneState state)
         return Theme::tr("demoting");
     case LaneState::Fencing:
         return Theme::tr("fencing");
+    case LaneState::Suspended:
+        return Theme::tr("suspended");
     case LaneState::Maintenance:
         return Theme::tr("maintenance");
     }
@@ -359,7 +363,7 @@ QString iconOfState(const QString &state)
         return u"check"_s;
     if (state == u"unreachable")
         return u"cross"_s;
-    if (state == u"maintenance")
+    if (state == u"maintenance" || state == u"suspended")
         return u"pause"_s;
     if (state == u"fencing")
         return u"bolt"_s;
@@ -396,8 +400,10 @@ QString iconOf(EventKind kind)
     case EventKind::MaintenanceOff:
         return u"wrench"_s;
     case EventKind::Paused:
+    case EventKind::ServiceSuspended:
         return u"pause"_s;
     case EventKind::Resumed:
+    case EventKind::ServiceResumed:
     case EventKind::Started:
         return u"play"_s;
     case EventKind::SwitchoverRequested:

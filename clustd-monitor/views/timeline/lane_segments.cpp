@@ -25,6 +25,7 @@ int importance(LaneState state)
     case LaneState::Down:
         return 6;
     case LaneState::Fencing:
+    case LaneState::Suspended:
         return 7;
     }
     return 0;

@@ -27,6 +27,7 @@ double thickness(LaneState state)
     case LaneState::Promoting:
     case LaneState::Demoting:
     case LaneState::Fencing:
+    case LaneState::Suspended:
         return 0.44;
     case LaneState::Down:
     case LaneState::Maintenance:
@@ -66,6 +67,7 @@ QColor brightColor(LaneState state, const QPalette &palette)
     case LaneState::Down:
     case LaneState::Demoting:
     case LaneState::Fencing:
+    case LaneState::Suspended:
     case LaneState::Maintenance:
         return toneColor(toneOf(state), palette);
     }
@@ -82,6 +84,7 @@ double widthMin(LaneState state)
 {
     switch (state) {
     case LaneState::Fencing:
+    case LaneState::Suspended:
     case LaneState::Down:
     case LaneState::Active:
         return 3;

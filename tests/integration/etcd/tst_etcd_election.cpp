@@ -128,6 +128,9 @@ void Machine::command(const ServiceCommand &command)
         return;
     case ServiceCommand::Kind::Reassert:
         return;
+    case ServiceCommand::Kind::Suspend:
+    case ServiceCommand::Kind::Resume:
+        QFAIL("only the quorum election suspends");
     case ServiceCommand::Kind::Stop:
     case ServiceCommand::Kind::Fence:
         active.reset();

@@ -43,7 +43,8 @@ private Q_SLOTS:
         QVERIFY2(lacking.out.contains("CANNOT run the service: web: "), lacking.out.constData());
         QVERIFY(json(folder.clustd({u"check"_s, path, u"--json"_s}))[u"lacks"].toString().contains(
             program));
-        QVERIFY(!folder.clustd({u"check"_s, path, u"--file-only"_s}).out.contains("the service"));
+        QVERIFY(
+            !folder.clustd({u"check"_s, path, u"--file-only"_s}).out.contains("run the service"));
 
         QVERIFY(QFile::setPermissions(program, QFileDevice::ReadOwner | QFileDevice::ExeOwner));
         QVERIFY(folder.clustd({u"check"_s, path}).out.contains("can run the service"));

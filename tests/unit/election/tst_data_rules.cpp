@@ -261,6 +261,7 @@ private Q_SLOTS:
         QVERIFY(claimed() == kLossAccepted);
         hand.heartbeat(node("n2"), Term{6});
         hand.persisted();
+        hand.tell(node("n2"), Released{Incarnation{1}, Term{6}, std::nullopt, hand.set});
         hand.setNow(hand.now() + 1300ms);
         hand.status(node("n2"));
         hand.step(DataRead{kOwn, true, hand.at(hand.now())});

@@ -127,8 +127,10 @@ private Q_SLOTS:
         settle(hand);
         hand.heartbeat(node("n3"), Term{5});
         const Duration end = hand.now() + hand.timing.promise;
-        hand.setNow(end - 1ms);
-        hand.status(node("n2"));
+        for (const Duration heardAt : {end - 600ms, end - 300ms, end - 1ms}) {
+            hand.setNow(heardAt);
+            hand.status(node("n2"));
+        }
         QVERIFY(sent<PreVote>(hand.wakeUntil(end - 1ms)).empty());
         QCOMPARE(sent<PreVote>(hand.wakeUntil(end)).size(), std::size_t(2));
     }

@@ -176,6 +176,9 @@ private:
             break;
         case Kind::Reassert:
             break;
+        case Kind::Suspend:
+        case Kind::Resume:
+            QFAIL("only the quorum election suspends");
         case Kind::Stop:
         case Kind::Fence:
             m_queue.emplace(m_now + (command.kind == Kind::Stop ? 50ms : 30ms),

@@ -57,6 +57,16 @@ private Q_SLOTS:
         QVERIFY(rules.look(view, kDeadline - kFenceSpan / 4) == FencerAction::Fence);
     }
 
+    void leavesASuspendableServiceUntilTheKillMargin()
+    {
+        FencerRules rules;
+        GuardView view = active();
+        view.isSuspendable = true;
+        QVERIFY(rules.look(view, kDeadline - 41ms) == FencerAction::Wait);
+        QVERIFY(rules.nextLook(view, kDeadline - 41ms) == kDeadline - 40ms);
+        QVERIFY(rules.look(view, kDeadline - 40ms) == FencerAction::Fence);
+    }
+
     void leavesItToAGuardThatIsAtWork()
     {
         FencerRules rules;

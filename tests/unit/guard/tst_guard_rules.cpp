@@ -45,6 +45,33 @@ private Q_SLOTS:
         QCOMPARE(rules.nextLook(at(750ms)), at(950ms));
     }
 
+    void aSuspendedServiceNeedsNoLeaseUntilThePlanIsGivenAgain()
+    {
+        GuardRules rules = activeRules();
+        QCOMPARE(rules.step(SuspendedSaid{kToken, at(30s)}, at(610ms)), GuardAction::None);
+        QCOMPARE(rules.step(Look{}, at(5s)), GuardAction::None);
+        QCOMPARE(rules.step(PlanGiven{kToken, at(6s)}, at(5s)), GuardAction::ConfirmPlan);
+        QCOMPARE(rules.step(Look{}, at(6s)), GuardAction::KillChildAndFence);
+    }
+
+    void aSuspensionEndsAtItsDeadline()
+    {
+        GuardRules rules = activeRules();
+        QCOMPARE(rules.step(SuspendedSaid{kToken, at(30s)}, at(610ms)), GuardAction::None);
+        QCOMPARE(rules.step(PlanGiven{kToken, at(5100ms)}, at(5s)), GuardAction::None);
+        QCOMPARE(rules.step(Look{}, at(30s)), GuardAction::KillChildAndFence);
+    }
+
+    void afterAStallTheRunnerMaySuspendUntilTheKillMargin()
+    {
+        GuardRules rules = activeRules();
+        QCOMPARE(rules.step(DeadlineGiven{kToken, at(1000ms), true}, at(0ms)), GuardAction::None);
+        QCOMPARE(rules.step(Look{}, at(900ms)), GuardAction::None);
+        QCOMPARE(rules.step(Look{}, at(959ms)), GuardAction::None);
+        QCOMPARE(rules.nextLook(at(959ms)), at(960ms));
+        QCOMPARE(rules.step(Look{}, at(960ms)), GuardAction::KillChildAndFence);
+    }
+
     void looksEveryEighthWhileItFences()
     {
         GuardRules rules = activeRules();

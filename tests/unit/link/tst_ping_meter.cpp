@@ -1,3 +1,4 @@
+#include "link/loss_meter.h"
 #include "link/ping_meter.h"
 
 #include <QTest>
@@ -21,7 +22,7 @@ private Q_SLOTS:
     void smoothsByAnEighth();
     void answerCountsOnce();
     void absurdNumbersGiveNoSample();
-    void lossCountsWhatTheNextPingOvertook();
+    void lossIsTheShareOfRetransmittedSegments();
     void windowForgetsOldLoss();
     void answeredSinceAsksForTheTimeOfAsking();
 };
@@ -67,30 +68,24 @@ void TestPingMeter::absurdNumbersGiveNoSample()
     QCOMPARE(meter.answered({ping.seq, 12345, 0, 0}, kStart + 1ms), std::optional<Duration>(1ms));
 }
 
-void TestPingMeter::lossCountsWhatTheNextPingOvertook()
+void TestPingMeter::lossIsTheShareOfRetransmittedSegments()
 {
-    PingMeter meter;
-    QCOMPARE(meter.lossPpm(), 0);
-    const auto first = meter.ask(kStart);
-    QCOMPARE(meter.lossPpm(), 0); // Still under way.
-    meter.answered({first.seq, first.t1, 0, 0}, kStart + 1ms);
-    (void)meter.ask(kStart + 1s);
-    QCOMPARE(meter.lossPpm(), 0);
-    (void)meter.ask(kStart + 2s);
-    QCOMPARE(meter.lossPpm(), 500'000);
+    LossMeter meter;
+    QCOMPARE(meter.lossPpm(kStart), 0);
+    meter.add(10, 3, kStart);
+    meter.add(10, 2, kStart + 1s);
+    QCOMPARE(meter.lossPpm(kStart + 2s), 250'000);
+    meter.add(0, -1, kStart + 2s); // That retransmission was needless.
+    QCOMPARE(meter.lossPpm(kStart + 2s), 200'000);
 }
 
 void TestPingMeter::windowForgetsOldLoss()
 {
-    PingMeter meter;
-    Instant now = kStart;
-    for (int i = 0; i < 10; ++i)
-        (void)meter.ask(now += 1s);
-    for (int i = 0; i < 100; ++i) {
-        const auto ping = meter.ask(now += 1s);
-        meter.answered({ping.seq, ping.t1, 0, 0}, now + 1ms);
-    }
-    QCOMPARE(meter.lossPpm(), 0);
+    LossMeter meter;
+    meter.add(10, 10, kStart);
+    meter.add(10, 0, kStart + LossMeter::kPeriod);
+    QCOMPARE(meter.lossPpm(kStart + LossMeter::kPeriod), 500'000);
+    QCOMPARE(meter.lossPpm(kStart + 2 * LossMeter::kPeriod), 0);
 }
 
 void TestPingMeter::answeredSinceAsksForTheTimeOfAsking()

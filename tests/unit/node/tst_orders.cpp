@@ -58,6 +58,7 @@ private Q_SLOTS:
     {
         node::PartsByHand machine;
         node::Components &p = machine.parts;
+        machine.clock.advance(std::chrono::minutes(1)); // It no longer expects to hear a master.
         p.requests.maintenance({true, u"cm-1"_s, 0, u"new disk"_s, u"admin/a"_s},
             [](const auto &answer) { QVERIFY(answer.has_value()); });
         QVERIFY(!p.settings.isMaintained()); // Its time is over at once.

@@ -1,0 +1,56 @@
+// The part of MachineDrivers that suspends the master's service.
+
+#include "drivers/chain/machine_drivers.h"
+#include "util/log_categories.h"
+
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+std::vector<ManagedDriver *> MachineDrivers::activeDrivers() const
+{
+    std::vector<ManagedDriver *> drivers = chain(RunOn::Master).drivers();
+    std::erase_if(drivers, [](const ManagedDriver *driver) { return !driver->isActive(); });
+    return drivers;
+}
+
+Result<QList<QByteArray>> MachineDrivers::cgroupsOfService() const
+{
+    if (!m_role || m_isRoleWaiting || !chain(RunOn::Master).isSteady())
+        return fail(ErrorCode::Refused, {}, u"a driver is starting or stopping"_s);
+    return cgroupsToFreeze(activeDrivers());
+}
+
+void MachineDrivers::reportSuspendable()
+{
+    const Result<QList<QByteArray>> cgroups = cgroupsOfService();
+    if (std::exchange(m_isSuspendable, cgroups.has_value()) != cgroups.has_value())
+        say(SuspendableChanged{m_isSuspendable});
+    // `clustd check` names the obstacles that lie in the configuration.
+    const bool isUnexpected
+        = !cgroups && cgroups.error().code == ErrorCode::System && chain(RunOn::Master).isWorking();
+    if (isUnexpected
+        && std::exchange(m_loggedObstacle, cgroups.error().what) != cgroups.error().what)
+        qCInfo(lcDrivers).noquote()
+            << m_loggedObstacle + u" -> it is killed if the lease runs out"_s;
+}
+
+void MachineDrivers::suspend(Suspension &suspension, Term token, Duration fenceTime,
+    const std::function<void()> &onSuspended)
+{
+    Result<QList<QByteArray>> cgroups = cgroupsOfService();
+    if (cgroups && chain(RunOn::Master).hasStrays())
+        cgroups = fail(ErrorCode::System, {}, u"a process of the service belongs to no driver"_s);
+    const Result<Suspension::End> end
+        = cgroups ? suspension.run(activeDrivers(), *cgroups, onSuspended) : fail(cgroups.error());
+    if (end && *end == Suspension::End::Resume)
+        return;
+    // At once: before the next event, every driver must know that the service is ending.
+    fence(token, end ? u"the suspension has ended"_s : u"the suspension has failed"_s, fenceTime);
+    if (!end)
+        say(SuspensionFailed{end.error().text().toStdString()});
+}
+
+} // namespace clustd::drivers

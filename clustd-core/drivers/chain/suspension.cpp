@@ -1,0 +1,139 @@
+#include "drivers/chain/suspension.h"
+
+#include "drivers/contract/driver_type.h"
+#include "drivers/processes/driver_cgroup.h"
+#include "guard/process_scan.h"
+
+#include <QFile>
+
+#include <algorithm>
+#include <cerrno>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::chrono::milliseconds kFreezePollInterval = 1ms;
+/// A service that somebody thaws runs without a lease for at most this long.
+constexpr std::chrono::milliseconds kThawPollInterval = 5ms;
+constexpr int kPollsPerVerification = 50;
+
+QString obstacleOf(const DriverConfig &driver)
+{
+    const QString why = driver.type->suspensionObstacle(driver.own);
+    if (!why.isEmpty())
+        return u"%1 cannot be suspended: %2"_s.arg(driver.name, why);
+    return driver.suspends ? QString() : driver.name + u" does not have 'suspend: true'"_s;
+}
+
+bool areFrozen(const QList<QByteArray> &cgroups)
+{
+    return std::all_of(cgroups.begin(), cgroups.end(), [](const QByteArray &directory) {
+        return guard::isCgroupFrozen({directory.constData(), std::size_t(directory.size())});
+    });
+}
+
+Result<void> suspendAll(const std::vector<ManagedDriver *> &drivers)
+{
+    for (auto driver = drivers.rbegin(); driver != drivers.rend(); ++driver) {
+        if (const Outcome outcome = (*driver)->driver().suspend(); !outcome.isOk)
+            return fail(ErrorCode::System, (*driver)->name(), outcome.why);
+    }
+    return {};
+}
+
+} // namespace
+
+QString suspensionObstacle(const std::vector<DriverConfig> &drivers)
+{
+    for (const DriverConfig &driver : drivers) {
+        if (QString why = driver.needsLease() ? obstacleOf(driver) : QString(); !why.isEmpty())
+            return why;
+    }
+    return {};
+}
+
+Result<QList<QByteArray>> cgroupsToFreeze(const std::vector<ManagedDriver *> &drivers)
+{
+    QList<QByteArray> all;
+    for (const ManagedDriver *driver : drivers) {
+        if (const QString why = obstacleOf(driver->config()); !why.isEmpty())
+            return fail(ErrorCode::Config, {}, why);
+        const Result<QList<QByteArray>> own = driver->driver().cgroupsToFreeze();
+        if (!own)
+            return fail(ErrorCode::System, {},
+                u"%1 cannot be suspended: %2"_s.arg(driver->name(), own.error().what));
+        all += *own;
+    }
+    return all;
+}
+
+void Suspension::end(End how)
+{
+    const std::lock_guard lock(m_mutex);
+    m_end = m_end.value_or(how);
+    m_ended.notify_one();
+}
+
+std::optional<Suspension::End> Suspension::waitForEnd(std::chrono::milliseconds timeout)
+{
+    std::unique_lock lock(m_mutex);
+    m_ended.wait_for(lock, timeout, [this] { return m_end.has_value(); });
+    return m_end;
+}
+
+Result<Suspension::End> Suspension::run(const std::vector<ManagedDriver *> &drivers,
+    const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended)
+{
+    for (ManagedDriver *driver : drivers)
+        driver->suspendChecks();
+    Result<End> end = hold(drivers, cgroups, onSuspended);
+    const bool resumes = end && *end == End::Resume;
+    // SIGKILL reaches frozen processes, so they never return to their program.
+    if (!resumes) {
+        for (ManagedDriver *driver : drivers)
+            driver->driver().killNow();
+    }
+    for (const QByteArray &directory : cgroups)
+        setCgroupFrozen(directory, false);
+    if (resumes) {
+        for (ManagedDriver *driver : drivers)
+            driver->resume();
+    }
+    return end;
+}
+
+Result<Suspension::End> Suspension::hold(const std::vector<ManagedDriver *> &drivers,
+    const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended)
+{
+    if (const std::optional<End> end = waitForEnd(0ms))
+        return *end;
+    for (const QByteArray &directory : cgroups) {
+        if (!setCgroupFrozen(directory, true))
+            return fail(ErrorCode::System, {},
+                errnoText(u"cannot freeze "_s + QFile::decodeName(directory), errno));
+    }
+    // If this takes too long, the guard kills everything (G3).
+    while (!areFrozen(cgroups)) {
+        if (const std::optional<End> end = waitForEnd(kFreezePollInterval))
+            return *end;
+    }
+    for (int polls = 0;; ++polls) {
+        if (polls % kPollsPerVerification == 0) {
+            if (const Result<void> suspended = suspendAll(drivers); !suspended)
+                return fail(suspended.error());
+        }
+        if (polls == 0)
+            onSuspended();
+        const std::optional<End> end = waitForEnd(kThawPollInterval);
+        if (!areFrozen(cgroups))
+            return fail(ErrorCode::System, {}, u"another program has thawed or stopped it"_s);
+        if (end)
+            return *end;
+    }
+}
+
+} // namespace clustd::drivers

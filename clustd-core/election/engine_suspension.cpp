@@ -1,0 +1,145 @@
+// U1-U6: a master whose lease runs out suspends its service, and resumes it if no other machine was
+// elected meanwhile.
+
+#include "election/election_engine.h"
+#include "election/quorum.h"
+#include "election/trace_text.h"
+
+#include <algorithm>
+
+namespace clustd::election {
+
+using namespace std::chrono_literals;
+
+// ---- the master
+
+/// U1. During M4, voters acknowledge heartbeats of a term below their own, so a majority of
+/// acknowledgements would not prove that nobody else was elected.
+bool ElectionEngine::maySuspend() const
+{
+    return m_machine.isSuspendable && m_mandate->phase == Phase::Active && !m_mandate->renewal;
+}
+
+void ElectionEngine::suspend(const std::string &why)
+{
+    m_mandate->phase = Phase::Suspended;
+    m_mandate->suspension = Suspension{m_now, m_now};
+    notice(EventKind::ServiceSuspended, m_self.machine, m_mandate->token,
+        why + " -> the service is suspended. It resumes if no other machine is elected, and is "
+            + "killed after " + milliseconds(m_timing.suspension));
+    command(ServiceCommand::Kind::Suspend, why);
+    sendToAll(ownStatus());
+}
+
+/// U2, U4
+void ElectionEngine::considerSuspension()
+{
+    const Suspension &suspension = *m_mandate->suspension;
+    const bool isBlocking = m_now < suspension.heartbeatAt + m_timing.promise
+        && suspension.heartbeatAt >= suspension.heartbeatsSince + m_timing.failoverWithin;
+    if (m_now >= suspension.since + m_timing.suspension && !mutated(Mutation::SuspendedForEver))
+        startFencing("no majority answered during a suspension of "
+            + milliseconds(m_now - suspension.since));
+    else if (isBlocking)
+        startFencing("the voters answer, but a majority does not renew the lease in time");
+    else if (m_now >= suspension.probeAt)
+        sendProbe();
+}
+
+/// U2: the probe is a pre-vote. Any answer shows that messages pass in both directions, and the
+/// voter promises nothing. A heartbeat would renew its promise, and could block an election.
+void ElectionEngine::sendProbe()
+{
+    Suspension &suspension = *m_mandate->suspension;
+    suspension.probeAt = m_now + m_timing.heartbeat / 4;
+    suspension.mayHeartbeat = true;
+    sendToVoters(PreVote{0, m_released.last(), m_set, claimedData()});
+    if (mutated(Mutation::HeartbeatsWhileSuspended))
+        sendHeartbeats();
+}
+
+void ElectionEngine::onProbeAnswered(const NodeId &voter, Term itsTerm)
+{
+    if (itsTerm > m_term)
+        return; // seeNumber() ends the suspension.
+    Suspension &suspension = *m_mandate->suspension;
+    if (std::ranges::count(suspension.answered, voter) == 0)
+        suspension.answered.push_back(voter);
+    const auto hasAnswered = [&](const NodeId &id) {
+        return id == m_self.machine || std::ranges::count(suspension.answered, id) > 0;
+    };
+    if (!suspension.mayHeartbeat || !isMajority(*m_set, hasAnswered)
+        || (m_oldSet && !isMajority(*m_oldSet, hasAnswered)))
+        return;
+    suspension.answered.clear();
+    suspension.mayHeartbeat = false;
+    if (m_now >= suspension.heartbeatAt + m_timing.promise)
+        suspension.heartbeatsSince = m_now;
+    suspension.heartbeatAt = m_now;
+    sendHeartbeats();
+}
+
+/// U3: a majority has acknowledged a heartbeat of this master's term. An election needs a majority
+/// with a higher term, and two majorities intersect, so no election has succeeded.
+void ElectionEngine::considerResuming()
+{
+    Lease &lease = m_mandate->lease;
+    if (mutated(Mutation::ResumeWithoutMajority)) {
+        for (const Member &member : m_set->members())
+            lease.count(member.id, m_now);
+    }
+    const Instant q = std::min(
+        lease.majorityAt(*m_set, m_now), m_oldSet ? lease.majorityAt(*m_oldSet, m_now) : kNever);
+    if (m_now > q + m_timing.resumeRoundTripMax())
+        return;
+    const Duration span = m_now - m_mandate->suspension->since;
+    m_mandate->suspension.reset();
+    m_mandate->phase = Phase::Active;
+    renewLease();
+    notice(EventKind::ServiceResumed, m_self.machine, m_mandate->token,
+        "a majority acknowledged term " + number(m_term) + " -> the service resumes after "
+            + milliseconds(span));
+    command(ServiceCommand::Kind::Resume, "a majority answers again");
+    // The voters that were not needed are about to lose the master, or have lost it.
+    m_tickAt = m_now;
+}
+
+// ---- the others
+
+/// U5: a campaign whose pre-vote came before a master resumed must not win. Its voters may have
+/// read their positions while that master was committing (D2). The majority that resumed the
+/// master is bound for P from the heartbeat, which left at most L/4 before the pre-vote.
+Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
+{
+    if (!isSynchronous())
+        return kNever;
+    const Duration promise = m_commitment.promise > 0ms
+        ? std::min(m_commitment.promise, m_timing.promise)
+        : m_timing.promise;
+    // The previous master's lease is at most P, less the error of the clocks.
+    return preVoteAt + promise * (75 - 2 * kClockErrorPercent) / 100;
+}
+
+/// U6: this machine has lost the master and a majority at the same time, so the network has
+/// probably failed as a whole. Followers that can reach each other send a status as soon as a
+/// heartbeat is late (V7).
+bool ElectionEngine::isIsolated() const
+{
+    if (!m_lastMaster || !m_set || m_now < m_masterHeardAt + m_timing.promise * 2 / 3
+        || m_now >= m_masterHeardAt + m_timing.lease + m_timing.suspension
+        || mutated(Mutation::NoWaitForMaster))
+        return false;
+    return !isMajority(*m_set, [this](const NodeId &id) {
+        const Peer *peer = m_peers.find(id);
+        return id == m_self.machine
+            || (hears(id) && peer->heardAt > m_masterHeardAt + m_timing.heartbeat);
+    });
+}
+
+/// U6: the last master may be suspended, and then gets the first chance.
+bool ElectionEngine::awaitsLastMaster() const
+{
+    return m_lastMaster && (m_now < m_awaitMasterUntil || isIsolated());
+}
+
+} // namespace clustd::election

@@ -1,0 +1,53 @@
+// The part of Link that watches whether the network delivers what it writes to another machine.
+
+#include "link/link.h"
+
+#include <QTcpSocket>
+#include <QWebSocket>
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::link {
+
+qintptr Link::socketDescriptor() const
+{
+    const auto *tcp = m_socket->findChild<QTcpSocket *>();
+    return tcp != nullptr ? tcp->socketDescriptor() : -1;
+}
+
+void Link::watchProgress(std::shared_ptr<LossMeter> loss)
+{
+    m_loss = std::move(loss);
+    markAsControlTraffic(socketDescriptor());
+}
+
+/// Called before each write. The other side's kernel acknowledges data even while its process is
+/// stalled, so a write that is still unacknowledged at the next check has been lost in the network.
+void Link::checkProgress()
+{
+    const Instant now = m_clock.now();
+    if (now < m_checkedAt + std::max(kStallTimeMin, 4 * m_meter.rtt()))
+        return;
+    m_checkedAt = now;
+    const qintptr socket = socketDescriptor();
+    const std::optional<TcpCounters> counters = tcpCounters(socket);
+    if (!counters)
+        return;
+    const TcpCounters before = std::exchange(m_counters, *counters);
+    m_loss->add(std::int32_t(counters->segmentsSent - before.segmentsSent),
+        std::int32_t(counters->segmentsLost - before.segmentsLost), now);
+    m_isStalled = counters->bytesAcked == before.bytesAcked && unconfirmedBytes(socket) > 0;
+    if (m_isStalled)
+        QMetaObject::invokeMethod(this, &Link::stalled, Qt::QueuedConnection);
+}
+
+bool Link::isStalled() const
+{
+    if (!m_isStalled)
+        return false;
+    const std::optional<TcpCounters> counters = tcpCounters(socketDescriptor());
+    return !counters || counters->bytesAcked == m_counters.bytesAcked;
+}
+
+} // namespace clustd::link

@@ -1,0 +1,40 @@
+#include "node/near_miss.h"
+
+#include "control/story.h"
+#include "util/duration_text.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+void NearMiss::recordRenewal(Term token, Instant deadline, bool isSuspendable, Instant now)
+{
+    const Instant previous = std::exchange(m_deadline, deadline);
+    if (std::exchange(m_token, token) != token)
+        return;
+    const Duration stall = now - (previous - m_timing.lease) - m_timing.heartbeat;
+    // A master survives a longer silence only if no other machine could be elected either.
+    if (stall <= m_timing.toleratedStall(isSuspendable) / 2 || stall > m_timing.promise)
+        return;
+    m_worst = now < m_shownUntil ? std::max(m_worst, stall) : stall;
+    m_isSuspendable = isSuspendable;
+    m_shownUntil = now + kShownFor;
+}
+
+QString NearMiss::alarmText(Instant now) const
+{
+    if (now >= m_shownUntil)
+        return {};
+    return u"within the last hour, the master's lease was renewed %1 late. A stall of more than %2 "
+           u"can cause a failover. If such stalls are normal here, set 'failover_within: %3' on "
+           u"all "
+           u"machines"_s.arg(control::durationText(m_worst / 1ms),
+               control::durationText(m_timing.toleratedStall(m_isSuspendable) / 1ms),
+               durationText(election::comfortableFailoverWithin(m_worst, m_isSuspendable)));
+}
+
+} // namespace clustd::node

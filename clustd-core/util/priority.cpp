@@ -1,0 +1,52 @@
+#include "util/priority.h"
+
+#include "util/capability.h"
+
+#include <cerrno>
+#include <string_view>
+
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <sched.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+namespace clustd {
+
+void raiseThreadPriority()
+{
+    const sched_param ordinary{};
+    if (sched_setscheduler(0, SCHED_OTHER | SCHED_RESET_ON_FORK, &ordinary) == 0)
+        setpriority(PRIO_PROCESS, 0, PRIO_MIN);
+}
+
+void raiseSessionPriority()
+{
+    const int file
+        = getsid(0) == getpid() ? open("/proc/self/autogroup", O_WRONLY | O_CLOEXEC) : -1;
+    if (file < 0)
+        return;
+    // Without CAP_SYS_ADMIN, the kernel accepts one such write in 100 ms from the whole machine.
+    constexpr int kAttempts = 3;
+    constexpr useconds_t kRetryInterval = 110'000;
+    constexpr std::string_view kNice = "-20";
+    for (int attempt = 1;
+         write(file, kNice.data(), kNice.size()) < 0 && errno == EAGAIN && attempt < kAttempts;
+         ++attempt)
+        usleep(kRetryInterval);
+    close(file);
+}
+
+void lockUsedMemory()
+{
+    rlimit limit{};
+    const bool isUnlimited
+        = getrlimit(RLIMIT_MEMLOCK, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
+    // In a user namespace, the capability is shown but does not lift the limit. Then the call
+    // fails, because the libraries alone exceed the usual limit.
+    if (isUnlimited || hasCapability(CAP_IPC_LOCK))
+        mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT);
+}
+
+} // namespace clustd

@@ -1,0 +1,53 @@
+#include "commands/stall_tolerance.h"
+
+#include "control/timing_advice.h"
+#include "drivers/chain/suspension.h"
+#include "drivers/contract/driver_type.h"
+
+#include <QFile>
+
+#include <algorithm>
+
+namespace clustd::daemon {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+bool hasCgroupV2()
+{
+    QFile mounts(u"/proc/self/mountinfo"_s);
+    return mounts.open(QIODevice::ReadOnly) && mounts.readAll().contains(" - cgroup2 ");
+}
+
+} // namespace
+
+QString whyNotSuspended(const config::Config &config)
+{
+    if (config.cluster.election != config::ElectionMode::Quorum)
+        return u"only election: quorum can suspend a service"_s;
+    if (QString why = drivers::suspensionObstacle(config.drivers); !why.isEmpty())
+        return why;
+    const auto frozen = std::ranges::find_if(config.drivers, [](const drivers::DriverConfig &one) {
+        return one.needsLease() && one.type->hasProcesses();
+    });
+    return frozen == config.drivers.end() || hasCgroupV2()
+        ? QString()
+        : frozen->name + u" cannot be suspended: this machine has no cgroup v2"_s;
+}
+
+Duration toleratedStallOf(const config::Config &config)
+{
+    return config.timing.toleratedStall(whyNotSuspended(config).isEmpty());
+}
+
+QString tradeOffOf(const config::Config &config)
+{
+    if (config.cluster.election == config::ElectionMode::Naive)
+        return {};
+    return control::tradeOffText(
+        config.timing.typicalFailover() / 1ms, toleratedStallOf(config) / 1ms);
+}
+
+} // namespace clustd::daemon

@@ -1,0 +1,18 @@
+#pragma once
+
+#include "config/config.h"
+
+#include <QString>
+
+/// What a configuration promises about failovers and stalls, for `init`, `check` and `doctor`.
+namespace clustd::daemon {
+
+/// Why this machine would kill the service when its lease runs out; empty if it would suspend it.
+[[nodiscard]] QString whyNotSuspended(const config::Config &config);
+
+[[nodiscard]] Duration toleratedStallOf(const config::Config &config);
+
+/// "fails over in about 1.1 s; tolerates a stall of 960 ms"; empty for a naive election.
+[[nodiscard]] QString tradeOffOf(const config::Config &config);
+
+} // namespace clustd::daemon
