@@ -187,6 +187,13 @@ class Deed:
         self.machine.signal_fencer(signal.SIGCONT)
         return THAW_GUARD_FIRST
 
+    begin_stall = begin_freeze
+
+    def end_stall(self):
+        """All of clustd at once, so that the runner has its chance to suspend the service."""
+        self.machine.signal_child(signal.SIGCONT)
+        return self.end_freeze()
+
     def begin_unguarded(self):
         self.machine.signal_fencer(signal.SIGSTOP)
         self.machine.signal_guard(signal.SIGSTOP)
@@ -271,6 +278,19 @@ class Deed:
     def begin_mute(self):
         self._drop([(self.index, i) for i in self._others()])
 
+    def begin_outage(self):
+        self._drop(list(itertools.permutations(range(len(self.run.machines)), 2)))
+
+    def begin_outage_kill(self):
+        """The kill comes while the service is being suspended, or is suspended."""
+        self.begin_outage()
+        kills = {"guard": self.begin_kill_guard, "runner": self.begin_kill_child, "daemon": self.begin_kill_daemon,
+                 "fencer": self.begin_kill_fencer}
+        self.note = list(kills)[int(self.fault.draws[0] * len(kills))]
+        self.run.after(self.fault.length * (0.35 + 0.6 * self.fault.draws[1]), kills[self.note])
+
+    begin_blip = begin_isolate
+    end_outage = end_outage_kill = end_blip = _heal
     end_isolate = end_cut_pair = end_cut_some = end_split = end_one_way = end_deaf = end_mute = _heal
 
     def _all_links(self):

@@ -54,7 +54,14 @@ KINDS = [
 UNGUARDED = Kind("unguarded", judge.PROCESS, 30, 4.0, 7.0, 1.0)
 # Only with --files: the machine's file gets another failover_within, and it is restarted.
 NEW_FILE = Kind("new-file", judge.PROCESS, 25, 0.1, 2.0, 0.4)
-BY_NAME = {kind.name: kind for kind in [*KINDS, UNGUARDED, NEW_FILE]}
+# Only with --suspend: faults that end around the end of the lease and of the promise, or strike a suspended service.
+SUSPENDING = [
+    Kind("outage", judge.NETWORK, 30, 0.4, 3.0),
+    Kind("blip", judge.NETWORK, 30, 0.5, 1.6, 1.0),
+    Kind("stall", judge.PROCESS, 30, 0.5, 1.6, 1.0),
+    Kind("outage-kill", judge.PROCESS, 30, 1.4, 3.0, 1.0),
+]
+BY_NAME = {kind.name: kind for kind in [*KINDS, UNGUARDED, NEW_FILE, *SUSPENDING]}
 
 # One fault at a time on a machine's processes and disk: guard, daemon and fencer that all stand still beside a service
 # that goes on, say, are what only a watchdog device bears (G5). Likewise one on its cable; cuts between machines overlap
@@ -62,7 +69,7 @@ BY_NAME = {kind.name: kind for kind in [*KINDS, UNGUARDED, NEW_FILE]}
 EXCLUSIVE = {judge.PROCESS: "machine", judge.DISK: "machine", judge.SERVICE: "machine"}
 ON_CABLE = ("unplug", "loss", "delay")
 EVERYWHERE = ("blackout",)
-NEEDS_FENCER = ("kill-fencer", "stop-fencer", "kill-both", "stop-both", "stop-kill")
+NEEDS_FENCER = ("kill-fencer", "stop-fencer", "kill-both", "stop-both", "stop-kill", "outage-kill")
 
 PROVOKED_MOST = 3.0  # Seconds that a fault waits for the activation that it is to strike
 

@@ -167,6 +167,9 @@ class Run:
     def trouble(self, text):
         self.troubles.append((boot_ns(), text))
 
+    def after(self, seconds, call):
+        self._at(self.seconds() + seconds, call)
+
     def when_ended(self, machine, then):
         """Calls it when guard and daemon are gone, which a told end must bring about."""
         self._await_end(machine, then, self.seconds() + END_MOST)
