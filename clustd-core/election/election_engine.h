@@ -228,7 +228,7 @@ private:
     void suspend(const std::string &why);
     void considerSuspension();
     void sendProbe();
-    void onProbeAnswered(const NodeId &voter, Term itsTerm);
+    void onProbeAnswered(const NodeId &voter, const PreVoteReply &reply);
     void considerResuming();
     [[nodiscard]] Instant campaignEnd(Instant preVoteAt) const;
     [[nodiscard]] bool isIsolated() const;

@@ -162,7 +162,7 @@ void ElectionEngine::onMessage(const Received &event, const PreVoteReply &messag
 {
     m_highestAnswer = std::max(m_highestAnswer, message.term);
     if (isSuspended())
-        return onProbeAnswered(event.from.machine, message.term);
+        return onProbeAnswered(event.from.machine, message);
     if (!m_question || message.nonce != m_question->nonce())
         return;
     const NodeId &voter = event.from.machine;

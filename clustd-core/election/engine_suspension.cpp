@@ -47,21 +47,27 @@ void ElectionEngine::considerSuspension()
 }
 
 /// U2: the probe is a pre-vote. Any answer shows that messages pass in both directions, and the
-/// voter promises nothing. A heartbeat would renew its promise, and could block an election.
+/// voter promises nothing. A heartbeat would renew its promise, and could block an election. The
+/// nonce is the time of sending, so that the answer shows the round trip.
 void ElectionEngine::sendProbe()
 {
     Suspension &suspension = *m_mandate->suspension;
     suspension.probeAt = m_now + m_timing.heartbeat / 4;
     suspension.mayHeartbeat = true;
-    sendToVoters(PreVote{0, m_released.last(), m_set, claimedData()});
+    const auto nonce = std::uint64_t(m_now.time_since_epoch().count());
+    sendToVoters(PreVote{nonce, m_released.last(), m_set, claimedData()});
     if (mutated(Mutation::HeartbeatsWhileSuspended))
         sendHeartbeats();
 }
 
-void ElectionEngine::onProbeAnswered(const NodeId &voter, Term itsTerm)
+void ElectionEngine::onProbeAnswered(const NodeId &voter, const PreVoteReply &reply)
 {
-    if (itsTerm > m_term)
+    if (reply.term > m_term)
         return; // seeNumber() ends the suspension.
+    // Over so slow a link, a heartbeat would bind the voter and still not resume the service.
+    const Instant sentAt{Duration(Duration::rep(reply.nonce))};
+    if (sentAt > m_now || sentAt < m_now - m_timing.resumeRoundTripMax())
+        return;
     Suspension &suspension = *m_mandate->suspension;
     if (std::ranges::count(suspension.answered, voter) == 0)
         suspension.answered.push_back(voter);

@@ -50,6 +50,14 @@ private Q_SLOTS:
         QVERIFY(sentTo<Heartbeat>("n2", answerProbe(hand, term)).isResuming);
     }
 
+    void bindsNoVoterOverASlowLink()
+    {
+        ElectionByHand hand;
+        const Term term = suspend(hand);
+        const Duration tooSlow = hand.timing.resumeRoundTripMax() + 1ms;
+        QVERIFY(sent<Heartbeat>(answerProbe(hand, term, tooSlow)).empty());
+    }
+
     void resumesWithTheSameToken()
     {
         ElectionByHand hand;
@@ -194,9 +202,12 @@ private:
         return term;
     }
 
-    static Effects answerProbe(ElectionByHand &hand, Term term)
+    /// Answers the next probe after @p delay.
+    static Effects answerProbe(ElectionByHand &hand, Term term, Duration delay = {})
     {
-        return hand.tell(node("n2"), PreVoteReply{0, term, true, {}, {}, hand.set});
+        const auto nonce = sent<PreVote>(hand.wakeUntil(hand.now() + 50ms)).at(0).nonce;
+        hand.wakeUntil(hand.now() + delay);
+        return hand.tell(node("n2"), PreVoteReply{nonce, term, true, {}, {}, hand.set});
     }
 };
 
