@@ -307,6 +307,10 @@ private Q_SLOTS:
         // The lease outlives what is done here.
         options.failoverWithin = u"%1s"_s.arg(24 * kPatience);
         DaemonCluster cluster(options);
+        // So do three heartbeat intervals, after which the others count as unreachable.
+        for (int i = 0; i < 3; ++i)
+            cluster.replaceInConfig(
+                i, u"drivers:"_s, u"timing: {heartbeat: %1ms}\ndrivers:"_s.arg(2400 * kPatience));
         QCOMPARE(cluster.startOnFirst(), QString());
         for (const int i : {1, 2})
             cluster.signalChild(i, SIGSTOP);
