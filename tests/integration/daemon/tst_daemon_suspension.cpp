@@ -31,6 +31,10 @@ private Q_SLOTS:
     void init()
     {
         DaemonCluster::Options options = m_network->options();
+        // `ip netns exec` would hide /sys/fs/cgroup.
+        options.enter = [this](int i) {
+            return QStringList{u"nsenter"_s, u"--net=/run/netns/"_s + m_network->name(i)};
+        };
         options.drivers = [](int i) {
             return u"drivers:\n  - {name: stamp, type: exec, suspend: true, run: ['%1', "
                    "'FOLDER/stamps-cm-%2']}\n  - {name: address, type: vip, address: %3/24, "
