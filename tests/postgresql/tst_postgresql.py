@@ -130,6 +130,14 @@ class TestAsynchronous(TestPostgresql):
         until("it everywhere", lambda: [machine.ask("SHOW max_connections") for machine in self.machines] == 3 * ["133"])
         self.await_replicas(2)
 
+        # A replica must keep the larger value, but the next primary need not.
+        for machine in self.machines:
+            machine.ask("ALTER SYSTEM SET max_connections = 120")
+        self.primary().command("switchover", "--wait", "20s")
+        self.assertEqual(self.primary().ask("SHOW max_connections"), "120")
+        until("it everywhere", lambda: [machine.ask("SHOW max_connections") for machine in self.machines] == 3 * ["120"])
+        self.await_replicas(2)
+
         # With this no server starts: one replica finds out, the other two servers go on.
         for machine in self.machines:
             machine.ask("ALTER SYSTEM SET shared_buffers = '900GB'")

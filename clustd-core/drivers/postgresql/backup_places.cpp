@@ -1,7 +1,8 @@
 #include "drivers/postgresql/backup_places.h"
 
+#include "drivers/postgresql/owner_files.h"
+
 #include <QDir>
-#include <QFile>
 #include <QRegularExpression>
 
 namespace clustd::drivers {
@@ -13,10 +14,8 @@ namespace {
 QString textOfFiles(const QStringList &paths)
 {
     QString text;
-    for (const QString &path : paths) {
-        if (QFile file(path); file.open(QIODevice::ReadOnly))
-            text += QString::fromUtf8(file.readAll()) + u'\n';
-    }
+    for (const QString &path : paths)
+        text += QString::fromUtf8(readOwnerFile(path).value_or(QByteArray())) + u'\n';
     return text;
 }
 

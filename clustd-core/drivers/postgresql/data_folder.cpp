@@ -1,5 +1,6 @@
 #include "drivers/postgresql/data_folder.h"
 
+#include "drivers/postgresql/owner_files.h"
 #include "drivers/processes/file_rights.h"
 
 #include <QDir>
@@ -227,15 +228,15 @@ Result<bool> leaveStartToUs(const QString &startFile, const std::optional<Accoun
 {
     const FileRights rights(keeper);
     QFile file(startFile);
-    if (!file.exists())
-        return false;
+    // Debian takes a missing file for 'auto'.
+    const QByteArray text = file.exists() ? readOwnerFile(startFile).value_or("") : "auto\n";
     if (!file.open(QIODevice::ReadWrite))
         return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(startFile, file.errorString()));
-    QList<QByteArray> lines = file.readAll().split('\n');
+    QList<QByteArray> lines = text.split('\n');
     bool isChanged = false;
     for (QByteArray &line : lines) {
-        if (line.trimmed() == "auto") {
-            line = "manual";
+        if (line.split('#').constFirst().trimmed() == "auto") {
+            line.replace(line.indexOf("auto"), 4, "manual");
             isChanged = true;
         }
     }

@@ -264,7 +264,7 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
         const bool isOfMaster = activation.isOfMaster();
         if (m_disk.hangs() && (isOfMaster || m_step != Step::Replica)) {
             fail(m_disk.trouble());
-        } else if (const QString missing = settings().missingCluster(); !missing.isEmpty()) {
+        } else if (const QString missing = settings().placeFault(); !missing.isEmpty()) {
             fail(missing); // A copy of the data would be in the way of pg_createcluster.
         } else if (!isUsable() && isOfMaster) {
             fail(u"%1 holds no whole database: create one with initdb or pg_createcluster"_s.arg(

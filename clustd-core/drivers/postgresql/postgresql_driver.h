@@ -180,6 +180,7 @@ private:
     /// Sets the rule by which commits wait, if it is another one than the server has.
     [[nodiscard]] QString takeRule();
     void noteMastership();
+    [[nodiscard]] bool restartWithOwnSettings();
     void onPrimary();
 
     // The replica: postgresql_replica.cpp
@@ -247,6 +248,8 @@ private:
     QString m_slot; ///< At the master, by slotName() at its last start
     bool m_needsMaster = false; ///< Its last start could end only with WAL of the master
     bool m_isEnlarged = false; ///< Its last start outweighed settings that were below the primary's
+    bool m_isShrinking = false; ///< restartWithOwnSettings() is under way.
+    Term m_shrunkUnder; ///< It is tried once for each token.
     QString m_differenceTold;
     Instant m_comparedAt{}; ///< When the settings were compared with the primary's
     quint64 m_effort = 0; ///< That its processes have made, at the last look

@@ -2,6 +2,7 @@
 
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/shared_sql.h"
+#include "util/log_categories.h"
 
 #include <utility>
 
@@ -131,14 +132,35 @@ void PostgresqlDriver::noteMastership()
                     m_memory.note(CopyMemory::Role::Primary, m_control->system, history);
                     m_memory.setParting({});
                     m_memory.forgetBefore();
-                    onPrimary();
+                    if (!restartWithOwnSettings())
+                        onPrimary();
                 }));
         }));
 }
 
+/// A replica must run with settings as large as its primary's. If each promoted replica kept them,
+/// they could never be lowered again. It has no clients yet, so this restart costs the least.
+bool PostgresqlDriver::restartWithOwnSettings()
+{
+    // With fewer prepared transactions than its data hold, the server would not start.
+    if (!m_isEnlarged || !m_options.filter(u"max_prepared_transactions="_s).isEmpty()
+        || std::exchange(m_shrunkUnder, m_activation.token) == m_activation.token)
+        return false;
+    qCInfo(lcDrivers).noquote() << config().name
+            + u": it runs with the larger settings of the former primary -> restart it with its own"_s;
+    m_isShrinking = true;
+    closeServer();
+    setStep(Step::Mending);
+    ExecDriver::stop(m_activation, whenDone([this](const Outcome &) { prepare(); }));
+    return true;
+}
+
 void PostgresqlDriver::onPrimary()
 {
-    const bool isNew = !std::exchange(m_isResumed, false);
+    const bool isNew = !m_isResumed || m_isShrinking;
+    m_isResumed = m_isShrinking = false;
+    if (!std::exchange(m_differenceTold, {}).isEmpty())
+        Q_EMIT alarmed(u"settings-differ"_s, {});
     setStep(Step::Primary);
     m_following.clear();
     tellTrouble({});

@@ -127,7 +127,7 @@ void PostgresqlDriver::considerMaster()
         && m_wasStarted && !m_activation.isOfMaster() && !m_repair.isAtWork();
     const bool isAble = m_step == Step::Replica || (m_step == Step::Resting && !m_isActing)
         || (m_step == Step::Down && (!isUsable() || m_isRebuildAsked));
-    if (!isWanted || !isAble || !settings().missingCluster().isEmpty())
+    if (!isWanted || !isAble || !settings().placeFault().isEmpty())
         return;
     if (m_disk.hangs()) { // Whatever its server were told would hang, too.
         m_watch.setReason(m_disk.trouble());

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/exec/exec_settings.h"
+#include "drivers/postgresql/owner_files.h"
 
 #include <QFileInfo>
 #include <QString>
@@ -39,6 +40,24 @@ struct PostgresqlSettings
             "%1 is missing; run 'pg_createcluster %2' here, with the --port that it "
             "has on the other machines, then 'clustd reload'")
             .arg(configFile, configFile.section(u'/', 3, 4).replace(u'/', u' '));
+    }
+
+    /// missingCluster(), or why clustd must not use the data directory that postgresql.conf names,
+    /// with the remedy. Root creates and moves a data directory, so the database's user must not be
+    /// able to choose one that it does not own.
+    [[nodiscard]] QString placeFault() const
+    {
+        if (!missingCluster().isEmpty() || configFile.isEmpty() || !owner
+            || controllerOf(configFile) == 0)
+            return missingCluster();
+        QFileInfo place(dataFolder);
+        while (!place.exists() && !place.isRoot())
+            place.setFile(place.absolutePath());
+        if (place.ownerId() == owner->uid)
+            return {};
+        return QStringLiteral("%1 names the data directory %2, which does not belong to the owner "
+                              "of that file; if it is right, run 'install -d -m 700 -o %3 %2'")
+            .arg(configFile, dataFolder, QString::number(owner->uid));
     }
 
     friend bool operator==(const PostgresqlSettings &, const PostgresqlSettings &) = default;

@@ -1,10 +1,12 @@
 #include "drivers/contract/builtin_types.h"
 #include "drivers/contract/timer_limits.h"
 #include "drivers/postgresql/backup_places.h"
+#include "drivers/postgresql/owner_files.h"
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/server_places.h"
 #include "drivers/processes/fence_command.h"
+#include "drivers/processes/file_rights.h"
 #include "drivers/processes/read_commands.h"
 
 #include <QDir>
@@ -114,8 +116,8 @@ public:
     {
         PostgresqlSettings own;
         readPlace(section, own);
-        ServerConfig config(own.fileOfServer());
-        config.readOwnOf(own.dataFolder);
+        takeOwner(own);
+        const ServerConfig config = serverConfigOf(own);
         const QString hbaFile = config.value(u"hba_file"_s);
         // A cluster of Debian's that is still to be created will have it beside postgresql.conf.
         const QDir folder(
@@ -137,7 +139,6 @@ public:
         }
         own.connection = readConnection(section);
         own.copy = readCommand(section, u"copy"_s, reading);
-        takeOwner(own);
         own.server = serverOf(own);
         return Settings(own);
     }
@@ -158,12 +159,7 @@ public:
         const QString key = own.configFile.isEmpty() ? u"data_dir"_s : u"cluster"_s;
         QList<ExclusiveResource> things{ownedPath(own.dataFolder, key),
             {ExclusiveResource::Kind::Port, QString::number(own.port), u"port"_s}};
-        // "/etc/postgresql/15/main/postgresql.conf"
-        const QString unit = own.configFile.isEmpty()
-            ? ServerPlaces::unitFor(own.dataFolder)
-            : u"postgresql@%1.service"_s.arg(
-                own.configFile.section(u'/', 3, 4).replace(u'/', u'-'));
-        if (!unit.isEmpty())
+        if (const QString unit = unitOf(own); !unit.isEmpty())
             things += ExclusiveResource{ExclusiveResource::Kind::Unit, unit, key};
         return things;
     }
@@ -204,10 +200,12 @@ public:
                 return {say(Health::Fault, path + u" is missing"_s,
                     u"install PostgreSQL, such as with apt-get install postgresql"_s)};
         }
-        if (const QString missing = own.missingCluster(); !missing.isEmpty())
+        if (const QString missing = own.placeFault(); !missing.isEmpty())
             return {
                 say(Health::Fault, missing.section(u"; "_s, 0, 0), missing.section(u"; "_s, 1))};
-        if (const QString unit = ServerPlaces::unitFor(own.dataFolder);
+        if (const QString why = serverConfigOf(own).refusal(); !why.isEmpty())
+            return {say(Health::Fault, why, u"correct the includes of "_s + own.fileOfServer())};
+        if (const QString unit = unitOf(own);
             !unit.isEmpty() && ServerPlaces().isStartedAtBoot(unit)) {
             Finding enabled = say(Health::Fault,
                 unit + u" is enabled: systemd starts the server at boot, whoever is master"_s,
@@ -260,10 +258,26 @@ private:
                u"restart clustd"_s.arg(path);
     }
 
-    static QString archiveCommandOf(const PostgresqlSettings &own)
+    /// The unit with which the system would start this server; empty if none is known.
+    static QString unitOf(const PostgresqlSettings &own)
     {
+        // "/etc/postgresql/15/main/postgresql.conf"
+        return own.configFile.isEmpty() ? ServerPlaces::unitFor(own.dataFolder)
+                                        : u"postgresql@%1.service"_s.arg(
+                                            own.configFile.section(u'/', 3, 4).replace(u'/', u'-'));
+    }
+
+    static ServerConfig serverConfigOf(const PostgresqlSettings &own)
+    {
+        const FileRights rights(own.owner);
         ServerConfig config(own.fileOfServer());
         config.readOwnOf(own.dataFolder);
+        return config;
+    }
+
+    static QString archiveCommandOf(const PostgresqlSettings &own)
+    {
+        ServerConfig config = serverConfigOf(own);
         for (const auto &[name, value] : own.parameters)
             config.set(name, value);
         return config.value(u"archive_command"_s);
@@ -310,23 +324,33 @@ private:
         const QString folder = u"/%1/%2"_s.arg(match.captured(1), match.captured(2));
         own.configFile = u"/etc/postgresql"_s + folder + u"/postgresql.conf"_s;
         own.programs = u"/usr/lib/postgresql/%1/bin"_s.arg(match.captured(1));
+        const FileRights rights(accountOf(controllerOf(own.configFile)));
         const QString data = ServerConfig(own.configFile).value(u"data_directory"_s);
         own.dataFolder = data.isEmpty() ? u"/var/lib/postgresql"_s + folder : data;
     }
 
-    /// A server refuses to run as root. Where PostgreSQL is not installed, as on a witness, there
-    /// is nobody; examine() says so.
+    /// Nothing for root, or if this process cannot change its user.
+    static std::optional<Account> accountOf(uid_t uid)
+    {
+        if (uid == 0 || ::geteuid() != 0)
+            return std::nullopt;
+        const Result<Account> account = findAccount(QString::number(uid), {});
+        return account ? std::optional(*account) : std::nullopt;
+    }
+
+    /// Whoever can write postgresql.conf can run commands as the server's user, and names the data
+    /// directory. So the owner of the data counts only if root has named them. A server refuses to
+    /// run as root. Where PostgreSQL is not installed, as on a witness, there is no user.
     static void takeOwner(PostgresqlSettings &own)
     {
-        const QString folder
-            = QFileInfo::exists(own.dataFolder) ? own.dataFolder : QFileInfo(own.dataFolder).path();
-        const uint uid = QFileInfo(folder).ownerId();
-        if (::geteuid() != 0)
+        uid_t uid = own.configFile.isEmpty() ? 0 : controllerOf(own.configFile);
+        if (uid == 0)
+            uid = controllerOf(own.dataFolder);
+        own.owner = accountOf(uid);
+        if (uid != 0 || ::geteuid() != 0)
             return;
-        const Result<Account> owner
-            = findAccount(uid == 0 || uid == uint(-2) ? u"postgres"_s : QString::number(uid), {});
-        if (owner)
-            own.owner = *owner;
+        if (const Result<Account> usual = findAccount(u"postgres"_s, {}))
+            own.owner = *usual;
     }
 
     static ExecSettings serverOf(const PostgresqlSettings &own)
@@ -336,6 +360,11 @@ private:
         Environment parameters{{u"listen_addresses"_s, u"*"_s}, {u"wal_log_hints"_s, u"on"_s},
             // With 5 s, the usual value, synchronous commits wait so long after a switchover.
             {u"wal_retrieve_retry_interval"_s, u"100ms"_s}};
+        // Up to version 14, Debian names a directory in /run that only pg_ctlcluster creates.
+        constexpr int kFirstWithoutStatsFiles = 15;
+        if (!own.configFile.isEmpty()
+            && own.configFile.section(u'/', 3, 3).toInt() < kFirstWithoutStatsFiles)
+            parameters.emplace_back(u"stats_temp_directory"_s, u"pg_stat_tmp"_s);
         std::erase_if(parameters, [&own](const auto &usual) {
             return std::any_of(own.parameters.begin(), own.parameters.end(), [&](const auto &one) {
                 return one.first.compare(usual.first, Qt::CaseInsensitive) == 0;

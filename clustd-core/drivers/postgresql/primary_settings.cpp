@@ -65,7 +65,7 @@ DataFolder::Own changesToTake(
         u"^(clustd\\..*|primary_.*|recovery_.*|synchronous_standby_names|synchronized_standby_"
         u"slots|"
         u"sync_replication_slots|hot_standby.*|default_transaction_read_only|port|listen_addresses|"
-        u"cluster_name|unix_socket_.*|.*_file|data_directory)$"_s);
+        u"cluster_name|unix_socket_.*|ssl|.*_file|data_directory)$"_s);
     QStringList ofClustd; // By `parameters`, which each machine has of its own
     for (const ServerConfig *config : {&before, &now, &own})
         ofClustd += config->value(u"clustd.parameters"_s).split(u',');

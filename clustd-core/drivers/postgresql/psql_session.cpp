@@ -72,6 +72,7 @@ Result<void> PsqlSession::open()
     if (m_isForReplicas && !spec.argv.isEmpty())
         spec.argv.last() += u" replication=database"_s;
     spec.input = spec.output = ends[1];
+    spec.keepsErrorsApart = true;
     m_psql = std::make_unique<ChildProcess>();
     const Result<void> started = m_psql->start(spec);
     ::close(ends[1]);
@@ -83,7 +84,8 @@ Result<void> PsqlSession::open()
     m_partial.clear();
     m_answered = 0;
     m_lines.clear();
-    m_error.clear();
+    m_errors = Descriptor(m_psql->takeOutput());
+    m_errorText.clear();
     m_watch = std::make_unique<QSocketNotifier>(m_socket, QSocketNotifier::Read);
     connect(m_watch.get(), &QSocketNotifier::activated, this, &PsqlSession::onReadable);
     return {};
@@ -103,7 +105,7 @@ void PsqlSession::ask(const QString &sql, Duration within, Then then)
     }
     m_questions.push_back({mark, clusterNow() + within, std::move(then)});
     const QByteArray text = (isFirst ? kNoTimeouts.toByteArray() : QByteArray()) + sql.toUtf8()
-        + "\n\\echo " + mark + '\n';
+        + "\n\\warn " + mark + "\n\\echo " + mark + '\n';
     // Far less than a socket holds; one that is full belongs to a psql that hangs.
     if (::send(m_socket, text.constData(), std::size_t(text.size()), MSG_NOSIGNAL | MSG_DONTWAIT)
         != text.size())
@@ -128,7 +130,8 @@ void PsqlSession::onReadable()
         return;
     if (count <= 0) {
         m_isForReplicas = !m_isForReplicas;
-        close(m_error.isEmpty() ? u"psql has ended"_s : m_error);
+        const QString error = takeError({});
+        close(error.isEmpty() ? u"psql has ended"_s : error);
         return;
     }
     m_partial.append(bytes.data(), count);
@@ -145,23 +148,36 @@ void PsqlSession::onReadable()
     }
 }
 
+/// Statements may be queued, so their marks also separate what psql prints to standard error.
+QString PsqlSession::takeError(const QByteArray &mark)
+{
+    std::array<char, 4096> bytes{};
+    ssize_t count = 0;
+    while (m_errorText.size() < kAnswerMost
+        && (count = ::read(m_errors.get(), bytes.data(), bytes.size())) > 0)
+        m_errorText.append(bytes.data(), count);
+    const qsizetype end = mark.isEmpty() ? -1 : m_errorText.indexOf(mark + '\n');
+    const QString text = QString::fromUtf8(m_errorText.left(end < 0 ? m_errorText.size() : end));
+    m_errorText = end < 0 ? QByteArray() : m_errorText.mid(end + mark.size() + 1);
+    // The server's word for an error is translated. Its warnings at the start of a session lack
+    // psql's prefix.
+    static const QRegularExpression form(
+        u"^(?:psql:<stdin>:\\d+: (.*)|(psql:.*))$"_s, QRegularExpression::MultilineOption);
+    const QRegularExpressionMatch match = form.match(text);
+    return match.captured(1) + match.captured(2);
+}
+
 void PsqlSession::take(const QByteArray &line)
 {
     if (m_questions.empty() || line != m_questions.front().mark) {
-        const QString text = QString::fromUtf8(line);
-        // By psql's prefix: the server's word for an error is translated.
-        static const QRegularExpression place(u"^psql:<stdin>:\\d+: "_s);
-        if (!text.startsWith("psql:"_L1))
-            m_lines += text;
-        else if (m_error.isEmpty())
-            m_error = QString(text).remove(place);
+        m_lines += QString::fromUtf8(line);
         return;
     }
     const Question question = std::move(m_questions.front());
     m_questions.pop_front();
     m_answered = m_partial.size();
     const QStringList lines = std::exchange(m_lines, {});
-    const QString error = std::exchange(m_error, {});
+    const QString error = takeError(question.mark);
     waitForFirst();
     question.then(
         error.isEmpty() ? Result<QStringList>(lines) : fail(ErrorCode::System, {}, error));
@@ -171,6 +187,7 @@ void PsqlSession::close(const QString &why)
 {
     m_timer.stop();
     m_watch.reset();
+    m_errors.reset();
     if (m_socket >= 0)
         ::close(std::exchange(m_socket, -1));
     if (m_psql) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/processes/child_process.h"
+#include "util/descriptor.h"
 #include "util/instant.h"
 #include "util/result.h"
 
@@ -53,6 +54,8 @@ public:
 private:
     [[nodiscard]] Result<void> open();
     void onReadable();
+    /// The first error before @p mark, or before the end if @p mark is empty.
+    [[nodiscard]] QString takeError(const QByteArray &mark);
     void take(const QByteArray &line);
     void waitForFirst();
 
@@ -73,7 +76,8 @@ private:
     QByteArray m_partial;
     qsizetype m_answered = 0; ///< Bytes of the first question's answer, of whatever kind
     QStringList m_lines; ///< Of the first question's answer
-    QString m_error; ///< The first in it
+    Descriptor m_errors; ///< psql's standard error
+    QByteArray m_errorText; ///< What was read from it, and belongs to unanswered questions
     QTimer m_timer;
 };
 

@@ -1,7 +1,8 @@
 #include "drivers/postgresql/server_config.h"
 
+#include "drivers/postgresql/owner_files.h"
+
 #include <QDir>
-#include <QFile>
 #include <QFileInfo>
 #include <QRegularExpression>
 
@@ -12,6 +13,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr int kDepthMost = 10; ///< As with the server
+constexpr int kFilesMax = 100;
 
 /// As between the quotes of a postgresql.conf.
 QString unquoted(QString text)
@@ -30,9 +32,15 @@ int ServerConfig::number(const QString &name, int usual) const
 
 void ServerConfig::read(const QString &file, int depth)
 {
-    QFile conf(file);
-    if (depth <= kDepthMost && conf.open(QIODevice::ReadOnly))
-        take(conf.readAll(), file, depth);
+    if (depth > kDepthMost || !m_refusal.isEmpty())
+        return;
+    const std::optional<QByteArray> text = readOwnerFile(file);
+    if (!text)
+        m_refusal = file + u" is not a regular file of at most 1 MiB"_s;
+    else if (++m_files > kFilesMax)
+        m_refusal = u"%1 is one of more than %2 included files"_s.arg(file).arg(kFilesMax);
+    else
+        take(*text, file, depth);
 }
 
 ServerConfig ServerConfig::fromText(const QByteArray &text)
@@ -62,6 +70,8 @@ void ServerConfig::take(const QByteArray &text, const QString &file, int depth)
 
 void ServerConfig::include(const QString &how, const QString &path, int depth)
 {
+    if (!m_refusal.isEmpty())
+        return;
     if (how != u"include_dir") {
         read(path, depth);
         return;

@@ -9,7 +9,7 @@ namespace clustd::drivers {
 /// What the configuration files of a PostgreSQL server set: postgresql.conf with all that it
 /// includes, then postgresql.auto.conf. As with the server, the last value of a name counts.
 ///
-/// Thread: any. Errors: none; a file that cannot be read sets nothing.
+/// Thread: any. Errors: a file that cannot be read sets nothing; see refusal().
 class ServerConfig
 {
 public:
@@ -25,6 +25,8 @@ public:
         read(dataFolder + QStringLiteral("/postgresql.auto.conf"), 0);
     }
 
+    /// Why reading stopped at a limit; empty if it did not.
+    [[nodiscard]] const QString &refusal() const { return m_refusal; }
     [[nodiscard]] QStringList names() const { return m_values.keys(); }
     [[nodiscard]] bool has(const QString &name) const { return m_values.contains(name); }
     /// Empty: nothing sets it.
@@ -40,6 +42,8 @@ private:
     void include(const QString &how, const QString &path, int depth);
 
     QMap<QString, QString> m_values; ///< By names in small letters
+    int m_files = 0;
+    QString m_refusal;
 };
 
 } // namespace clustd::drivers

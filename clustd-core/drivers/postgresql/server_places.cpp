@@ -1,7 +1,8 @@
 #include "drivers/postgresql/server_places.h"
 
+#include "drivers/postgresql/owner_files.h"
+
 #include <QDir>
-#include <QFile>
 #include <QFileInfo>
 #include <QRegularExpression>
 
@@ -11,9 +12,9 @@ using namespace Qt::Literals::StringLiterals;
 
 int ServerPlaces::versionOf(const QString &dataFolder) const
 {
-    if (QFile version(m_root + dataFolder + u"/PG_VERSION"_s); version.open(QIODevice::ReadOnly))
-        return version.readAll().trimmed().toInt();
-    return dataFolder.section(u'/', -2, -2).toInt();
+    const QByteArray version
+        = readOwnerFile(m_root + dataFolder + u"/PG_VERSION"_s).value_or(QByteArray());
+    return version.isEmpty() ? dataFolder.section(u'/', -2, -2).toInt() : version.trimmed().toInt();
 }
 
 QMap<int, QString> ServerPlaces::installed() const

@@ -102,7 +102,10 @@ ServerWatch::ServerWatch(PsqlSession &server, std::function<ChildSpec()> program
     , m_owner(settings.owner)
     , m_version(this)
     , m_timer(this)
+    , m_diskTimer(this)
 {
+    connect(&m_diskTimer, &QTimer::timeout, this, &ServerWatch::lookAtDisks);
+    m_diskTimer.start(kServerLookEvery);
     connect(&m_timer, &QTimer::timeout, this, &ServerWatch::look);
 }
 
@@ -119,8 +122,9 @@ void ServerWatch::end()
 {
     m_timer.stop();
     m_ruleRestoredAt.reset();
-    const QStringList codes = m_told.keys();
-    for (const QString &code : codes)
+    QStringList codes = m_told.keys();
+    codes.removeAll(u"disk-nearly-full"_s);
+    for (const QString &code : std::as_const(codes))
         tell(code, {});
 }
 

@@ -74,6 +74,7 @@ private:
     QMap<QString, QString> m_told; ///< By code
     ToolRun m_version;
     QTimer m_timer;
+    QTimer m_diskTimer; ///< It also runs while the server is down, perhaps for a full disk.
 };
 
 } // namespace clustd::drivers

@@ -21,8 +21,9 @@ QString unusedSlots()
 {
     return u"SELECT slot_name, slot_type FROM (SELECT "
            u"*, CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE "
-           u"pg_current_wal_lsn() END - restart_lsn AS kept %1 AND NOT active AND to_jsonb(s) ->> "
-           u"'synced' IS DISTINCT FROM 'true') u WHERE slot_type = 'logical' AND "
+           u"pg_current_wal_lsn() END - restart_lsn AS kept %1 AND NOT active AND (to_jsonb(s) ->> "
+           u"'synced' IS DISTINCT FROM 'true' OR NOT pg_is_in_recovery())) u WHERE slot_type = "
+           u"'logical' AND "
            u"pg_is_in_recovery() "
            u"OR kept > greatest(pg_size_bytes(current_setting('wal_keep_size')), pg_size_bytes("
            u"current_setting('max_wal_size'))) ORDER BY slot_name;"_s.arg(kSlotsOfOthers);
@@ -94,8 +95,8 @@ void SlotWatch::end()
 
 void SlotWatch::look(const QString &master, PsqlSession &primary)
 {
-    primary.ask(u"SELECT slot_name, slot_type, restart_lsn %1;"_s.arg(kSlotsOfOthers), 5s,
-        [this, master, isHere = &primary == &m_server](const Result<QStringList> &rows) {
+    primary.ask(u"SELECT slot_name, slot_type, restart_lsn, wal_status %1;"_s.arg(kSlotsOfOthers),
+        5s, [this, master, isHere = &primary == &m_server](const Result<QStringList> &rows) {
             if (rows)
                 onPrimaryRead(master, *rows, isHere);
         });
@@ -106,9 +107,14 @@ void SlotWatch::onPrimaryRead(const QString &master, const QStringList &rows, bo
     const Instant now = clusterNow();
     QSet<QString> names;
     QString sql;
+    QStringList texts;
     for (const QString &row : rows) {
         const QStringList slot = row.split(u'|');
         names += slot.value(0);
+        if (isHere && slot.value(3) == u"lost")
+            texts += u"the replication slot %1 has fallen behind by more than "
+                     u"max_slot_wal_keep_size -> drop it and create it again; its program has lost "
+                     u"its place"_s.arg(slot.value(0));
         if (!isHere && slot.value(1) == u"physical")
             sql += keepTwin(slot.value(0), slot.value(2));
     }
@@ -122,11 +128,11 @@ void SlotWatch::onPrimaryRead(const QString &master, const QStringList &rows, bo
     m_lost.removeIf([&](const std::pair<const QString &, Instant &> &lost) {
         return names.contains(lost.first) || now - lost.second >= kLostShown;
     });
-    tell(u"slot-lost"_s,
-        m_lost.isEmpty() ? QString()
-                         : u"the former primary had the replication slot %1, and %2 does not -> "
-                           u"create it there; its program has lost its place"_s.arg(
-                               m_lost.keys().join(u", "_s), master));
+    if (!m_lost.isEmpty())
+        texts
+            += u"the former primary had the replication slot %1, and %2 does not -> create it "
+               u"there; its program has lost its place"_s.arg(m_lost.keys().join(u", "_s), master);
+    tell(u"slot-lost"_s, texts.join(u"; "_s));
     if (!sql.isEmpty())
         m_server.ask(sql, 5s, [](const auto &) {});
     m_server.ask(unusedSlots(), 5s, [this, isHere](const Result<QStringList> &unused) {

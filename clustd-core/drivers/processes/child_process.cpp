@@ -59,6 +59,7 @@ struct Prepared
     const char *folder = nullptr; ///< Empty: none
     int input = -1;
     int output = -1;
+    int errors = -1;
     int execPipe = -1;
     int cgroupProcs = -1;
     pid_t parent = 0;
@@ -133,7 +134,7 @@ void giveUpRights()
     if (::getppid() != prepared.parent)
         ::_exit(127);
     if (::dup2(prepared.input, STDIN_FILENO) < 0 || ::dup2(prepared.output, STDOUT_FILENO) < 0
-        || ::dup2(prepared.output, STDERR_FILENO) < 0)
+        || ::dup2(prepared.errors, STDERR_FILENO) < 0)
         failInChild(prepared.execPipe);
     closeAllAbove(STDERR_FILENO + 1, prepared.execPipe);
 
@@ -267,8 +268,9 @@ Result<void> ChildProcess::start(const ChildSpec &spec)
 
     const Prepared prepared{path.constData(), argvPointers.data(), shellPointers.data(),
         environmentPointers.data(), spec.folder.constData(), input,
-        spec.output >= 0 ? spec.output : output[1], exec[1], cgroup, ::getpid(),
-        spec.account ? &*spec.account : nullptr, spec.isPowerless};
+        spec.output >= 0 ? spec.output : output[1],
+        spec.output >= 0 && !spec.keepsErrorsApart ? spec.output : output[1], exec[1], cgroup,
+        ::getpid(), spec.account ? &*spec.account : nullptr, spec.isPowerless};
     // No handler of ours may run in the child before it has put them back to their defaults.
     sigset_t all;
     sigset_t before;

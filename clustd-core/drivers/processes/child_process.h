@@ -34,6 +34,8 @@ struct ChildSpec
     /// Takes what it prints, errors too, in the place of takeOutput(); open during start(); -1:
     /// none.
     int output = -1;
+    /// With `output`: its errors stay in takeOutput().
+    bool keepsErrorsApart = false;
     /// Nothing that it executes gets any right back, and no core dump shows what it knew.
     bool isPowerless = false;
     /// What an exit code means to people, empty: nothing; null: no code has a meaning.

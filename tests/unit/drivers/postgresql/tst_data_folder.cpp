@@ -108,7 +108,11 @@ private Q_SLOTS:
         QVERIFY(*leaveStartToUs(file, {}));
         QCOMPARE(read(u"start.conf"_s), "# auto, manual or disabled\n\nmanual\n"_ba);
         QVERIFY(!*leaveStartToUs(file, {}));
-        QVERIFY(!*leaveStartToUs(m_folder.filePath(u"none"_s), {}));
+        // Debian takes both of these for 'auto'.
+        QVERIFY(*leaveStartToUs(m_folder.filePath(u"none"_s), {}));
+        QCOMPARE(read(u"none"_s), "manual\n"_ba);
+        QVERIFY(*leaveStartToUs(write(u"start.conf"_s, "auto # at boot\n"), {}));
+        QCOMPARE(read(u"start.conf"_s), "manual # at boot\n"_ba);
     }
 
     void onlyClustdsOwnSettingsChangeBesideThoseOfPeople()

@@ -1,0 +1,92 @@
+// Can the database's user make root hang on a file, or choose another user or directory?
+
+#include "drivers/postgresql/owner_files.h"
+#include "drivers/postgresql/postgresql_settings.h"
+#include "drivers/postgresql/server_config.h"
+
+#include <QDir>
+#include <QTemporaryDir>
+#include <QTest>
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+class TestOwnerFiles : public QObject
+{
+    Q_OBJECT
+
+private Q_SLOTS:
+    void init() { m_directory = std::make_unique<QTemporaryDir>(); }
+
+    void readingStopsAtTheLimits_data()
+    {
+        QTest::addColumn<QByteArray>("text");
+        QTest::newRow("a pipe") << QByteArray("include 'pipe'\n");
+        QTest::newRow("a device") << QByteArray("include '/dev/zero'\n");
+        QTest::newRow("a large file") << QByteArray(kOwnerFileBytesMax + 1, '#');
+        QTest::newRow("a file that includes itself") << QByteArray("include 'conf'\n").repeated(10);
+    }
+
+    void readingStopsAtTheLimits()
+    {
+        QFETCH(QByteArray, text);
+        QCOMPARE(::mkfifo(QFile::encodeName(path(u"pipe"_s)).constData(), 0600), 0);
+        write(u"conf"_s, text);
+        QVERIFY(!ServerConfig(path(u"conf"_s)).refusal().isEmpty());
+    }
+
+    void theOwnerOfALinkControlsThePath()
+    {
+        write(u"file"_s, {});
+        QVERIFY(QFile::link(path(u"file"_s), path(u"planted"_s)));
+        QVERIFY(QFile::link(path(u"planted"_s), path(u"of-root"_s)));
+        if (!give(u"file"_s, kVictim) || !give(u"planted"_s, kDatabase))
+            QSKIP("only root can give files away");
+        QCOMPARE(controllerOf(path(u"file"_s)), kVictim);
+        QCOMPARE(controllerOf(path(u"planted"_s)), kDatabase);
+        QCOMPARE(controllerOf(path(u"of-root"_s)), kDatabase);
+    }
+
+    void rootMakesNoDirectoryThatTheDatabaseUserNames()
+    {
+        write(u"conf"_s, {});
+        QVERIFY(QDir().mkpath(path(u"own"_s)));
+        if (!give(u"conf"_s, kDatabase) || !give(u"own"_s, kDatabase))
+            QSKIP("only root can give files away");
+        PostgresqlSettings settings;
+        settings.configFile = path(u"conf"_s);
+        settings.owner = Account();
+        settings.owner->uid = kDatabase;
+        settings.dataFolder = path(u"own/15/main"_s);
+        QCOMPARE(settings.placeFault(), QString());
+        settings.dataFolder = path(u"cron.d"_s);
+        QVERIFY(settings.placeFault().contains(u"install -d"));
+    }
+
+private:
+    static constexpr uid_t kDatabase = 64001;
+    static constexpr uid_t kVictim = 64002;
+
+    [[nodiscard]] QString path(const QString &name) const { return m_directory->filePath(name); }
+    [[nodiscard]] bool give(const QString &name, uid_t user) const
+    {
+        return ::lchown(QFile::encodeName(path(name)).constData(), user, user) == 0;
+    }
+    void write(const QString &name, const QByteArray &text) const
+    {
+        QFile file(path(name));
+        QVERIFY(file.open(QIODevice::WriteOnly));
+        QCOMPARE(file.write(text), text.size());
+    }
+
+    std::unique_ptr<QTemporaryDir> m_directory;
+};
+
+} // namespace clustd::drivers
+
+QTEST_APPLESS_MAIN(clustd::drivers::TestOwnerFiles)
+#include "tst_owner_files.moc"

@@ -1,0 +1,45 @@
+// Do rows, warnings and errors of psql each reach the right statement?
+
+#include "drivers/postgresql/psql_session.h"
+
+#include <QTest>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+class TestPsqlSession : public QObject
+{
+    Q_OBJECT
+
+private Q_SLOTS:
+    void warningsAreNoRows()
+    {
+        // As psql behaves with a database whose collation version differs.
+        const QString psql = uR"(
+            echo 'WARNING:  database "postgres" has a collation version mismatch' >&2
+            while read -r word rest; do
+                case $word in
+                '\warn') echo "$rest" >&2 ;;
+                '\echo' | row) echo "$rest" ;;
+                bad) echo 'psql:<stdin>:3: ERROR:  syntax error' >&2 ;;
+                esac
+            done)"_s;
+        ChildSpec spec;
+        spec.argv = {u"/bin/sh"_s, u"-c"_s, psql};
+        PsqlSession session;
+        session.setServer(spec);
+        QStringList answers;
+        for (const QString &statement : {u"row f"_s, u"bad"_s, u"row t"_s}) {
+            session.ask(statement, std::chrono::minutes(1), [&answers](const auto &rows) {
+                answers += rows ? rows->join(u',') : rows.error().what;
+            });
+        }
+        QTRY_COMPARE(answers, (QStringList{u"f"_s, u"ERROR:  syntax error"_s, u"t"_s}));
+    }
+};
+
+} // namespace clustd::drivers
+
+QTEST_GUILESS_MAIN(clustd::drivers::TestPsqlSession)
+#include "tst_psql_session.moc"
