@@ -62,7 +62,7 @@ class TestPgbouncer(unittest.TestCase):
 
     def test_usual_settings_are_mended_or_named(self):
         primary = self.await_replicas()
-        self.assertIn("tcp_user_timeout = 1000", until("the advice", lambda: primary.alarm("pooler-settings")))
+        self.assertIn("tcp_keepidle = 1", until("the advice", lambda: primary.alarm("pooler-settings")))
         until("a short wait after a crash", lambda: "server_login_retry|0.1" in self.ask("SHOW CONFIG", "pgbouncer"))
 
     def test_a_machine_that_starts_holds_nobody(self):

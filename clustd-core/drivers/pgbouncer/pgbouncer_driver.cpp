@@ -17,16 +17,6 @@ namespace {
 constexpr Duration kCommandMost = 2min;
 constexpr std::chrono::milliseconds kReadSettingsEvery = 10s;
 
-/// Without a password.
-QString placeOf(const QString &connection)
-{
-    QStringList words = connection.split(u' ', Qt::SkipEmptyParts);
-    words.removeIf([](const QString &word) {
-        return !word.startsWith("host"_L1) && !word.startsWith("port"_L1);
-    });
-    return words.join(u' ');
-}
-
 } // namespace
 
 PgbouncerDriver::PgbouncerDriver(DriverConfig config, ProcessScope scope, QObject *parent)
@@ -50,7 +40,7 @@ void PgbouncerDriver::onLate()
         if (pooler->psql && pooler->psql->isRunning())
             qCInfo(lcDrivers).noquote()
                 << u"%1: transactions go on in the pooler at %2 -> not waited for"_s.arg(
-                       config().name, placeOf(pooler->address));
+                       config().name, poolerPlace(pooler->address));
     }
     m_action.answer(Outcome::ok());
 }
@@ -91,14 +81,14 @@ void PgbouncerDriver::onSettingsRead(const QString &address, const QStringList &
     if (console.config.retriesLate()) {
         qCInfo(lcDrivers).noquote()
             << u"%1: the pooler at %2 would refuse clients for 15 s after a crash of the server -> "
-               u"SET server_login_retry = 0.1"_s.arg(config().name, placeOf(address));
+               u"SET server_login_retry = 0.1"_s.arg(config().name, poolerPlace(address));
         console.psql->start(psqlFor(address, u"SET server_login_retry = '0.1'"_s), u"psql"_s,
             kReadSettingsEvery, [](const auto &) {});
     }
     QStringList texts;
     for (const auto &[place, one] : m_consoles) {
         if (const QStringList advice = one.config.advice(); !advice.isEmpty())
-            texts += u"the pooler at %1 %2"_s.arg(placeOf(place), advice.join(u"; it "_s));
+            texts += u"the pooler at %1 %2"_s.arg(poolerPlace(place), advice.join(u"; it "_s));
     }
     tellAdvice(texts.join(u"; "_s));
 }
@@ -126,13 +116,15 @@ void PgbouncerDriver::tell(Pooler &pooler, const QString &command)
     pooler.psql->start(spec, u"psql"_s, kCommandMost,
         [this, &pooler, isRelease](const Result<QStringList> &answer) {
             // One that was not held refuses to go on.
-            const bool isReached = answer || answer.error().text().contains(u"paused"_s);
+            // It knows a database of '*' only once a client has used it.
+            const bool isReached = answer || answer.error().text().contains(u"paused"_s)
+                || (isRelease && answer.error().text().contains(u"no such database"_s));
             pooler.isHeld = !isRelease || !isReached;
             pooler.trouble = isReached ? QString() : answer.error().text();
             if (!isReached)
                 qCWarning(lcDrivers).noquote()
                     << u"%1: the pooler at %2 cannot be told to %3: %4"_s.arg(config().name,
-                           placeOf(pooler.address), isRelease ? u"go on"_s : u"hold"_s,
+                           poolerPlace(pooler.address), isRelease ? u"go on"_s : u"hold"_s,
                            pooler.trouble);
             onAnswer();
         });
@@ -148,7 +140,8 @@ void PgbouncerDriver::onAnswer()
     QStringList troubles;
     for (const auto &pooler : m_poolers) {
         if (!pooler->trouble.isEmpty())
-            troubles += u"the pooler at %1: %2"_s.arg(placeOf(pooler->address), pooler->trouble);
+            troubles
+                += u"the pooler at %1: %2"_s.arg(poolerPlace(pooler->address), pooler->trouble);
     }
     m_action.answerLater(
         m_isCheck && !troubles.isEmpty() ? Outcome::failed(troubles.join(u"; "_s)) : Outcome::ok());
@@ -229,6 +222,15 @@ void PgbouncerDriver::cutShort()
     for (const auto &pooler : m_poolers)
         pooler->psql.reset();
     m_action.answerLater(Outcome::failed(u"was cut short"_s));
+}
+
+QString poolerPlace(const QString &connection)
+{
+    QStringList words = connection.split(u' ', Qt::SkipEmptyParts);
+    words.removeIf([](const QString &word) {
+        return !word.startsWith("host"_L1) && !word.startsWith("port"_L1);
+    });
+    return words.join(u' ');
 }
 
 } // namespace clustd::drivers

@@ -87,4 +87,7 @@ private:
     bool m_isToRepeat = false; ///< RESUME, at the first check as master
 };
 
+/// The host and port of a connection string, without the rest, which may hold a password.
+[[nodiscard]] QString poolerPlace(const QString &connection);
+
 } // namespace clustd::drivers

@@ -88,7 +88,7 @@ public:
 
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
-        return driver.own.as<PgbouncerSettings>().poolers.value(0).section(u' ', 0, 1);
+        return poolerPlace(driver.own.as<PgbouncerSettings>().poolers.value(0));
     }
 
     [[nodiscard]] QList<Finding> examine(

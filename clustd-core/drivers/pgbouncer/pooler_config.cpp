@@ -41,10 +41,9 @@ QStringList PoolerConfig::advice() const
         texts
             += u"refuses clients for %1 s after a crash of the server -> set server_login_retry = "
                u"0.1"_s.arg(m_numbers.value(u"server_login_retry"_s));
-    if (m_numbers.value(u"tcp_user_timeout"_s, 1) <= 0
-        || m_numbers.value(u"tcp_keepidle"_s, 1) <= 0)
+    if (m_numbers.value(u"tcp_keepidle"_s, 1) <= 0)
         texts += u"may wait for hours for a machine that has lost power -> set tcp_keepidle = 1, "
-                 u"tcp_keepintvl = 1 and tcp_user_timeout = 1000"_s;
+                 u"tcp_keepintvl = 1 and tcp_keepcnt = 35"_s;
     return texts;
 }
 
