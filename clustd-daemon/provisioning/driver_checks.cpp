@@ -16,8 +16,10 @@ QList<Finding> examineDrivers(const config::Config &config)
     QList<Finding> list;
     if (config.cluster.role == election::MachineRole::Witness)
         return list;
+    drivers::ProcessScope scope = config::scopeOf(config);
+    scope.isReadOnly = true;
     for (const drivers::DriverConfig &driver : config.drivers)
-        list += driver.type->examine(driver, config::scopeOf(config));
+        list += driver.type->examine(driver, scope);
     if (config.lastResort == config::LastResort::Reset)
         list.removeIf([](const Finding &one) { return one.isForLastResort; });
     return list;

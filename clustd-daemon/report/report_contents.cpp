@@ -58,7 +58,7 @@ public:
         add(u"versions.txt"_s, u"clustd, system and unit"_s, versions());
         add(u"config.txt"_s, u"the configuration, line by line"_s,
             config.isEmpty() ? m_loaded.faultText() + u'\n' : config);
-        addCommand(u"check"_s, u"what is wrong with the configuration"_s);
+        addCommand(u"check"_s, u"what is wrong with the configuration"_s, {u"--file-only"_s});
         addCommand(u"doctor"_s, u"what is wrong with this machine"_s);
         addFromDaemon();
         addCommand(u"links"_s, u"which machines hear each other"_s);
@@ -101,9 +101,9 @@ private:
         return text;
     }
 
-    void addCommand(const QString &command, const QString &what)
+    void addCommand(const QString &command, const QString &what, const QStringList &options = {})
     {
-        QStringList arguments{command};
+        QStringList arguments = QStringList{command} + options;
         if (!m_file.isEmpty())
             arguments << u"--config"_s << m_file;
         add(command + u".txt"_s, what, run(QCoreApplication::applicationFilePath(), arguments));

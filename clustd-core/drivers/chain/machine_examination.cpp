@@ -97,12 +97,12 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
                 [&driver](const DriverConfig &old) { return goesOn(old, driver); });
         });
     const bool isAnyLeaving = fresh.size() + m_drivers.size() > drivers.size();
-    run(fresh, isAnyLeaving, [this, fresh, isAnyLeaving](const Lacking &first) {
+    run(fresh, isAnyLeaving, false, [this, fresh, isAnyLeaving](const Lacking &first) {
         if (!first.isSilence) {
             Q_EMIT freshExamined(first.what);
             return;
         }
-        run(fresh, isAnyLeaving,
+        run(fresh, isAnyLeaving, false,
             [this](const Lacking &second) { Q_EMIT freshExamined(second.what); });
     });
 }
@@ -112,7 +112,7 @@ void MachineExamination::look()
     m_look.forget();
     const bool mayOthersStop = std::any_of(m_drivers.begin(), m_drivers.end(),
         [](const DriverConfig &driver) { return driver.runOn == RunOn::Others; });
-    run(m_drivers, mayOthersStop,
+    run(m_drivers, mayOthersStop, true,
         m_look.whileOn([this, since = clusterNow()](const Lacking &found) {
             if (m_isServing)
                 return;
@@ -140,10 +140,12 @@ void MachineExamination::take(const Lacking &lacks, Duration took)
 }
 
 void MachineExamination::run(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
-    std::function<void(const Lacking &)> then)
+    bool areInForce, std::function<void(const Lacking &)> then)
 {
-    m_thread.start([this, drivers, mayOthersStop, then = std::move(then)] {
-        const Lacking lacks = lackingFor(drivers, m_scope, mayOthersStop);
+    ProcessScope scope = m_scope;
+    scope.isReadOnly = !areInForce;
+    m_thread.start([this, drivers, scope, mayOthersStop, then = std::move(then)] {
+        const Lacking lacks = lackingFor(drivers, scope, mayOthersStop);
         QMetaObject::invokeMethod(
             this, [then, lacks] { then(lacks); }, Qt::QueuedConnection);
     });

@@ -61,7 +61,7 @@ Q_SIGNALS:
 private:
     void look();
     void take(const Lacking &lacks, Duration took);
-    void run(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
+    void run(const std::vector<DriverConfig> &drivers, bool mayOthersStop, bool areInForce,
         std::function<void(const Lacking &)> then);
 
     std::vector<DriverConfig> m_drivers;

@@ -1,14 +1,15 @@
 #include "drivers/container/compose_project.h"
 
 #include <QCryptographicHash>
+#include <QFile>
 #include <QMap>
 #include <QRegularExpression>
 
 #include <algorithm>
 #include <cerrno>
 
-#include <sys/socket.h>
-#include <sys/un.h>
+#include <fcntl.h>
+#include <sys/file.h>
 
 namespace clustd::drivers {
 
@@ -53,6 +54,8 @@ ComposeProject ComposeProject::read(const QStringList &lines)
     for (const auto &[name, keys] : services.asKeyValueRange()) {
         project.services += Service{
             name, keys.value(u"image"_s), keys.contains(u"build"_s), keys.contains(u"profiles"_s)};
+        if (const QString mode = keys.value(u"network_mode"_s); mode.startsWith(u"service:"))
+            project.services.last().networkOf = mode.section(u':', 1);
         project.mayShareVolumes |= keys.contains(u"volume_driver"_s);
     }
     for (const QString &kind : {u"network"_s, u"volume"_s}) {
@@ -69,25 +72,24 @@ ComposeProject ComposeProject::read(const QStringList &lines)
     return project;
 }
 
-ProjectLock::ProjectLock(const ContainerSettings &own)
-    : m_name("clustd-compose-"
-        + QCryptographicHash::hash(
-            (own.folder + own.container).toUtf8(), QCryptographicHash::Sha256)
-              .toHex())
+ProjectLock::ProjectLock(const ContainerSettings &own, const ProcessScope &scope)
 {
+    const QByteArray hash = QCryptographicHash::hash(
+        (own.folder + own.container).toUtf8(), QCryptographicHash::Sha256);
+    if (!scope.place.isEmpty())
+        m_path = QFile::encodeName(scope.place) + "/compose-" + hash.toHex().left(16) + ".lock";
 }
 
-/// A socket without a file: the folder may be read-only, or that of other machines too.
+/// The file is in the state directory, where no other user can lock it. Without that directory, no
+/// daemon runs that could be in the way.
 bool ProjectLock::take()
 {
-    if (m_socket.isOpen())
+    if (m_file.isOpen())
         return true;
-    Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-    std::copy(m_name.cbegin(), m_name.cend(), &address.sun_path[1]);
-    if (::bind(socket.get(), reinterpret_cast<const sockaddr *>(&address), sizeof address) != 0)
-        return errno != EADDRINUSE;
-    m_socket = std::move(socket);
+    Descriptor file(::open(m_path.constData(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+    if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0)
+        return errno != EWOULDBLOCK;
+    m_file = std::move(file);
     return true;
 }
 

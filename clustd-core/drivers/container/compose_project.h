@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/container/container_settings.h"
+#include "drivers/contract/process_scope.h"
 #include "util/descriptor.h"
 
 #include <QList>
@@ -17,6 +18,7 @@ struct ComposeProject
         QString image; ///< Empty: it is built, and Compose names it
         bool isBuilt = false;
         bool hasProfiles = false; ///< Compose 2 prints only those whose profile is on
+        QString networkOf = {}; ///< X of `network_mode: service:X`
     };
     /// A network or volume that Compose expects, and does not make.
     struct External
@@ -40,15 +42,15 @@ struct ComposeProject
 class ProjectLock
 {
 public:
-    explicit ProjectLock(const ContainerSettings &own);
+    ProjectLock(const ContainerSettings &own, const ProcessScope &scope);
 
     /// Does not wait. Harmless again. @return false: somebody else has it
     bool take();
-    void release() { m_socket.reset(); }
+    void release() { m_file.reset(); }
 
 private:
-    QByteArray m_name;
-    Descriptor m_socket;
+    QByteArray m_path;
+    Descriptor m_file;
 };
 
 } // namespace clustd::drivers

@@ -35,7 +35,7 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
     , m_docker(own(), this)
     , m_events(this)
     , m_policies(this->scope(), this->config().name)
-    , m_lock(own())
+    , m_lock(own(), this->scope())
     , m_action(this)
     , m_asked(this)
     , m_check(this)
@@ -135,7 +135,7 @@ void ContainerDriver::start(const Activation &activation, Done done)
     m_isEndingIntruder = std::exchange(m_isIntruder, false);
     begin(Step::Preparing, std::move(done));
     m_activation = activation;
-    m_isCreated = false;
+    m_isCreated = m_areNetworksChecked = false;
     m_tries.clear();
     m_takenOver.clear();
     m_byHandUntil = {};
@@ -277,6 +277,21 @@ void ContainerDriver::startAll()
     m_step = Step::Starting;
     m_isStartUnderWay = true;
     const Duration left = m_startUntil - clusterNow();
+    if (own().isProject() && !std::exchange(m_areNetworksChecked, true)
+        && mayHaveServiceNetworks(own().folder)) {
+        m_docker.joinServiceNetworks(
+            servicesOf(m_containers), left, m_asked.whileOn([this](const Result<bool> &changed) {
+                if (!changed)
+                    return finish(Outcome::failed(
+                        u"start: Compose refuses %1"_s.arg(own().folder), changed.error().text()));
+                if (!*changed)
+                    return startAll();
+                // The guard must learn of the new containers before they start.
+                m_step = Step::Preparing;
+                prepare();
+            }));
+        return;
+    }
     m_docker.start(
         servicesOf(m_containers), left, m_asked.whileOn([this](const Result<void> &started) {
             list([this, started](const Result<Containers> &found) {

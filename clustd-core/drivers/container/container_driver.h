@@ -136,6 +136,7 @@ private:
     QStringList m_takenOver; ///< Ids of those that ran by then, and are ours all the same
     Instant m_startUntil{}; ///< So long containers may wait for each other by failing
     bool m_isCreated = false; ///< What the project lacked, by this start
+    bool m_areNetworksChecked = false; ///< By this start; see Docker::joinServiceNetworks()
     QString m_trouble; ///< Of the last check
     QString m_output;
     Duration m_killWithin{}; ///< From SIGKILL until the stop has failed

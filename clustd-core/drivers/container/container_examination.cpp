@@ -70,8 +70,9 @@ public:
         , m_own(driver.own.as<ContainerSettings>())
         , m_docker(m_own)
         , m_policies(scope, driver.name)
-        , m_lock(m_own)
+        , m_lock(m_own, scope)
         , m_ownPort(scope.port)
+        , m_isReadOnly(scope.isReadOnly)
     {
         m_docker.setTimeout(driver.timeouts.check);
     }
@@ -82,7 +83,8 @@ public:
             || !(m_own.isProject() ? readProject() : hasContainer()))
             return m_found;
         // What runs has all it needs, its ports among that, and is not to be disturbed.
-        if (runningOf(m_containers).isEmpty() && (!m_own.isProject() || complete()))
+        if (runningOf(m_containers).isEmpty()
+            && (!m_own.isProject() || (complete() && areUpToDate())))
             examineNeeds();
         if (std::none_of(m_found.cbegin(), m_found.cend(),
                 [](const Finding &one) { return one.health == Health::Fault; }))
@@ -214,7 +216,7 @@ private:
             return true;
         if (!hasImages())
             return false;
-        const bool mayMake = !m_project.mayShareVolumes && m_lock.take();
+        const bool mayMake = !m_isReadOnly && !m_project.mayShareVolumes && m_lock.take();
         const Instant since = clusterNow();
         Result<void> made;
         if (mayMake)
@@ -232,6 +234,38 @@ private:
             fault(u"the project in %1 has no service"_s.arg(m_own.folder),
                 u"if they belong to profiles, name those in its .env: COMPOSE_PROFILES=..."_s);
         return m_found.isEmpty();
+    }
+
+    /// Compose keeps a hash of each service's configuration in a label. The hash alone could also
+    /// differ for a variable that was set only in somebody's shell, so the files must be newer too.
+    bool areUpToDate()
+    {
+        if (m_containers.isEmpty() || !isProjectNewer(m_own.folder, m_containers))
+            return true;
+        const Result<QStringList> wanted
+            = answerOf(m_docker.compose({u"config"_s, u"--hash=*"_s}), kProjectWithin);
+        const QString format = u"{{index .Config.Labels \"com.docker.compose.service\"}} "
+                               u"{{index .Config.Labels \"com.docker.compose.config-hash\"}}"_s;
+        const QStringList inspect{u"container"_s, u"inspect"_s, u"--format"_s, format};
+        const QStringList present
+            = answerOf(dockerCommand(inspect + idsOf(servicesOf(m_containers))), m_docker.timeout())
+                  .value_or(QStringList());
+        QStringList outdated;
+        for (const QString &line : wanted.value_or(QStringList())) {
+            const QString service = line.section(u' ', 0, 0);
+            const auto isOutdated = [&](const QString &one) {
+                return one.section(u' ', 0, 0) == service && one != line;
+            };
+            if (std::ranges::any_of(present, isOutdated))
+                outdated += service;
+        }
+        if (!outdated.isEmpty())
+            fault(u"the containers of %1 are older than the files in %2"_s.arg(
+                      outdated.join(u", "_s), m_own.folder),
+                u"run '%1' there"_s.arg(typed(u"up --no-start --force-recreate"_s)))
+                .isOfFile
+                = true;
+        return outdated.isEmpty();
     }
 
     [[nodiscard]] bool isThere(const QString &kind, const QString &name) const
@@ -319,7 +353,7 @@ private:
         const bool isAnyLost = all
             && std::any_of(all->cbegin(), all->cend(),
                 [](const ContainerNeeds &one) { return !one.lostNetworks.isEmpty(); });
-        const bool isMended = isAnyLost && m_lock.take();
+        const bool isMended = isAnyLost && !m_isReadOnly && m_lock.take();
         if (isMended) {
             QEventLoop loop;
             m_docker.rejoin(containers, kProjectWithin, [&loop] { loop.quit(); });
@@ -377,6 +411,7 @@ private:
     const RestartPolicies m_policies;
     ProjectLock m_lock;
     const quint16 m_ownPort;
+    const bool m_isReadOnly;
     bool m_isInSwarm = false;
     ComposeProject m_project; ///< Without services that are not known to be started
     bool m_hasProfiles = false; ///< Some were left out, whose profile may be on
@@ -410,6 +445,11 @@ QList<Finding> examineContainers(const DriverConfig &driver, const ProcessScope 
             ? folder.entryList({u"*compose*.y*ml"_s, u".env"_s}, QDir::Files | QDir::Hidden)
             : QStringList())
         files += folder.filePath(name);
+    for (const QString &option : own.options) {
+        if (const QFileInfo named(folder, option.section(u'=', -1)); named.isFile())
+            files += named.filePath();
+    }
+    files.removeDuplicates();
     return found + changeableByOthers(u"driver"_s, driver.name, files);
 }
 

@@ -51,6 +51,11 @@ public:
     void describe(const Containers &containers, Duration within, const Described &then);
     /// Gives those that do not run the networks back that were removed, as far as that can be done.
     void rejoin(const Containers &containers, Duration within, const std::function<void()> &then);
+    /// Compose 1 creates a container with `network_mode: service:X` on the default network unless X
+    /// runs. This starts X and creates such containers again. @p then is told whether there were
+    /// any.
+    void joinServiceNetworks(const Containers &containers, Duration within,
+        const std::function<void(const Result<bool> &)> &then);
     /// Starts those that do not run, in their order; of a project those that `docker compose start`
     /// would.
     void start(const Containers &containers, Duration within, const Then &then);
@@ -100,6 +105,9 @@ private:
     QTimer m_unsure;
     PendingAction m_calls; ///< Since the last cancel()
 };
+
+/// Whether Docker::joinServiceNetworks() may have work to do; far quicker than asking Compose.
+[[nodiscard]] bool mayHaveServiceNetworks(const QString &folder);
 
 /// Whether the files of the project in @p folder have changed since the last one of @p containers
 /// was made.

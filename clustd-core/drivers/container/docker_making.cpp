@@ -1,6 +1,9 @@
 #include "drivers/container/compose_project.h"
 #include "drivers/container/docker.h"
 
+#include <QDir>
+#include <QRegularExpression>
+
 // What is made before a start: containers, and the networks that they have lost.
 
 namespace clustd::drivers {
@@ -68,6 +71,50 @@ void Docker::rejoin(
         if (m_settings.isProject() && !services.isEmpty())
             commands.prepend(makingCommand(Images::AsTheyAre, services));
         tryEach(commands, within, then);
+    });
+}
+
+void Docker::joinServiceNetworks(const Containers &containers, Duration within,
+    const std::function<void(const Result<bool> &)> &then)
+{
+    run(compose({u"config"_s}), within, [=, this](const Result<QStringList> &config) {
+        QStringList misplaced;
+        QStringList providers;
+        const ComposeProject project = ComposeProject::read(config.value_or(QStringList()));
+        for (const ComposeProject::Service &service : project.services) {
+            const auto isMisplaced = [&service](const Container &one) {
+                return one.service == service.name && !one.isRunning() && one.livesIn.isEmpty();
+            };
+            if (service.networkOf.isEmpty() || std::ranges::none_of(containers, isMisplaced))
+                continue;
+            misplaced += service.name;
+            providers += service.networkOf;
+        }
+        if (misplaced.isEmpty())
+            return then(false);
+        const QStringList recreate{
+            u"up"_s, u"--no-start"_s, u"--no-deps"_s, u"--no-build"_s, u"--force-recreate"_s};
+        order(compose(QStringList{u"start"_s} + providers), within,
+            [=, this](const Result<void> &started) {
+                if (!started)
+                    return then(fail(started.error()));
+                order(compose(recreate + misplaced), within, [then](const Result<void> &made) {
+                    then(made ? Result<bool>(true) : fail(made.error()));
+                });
+            });
+    });
+}
+
+bool mayHaveServiceNetworks(const QString &folder)
+{
+    static const QRegularExpression mode(u"network_mode:\\s*[\"']?service:"_s);
+    if (hasComposePlugin())
+        return false;
+    const QFileInfoList files = QDir(folder).entryInfoList({u"*.y*ml"_s}, QDir::Files);
+    return std::any_of(files.begin(), files.end(), [](const QFileInfo &info) {
+        QFile file(info.filePath());
+        return file.open(QIODevice::ReadOnly)
+            && mode.match(QString::fromUtf8(file.readAll())).hasMatch();
     });
 }
 

@@ -33,6 +33,8 @@ struct ProcessScope
     QByteArray salt = {};
     /// On which the daemon listens, also while it does not run: no service can have it.
     quint16 port = 0;
+    /// An examination must create nothing, as for `doctor` or a dry run.
+    bool isReadOnly = false;
 
     /// "cluster/node@1f2e3d4c/driver/": what the mark of each process of @p driver begins with.
     [[nodiscard]] QByteArray mark(const QString &driver) const;

@@ -68,6 +68,7 @@ target_link_libraries(clustd_daemon_guests PUBLIC clustd_daemon_cluster clustd_l
 clustd_test(NAME tst_daemon_requests LABEL integration TIMEOUT 900 SOURCES tst_daemon_requests.cpp
     LIBS clustd_daemon_guests)
 clustd_test(NAME tst_daemon_cut LABEL integration TIMEOUT 900 SOURCES tst_daemon_cut.cpp LIBS clustd_daemon_cluster)
+clustd_test(NAME tst_daemon_read_only LABEL integration TIMEOUT 300 SOURCES tst_daemon_read_only.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_suspension LABEL integration TIMEOUT 900 SOURCES tst_daemon_suspension.cpp LIBS clustd_daemon_cluster)
 
 add_test(NAME demo_auto COMMAND clustd demo --auto)

@@ -203,6 +203,29 @@ private Q_SLOTS:
         QVERIFY(!isRunning(u"web-app-1"_s));
     }
 
+    void aReadOnlyExaminationMakesNothing()
+    {
+        makeProject("web");
+        write(u"image-tiny"_s);
+        write(u"config"_s, "services:\n  app:\n    image: tiny\n");
+        ProcessScope scope = m_hand->driver->scope();
+        scope.isReadOnly = true;
+        QCOMPARE(lackingFor({m_hand->config}, scope).what, QString());
+        QVERIFY(!QFile::exists(path(u"all/web-app-1"_s)));
+    }
+
+    void containersThatAreOlderThanTheirFilesCannotServe()
+    {
+        makeProject("web");
+        create(u"web-app-1"_s, "no", "web");
+        write(u"folder/compose.yaml"_s);
+        write(u"all/web-app-1/label"_s, "app 1111\n");
+        write(u"hashes"_s, "app 1111\n");
+        QCOMPARE(lacking(), QString());
+        write(u"hashes"_s, "app 2222\n");
+        QVERIFY(lacking().contains(u"the containers of app are older than the files"));
+    }
+
     void inAPauseNothingIsMade()
     {
         makeProject("web");
@@ -210,7 +233,9 @@ private Q_SLOTS:
         write(u"config"_s, "services:\n  app:\n    image: tiny\n");
         QCOMPARE(m_hand->stop(), u"ok"_s);
         m_hand->driver->setPaused(true);
-        QTRY_VERIFY(!ProjectLock(m_hand->config.own.as<ContainerSettings>()).take());
+        QTRY_VERIFY(
+            !ProjectLock(m_hand->config.own.as<ContainerSettings>(), m_hand->driver->scope())
+                 .take());
         QCOMPARE(lacking(), QString());
         QVERIFY(!QFile::exists(path(u"all/web-app-1"_s)));
     }
