@@ -74,8 +74,9 @@ Result<void> Daemon::start()
         m_runner.say(runner::Remember{
             QByteArray(reinterpret_cast<const char *>(bytes.data()), qsizetype(bytes.size()))});
     };
-    node.handout = [this](const config::Host &host, RemoteConfig::HandoutHandler then) {
-        m_config.readFor(host, std::move(then));
+    node.handout = [this](const config::Host &host, const QString &nonce,
+                       RemoteConfig::HandoutHandler then) {
+        m_config.readFor(host, nonce, std::move(then));
     };
     node.admit = [this](const QString &line) { m_runner.say(runner::Admit{line}); };
     m_node = std::make_unique<node::Node>(std::move(node), m_clock);

@@ -130,7 +130,9 @@ void Mesh::Private::judge(Link &link)
         return link.close(CloseReason::Revoked);
     if (hasEnded(identity))
         return link.close(CloseReason::Expired);
-    if (identity.role == PeerRole::Joiner && !(isInvited && isInvited(identity.name)))
+    // A joiner gets the present secret, so an earlier one must not let it in.
+    if (identity.role == PeerRole::Joiner
+        && (identity.keyId != keys->front().keyId() || !isInvited || !isInvited(identity.name)))
         return link.close(CloseReason::Expired);
 
     if (identity.role != PeerRole::Node)

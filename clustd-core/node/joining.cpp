@@ -94,9 +94,9 @@ void Joining::join(const QString &invitation, const serving::Joiner &joiner,
 {
     if (!m_handout || !isUsable(invitation, joiner))
         return decideJoin(invitation, joiner, cluster, {}, reply);
-    m_handout({joiner.id, joiner.host, joiner.addresses}, [=, this](const Handout &handout) {
-        decideJoin(invitation, joiner, cluster, handout, reply);
-    });
+    m_handout({joiner.id, joiner.host, joiner.addresses}, joiner.nonce,
+        [=, this](
+            const Handout &handout) { decideJoin(invitation, joiner, cluster, handout, reply); });
 }
 
 void Joining::decideJoin(const QString &invitation, const serving::Joiner &joiner,
@@ -210,6 +210,11 @@ bool Joining::setAdmissions(const QStringList &lines, bool hasKey)
 void Joining::hear(const QCborMap &detail)
 {
     const QCborArray lines = m_admit ? detail.value(u"admissions"_s).toArray() : QCborArray();
+    // The lines are not verified here, so false ones must not keep out the true ones for ever.
+    if (m_passedOn.size() >= kPassedOnMax && m_self.clock.now() >= m_passedOnUntil) {
+        m_passedOn.clear();
+        m_passedOnUntil = m_self.clock.now() + std::chrono::minutes(1);
+    }
     for (const QCborValue &value : lines) {
         const QString line = value.toString();
         if (line.size() > kAdmissionLengthMax || m_admissions.contains(line)

@@ -64,6 +64,7 @@ private:
     serving::Invitations m_invitations;
     QStringList m_admissions;
     QSet<QString> m_passedOn;
+    Instant m_passedOnUntil = Instant::min(); ///< A full set is emptied no sooner.
     bool m_hasKey = false;
     QObject m_probes; ///< Their parent
 };

@@ -62,7 +62,9 @@ struct Setup
     /// at a time. Null: there is no file.
     std::function<void(bool isDryRun, FreshConfig::Handler then)> reread;
     /// Calls @p then once, without blocking. Null: no machine can join.
-    std::function<void(const config::Host &, std::function<void(const Handout &)> then)> handout;
+    std::function<void(
+        const config::Host &, const QString &nonce, std::function<void(const Handout &)> then)>
+        handout;
     /// Passes on an admission that another machine has told. Null: nobody could verify it.
     std::function<void(const QString &)> admit;
 };

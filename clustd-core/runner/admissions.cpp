@@ -32,6 +32,11 @@ QByteArray readStateFile(const QString &stateFolder, const char *name)
         .trimmed();
 }
 
+QString nonceLine(const QString &nonce)
+{
+    return u"nonce: "_s + QString::fromLatin1(nonce.toUtf8().toHex());
+}
+
 JoinKey JoinKey::fresh()
 {
     std::array<quint32, kKeyBytes / sizeof(quint32)> words{};

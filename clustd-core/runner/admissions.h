@@ -74,6 +74,9 @@ private:
     QMap<QString, Admission> m_byId; ///< In small letters
 };
 
+/// The line of a sealed answer that binds it to one joiner. The daemon cannot add lines by it.
+[[nodiscard]] QString nonceLine(const QString &nonce);
+
 /// Of a small file in the state folder; empty where there is none.
 [[nodiscard]] QByteArray readStateFile(const QString &stateFolder, const char *name);
 

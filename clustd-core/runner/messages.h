@@ -137,7 +137,9 @@ struct ReadConfigFor
     QString name;
     QStringList addresses;
     Instant askedAt{}; ///< As in ReadConfig
-    [[nodiscard]] auto fields() { return std::tie(id, name, addresses, askedAt); }
+    QString nonce
+        = {}; ///< The joiner's. It is sealed too, so that no earlier answer can be replayed.
+    [[nodiscard]] auto fields() { return std::tie(id, name, addresses, askedAt, nonce); }
 };
 /// Another machine has told an admission (admissions.h) that is not known here.
 struct Admit

@@ -7,6 +7,6 @@ namespace clustd::runner {
 ///
 /// Raise it whenever the bytes or the meaning of a message change. tst_runner_protocol detects the
 /// former; CONTRIBUTING.md describes the steps.
-inline constexpr const char *kProtocolVersion = "3";
+inline constexpr const char *kProtocolVersion = "4";
 
 } // namespace clustd::runner

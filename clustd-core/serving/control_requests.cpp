@@ -472,6 +472,10 @@ void ControlServer::health(
 void ControlServer::invite(
     const std::shared_ptr<Requester> &requester, const wire::Request &request)
 {
+    // Any other admin could revive an old join command, and fetch the secret with it.
+    if (requester->isMachine() || requester->name != u"cli")
+        return refuse(requester, request, u"forbidden"_s,
+            u"only root, or the user that runs clustd, may invite a machine"_s);
     MapReader reader(request.params);
     reader.allowOnly({u"names"_s, u"for_ms"_s, u"open"_s, u"replaces"_s});
     const QStringList names = readNames(reader, u"names"_s);

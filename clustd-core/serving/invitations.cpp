@@ -9,7 +9,7 @@ bool Invitations::add(
     if (m_all.size() + names.size() > kOpenMax)
         return false;
     for (const std::string &name : names)
-        m_all[name] = invitation;
+        m_all.try_emplace(name, invitation);
     return true;
 }
 

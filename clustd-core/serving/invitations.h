@@ -24,7 +24,8 @@ public:
         std::vector<std::string> replaces = {}; ///< See Invited::replaces.
     };
 
-    /// False, and nothing is changed, where more than kOpenMax would be open.
+    /// False, and nothing is changed, where more than kOpenMax would be open. A name that is
+    /// known keeps its invitation.
     [[nodiscard]] bool add(
         const std::vector<std::string> &names, const Invitation &invitation, Instant now);
     /// Null: there is none, or its time is over.

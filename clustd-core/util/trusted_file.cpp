@@ -51,12 +51,18 @@ tl::expected<QByteArray, PathFault> readAll(
 Result<void> replaceTrustedFile(const QString &path, const QByteArray &bytes)
 {
     const QString target = QFileInfo(path).canonicalFilePath();
+    // Anybody can create a link in a sticky directory.
+    if (!target.isEmpty() && target != QFileInfo(path).absoluteFilePath()) {
+        if (const auto trusted = openTrustedFile(QFile::encodeName(path).toStdString()); !trusted)
+            return fail(toError(trusted.error(), path, ErrorCode::System));
+    }
     const QFileInfo info(target.isEmpty() ? path : target);
     const auto folder = TrustedFolder::open(QFile::encodeName(info.absolutePath()).toStdString());
     if (!folder)
         return fail(toError(folder.error(), path, ErrorCode::System));
     const QByteArray name = QFile::encodeName(info.fileName());
-    const QByteArray fresh = '.' + name + ".new";
+    // A command and the runner may replace the same file at the same time.
+    const QByteArray fresh = '.' + name + '.' + QByteArray::number(::getpid()) + ".new";
     const Descriptor file = folder->createFile(fresh.constData());
     struct stat old = {};
     const bool wasThere = ::fstatat(folder->descriptor(), name.constData(), &old, 0) == 0;

@@ -13,6 +13,7 @@
 
 #include <QJsonArray>
 
+#include <algorithm>
 #include <memory>
 
 namespace clustd::daemon {
@@ -53,6 +54,25 @@ Result<void> checkHostsAreUp(const std::vector<RolloutTarget> &targets)
             down.join(u" --without "_s)));
 }
 
+/// Whoever can write to etcd can name a host there, and the first question carries the secret.
+bool confirmHosts(const std::vector<RolloutTarget> &targets, const Arguments &arguments)
+{
+    QStringList hosts;
+    for (const RolloutTarget &target : targets) {
+        if (!target.uri.isEmpty())
+            hosts += u"%1 (%2)"_s.arg(target.uri.host(), target.name);
+    }
+    return hosts.isEmpty()
+        || Questions(arguments).askYesOrNo(
+            u"Send the file, with its secret, to %1?"_s.arg(hosts.join(u", "_s)), true);
+}
+
+bool changesSecret(const RolloutCheck &check)
+{
+    return std::ranges::any_of(
+        check.changes, [](const QString &line) { return line.startsWith(u"cluster.secret:"); });
+}
+
 ExitCode executeApply(const Arguments &arguments)
 {
     const Result<QString> file = config::findConfigFile(arguments.config());
@@ -79,6 +99,9 @@ ExitCode executeApply(const Arguments &arguments)
         return report(status.error(), arguments);
     std::vector<RolloutTarget> targets
         = rolloutTargets(*loaded.config, *status, arguments.values(u"without"_s));
+    if (loaded.config->cluster.election == config::ElectionMode::Etcd
+        && !confirmHosts(targets, arguments))
+        return ExitCode::Failed;
     if (const Result<void> areUp = checkHostsAreUp(targets); !areUp)
         return report(areUp.error(), arguments);
     FileChange own(path, daemon, examineLastNets);
@@ -99,6 +122,12 @@ ExitCode executeApply(const Arguments &arguments)
         };
     }
     RolloutCheck check = checkRollout(targets, *offer);
+    // Whoever had the old secret may also have the join key, which every join command contains.
+    if (offer->contains(u"key"_s) && check.refusals.isEmpty()
+        && (arguments.isSet(u"new-join-key"_s) || changesSecret(check))) {
+        check = checkRollout(targets, rolloutOffer(loaded, true).value_or(*offer));
+        check.changes += u"the join key is replaced, so earlier join commands no longer work"_s;
+    }
     // From here on FileChange notices an edit.
     if (source.isEmpty() && config::loadConfig(path).yaml != loaded.yaml)
         check.refusals += Error{{}, path, u"was changed while apply was running"_s, {}};
@@ -154,6 +183,7 @@ Command applyCommand()
             + QList<QCommandLineOption>{{u"without"_s,
                                             u"Leave out this machine; repeat it for each."_s,
                                             u"ID"_s},
+                {u"new-join-key"_s, u"Replace the join key; a new secret does that too."_s},
                 {u"dry-run"_s, u"Only check, and show what would change."_s},
                 Questions::yesOption()},
         .isLocal = true,

@@ -47,9 +47,6 @@ Result<OwnFile> ownFileOf(const JoinRequest &request, const JoinRequest::Answer 
     const config::Config &listed = own.loaded.asFarAsRead;
     if (listed.cluster.election == config::ElectionMode::Etcd || (!answer.isOpen && !isWitness))
         return own;
-    if (!request.key())
-        return fail(ErrorCode::Refused, u"--witness"_s, u"this line is of an earlier release"_s,
-            u"upgrade clustd there, and use a new line"_s);
     if (answer.isOpen && !self)
         return fail(self.error());
     const config::MachineEntry entry{
@@ -60,7 +57,7 @@ Result<OwnFile> ownFileOf(const JoinRequest &request, const JoinRequest::Answer 
     if (!yaml)
         return fail(yaml.error());
     own.loaded = config::parseConfig(*yaml, path);
-    own.admissions.add(request.key()->sign(entry, own.admissions.numberOf(entry.id) + 1));
+    own.admissions.add(request.key().sign(entry, own.admissions.numberOf(entry.id) + 1));
     return own;
 }
 
@@ -122,7 +119,7 @@ bool look(FirstStart &start, const JoinRequest &request, const JoinRequest::Answ
     const config::Config &config, const Questions &questions, const Arguments &arguments)
 {
     bool isReady = start.look(config, questions.isAnybodyThere());
-    if (request.key() && start.startsClustd())
+    if (start.startsClustd())
         isReady = arePortsOpen(request, config) && isReady;
     const std::optional<LocalDatabase> database = LocalDatabase::of(config);
     // Before there is a master, the database here may be the one that is meant (D8).
@@ -163,15 +160,14 @@ Result<void> prepareState(const OwnFile &own, FirstStart &start, const JoinReque
     // only lost its configuration keeps its vote if the others need that for an election.
     const bool isSameCluster
         = config::loadConfig(config.file).asFarAsRead.cluster.secret == config.cluster.secret
-        || (!answer.hasMaster && request.key()
-            && request.key() == runner::JoinKey::readFrom(config.stateDir));
+        || (!answer.hasMaster && request.key() == runner::JoinKey::readFrom(config.stateDir));
     Result<void> done = createStateDirectory(config);
     if (done && !isSameCluster && (answer.hasMaster || storedVoters(config).size() == 1)) {
         OwnDaemonAccess daemon(config);
         done = start.setup().leavePreviousCluster(config, daemon);
     }
-    if (done && request.key())
-        done = storeJoinKey(config, *request.key(), own.admissions);
+    if (done)
+        done = storeJoinKey(config, request.key(), own.admissions);
     const std::optional<LocalDatabase> database = databaseOfJoiner(config);
     if (!done || !database)
         return done;
@@ -224,7 +220,7 @@ ExitCode finish(const config::Config &config, FirstStart &start, const JoinReque
 {
     const DeferredSignals deferred;
     const bool hasMaster = start.setup().record().value(u"has_master"_s).toBool();
-    Result<void> done = request.key() ? request.noteDone() : Result<void>();
+    Result<void> done = request.noteDone();
     done = done ? start.startClustd(config) : fail(start.setup().record().failure(done.error()));
     if (!done)
         return report(done.error(), arguments);
@@ -288,10 +284,8 @@ ExitCode enter(const config::Config &checked, const Result<Member> &self, bool i
     const Arguments &arguments)
 {
     // Asking again reserves name and role, and brings the machines that have joined meanwhile.
-    const auto answer = request.key()
-        ? request.ask(QString::fromStdString(checked.cluster.id.value()), {},
-            first.reservesRole ? std::optional(isWitness) : std::nullopt)
-        : first;
+    const auto answer = request.ask(QString::fromStdString(checked.cluster.id.value()), {},
+        first.reservesRole ? std::optional(isWitness) : std::nullopt);
     if (!answer)
         return reportRefusal(arguments, answer.error(), request.inviter().toString());
     const Result<OwnFile> own = ownFileOf(request, *answer, checked.file, self, isWitness);
@@ -363,9 +357,8 @@ ExitCode executeJoin(const Arguments &arguments)
         if (isWitness || !questions.askYesOrNo(u"Join as a witness, which only votes?"_s, false))
             break;
     }
-    printNote(u"nothing was changed. %1; with --witness this machine only votes, and needs no "
-              u"service"_s.arg(request->key() ? u"Correct this and type the line again"_s
-                                              : u"Correct this and use a new line"_s));
+    printNote(u"nothing was changed. Correct this and type the line again; with --witness this "
+              u"machine only votes, and needs no service"_s);
     return ExitCode::Failed;
 }
 

@@ -2,6 +2,7 @@
 
 #include "config/config_differences.h"
 #include "provisioning/deferred_signals.h"
+#include "provisioning/invitations.h"
 #include "provisioning/membership.h"
 #include "runner/config_revision.h"
 #include "util/trusted_file.h"
@@ -104,7 +105,10 @@ Result<void> FileChange::put()
     Result<void> done;
     if (!isEditedInPlace()) {
         m_backup = config::loadConfig(m_file + u".old"_s).yaml;
+        QFile::remove(m_file + u".old"_s); // Its mode may let others read the secret.
         done = replaceTrustedFile(m_file + u".old"_s, m_former.yaml);
+        if (!hasSecretFile(m_fresh.yaml))
+            QFile::setPermissions(m_file, QFile::permissions(m_file) & ~QFile::ReadOther);
         if (done)
             done = replaceTrustedFile(m_file, m_fresh.yaml);
     }
@@ -180,10 +184,15 @@ Result<void> FileChange::finish() const
 {
     const config::Config &config = m_former.asFarAsRead;
     const auto key = runner::JoinKey::fromText(m_offer[u"key"_s].toString().toLatin1());
-    if (!m_isInstalled || !key || key == runner::JoinKey::readFrom(config.stateDir))
+    if (!m_isInstalled || !key)
         return {};
-    return storeJoinKey(config, *key,
-        runner::Admissions(*key, m_offer[u"admissions"_s].toVariant().toStringList()));
+    // The installed file reflects the sender's admissions, so none of them may be applied again.
+    const runner::Admissions own = runner::Admissions::readFrom(*key, config.stateDir);
+    const runner::Admissions all(
+        *key, own.lines() + m_offer[u"admissions"_s].toVariant().toStringList());
+    if (key == runner::JoinKey::readFrom(config.stateDir) && all.lines() == own.lines())
+        return {};
+    return storeJoinKey(config, *key, all);
 }
 
 } // namespace clustd::provisioning

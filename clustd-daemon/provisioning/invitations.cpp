@@ -21,17 +21,6 @@ using namespace provisioning;
 
 namespace {
 
-/// The secret would be missing on the other machines.
-bool hasSecretFile(const QByteArray &yaml)
-{
-    const yaml::YamlNode root = yaml::parseYaml(yaml).root;
-    return std::any_of(root.children.begin(), root.children.end(), [](const auto &section) {
-        return section.key == u"cluster"
-            && std::any_of(section.children.begin(), section.children.end(),
-                [](const auto &one) { return one.key == u"secret_file"; });
-    });
-}
-
 /// What the machine knows of itself, as far as the file tells.
 config::Host hostOf(const config::Machine &machine)
 {
@@ -61,6 +50,16 @@ bool hasUnreadChanges(DaemonAccess &daemon)
 }
 
 } // namespace
+
+bool hasSecretFile(const QByteArray &yaml)
+{
+    const yaml::YamlNode root = yaml::parseYaml(yaml).root;
+    return std::any_of(root.children.begin(), root.children.end(), [](const auto &section) {
+        return section.key == u"cluster"
+            && std::any_of(section.children.begin(), section.children.end(),
+                [](const auto &one) { return one.key == u"secret_file"; });
+    });
+}
 
 QString Invitation::command() const
 {

@@ -45,4 +45,7 @@ struct Invitation
 [[nodiscard]] QString invitationsText(const QList<Invitation> &invitations);
 [[nodiscard]] QJsonObject invitationsJson(const QList<Invitation> &invitations);
 
+/// Whether the configuration keeps its secret in another file.
+[[nodiscard]] bool hasSecretFile(const QByteArray &yaml);
+
 } // namespace clustd::provisioning

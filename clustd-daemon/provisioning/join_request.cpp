@@ -24,7 +24,7 @@ Result<JoinRequest> JoinRequest::read(
     request.m_token = parts.first();
     request.m_key = runner::JoinKey::fromText(parts.value(1));
     const auto token = crypto::parseToken(request.m_token);
-    if (!token || token->role != crypto::PeerRole::Joiner || (parts.size() > 1 && !request.m_key))
+    if (!token || token->role != crypto::PeerRole::Joiner || !request.m_key)
         return fail(ErrorCode::Usage, u"join"_s,
             token && token->role != crypto::PeerRole::Joiner
                 ? u"this token is for the role '%1', not for joining"_s.arg(
@@ -52,18 +52,16 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     const config::Host host = config::Host::ofThisMachine();
     QCborMap params{{u"id"_s, host.id}, {u"host"_s, host.name},
         {u"addresses"_s, QCborArray::fromStringList(host.addresses)}};
-    if (m_key) {
-        if (const Result<void> noted = writeNote(false); !noted)
-            return tl::unexpected(wire::ResponseError{u"failed"_s, noted.error().text(), {}});
-        QCborArray numbers;
-        for (const quint16 port : ports)
-            numbers += QString::number(port);
-        params[u"name"_s] = name;
-        params[u"nonce"_s] = QString::fromLatin1(m_nonce);
-        params[u"ports"_s] = numbers;
-        if (isWitness)
-            params[u"witness"_s] = *isWitness;
-    }
+    if (const Result<void> noted = writeNote(false); !noted)
+        return tl::unexpected(wire::ResponseError{u"failed"_s, noted.error().text(), {}});
+    QCborArray numbers;
+    for (const quint16 port : ports)
+        numbers += QString::number(port);
+    params[u"name"_s] = name;
+    params[u"nonce"_s] = QString::fromLatin1(m_nonce);
+    params[u"ports"_s] = numbers;
+    if (isWitness)
+        params[u"witness"_s] = *isWitness;
     const DaemonAccess::Answer data = m_sender(*crypto::parseToken(m_token), m_inviter, params);
     if (!data)
         return tl::unexpected(data.error());
@@ -74,8 +72,6 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     answer.reservesRole = data->value(u"reserves_role"_s).toBool();
     for (const QCborValue port : data->value(u"closed"_s).toArray())
         answer.closed += quint16(port.toInteger());
-    if (!m_key)
-        return answer;
     const QStringList lines = textsIn(data->value(u"admissions"_s));
     // The file holds commands for root, and has passed through a process that strangers reach.
     if (m_key->seal(answer.yaml, lines) != data->value(u"seal"_s).toString().toLatin1())
@@ -83,6 +79,11 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
             u"the configuration that it sent does not go with this line; copy the whole line "
             u"again. "
             u"If that was right, see that the file there is in UTF-8, or copy it yourself"_s,
+            {}});
+    if (!lines.contains(runner::nonceLine(QString::fromLatin1(m_nonce))))
+        return tl::unexpected(wire::ResponseError{u"refused"_s,
+            u"its answer was not made for this request. If it runs an earlier release, upgrade "
+            u"clustd there and use a new join command"_s,
             {}});
     answer.notes = JoinNotes::fromLines(lines);
     answer.admissions = runner::Admissions(*m_key, lines);

@@ -27,7 +27,7 @@ public:
 
     [[nodiscard]] const QUrl &inviter() const { return m_inviter; }
     /// Nothing for a line of an earlier release.
-    [[nodiscard]] const std::optional<runner::JoinKey> &key() const { return m_key; }
+    [[nodiscard]] const runner::JoinKey &key() const { return *m_key; }
     /// Whether this very line has written the file before.
     [[nodiscard]] bool isDone() const { return m_isDone; }
     /// From now on it has.

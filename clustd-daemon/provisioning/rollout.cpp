@@ -18,12 +18,14 @@ std::vector<RolloutTarget> rolloutTargets(
     const std::vector<config::Machine> &listed = fresh.cluster.machines;
     std::vector<RolloutTarget> targets;
     for (const control::NodeRow &row : status.nodes) {
-        const QUrl uri(row.uri);
-        const bool isListed = fresh.cluster.election == config::ElectionMode::Etcd
-            || std::any_of(listed.begin(), listed.end(), [&](const config::Machine &one) {
-                   return one.uri == uri || one.id == NodeId(row.id.toStdString());
-               });
-        if (row.id != status.self && isListed && !without.contains(row.id)
+        const auto entry = std::ranges::find_if(listed, [&row](const config::Machine &one) {
+            return one.uri == QUrl(row.uri) || one.id == NodeId(row.id.toStdString());
+        });
+        // The daemon has no rights, so it must not choose who gets the secret.
+        const QUrl uri = entry != listed.end()                     ? entry->uri
+            : fresh.cluster.election == config::ElectionMode::Etcd ? QUrl(row.uri)
+                                                                   : QUrl();
+        if (row.id != status.self && !uri.host().isEmpty() && !without.contains(row.id)
             && !without.contains(uri.host()))
             targets.push_back({row.id.isEmpty() ? uri.host() : row.id, uri, row.link == u"up"});
     }
@@ -33,7 +35,7 @@ std::vector<RolloutTarget> rolloutTargets(
     return targets;
 }
 
-Result<QJsonObject> rolloutOffer(const config::Loaded &loaded)
+Result<QJsonObject> rolloutOffer(const config::Loaded &loaded, bool renewsJoinKey)
 {
     const config::Config &config = *loaded.config;
     for (const config::Machine &machine : config.cluster.machines) {
@@ -45,11 +47,16 @@ Result<QJsonObject> rolloutOffer(const config::Loaded &loaded)
     if (config.cluster.machines.empty())
         return offer;
     // A new key is stored only by the machines that install the file.
-    const runner::JoinKey key
+    const runner::JoinKey present
         = runner::JoinKey::readFrom(config.stateDir).value_or(runner::JoinKey::fresh());
+    const runner::JoinKey key = renewsJoinKey ? runner::JoinKey::fresh() : present;
     offer[u"key"_s] = QString::fromLatin1(key.text());
-    offer[u"admissions"_s]
-        = QJsonArray::fromStringList(runner::Admissions::readFrom(key, config.stateDir).lines());
+    const QList<runner::Admission> known
+        = runner::Admissions::readFrom(present, config.stateDir).all();
+    QJsonArray admissions;
+    for (const runner::Admission &one : known)
+        admissions += key.sign(one.entry, one.number).line;
+    offer[u"admissions"_s] = admissions;
     return offer;
 }
 

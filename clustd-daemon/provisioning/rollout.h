@@ -22,12 +22,14 @@ struct RolloutTarget
 };
 
 /// The machines of the running cluster that @p fresh still lists, in the order in which they
-/// reload: the other followers, this machine, and the master last.
+/// reload: the other followers, this machine, and the master last. Their addresses come from
+/// @p fresh. With etcd it lists none, so a person must confirm those of @p status.
 [[nodiscard]] std::vector<RolloutTarget> rolloutTargets(
     const config::Config &fresh, const control::ClusterStatus &status, const QStringList &without);
 
 /// The `check` question for @p loaded. Changes nothing. Errors: Refused.
-[[nodiscard]] Result<QJsonObject> rolloutOffer(const config::Loaded &loaded);
+[[nodiscard]] Result<QJsonObject> rolloutOffer(
+    const config::Loaded &loaded, bool renewsJoinKey = false);
 
 struct RolloutCheck
 {

@@ -15,6 +15,8 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr int kWaitMs = 300'000; ///< Somebody may have to type a password
+/// An answer may hold a configuration of 1 MiB in base64.
+constexpr qint64 kAnswerBytesMax = qint64{4} * 1024 * 1024;
 
 QString shellWord(const QString &word)
 {
@@ -64,11 +66,19 @@ Error SshCommand::failure() const
 Result<QJsonObject> SshCommand::ask(const QJsonObject &question)
 {
     m_process.write(QJsonDocument(question).toJson(QJsonDocument::Compact) + '\n');
+    qint64 received = 0;
     while (m_process.canReadLine() || m_process.waitForReadyRead(kWaitMs)) {
+        if (received + m_process.bytesAvailable() > kAnswerBytesMax) {
+            m_process.kill();
+            return fail(ErrorCode::System, m_host, u"its answer is longer than 4 MiB"_s,
+                u"see what 'ssh %1 true' prints"_s.arg(m_host));
+        }
         if (!m_process.canReadLine())
             continue;
         // A shell may greet first.
-        const QJsonObject answer = QJsonDocument::fromJson(m_process.readLine()).object();
+        const QByteArray line = m_process.readLine();
+        received += line.size();
+        const QJsonObject answer = QJsonDocument::fromJson(line).object();
         if (answer.contains(u"error"_s))
             return fail(answer[u"unfinished"_s].toBool() ? ErrorCode::Timeout : ErrorCode::Refused,
                 m_host, answer[u"error"_s].toString());

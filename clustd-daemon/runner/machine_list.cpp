@@ -120,13 +120,14 @@ QString MachineList::write(const QByteArray &read, const QByteArray &wanted)
     return {};
 }
 
-void MachineList::complete(runner::ConfigReadFor &answer) const
+void MachineList::complete(runner::ConfigReadFor &answer, const QString &nonce) const
 {
     if (const std::optional<JoinKey> key = JoinKey::readFrom(m_stateFolder)) {
         answer.admissions = Admissions::readFrom(*key, m_stateFolder).lines();
         answer.admissions
             += QString::fromUtf8(runner::readStateFile(m_stateFolder, runner::kJoinNotesName))
                    .split(u'\n', Qt::SkipEmptyParts);
+        answer.admissions += runner::nonceLine(nonce);
         answer.seal = key->seal(answer.yaml, answer.admissions);
     }
 }

@@ -27,7 +27,7 @@ public:
     /// There is another daemon, or the configuration was read again.
     void follow();
     /// Adds what a machine that joins needs beside the file.
-    void complete(runner::ConfigReadFor &answer) const;
+    void complete(runner::ConfigReadFor &answer, const QString &nonce) const;
 
 private:
     struct Outcome

@@ -69,13 +69,13 @@ void RemoteConfig::onRead(const runner::ConfigRead &answer)
         });
 }
 
-void RemoteConfig::readFor(const config::Host &host, HandoutHandler then)
+void RemoteConfig::readFor(const config::Host &host, const QString &nonce, HandoutHandler then)
 {
     Instant askedAt = clusterNow();
     while (m_handouts.contains(askedAt)) // The clock may be coarse.
         askedAt += Duration(1);
     m_handouts[askedAt] = {host, std::move(then)};
-    m_line.say(runner::ReadConfigFor{host.id, host.name, host.addresses, askedAt});
+    m_line.say(runner::ReadConfigFor{host.id, host.name, host.addresses, askedAt, nonce});
     QTimer::singleShot(kConfigReadTimeout, this, [this, askedAt] {
         if (const auto request = m_handouts.extract(askedAt))
             request.mapped().second({});

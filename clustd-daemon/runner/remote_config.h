@@ -29,7 +29,7 @@ public:
     /// @param services learns whether it may take the drivers when the configuration is accepted
     void read(bool isDryRun, runner::RemoteServices &services, node::FreshConfig::Handler then);
     /// Implements node::Setup::handout. The handout is empty if reading takes too long.
-    void readFor(const config::Host &host, HandoutHandler then);
+    void readFor(const config::Host &host, const QString &nonce, HandoutHandler then);
 
 Q_SIGNALS:
     /// Certificates, passwords or tokens were renewed in place.

@@ -275,7 +275,7 @@ void Runner::answer(const runner::ReadConfigFor &question)
         [question, &machines = std::as_const(m_machines), yaml = m_reader.latest().yaml,
             file = m_setup.config.file] {
             runner::ConfigReadFor answer = readConfigFor(question, yaml, file);
-            machines.complete(answer);
+            machines.complete(answer, question.nonce);
             return answer;
         },
         [this, question](const runner::ConfigReadFor &read) {
@@ -419,7 +419,11 @@ void Runner::onEnded(int status)
     m_line.drain();
     if (const std::optional<int> code = m_host.leaving()) {
         m_guard.sayLeaving();
-        QCoreApplication::exit(m_isBeginningAnew && !m_isAskedToEnd ? Renewal::kBeginAnew : *code);
+        // The service manager does not restart clustd after an error of usage or configuration, and
+        // only a start can find those.
+        const int exitCode = *code != 0 && m_host.wasUp() ? int(ExitCode::Failed) : *code;
+        QCoreApplication::exit(
+            m_isBeginningAnew && !m_isAskedToEnd ? Renewal::kBeginAnew : exitCode);
         return;
     }
     const bool isExchanged = std::exchange(m_isExchanged, false);
@@ -515,7 +519,7 @@ void Runner::beginAnew()
     m_isOnTrial = true;
     const QString installed = QFile::decodeName(m_setup.program);
     drivers::ChildSpec spec;
-    spec.argv = {installed, u"check"_s, m_setup.config.file};
+    spec.argv = {installed, u"check"_s, u"--file-only"_s, m_setup.config.file};
     spec.environment = drivers::inheritedEnvironment();
     auto *trial = new drivers::CommandRun(this);
     trial->start(spec, installed, {kTrialMost, drivers::kTerminateGrace, drivers::kKillWithin},

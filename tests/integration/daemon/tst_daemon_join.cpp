@@ -59,6 +59,9 @@ private Q_SLOTS:
 
         // What fails before anybody is asked leaves it good.
         QCOMPARE(hosts.clustd(0, lines[0]).code, 1);
+        QStringList withoutKey = lines[0]; // It could not verify the seal.
+        withoutKey.last() = withoutKey.last().section(u',', 0, 0);
+        QCOMPARE(hosts.clustd(1, withoutKey).code, 2);
         QCOMPARE(hosts.clustd(1, lines[0]).code, 0);
         const CommandResult again = hosts.clustd(2, lines[0]);
         QCOMPARE(again.code, 5);

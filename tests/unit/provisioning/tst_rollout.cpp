@@ -1,6 +1,7 @@
 // Does `apply` bring a file to all machines or to none, and say so when it cannot tell?
 
 #include "provisioning/file_change.h"
+#include "provisioning/membership.h"
 #include "provisioning/rollout.h"
 #include "unit/provisioning/scripted_host.h"
 
@@ -76,6 +77,47 @@ private Q_SLOTS:
         for (const RolloutTarget &target : rolloutTargets(host(kOwn).config(), status, {}))
             names += target.name;
         QCOMPARE(names, (QStringList{u"c"_s, u"a"_s, u"b"_s}));
+    }
+
+    void theDaemonCannotNameAHost()
+    {
+        control::ClusterStatus status;
+        status.self = u"a"_s;
+        for (const QString &id : {u"b"_s, u"stranger"_s}) {
+            status.nodes.emplace_back().id = id;
+            status.nodes.back().uri = u"ws://elsewhere:3001"_s;
+        }
+        const config::Config config = host(kOwn).config();
+        const std::vector<RolloutTarget> targets = rolloutTargets(config, status, {});
+        QCOMPARE(targets.size(), std::size_t(2));
+        QCOMPARE(targets.front().uri, config.cluster.machines.front().uri);
+    }
+
+    void aRenewedJoinKeyKeepsTheAdmissions()
+    {
+        host(kOwn).write(u"config.yml"_s, ScriptedHost::yaml().replace("  id: a\n", ""));
+        config::LoadOptions options;
+        options.host = config::Host{{}, u"a"_s, {}};
+        const config::Loaded loaded = config::loadConfig(host(kOwn).file(), options);
+        const auto old = runner::JoinKey::fresh();
+        const config::MachineEntry gone{u"d"_s, QUrl(u"ws://d:3001"_s), std::nullopt};
+        QVERIFY(storeJoinKey(*loaded.config, old, {old, {old.sign(gone, 4).line}}));
+        const QJsonObject offer = rolloutOffer(loaded, true).value();
+        const auto key = runner::JoinKey::fromText(offer[u"key"_s].toString().toLatin1()).value();
+        QVERIFY(key != old);
+        const QStringList lines = offer[u"admissions"_s].toVariant().toStringList();
+        QCOMPARE(runner::Admissions(key, lines).numberOf(u"d"_s), 4U);
+    }
+
+    void otherUsersCannotReadTheSecretAfterwards()
+    {
+        const QString backup = host(kOwn).file() + u".old"_s;
+        host(kOwn).write(u"config.yml.old"_s, "# earlier\n");
+        for (const QString &file : {host(kOwn).file(), backup})
+            QVERIFY(QFile::setPermissions(file, QFile::permissions(file) | QFile::ReadOther));
+        QCOMPARE(apply(), std::nullopt);
+        for (const QString &file : {host(kOwn).file(), backup})
+            QVERIFY(!QFile::permissions(file).testFlag(QFile::ReadOther));
     }
 
     void allGetTheFileAndTheKey()

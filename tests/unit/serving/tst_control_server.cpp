@@ -215,9 +215,9 @@ class TestControlServer : public QObject
         HandClock clock;
         ControlServer server{backend, links, clock};
 
-        explicit Fixture(PeerRole role = PeerRole::Admin)
+        explicit Fixture(PeerRole role = PeerRole::Admin, const QString &name = u"alice"_s)
         {
-            server.addClient({kClient, role, u"alice"_s, u"here"_s});
+            server.addClient({kClient, role, name, u"here"_s});
         }
 
         /// Lets everything have its turn that may have one now.
@@ -279,6 +279,7 @@ private Q_SLOTS:
         for (const PeerRole role : {PeerRole::Observer, PeerRole::Admin, PeerRole::Driver})
             row(role, u"join"_s, "forbidden");
         row(PeerRole::Observer, u"invite"_s, "forbidden");
+        row(PeerRole::Admin, u"invite"_s, "forbidden");
         row(PeerRole::Driver, u"health"_s, "not-found");
         row(PeerRole::Admin, u"health"_s, "forbidden");
         row(PeerRole::Observer, u"make_coffee"_s, "unknown-method");
@@ -338,7 +339,7 @@ private Q_SLOTS:
     {
         QFETCH(QString, method);
         QFETCH(QCborMap, params);
-        Fixture f;
+        Fixture f(PeerRole::Admin, u"cli"_s);
         QCOMPARE(codeOf(f.ask(method, params)), u"bad-params"_s);
         QVERIFY(f.backend.calls.isEmpty());
     }
@@ -350,11 +351,13 @@ private Q_SLOTS:
         f.ask(u"maintenance"_s, {{u"on"_s, true}});
         f.ask(u"pause"_s, {{u"for_ms"_s, 1000}});
         f.ask(u"adopt"_s, {{u"ids"_s, QCborArray{u"cm-3"_s, u"cm-3"_s}}});
-        f.ask(u"invite"_s, {{u"names"_s, QCborArray{u"k3f9x2a7"_s}}, {u"for_ms"_s, 1000}});
         QCOMPARE(f.backend.calls,
             (QStringList{u"switchover cm-2 by admin/alice wait 5000"_s,
                 u"maintenance 1 cm-1 by admin/alice"_s, u"pause 1000 by admin/alice"_s,
-                u"adopt cm-3 by admin/alice"_s, u"invite k3f9x2a7 for 1000 by admin/alice"_s}));
+                u"adopt cm-3 by admin/alice"_s}));
+        Fixture root(PeerRole::Admin, u"cli"_s);
+        root.ask(u"invite"_s, {{u"names"_s, QCborArray{u"k3f9x2a7"_s}}, {u"for_ms"_s, 1000}});
+        QCOMPARE(root.backend.calls, QStringList{u"invite k3f9x2a7 for 1000 by admin/cli"_s});
     }
 
     void looksAnswerWhatTheBackendSays()

@@ -21,6 +21,7 @@ private Q_SLOTS:
         QVERIFY(!invitations.find("a", kNow));
         QVERIFY(invitations.add({"a", "b"}, {kNow + 1min}, kNow));
         invitations.bind("a", "first");
+        QVERIFY(invitations.add({"a"}, {kNow + 1min}, kNow)); // That does not revive it.
         QCOMPARE(invitations.find("a", kNow)->user, "first");
         QCOMPARE(invitations.find("b", kNow)->user, "");
         // An earlier release cannot be told from another machine.

@@ -9,6 +9,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 using namespace clustd;
 using namespace Qt::Literals::StringLiterals;
@@ -143,6 +144,15 @@ private Q_SLOTS:
         QCOMPARE(::write(made.get(), "new", 3), 3);
         QCOMPARE(contents(path(u"victim"_s)), QByteArray("precious"));
         QCOMPARE(contents(path(u"a/b/link"_s)), QByteArray("new"));
+    }
+
+    void replacesNothingThroughAnotherUsersLink()
+    {
+        QVERIFY(QFile::link(path(u"victim"_s), path(u"a/link"_s)));
+        if (::lchown(raw(u"a/link"_s).constData(), kNobody, kNobody) != 0)
+            QSKIP("only root can give a link away");
+        QVERIFY(!replaceTrustedFile(path(u"a/link"_s), "other"));
+        QCOMPARE(contents(path(u"victim"_s)), "precious");
     }
 
 private:
