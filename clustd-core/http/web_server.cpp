@@ -49,6 +49,7 @@ struct WebServer::Exchange
     Request request;
     std::optional<Reply> reply;
     bool isInCall = false; ///< libmicrohttpd waits for what we say
+    std::size_t bodySize = 0;
 };
 
 struct WebServer::Calls
@@ -66,8 +67,8 @@ struct WebServer::Calls
             return MHD_YES;
         }
         if (*bodySize > 0) {
-            *bodySize = 0; // Nobody wants it.
-            return MHD_YES;
+            (*exchange)->bodySize += std::exchange(*bodySize, 0); // Nobody wants it.
+            return (*exchange)->bodySize <= kMemoryPerConnection ? MHD_YES : MHD_NO;
         }
         return self->proceed(**exchange) ? MHD_YES : MHD_NO;
     }
@@ -212,6 +213,8 @@ bool WebServer::proceed(Exchange &exchange)
     add(MHD_HTTP_HEADER_CONTENT_TYPE, reply.type);
     add(MHD_HTTP_HEADER_CACHE_CONTROL, "no-store");
     add(MHD_HTTP_HEADER_CONNECTION, "close");
+    add("X-Frame-Options", "DENY");
+    add("X-Content-Type-Options", "nosniff");
     if (exchange.request.method == "OPTIONS" || reply.status == MHD_HTTP_METHOD_NOT_ALLOWED)
         add(MHD_HTTP_HEADER_ALLOW, "GET, HEAD, OPTIONS");
     if (reply.status == MHD_HTTP_UNAUTHORIZED)

@@ -16,6 +16,9 @@ void RefusalReports::note(
 {
     const auto [known, isNew] = m_waiting.try_emplace(reason);
     Waiting &waiting = known->second;
+    if (!isNew && waiting.sinceLast.hasExpired(m_pauses.back().count()))
+        waiting.reports = 0;
+    waiting.sinceLast.start();
     waiting.address = address;
     waiting.node = node;
     waiting.count += count;
@@ -24,8 +27,6 @@ void RefusalReports::note(
         connect(&waiting.pause, &QTimer::timeout, this, [this, reason, &waiting] {
             if (waiting.count > 0)
                 tell(reason, waiting);
-            else
-                waiting.reports = 0;
         });
     }
     if (!waiting.pause.isActive())

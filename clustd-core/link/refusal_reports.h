@@ -1,5 +1,6 @@
 #pragma once
 
+#include <QElapsedTimer>
 #include <QObject>
 #include <QTimer>
 
@@ -16,8 +17,8 @@ class RefusalReports : public QObject
 {
     Q_OBJECT
 public:
-    /// @param pauses between the reports of a reason, until one passes without a refusal; the last
-    /// is repeated
+    /// @param pauses between the reports of a reason, until the longest passes without a refusal;
+    /// the last is repeated
     explicit RefusalReports(
         std::vector<std::chrono::milliseconds> pauses, QObject *parent = nullptr);
 
@@ -34,7 +35,8 @@ private:
         QString address;
         QString node;
         int count = 0;
-        std::size_t reports = 0; ///< Without a quiet pause between them
+        std::size_t reports = 0; ///< Since it was last quiet for the longest pause
+        QElapsedTimer sinceLast;
         QTimer pause;
     };
     void tell(const QString &reason, Waiting &waiting);

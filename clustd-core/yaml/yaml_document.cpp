@@ -2,6 +2,7 @@
 
 #include "yaml/syntax_fault.h"
 
+#include <QRegularExpression>
 #include <QStringDecoder>
 
 #include <yaml-cpp/eventhandler.h>
@@ -18,6 +19,8 @@ constexpr qsizetype kMaxBytes = qsizetype{1024} * 1024;
 // An alias may point to what contains it, and few aliases can stand for very many values.
 constexpr int kMaxDepth = 32;
 constexpr int kMaxValues = 10'000;
+constexpr std::size_t kMaxExpandedBytes
+    = std::size_t{4} * 1024 * 1024; ///< Each alias copies its text.
 
 int lineOf(const YAML::Mark &mark)
 {
@@ -61,6 +64,20 @@ std::vector<YAML::Mark> documentStarts(const std::string &text)
     return starts.marks;
 }
 
+/// Characters that look like white space in an editor, but change what YAML reads.
+std::optional<YamlFault> invisibleFault(const QString &text, int line)
+{
+    static const QRegularExpression space(u"^ *(- *)?([\\w.-]+:)?\\x{A0}"_s);
+    static const QRegularExpression carriageReturn(u"\\r[^\\r\\n]"_s);
+    if (space.match(text).hasMatch())
+        return {{line, u"the line has a non-breaking space, as text from a web page often does"_s,
+            u"replace it with an ordinary space"_s}};
+    if (carriageReturn.match(text).hasMatch())
+        return {{line, u"the line has a carriage return without a line feed"_s,
+            u"save the file with Unix line endings"_s}};
+    return std::nullopt;
+}
+
 class Converter
 {
 public:
@@ -73,7 +90,9 @@ public:
     {
         YamlNode node;
         node.line = lineOf(from.Mark());
-        if (m_isTooMuch || depth > kMaxDepth || ++m_values > kMaxValues) {
+        m_bytes += from.IsScalar() ? from.Scalar().size() : 0;
+        if (m_isTooMuch || depth > kMaxDepth || ++m_values > kMaxValues
+            || m_bytes > kMaxExpandedBytes) {
             if (!m_isTooMuch)
                 m_document.faults.push_back(
                     {node.line, u"values are nested too deeply, or there are too many"_s,
@@ -106,6 +125,7 @@ private:
                 {line, u"a key is not text"_s, u"write it as key: value"_s});
             return;
         }
+        m_bytes += key.Scalar().size();
         YamlNode child = convert(value, depth + 1);
         child.key = QString::fromStdString(key.Scalar());
         child.line = line;
@@ -114,6 +134,7 @@ private:
 
     YamlDocument &m_document;
     int m_values = 0;
+    std::size_t m_bytes = 0;
     bool m_isTooMuch = false; ///< What aliases stand for may be endless: nothing further is read
 };
 
@@ -150,6 +171,10 @@ YamlDocument parseYaml(const QByteArray &bytes)
         if (decoder.hasError() || text.contains(QChar(u'\0'))) {
             document.faults.push_back({static_cast<int>(line), u"the line is not valid UTF-8"_s,
                 u"save the file as UTF-8"_s});
+            return document;
+        }
+        if (const auto invisible = invisibleFault(text, int(line))) {
+            document.faults.push_back(*invisible);
             return document;
         }
         begin = end;

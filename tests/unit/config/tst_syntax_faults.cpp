@@ -53,6 +53,34 @@ private Q_SLOTS:
         QVERIFY(!(fault.what + fault.remedy).contains(u"hunter"));
     }
 
+    void namesInvisibleCharacters_data()
+    {
+        QTest::addColumn<QByteArray>("line");
+        QTest::addColumn<QString>("says");
+        QTest::newRow("in the indentation") << QByteArray("\xc2\xa0 id: x") << u"non-breaking"_s;
+        QTest::newRow("after a colon") << QByteArray("id:\xc2\xa0x") << u"non-breaking"_s;
+        QTest::newRow("in a value") << QByteArray("id: x\xc2\xa0y") << QString();
+        QTest::newRow("a bare CR") << QByteArray("# old Mac\rid: x") << u"carriage return"_s;
+        QTest::newRow("CR LF") << QByteArray("id: x\r") << QString();
+    }
+
+    void namesInvisibleCharacters()
+    {
+        QFETCH(QByteArray, line);
+        QFETCH(QString, says);
+        const YamlDocument document = parseYaml("name: web\n" + line + '\n');
+        QCOMPARE(document.faults.empty(), says.isEmpty());
+        for (const YamlFault &fault : document.faults)
+            QVERIFY2(fault.line == 2 && fault.what.contains(says), qPrintable(fault.what));
+    }
+
+    void limitsWhatAliasesCopy()
+    {
+        const QByteArray text = "a: &a " + QByteArray(500'000, 'x') + "\nb: [";
+        QVERIFY(parseYaml(text + "*a]").faults.empty());
+        QCOMPARE(parseYaml(text + QByteArray("*a, ").repeated(9000) + "*a]").faults.size(), 1U);
+    }
+
     /// Other versions of the reader quote more of the file, and know other faults.
     void repeatsNothingOfTheReader_data()
     {

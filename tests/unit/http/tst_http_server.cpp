@@ -211,6 +211,7 @@ private Q_SLOTS:
             QCOMPARE(answer.head.contains("Allow: GET, HEAD, OPTIONS"), method == "OPTIONS");
         }
         QCOMPARE(ask(path, "POST", "Content-Length: 0\r\n").status, 405);
+        QVERIFY(ask(path).head.contains("X-Frame-Options: DENY"));
     }
 
     void aReplicaMayBeAskedHowFarItIsBehind()

@@ -54,12 +54,12 @@ void TestRefusalReports::pausesGrowUntilItIsQuiet()
     }
     QCOMPARE(spy.size(), 2);
 
-    // Where a whole pause passes without one, the next is news again.
-    RefusalReports quiet({20ms, 1h});
-    const QSignalSpy told(&quiet, &RefusalReports::report);
+    // Refusals that are just further apart than the first pause do not get a report each.
+    RefusalReports spaced({20ms, 1h});
+    const QSignalSpy told(&spaced, &RefusalReports::report);
     for (int i = 1; i <= 3; ++i) {
-        quiet.note(u"a"_s, {}, u"malformed"_s);
-        QCOMPARE(told.size(), i);
+        spaced.note(u"a"_s, {}, u"malformed"_s);
+        QCOMPARE(told.size(), std::min(i, 2));
         RefusalReports pause({20ms});
         const QSignalSpy over(&pause, &RefusalReports::report);
         pause.note({}, {}, {}, 2);
