@@ -65,7 +65,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
         setup.hasServiceManager, {}}
     , store(std::move(setup.store))
     , events(std::move(setup.journal), alarms)
-    , settings(*store, alarms, self.id())
+    , settings(*store, alarms, self.clock, self.id())
     , mesh(meshConfig(self), clock)
     , services(std::move(setup.services))
     , suitability(self, settings, *services)

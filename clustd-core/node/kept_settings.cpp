@@ -6,8 +6,11 @@ namespace clustd::node {
 
 using namespace Qt::Literals::StringLiterals;
 
-KeptSettings::KeptSettings(storage::StateStore &store, Alarms &alarms, QString machine)
+KeptSettings::KeptSettings(
+    storage::StateStore &store, Alarms &alarms, const Clock &clock, QString machine)
     : m_store(store)
+    , m_clock(clock)
+    , m_offsetMs(wallClockOffsetMs())
 {
     const QString code = u"settings-lost"_s;
     const QLatin1StringView file(storage::kSettingsName);
@@ -30,7 +33,25 @@ KeptSettings::KeptSettings(storage::StateStore &store, Alarms &alarms, QString m
     });
 }
 
-void KeptSettings::save()
+qint64 KeptSettings::wallClockOffsetMs() const
+{
+    return QDateTime::currentMSecsSinceEpoch()
+        - m_clock.now().time_since_epoch() / std::chrono::milliseconds(1);
+}
+
+/// An order holds for a span of time. It is stored as a time of day only to survive a reboot.
+void KeptSettings::followWallClock() const
+{
+    constexpr qint64 kStepMinMs = 2000;
+    const qint64 step = wallClockOffsetMs() - m_offsetMs;
+    if (qAbs(step) < kStepMinMs)
+        return;
+    m_offsetMs += step;
+    if (m_settings.moveEnds(step))
+        save();
+}
+
+void KeptSettings::save() const
 {
     m_store.writeFile(QLatin1StringView(storage::kSettingsName), m_settings.toJson());
 }

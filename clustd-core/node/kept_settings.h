@@ -3,6 +3,7 @@
 #include "node/alarms.h"
 #include "storage/settings.h"
 #include "storage/state_store.h"
+#include "util/clock.h"
 
 namespace clustd::node {
 
@@ -13,22 +14,28 @@ class KeptSettings : public QObject
     Q_OBJECT
 public:
     /// Reads them; what cannot be read is an alarm of @p machine, and the defaults hold.
-    /// @param store, alarms outlive this
-    KeptSettings(storage::StateStore &store, Alarms &alarms, QString machine);
+    /// @param store, alarms, clock outlive this
+    KeptSettings(storage::StateStore &store, Alarms &alarms, const Clock &clock, QString machine);
 
-    [[nodiscard]] const storage::Settings &now() const { return m_settings; }
+    /// If the wall clock has been stepped, the ends of all orders have moved with it.
+    [[nodiscard]] const storage::Settings &now() const
+    {
+        followWallClock();
+        return m_settings;
+    }
     [[nodiscard]] bool isMaintained() const
     {
-        return m_settings.maintenance.holds(QDateTime::currentDateTimeUtc());
+        return now().maintenance.holds(QDateTime::currentDateTimeUtc());
     }
     [[nodiscard]] bool isPaused() const
     {
-        return m_settings.pause.holds(QDateTime::currentDateTimeUtc());
+        return now().pause.holds(QDateTime::currentDateTimeUtc());
     }
 
     /// Calls @p change with the settings, and stores what it makes of them.
     template <typename Change> void change(Change change)
     {
+        followWallClock();
         change(m_settings);
         save();
         Q_EMIT changed();
@@ -38,10 +45,14 @@ Q_SIGNALS:
     void changed();
 
 private:
-    void save();
+    void save() const;
+    void followWallClock() const;
+    [[nodiscard]] qint64 wallClockOffsetMs() const;
 
     storage::StateStore &m_store;
-    storage::Settings m_settings;
+    const Clock &m_clock;
+    mutable storage::Settings m_settings;
+    mutable qint64 m_offsetMs; ///< Of the wall clock, when the ends were last moved
     bool m_isUnsaved = false; ///< The last write failed
 };
 

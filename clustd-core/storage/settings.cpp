@@ -47,6 +47,16 @@ bool FailureRecord::isLate(const QDateTime &now) const
         && std::chrono::seconds(now.secsTo(m_until)) <= kLongestFailureSpan;
 }
 
+bool Settings::moveEnds(qint64 ms)
+{
+    bool hasAny = false;
+    for (QDateTime *end : {&maintenance.until, &pause.until, &failures.m_until}) {
+        hasAny = hasAny || end->isValid();
+        *end = end->addMSecs(ms);
+    }
+    return hasAny;
+}
+
 QByteArray Settings::toJson() const
 {
     QJsonObject maintained{{u"on"_s, maintenance.on}, {u"until"_s, toValue(maintenance.until)},

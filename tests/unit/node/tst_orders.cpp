@@ -66,6 +66,21 @@ private Q_SLOTS:
         QCOMPARE(machine.events(), (QStringList{u"maintenance-on"_s, u"maintenance-off"_s}));
     }
 
+    /// The test's clock runs while the wall clock does not, as if that had been set back.
+    void anOrderLastsItsSpanWhateverTheWallClockSays()
+    {
+        node::PartsByHand machine;
+        node::KeptSettings &settings = machine.parts.settings;
+        settings.change([](storage::Settings &kept) {
+            kept.pause.on = true;
+            kept.pause.until = QDateTime::currentDateTimeUtc().addSecs(3600);
+        });
+        machine.clock.advance(std::chrono::minutes(50));
+        QVERIFY(settings.isPaused());
+        machine.clock.advance(std::chrono::minutes(20));
+        QVERIFY(!settings.isPaused());
+    }
+
     void whatSpeaksAgainstThisMachineIsSaidAtOnce()
     {
         node::PartsByHand machine;
