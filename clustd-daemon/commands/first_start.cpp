@@ -109,6 +109,15 @@ bool FirstStart::lookAtKeepalived(const config::Config &config, bool mayAsk)
     if (const QStringList extras = keepalivedExtras(); !extras.isEmpty())
         printNote(u"clustd does not take over keepalived's %1; see what to write instead, such as "
                   u"'check', in /usr/share/doc/clustd/KEEPALIVED.md"_s.arg(extras.join(u", "_s)));
+    if (const QStringList others = otherAddressesOfKeepalived(config); !others.isEmpty())
+        printNote(u"keepalived also moves %1. Without a vip driver, such an address stays here "
+                  u"until the next boot, and never moves"_s.arg(others.join(u", "_s)));
+    if (keepalivedUsesOwnInterface()) {
+        printNote(u"keepalived has use_vmac or use_ipvlan, so %1 would stay on its interface when "
+                  u"clustd moves it. Run 'systemctl disable --now keepalived' on all machines "
+                  u"first"_s.arg(m_addressOfKeepalived));
+        return false;
+    }
     if (m_startsClustd && (mayAsk || m_arguments.isSet(u"replace-keepalived"_s)))
         return true;
     printNote(u"keepalived moves %1 here, and would fight with clustd for it. Run 'systemctl "

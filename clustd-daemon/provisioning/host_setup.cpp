@@ -18,6 +18,21 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
+/// `systemctl disable` also removes the link by which systemd finds a unit outside its directories.
+Result<void> disableUnits(const QStringList &units)
+{
+    QStringList linked;
+    for (const QString &unit : units) {
+        const QFileInfo file(QStringLiteral("/etc/systemd/system/") + unit);
+        if (file.isSymLink() && !file.symLinkTarget().contains(QStringLiteral("/systemd/system/")))
+            linked += file.symLinkTarget();
+    }
+    auto done = systemctl(QStringList{QStringLiteral("disable")} + units);
+    if (done && !linked.isEmpty())
+        done = systemctl(QStringList{QStringLiteral("link")} + linked);
+    return done ? Result<void>() : fail(done.error());
+}
+
 QString checksumOf(const QByteArray &yaml)
 {
     return QString::fromLatin1(QCryptographicHash::hash(yaml, QCryptographicHash::Sha256).toHex());
@@ -101,7 +116,7 @@ Result<QList<Finding>> HostSetup::begin(
 
     QList<Finding> warnings;
     if (!units.isEmpty()) {
-        if (const auto done = systemctl(QStringList{u"disable"_s} + units); !done)
+        if (const auto done = disableUnits(units); !done)
             return fail(m_record.failure(done.error()));
         // What else starts them shows only now.
         for (const Finding &one : examineDrivers(*loaded.config)) {

@@ -22,15 +22,32 @@ const QString kKeepalived = u"keepalived.service"_s;
 /// All that it may include, without comments.
 QString configurationText()
 {
+    constexpr qsizetype kFilesMax = 1000;
     static const QRegularExpression comment(u"[#!].*"_s);
-    QString text;
+    static const QRegularExpression include(
+        u"^\\s*include[rmwba]?\\s+\"?([^\\s\"]+)"_s, QRegularExpression::MultilineOption);
+    QStringList paths;
     QDirIterator files(
         u"/etc/keepalived"_s, {u"*.conf"_s}, QDir::Files, QDirIterator::Subdirectories);
-    while (files.hasNext()) {
-        if (QFile file(files.next()); file.open(QIODevice::ReadOnly))
-            text += QString::fromUtf8(file.readAll()).remove(comment) + u'\n';
+    while (files.hasNext())
+        paths += files.next();
+    QString all;
+    for (qsizetype next = 0; next < std::min(paths.size(), kFilesMax); ++next) {
+        QFile file(paths.at(next));
+        if (!file.open(QIODevice::ReadOnly))
+            continue;
+        const QString text = QString::fromUtf8(file.readAll()).remove(comment);
+        all += text + u'\n';
+        for (const QRegularExpressionMatch &match : include.globalMatch(text)) {
+            const QFileInfo pattern(QFileInfo(file).dir(), match.captured(1));
+            const QFileInfoList found
+                = pattern.dir().entryInfoList({pattern.fileName()}, QDir::Files);
+            for (const QFileInfo &one : found)
+                paths += one.absoluteFilePath();
+        }
+        paths.removeDuplicates();
     }
-    return text;
+    return all;
 }
 
 /// RFC 5798, 6.1: a backup takes over after less than four intervals of silence.
@@ -60,7 +77,7 @@ std::vector<drivers::InterfaceAddress> floatingAddressesOf(const config::Config 
 
 QString addressOfKeepalived(const config::Config &config)
 {
-    static const QRegularExpression between(u"[\\s/{}]+"_s);
+    static const QRegularExpression between(u"[\\s/{}=]+"_s);
     const QStringList words = configurationText().split(between);
     for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
         const QString host = one.address.section(u'/', 0, 0);
@@ -73,12 +90,33 @@ QString addressOfKeepalived(const config::Config &config)
 QStringList keepalivedExtras()
 {
     static const QRegularExpression extra(
-        u"\\b(vrrp_script|track_(process|file)|notify(_[a-z]+)?|virtual_(routes|server))(?=\\s)"_s);
+        u"\\b(vrrp_script|track_(process|file)|notify(_[a-z]+)?|virtual_(routes|rules|server))(?=\\s)"_s);
     QStringList found;
     for (const QRegularExpressionMatch &match : extra.globalMatch(configurationText()))
         found += match.captured();
     found.removeDuplicates();
     return found;
+}
+
+bool keepalivedUsesOwnInterface()
+{
+    static const QRegularExpression option(u"\\buse_(vmac|ipvlan)\\b"_s);
+    return option.match(configurationText()).hasMatch();
+}
+
+QStringList otherAddressesOfKeepalived(const config::Config &config)
+{
+    static const QRegularExpression block(u"\\bvirtual_ipaddress(?:_excluded)?\\s*\\{([^}]*)"_s);
+    static const QRegularExpression first(
+        u"^\\s*([0-9a-fA-F:.]{3,})"_s, QRegularExpression::MultilineOption);
+    QStringList others;
+    for (const QRegularExpressionMatch &list : block.globalMatch(configurationText())) {
+        for (const QRegularExpressionMatch &line : first.globalMatch(list.captured(1)))
+            others += line.captured(1).toLower();
+    }
+    for (const drivers::InterfaceAddress &one : floatingAddressesOf(config))
+        others.removeAll(one.address.section(u'/', 0, 0).toLower());
+    return others;
 }
 
 bool isKeepalivedOn()

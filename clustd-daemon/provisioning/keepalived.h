@@ -18,6 +18,10 @@ namespace clustd::provisioning {
 
 /// Those of its keywords that check a service or run a script, and are in its files.
 [[nodiscard]] QStringList keepalivedExtras();
+/// Whether it puts addresses on an interface of its own, from which clustd would not remove them.
+[[nodiscard]] bool keepalivedUsesOwnInterface();
+/// The addresses that it moves and that no driver of @p config has.
+[[nodiscard]] QStringList otherAddressesOfKeepalived(const config::Config &config);
 
 /// Whether it runs, or would after a boot.
 [[nodiscard]] bool isKeepalivedOn();

@@ -47,7 +47,8 @@ fi
 systemd-sysusers clustd.conf
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
-if systemctl --quiet is-active firewalld; then firewall-cmd --quiet --reload; fi
+# Only at the first installation: a reload drops the rules that are not permanent, such as those of Podman.
+if [ "$1" -eq 1 ] && systemctl --quiet is-active firewalld; then firewall-cmd --quiet --reload; fi
 /usr/libexec/clustd/upgrade-units
 
 %preun

@@ -7,6 +7,7 @@
 
 #include <QEventLoop>
 #include <QFile>
+#include <QRegularExpression>
 #include <QTimer>
 
 namespace clustd::drivers {
@@ -15,6 +16,22 @@ using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 
 namespace {
+
+bool hasRelativeTrigger(const UnitState &unit)
+{
+    static const QRegularExpression trigger(
+        QStringLiteral(R"(^\s*On(Boot|Startup|Active|UnitActive|UnitInactive)Sec\s*=[ \t]*\S)"),
+        QRegularExpression::MultilineOption);
+    if (!unit.unit().endsWith(u".timer"))
+        return false;
+    QStringList paths = unit.properties().value(QStringLiteral("DropInPaths")).toStringList();
+    paths += unit.text(QStringLiteral("FragmentPath"));
+    return std::any_of(paths.cbegin(), paths.cend(), [](const QString &path) {
+        QFile file(path);
+        return file.open(QIODevice::ReadOnly)
+            && trigger.match(QString::fromUtf8(file.readAll())).hasMatch();
+    });
+}
 
 constexpr std::chrono::milliseconds kWithin = 2s;
 
@@ -97,6 +114,11 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
         list += {subject, Health::Warning,
             u"%1: it is killed instead of suspended, because %2"_s.arg(name, why),
             u"change the unit, or set 'suspend: false'"_s};
+    if (driver.runOn != RunOn::All && hasRelativeTrigger(unit))
+        list += {subject, Health::Warning,
+            u"%1: %2 counts from the boot or from its last run on the same machine, so its job "
+            u"may run again after every move"_s.arg(name, unit.unit()),
+            u"use OnCalendar= instead of OnBootSec=, OnUnitActiveSec= and the like"_s};
     const QString restart = examined.units.last().text(u"Restart"_s);
     if (!restart.isEmpty() && restart != u"no")
         list += {subject, Health::Warning,
