@@ -206,6 +206,14 @@ void Announcer::close()
 
 // ---- speaking
 
+void Announcer::follow(const NetworkInterface &interface)
+{
+    if (interface.index != m_interface.index || !interface.mac || interface.mac == m_interface.mac)
+        return;
+    m_interface = interface;
+    announce();
+}
+
 void Announcer::announce()
 {
     if (m_held.empty())

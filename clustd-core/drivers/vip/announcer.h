@@ -33,6 +33,8 @@ public:
     /// Now, when the addresses are there, and again after 100 ms, 1 s and 10 s: a switch may not
     /// forward yet, and nobody confirms.
     void announce();
+    /// Announces again if the interface has got another MAC address, as a bridge or a bond may.
+    void follow(const NetworkInterface &interface);
 
 Q_SIGNALS:
     /// Who else has which address, with the remedy; empty: nobody any more.

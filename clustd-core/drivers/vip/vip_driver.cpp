@@ -223,8 +223,11 @@ void VipDriver::onNews()
         isOurs = isOurs || (interface && interface->index == m_index)
             || (address && address->interface == m_index) || m_interface.isOfRoutes(*news);
     }
-    if (isOurs || m_news->error() == ENOBUFS)
-        look();
+    if (!isOurs && m_news->error() != ENOBUFS)
+        return;
+    look();
+    if (m_isUp)
+        m_announcer.follow(m_interface.found());
 }
 
 void VipDriver::look()

@@ -185,6 +185,18 @@ private Q_SLOTS:
         QCOMPARE(found.last().health, isWarned ? Health::Warning : Health::Ok);
     }
 
+    void aNewMacAddressIsAnnounced()
+    {
+        Machine machine(m_network->name(0), settings({kV4 + u"/24"_s}));
+        QCOMPARE(machine.start(), QString());
+        QVERIFY(m_network->speak(2, kV4));
+        const QByteArray own = m_network->mac(0);
+        for (const QByteArray &mac : {QByteArray("02:00:00:00:00:99"), own}) {
+            QVERIFY(m_network->ip(0, u"link set eth0 address "_s + QString::fromLatin1(mac)));
+            QTRY_COMPARE_WITH_TIMEOUT(m_network->neighbour(2, kV4), mac, kWait);
+        }
+    }
+
     void aHealTellsThemAgain()
     {
         Machine machine(m_network->name(0), settings({kV4 + u"/24"_s}));
