@@ -134,7 +134,8 @@ void Notifications::onDelivered(const QList<Delivery> &deliveries)
         m_testPause = {};
         m_testAt = kNever;
     } else {
-        m_policy->noteFailure(m_clock.now());
+        if (done.news.occasion != Occasion::Test) // A failed test must not delay real news.
+            m_policy->noteFailure(m_clock.now());
         m_testPause = std::clamp<Duration>(2 * m_testPause, kTestAgainFirst, kTestAgainLongest);
         m_testAt = m_clock.now() + m_testPause;
     }

@@ -65,9 +65,12 @@ void DirectSender::send(const Notification &notification)
     m_open = (m_ways.command.isEmpty() ? 0 : 1) + (m_ways.webhook ? 1 : 0) + (m_ways.mail ? 1 : 0);
     if (!m_ways.command.isEmpty())
         run(u"command"_s, m_ways.command.argv, notification.text.toUtf8(), notification);
-    if (m_ways.mail)
-        run(u"mail"_s, {sendmail(), u"-t"_s, u"-i"_s}, toMail(notification, *m_ways.mail),
-            notification);
+    if (m_ways.mail) {
+        QStringList command{sendmail(), u"-t"_s, u"-i"_s};
+        if (!m_ways.mail->from.isEmpty()) // Relays and SPF judge the sender of the envelope.
+            command += {u"-f"_s, m_ways.mail->from};
+        run(u"mail"_s, command, toMail(notification, *m_ways.mail), notification);
+    }
     if (m_ways.webhook)
         callWebhook(notification);
 }

@@ -21,12 +21,12 @@ namespace {
 /// What a mail transport agent does, without a queue.
 const QByteArray kSendmail = R"(#!/usr/bin/python3
 import email.utils, smtplib, sys
-assert sys.argv[1:] == ["-t", "-i"], sys.argv
+assert sys.argv[1:4] == ["-t", "-i", "-f"], sys.argv
 text = sys.stdin.buffer.read()
 mail = email.message_from_bytes(text)
 to = [address for _, address in email.utils.getaddresses(mail.get_all("To"))]
 with smtplib.SMTP("127.0.0.1", PORT) as server:
-    server.sendmail(mail["From"], to, text)
+    server.sendmail(sys.argv[4], to, text)
 )";
 
 /// "command cm-2: ...", "mail cm-2: ...", "webhook cm-2: ..."

@@ -80,6 +80,28 @@ private Q_SLOTS:
         lookAfter(24h);
         QCOMPARE(mailbox.tried, QList<Occasion>(3, Occasion::Test));
     }
+
+    void aFailedTestDelaysNoNews()
+    {
+        Mailbox mailbox;
+        test::HandClock clock;
+        const storage::Journal journal(u"cm-1"_s);
+        config::Config config;
+        config.cluster.id = NodeId{"cm-1"};
+        config.notify.mail = config::Notify::Mail{{u"ops@example.com"_s}, {}};
+        Notifications notifications(config, journal, clock,
+            [&mailbox] { return std::make_unique<MailboxSender>(mailbox); });
+        control::ClusterStatus status = control::sampleStatus();
+        status.alarms = {{u"slow-disk"_s, u"cm-1"_s, u"a write took 2 s"_s}};
+        for (int second = 0; second <= 70; ++second) { // An alarm is sent after a minute.
+            if (second == 50)
+                QVERIFY(notifications.test(status, {}));
+            notifications.look(status, {});
+            QCoreApplication::processEvents();
+            clock.advance(1s);
+        }
+        QCOMPARE(mailbox.tried, (QList{Occasion::Test, Occasion::Alarm}));
+    }
 };
 
 QTEST_GUILESS_MAIN(TestNotifications)
