@@ -127,7 +127,7 @@ private:
                     u"add machines; the third may be a witness"_s);
             if (kept->isSynchronous && !allowsSynchronous(roles))
                 fault(path + u".synchronous"_s,
-                    u"needs three or more voters, or two and one witness; there are %1 and %2"_s
+                    u"needs three or more voters and no witness, or just two voters and one witness; there are %1 and %2"_s
                         .arg(copies)
                         .arg(witnesses),
                     u"change the roles in cluster.machines, or leave it out"_s);

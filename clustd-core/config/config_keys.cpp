@@ -196,7 +196,8 @@ const QList<KeyRow> &keyTable()
             u"last choice here. If they avoid each other, the first by name stays"_s,
             {of<&Config::cluster, &Cluster::avoid>()}},
         {u"`cluster.failover_within`"_s, AtStart, u"`2s`; `10s` with etcd"_s,
-            u"F, the longest time from losing a master to the next one being active: 200ms to "
+            u"F, the longest time from losing a master until the next one starts its drivers: "
+            u"200ms to "
             u"60s. Raise it for a slow network or disk"_s,
             {of<&Config::timing, &Timing::failoverWithin>()}},
         {u"`cluster.failback`"_s, Live, u"`never`"_s,

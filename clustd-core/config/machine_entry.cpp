@@ -97,9 +97,15 @@ public:
         const QString &line = m_lines.at(first);
         const qsizetype indent = m_starts.isEmpty() ? indentOf(line) + 2 : indentOf(line);
         qsizetype end = first + 1;
-        while (end < m_lines.size() && indentOf(m_lines.at(end)) > indent
-            && !m_lines.at(end).trimmed().startsWith(u'#'))
-            ++end;
+        // Comments and empty lines belong to the entry only if more of it follows.
+        for (qsizetype next = end; next < m_lines.size(); ++next) {
+            const QString text = m_lines.at(next).trimmed();
+            if (text.isEmpty() || text.startsWith(u'#'))
+                continue;
+            if (indentOf(m_lines.at(next)) <= indent)
+                break;
+            end = next + 1;
+        }
         if (index < m_starts.size())
             m_lines.remove(first, end - first);
         const qsizetype place = index < m_starts.size() ? first : end;

@@ -101,9 +101,15 @@ Result<QDateTime> readMoment(const QString &text, const QDateTime &now)
             return fail(ErrorCode::Usage, {}, ago.error().what, ago.error().remedy);
         return now.addMSecs(-(*ago / std::chrono::milliseconds(1)));
     }
-    static const QRegularExpression clock(u"^[0-9]{2}:[0-9]{2}(:[0-9]{2})?$"_s);
-    const QString day = now.toLocalTime().toString(u"yyyy-MM-dd"_s);
-    const QString whole = clock.match(text).hasMatch() ? day + u'T' + text : text;
+    static const QRegularExpression clock(
+        u"^[0-9]{2}:[0-9]{2}(?::[0-9]{2})?(Z|[+-][0-9]{2}:?[0-9]{2})?$"_s);
+    const QRegularExpressionMatch match = clock.match(text);
+    // Today is the day in the zone that the time names.
+    const int offset = match.hasCaptured(1)
+        ? QDateTime::fromString(u"2000-01-01T"_s + text, Qt::ISODate).offsetFromUtc()
+        : now.toLocalTime().offsetFromUtc();
+    const QString day = now.toUTC().addSecs(offset).toString(u"yyyy-MM-dd"_s);
+    const QString whole = match.hasMatch() ? day + u'T' + text : text;
     const QDateTime moment = QDateTime::fromString(whole, Qt::ISODateWithMs);
     if (!moment.isValid())
         return fail(ErrorCode::Usage, {}, quoted(text) + u" is not a time"_s,

@@ -35,6 +35,8 @@ private Q_SLOTS:
         row("another address", a + "    - {id: B, uri: 'ws://old:1'}\n", "voter", a + b);
         row("on several lines", "\n  - uri: ws://b:1\n    priority: 7\n  - ws://c:1\n", "witness",
             "\n  - {uri: 'ws://b:1', id: 'b', role: witness, priority: 7}\n  - ws://c:1\n");
+        const QByteArray commented = "\n    - uri: ws://a:1\n      # in the cellar\n      id: a\n";
+        row("a comment inside an entry", commented, "voter", commented + b);
         row("in brackets", " ['ws://a:1'] # all\n", "voter",
             " # all\n    - {uri: 'ws://a:1'}\n" + b);
         row("empty", " []\n", "voter", "\n" + b);
