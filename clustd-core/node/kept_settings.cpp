@@ -7,7 +7,7 @@ namespace clustd::node {
 using namespace Qt::Literals::StringLiterals;
 
 KeptSettings::KeptSettings(
-    storage::StateStore &store, Alarms &alarms, const Clock &clock, QString machine)
+    storage::StateStore &store, Alarms &alarms, const Clock &clock, const QString &machine)
     : m_store(store)
     , m_clock(clock)
     , m_offsetMs(wallClockOffsetMs())

@@ -15,7 +15,8 @@ class KeptSettings : public QObject
 public:
     /// Reads them; what cannot be read is an alarm of @p machine, and the defaults hold.
     /// @param store, alarms, clock outlive this
-    KeptSettings(storage::StateStore &store, Alarms &alarms, const Clock &clock, QString machine);
+    KeptSettings(
+        storage::StateStore &store, Alarms &alarms, const Clock &clock, const QString &machine);
 
     /// If the wall clock has been stepped, the ends of all orders have moved with it.
     [[nodiscard]] const storage::Settings &now() const
