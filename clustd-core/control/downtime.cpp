@@ -90,16 +90,15 @@ std::optional<Gap> Downtime::take(const TimelineEvent &event)
     };
     if (isOneOf({K::Demoting, K::Fencing, K::Inactive, K::Stopping, K::ServiceSuspended})) {
         lose(event.node, event.timeMs);
-    } else if (event.kind == K::ServiceResumed && event.node == m_serving) {
-        m_isLost = false;
     } else if (event.kind == K::Started) {
         // A master that dies says nothing itself; the first of the others that misses it does.
         lose(event.node, missedMs);
     } else if (isLoss(event.kind)) {
         lose(event, missedMs);
-    } else if (event.kind == K::MasterElected && m_isLost && m_missedIn == event.term
-        && event.word("node"_L1) == m_serving) {
-        m_isLost = false; // Only one of the others had not heard it for a while.
+    } else if ((event.kind == K::ServiceResumed && event.node == m_serving)
+        || (event.kind == K::MasterElected && m_isLost && m_missedIn == event.term
+            && event.word("node"_L1) == m_serving)) {
+        m_isLost = false; // It has resumed, or only one of the others had not heard it for a while.
     } else if (event.kind == K::LinkDown) {
         if (const QString peer = event.word("peer"_L1); !m_unheard.contains(peer))
             m_unheard.insert(peer, event.timeMs);

@@ -131,9 +131,16 @@ class TestAsynchronous(TestPostgresql):
         self.await_replicas(2)
 
         # A replica must keep the larger value, but the next primary need not.
+        primary = self.primary()
         for machine in self.machines:
             machine.ask("ALTER SYSTEM SET max_connections = 120")
-        self.primary().command("switchover", "--wait", "20s")
+            if machine is not primary:
+                machine.cut_power()
+                machine.start()
+                until("the larger value", lambda: machine.alarm("settings-differ"))  # pylint: disable=cell-var-from-loop
+                self.await_replicas(2)
+        until("a successor", lambda: primary.command("switchover", "--dry-run").returncode == 0)
+        primary.command("switchover", "--wait", "20s")
         self.assertEqual(self.primary().ask("SHOW max_connections"), "120")
         until("it everywhere", lambda: [machine.ask("SHOW max_connections") for machine in self.machines] == 3 * ["120"])
         self.await_replicas(2)

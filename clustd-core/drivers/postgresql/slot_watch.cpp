@@ -128,10 +128,9 @@ void SlotWatch::onPrimaryRead(const QString &master, const QStringList &rows, bo
     m_lost.removeIf([&](const std::pair<const QString &, Instant &> &lost) {
         return names.contains(lost.first) || now - lost.second >= kLostShown;
     });
-    if (!m_lost.isEmpty())
-        texts
-            += u"the former primary had the replication slot %1, and %2 does not -> create it "
-               u"there; its program has lost its place"_s.arg(m_lost.keys().join(u", "_s), master);
+    if (const QStringList missing = m_lost.keys(); !missing.isEmpty())
+        texts += u"the former primary had the replication slot %1, and %2 does not -> create it "
+                 u"there; its program has lost its place"_s.arg(missing.join(u", "_s), master);
     tell(u"slot-lost"_s, texts.join(u"; "_s));
     if (!sql.isEmpty())
         m_server.ask(sql, 5s, [](const auto &) {});
