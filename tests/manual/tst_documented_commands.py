@@ -47,6 +47,7 @@ ELSEWHERE = {
     "clustd init --service worker --service backup.timer": "tst_systemd_growing",
     "clustd invite cm-2": "tst_daemon_join",
     "clustd apply": "tst_daemon_growing",
+    "clustd apply --new-join-key": "tst_daemon_growing",
     "clustd invite --new": "tst_daemon_growing",
     "clustd invite --new cm-3": "tst_daemon_growing",
     "clustd join": "tst_daemon_join",

@@ -142,6 +142,22 @@ private Q_SLOTS:
         QCOMPARE(m_hosts->contents(0), before);
     }
 
+    void applyReplacesTheJoinKey()
+    {
+        growToThree({u"--witness"_s});
+        const auto keyOf = [this](int i) {
+            const CommandResult invited = m_hosts->clustd(i, {u"invite"_s, u"--new"_s});
+            return QString::fromUtf8(invited.out).section(u',', -1).trimmed();
+        };
+        const QString before = keyOf(0);
+        QCOMPARE(
+            m_hosts->clustd(0, {u"apply"_s, u"--ssh"_s, m_hosts->ssh(), u"--new-join-key"_s}).code,
+            0);
+        const QString after = keyOf(0);
+        QVERIFY(!after.isEmpty() && after != before);
+        QCOMPARE(keyOf(1), after);
+    }
+
     void aFileReachesAllOrNone()
     {
         growToThree({u"--witness"_s});
