@@ -295,7 +295,11 @@ private Q_SLOTS:
         };
         const auto before = stalls();
         cluster.signalChild(1, SIGSTOP);
+        QElapsedTimer stall;
+        stall.start();
         QTRY_COMPARE_WITH_TIMEOUT(cluster.status(0)[u"quorum"_s][u"reachable"_s].toInt(), 2, kWait);
+        // A stall counts from F/10 after the next timer was due, which may be later than that.
+        QTRY_VERIFY_WITH_TIMEOUT(stall.hasExpired(1200 * kPatience), kWait);
         cluster.signalChild(1, SIGCONT);
         QTRY_VERIFY_WITH_TIMEOUT(stalls() > before, kWait);
         QCOMPARE(cluster.activeMaster(0), u"cm-1"_s);
