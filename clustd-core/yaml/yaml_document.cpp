@@ -64,19 +64,35 @@ std::vector<YAML::Mark> documentStarts(const std::string &text)
     return starts.marks;
 }
 
-/// Characters that look like white space in an editor, but change what YAML reads.
-std::optional<YamlFault> invisibleFault(const QString &text, int line)
+/// Finds characters that look like white space in an editor, but change the structure that YAML
+/// reads. In values and comments they are harmless, and stay allowed.
+class InvisibleCharacters
 {
-    static const QRegularExpression space(u"^ *(- *)?([\\w.-]+:)?\\x{A0}"_s);
-    static const QRegularExpression carriageReturn(u"\\r[^\\r\\n]"_s);
-    if (space.match(text).hasMatch())
-        return {{line, u"the line has a non-breaking space, as text from a web page often does"_s,
-            u"replace it with an ordinary space"_s}};
-    if (carriageReturn.match(text).hasMatch())
-        return {{line, u"the line has a carriage return without a line feed"_s,
-            u"save the file with Unix line endings"_s}};
-    return std::nullopt;
-}
+public:
+    /// Call this for each line, in order.
+    std::optional<YamlFault> check(const QString &text, int line)
+    {
+        static const QRegularExpression nonSpace(u"[^ ]"_s);
+        static const QRegularExpression blockStart(u"[:-] +[|>][-+0-9]*\\s*(#.*)?$"_s);
+        static const QRegularExpression space(u"^ *(- *)?([\\w.-]+:)?\\x{A0}"_s);
+        static const QRegularExpression hiddenLine(u"\\r *([\\w.-]+:|- )"_s);
+        const qsizetype indent = text.indexOf(nonSpace);
+        if (m_blockIndent && (indent > *m_blockIndent || text.trimmed().isEmpty()))
+            return std::nullopt;
+        m_blockIndent = blockStart.match(text).hasMatch() ? std::optional(indent) : std::nullopt;
+        if (space.match(text).hasMatch())
+            return {
+                {line, u"the line has a non-breaking space, as text from a web page often does"_s,
+                    u"replace it with an ordinary space"_s}};
+        if (hiddenLine.match(text).hasMatch())
+            return {{line, u"the line has a carriage return without a line feed"_s,
+                u"save the file with Unix line endings"_s}};
+        return std::nullopt;
+    }
+
+private:
+    std::optional<qsizetype> m_blockIndent; ///< Indentation of the line that began a block scalar.
+};
 
 class Converter
 {
@@ -163,6 +179,7 @@ YamlDocument parseYaml(const QByteArray &bytes)
             {0, u"the file is larger than 1 MiB"_s, u"check that it is a clustd configuration"_s});
         return document;
     }
+    InvisibleCharacters invisibleCharacters;
     QStringDecoder decoder(QStringDecoder::Utf8);
     for (qsizetype begin = 0, line = 1; begin < bytes.size(); ++line) {
         qsizetype end = bytes.indexOf('\n', begin);
@@ -173,7 +190,7 @@ YamlDocument parseYaml(const QByteArray &bytes)
                 u"save the file as UTF-8"_s});
             return document;
         }
-        if (const auto invisible = invisibleFault(text, int(line))) {
+        if (const auto invisible = invisibleCharacters.check(text, int(line))) {
             document.faults.push_back(*invisible);
             return document;
         }
