@@ -67,7 +67,7 @@ struct WebServer::Calls
             return MHD_YES;
         }
         if (*bodySize > 0) {
-            (*exchange)->bodySize += std::exchange(*bodySize, 0); // Nobody wants it.
+            (*exchange)->bodySize += std::exchange(*bodySize, 0); // No route reads a body.
             return (*exchange)->bodySize <= kMemoryPerConnection ? MHD_YES : MHD_NO;
         }
         return self->proceed(**exchange) ? MHD_YES : MHD_NO;

@@ -39,7 +39,8 @@ qint64 KeptSettings::wallClockOffsetMs() const
         - m_clock.now().time_since_epoch() / std::chrono::milliseconds(1);
 }
 
-/// An order holds for a span of time. It is stored as a time of day only to survive a reboot.
+/// A pause or maintenance lasts for a duration. Its expiry is stored as a wall-clock time only so
+/// that it survives a reboot.
 void KeptSettings::followWallClock() const
 {
     constexpr qint64 kStepMinMs = 2000;
@@ -47,7 +48,7 @@ void KeptSettings::followWallClock() const
     if (qAbs(step) < kStepMinMs)
         return;
     m_offsetMs += step;
-    if (m_settings.moveEnds(step))
+    if (m_settings.shiftExpiryTimes(step))
         save();
 }
 

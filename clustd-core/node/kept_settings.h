@@ -18,7 +18,7 @@ public:
     KeptSettings(
         storage::StateStore &store, Alarms &alarms, const Clock &clock, const QString &machine);
 
-    /// If the wall clock has been stepped, the ends of all orders have moved with it.
+    /// If the wall clock has been stepped, all expiry times have been shifted by the same amount.
     [[nodiscard]] const storage::Settings &now() const
     {
         followWallClock();
@@ -53,7 +53,7 @@ private:
     storage::StateStore &m_store;
     const Clock &m_clock;
     mutable storage::Settings m_settings;
-    mutable qint64 m_offsetMs; ///< Of the wall clock, when the ends were last moved
+    mutable qint64 m_offsetMs; ///< Wall clock minus cluster clock, at the last adjustment.
     bool m_isUnsaved = false; ///< The last write failed
 };
 

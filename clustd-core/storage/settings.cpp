@@ -47,7 +47,7 @@ bool FailureRecord::isLate(const QDateTime &now) const
         && std::chrono::seconds(now.secsTo(m_until)) <= kLongestFailureSpan;
 }
 
-bool Settings::moveEnds(qint64 ms)
+bool Settings::shiftExpiryTimes(qint64 ms)
 {
     bool hasAny = false;
     for (QDateTime *end : {&maintenance.until, &pause.until, &failures.m_until}) {

@@ -99,8 +99,8 @@ struct Settings
     Pause pause;
     FailureRecord failures;
 
-    /// Moves the end of everything that has one. Returns false if nothing has.
-    bool moveEnds(qint64 ms);
+    /// Returns false if no setting has an expiry time.
+    bool shiftExpiryTimes(qint64 ms);
     [[nodiscard]] QByteArray toJson() const;
     /// Empty bytes are the defaults. Errors: Storage; the caller goes on with the defaults and says
     /// so, for no setting here is worth a machine that does not start.

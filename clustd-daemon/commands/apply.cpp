@@ -54,7 +54,8 @@ Result<void> checkHostsAreUp(const std::vector<RolloutTarget> &targets)
             down.join(u" --without "_s)));
 }
 
-/// Whoever can write to etcd can name a host there, and the first question carries the secret.
+/// The hosts come from etcd, which others may be able to write to, and the first request to each
+/// host already contains the secret.
 bool confirmHosts(const std::vector<RolloutTarget> &targets, const Arguments &arguments)
 {
     QStringList hosts;
@@ -122,7 +123,7 @@ ExitCode executeApply(const Arguments &arguments)
         };
     }
     RolloutCheck check = checkRollout(targets, *offer);
-    // Whoever had the old secret may also have the join key, which every join command contains.
+    // Every join command contains the join key, so a leak of the secret may include that key.
     if (offer->contains(u"key"_s) && check.refusals.isEmpty()
         && (arguments.isSet(u"new-join-key"_s) || changesSecret(check))) {
         check = checkRollout(targets, rolloutOffer(loaded, true).value_or(*offer));

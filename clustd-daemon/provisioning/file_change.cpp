@@ -105,7 +105,8 @@ Result<void> FileChange::put()
     Result<void> done;
     if (!isEditedInPlace()) {
         m_backup = config::loadConfig(m_file + u".old"_s).yaml;
-        QFile::remove(m_file + u".old"_s); // Its mode may let others read the secret.
+        // A replaced file keeps its mode, and an old backup may be world-readable.
+        QFile::remove(m_file + u".old"_s);
         done = replaceTrustedFile(m_file + u".old"_s, m_former.yaml);
         if (!hasSecretFile(m_fresh.yaml))
             QFile::setPermissions(m_file, QFile::permissions(m_file) & ~QFile::ReadOther);

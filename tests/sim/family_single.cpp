@@ -201,8 +201,8 @@ private:
         case Fault::Deaf:
             if (fault == Fault::DeafAndStopHangs)
                 master.holdNextFence(endless);
-            // Its heartbeats arrive until it stops sending them (M3), so the promises begin then.
-            // Only a master that has stopped its service releases them.
+            // The master's heartbeats renew the promises until its lease runs out (M3). Only a
+            // master that has stopped its service releases the promises early.
             if (fault == Fault::DeafAndStopHangs || m_cluster.plan().isSuspendable)
                 m_limit = m_timing.lease - m_timing.fence + promisedFor() + 3 * m_timing.rtt
                     + 2 * m_timing.write + 2ms;

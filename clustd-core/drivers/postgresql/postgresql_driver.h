@@ -249,7 +249,7 @@ private:
     bool m_needsMaster = false; ///< Its last start could end only with WAL of the master
     bool m_isEnlarged = false; ///< Its last start outweighed settings that were below the primary's
     bool m_isShrinking = false; ///< restartWithOwnSettings() is under way.
-    Term m_shrunkUnder; ///< It is tried once for each token.
+    Term m_shrinkToken; ///< That restart is tried once for each fencing token.
     QString m_differenceTold;
     Instant m_comparedAt{}; ///< When the settings were compared with the primary's
     quint64 m_effort = 0; ///< That its processes have made, at the last look

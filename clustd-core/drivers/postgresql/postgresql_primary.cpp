@@ -144,7 +144,7 @@ bool PostgresqlDriver::restartWithOwnSettings()
 {
     // With fewer prepared transactions than its data hold, the server would not start.
     if (!m_isEnlarged || !m_options.filter(u"max_prepared_transactions="_s).isEmpty()
-        || std::exchange(m_shrunkUnder, m_activation.token) == m_activation.token)
+        || std::exchange(m_shrinkToken, m_activation.token) == m_activation.token)
         return false;
     qCInfo(lcDrivers).noquote() << config().name
             + u": it runs with the larger settings of the former primary -> restart it with its own"_s;

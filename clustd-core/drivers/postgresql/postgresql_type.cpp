@@ -338,9 +338,9 @@ private:
         return account ? std::optional(*account) : std::nullopt;
     }
 
-    /// Whoever can write postgresql.conf can run commands as the server's user, and names the data
-    /// directory. So the owner of the data counts only if root has named them. A server refuses to
-    /// run as root. Where PostgreSQL is not installed, as on a witness, there is no user.
+    /// The server runs as the owner of postgresql.conf, because that file can run commands and
+    /// names the data directory. If root owns it, the server runs as the owner of the data, or else
+    /// as `postgres`. If PostgreSQL is not installed, as on a witness, there is no such user.
     static void takeOwner(PostgresqlSettings &own)
     {
         uid_t uid = own.configFile.isEmpty() ? 0 : controllerOf(own.configFile);

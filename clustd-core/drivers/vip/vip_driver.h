@@ -25,7 +25,7 @@ namespace clustd::drivers {
 /// somebody takes away or changes is put back as it was, and is inDoubt() when that happens again
 /// within a minute; what a network service takes away in one go, as often as it looks, counts once.
 /// Another machine that answers for an address is the alarm `address-conflict`; nothing waits for
-/// finding that out. Once it has stopped, whoever adds an address here sees it removed
+/// finding that out. Once it has stopped, it removes these addresses if another program adds them
 /// (StrayAddresses).
 class VipDriver final : public Driver
 {

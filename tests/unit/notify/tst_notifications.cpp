@@ -45,17 +45,23 @@ class TestNotifications : public QObject
 {
     Q_OBJECT
 
+    const storage::Journal m_journal{u"cm-1"_s};
+
+    [[nodiscard]] Notifications notificationsTo(Mailbox &mailbox, const Clock &clock) const
+    {
+        config::Config config;
+        config.cluster.id = NodeId{"cm-1"};
+        config.notify.mail = config::Notify::Mail{{u"ops@example.com"_s}, {}};
+        return {config, m_journal, clock,
+            [&mailbox] { return std::make_unique<MailboxSender>(mailbox); }};
+    }
+
 private Q_SLOTS:
     void whoReachedNobodyTriesAgain()
     {
         Mailbox mailbox;
         test::HandClock clock;
-        const storage::Journal journal(u"cm-1"_s);
-        config::Config config;
-        config.cluster.id = NodeId{"cm-1"};
-        config.notify.mail = config::Notify::Mail{{u"ops@example.com"_s}, {}};
-        Notifications notifications(config, journal, clock,
-            [&mailbox] { return std::make_unique<MailboxSender>(mailbox); });
+        Notifications notifications = notificationsTo(mailbox, clock);
         QSignalSpy failures(&notifications, &Notifications::failureChanged);
         const control::ClusterStatus status = control::sampleStatus();
         // Another machine can tell people, so nothing but a test would come from here.
@@ -85,12 +91,7 @@ private Q_SLOTS:
     {
         Mailbox mailbox;
         test::HandClock clock;
-        const storage::Journal journal(u"cm-1"_s);
-        config::Config config;
-        config.cluster.id = NodeId{"cm-1"};
-        config.notify.mail = config::Notify::Mail{{u"ops@example.com"_s}, {}};
-        Notifications notifications(config, journal, clock,
-            [&mailbox] { return std::make_unique<MailboxSender>(mailbox); });
+        Notifications notifications = notificationsTo(mailbox, clock);
         control::ClusterStatus status = control::sampleStatus();
         status.alarms = {{u"slow-disk"_s, u"cm-1"_s, u"a write took 2 s"_s}};
         for (int second = 0; second <= 70; ++second) { // An alarm is sent after a minute.
