@@ -22,7 +22,7 @@ const QList<AlarmText> &alarmTable()
             u"repair the machine, then `clustd maintenance off` there"_s},
         {u"cannot-serve"_s,
             u"something that the drivers need is missing here, so this machine cannot take over"_s,
-            u"as the text says; clustd looks again within 10 s. If the text is wrong, `clustd "
+            u"as the text says; clustd checks again within 60 s. If the text is wrong, `clustd "
             u"driver test NAME start` shows it"_s},
         {u"replica-not-whole"_s,
             u"the copy of the data on this machine is being rewound or fetched anew, or is another "

@@ -382,7 +382,7 @@ Command initCommand()
                   u"Another machine; repeat it for each. The lines are then for these alone."_s,
                   u"ADDRESS"_s},
               {u"prefer"_s,
-                  u"The machine that should be master, by its host name; repeat it for the next best."_s,
+                  u"The machine that should be master, by its host name; repeat it for the next best. It also sets failback: 5m, and each failback is a switchover."_s,
                   u"NAME"_s}}
         + FirstStart::options();
     command.isLocal = true;

@@ -99,7 +99,7 @@ public:
             {u"port"_s, u"number"_s, u"as in `postgresql.conf`, or 5432"_s,
                 u"the same on all machines"_s},
             {u"synchronous"_s, u"`true`, `false`"_s, u"false"_s,
-                u"`true`: a commit waits until a majority of the machines has it, and no confirmed one is ever lost"_s},
+                u"`true`: a commit waits until a majority of the machines has it, so a failover loses none. It takes effect with three votes, and a session can opt out"_s},
             {u"max_lag"_s, u"size"_s, u"16MB"_s,
                 u"without `synchronous`: how much may be lost so that another machine takes over"_s},
             {u"parameters"_s, u"names with values"_s, u"none"_s,
