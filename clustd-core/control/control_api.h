@@ -288,6 +288,7 @@ struct ClusterStatus
     bool suspends = false; ///< U1: the master suspends the service if its lease runs out.
     std::int64_t typicalFailoverMs = 0; ///< 0: not known, as is the next.
     std::int64_t toleratedStallMs = 0;
+    bool keepsData = false; ///< A driver replicates data, so elections compare data positions.
 
     [[nodiscard]] const NodeRow *find(const QString &id) const;
 
@@ -316,7 +317,8 @@ struct ClusterStatus
             Field("synchronous", &ClusterStatus::synchronous, Shown::IfSet),
             Field("suspends", &ClusterStatus::suspends, Shown::IfSet),
             Field("typical_failover_ms", &ClusterStatus::typicalFailoverMs, Shown::IfSet),
-            Field("tolerated_stall_ms", &ClusterStatus::toleratedStallMs, Shown::IfSet));
+            Field("tolerated_stall_ms", &ClusterStatus::toleratedStallMs, Shown::IfSet),
+            Field("keeps_data", &ClusterStatus::keepsData, Shown::IfSet));
     }
     friend bool operator==(const ClusterStatus &, const ClusterStatus &) = default;
 };
@@ -325,12 +327,14 @@ struct ClusterStatus
 struct EventEntry
 {
     std::uint64_t seq = 0; ///< Rises in the order of arrival at the machine that is asked; from 1
-    QString time; ///< Wall clock of `node`, ISO 8601 in UTC with milliseconds
+    QString time; ///< Wall clock of `node` plus clockOffsetMs, ISO 8601 in UTC with milliseconds
     std::int64_t bootUs = 0; ///< CLOCK_BOOTTIME of `node` in microseconds
     QString node; ///< Where it happened
     std::uint64_t term = 0;
     QString event; ///< "master-elected", ...
     QCborMap detail;
+    /// What the asked machine added to `time` because the clock of `node` differs from its own.
+    std::int64_t clockOffsetMs = 0;
 
     friend bool operator==(const EventEntry &, const EventEntry &) = default;
 };

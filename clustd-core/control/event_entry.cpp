@@ -12,9 +12,12 @@ using namespace Qt::Literals::StringLiterals;
 
 QCborMap toCbor(const EventEntry &entry)
 {
-    return {{u"seq"_s, qint64(entry.seq)}, {u"time"_s, entry.time},
+    QCborMap map{{u"seq"_s, qint64(entry.seq)}, {u"time"_s, entry.time},
         {u"boot_us"_s, qint64(entry.bootUs)}, {u"node"_s, entry.node},
         {u"term"_s, qint64(entry.term)}, {u"event"_s, entry.event}, {u"detail"_s, entry.detail}};
+    if (entry.clockOffsetMs != 0)
+        map.insert(u"clock_offset_ms"_s, qint64(entry.clockOffsetMs));
+    return map;
 }
 
 Result<EventEntry> eventFromCbor(const QCborMap &map)
@@ -28,6 +31,7 @@ Result<EventEntry> eventFromCbor(const QCborMap &map)
     entry.term = reader.unsignedInteger(u"term"_s);
     entry.event = reader.text(u"event"_s, 64);
     entry.detail = reader.map(u"detail"_s);
+    entry.clockOffsetMs = map[u"clock_offset_ms"_s].toInteger();
     if (!reader.fault() && (entry.event.isEmpty() || entry.node.isEmpty() || entry.time.isEmpty()))
         reader.fail(u"event"_s, u"an entry without a name, a machine or a time"_s);
     if (reader.fault())
@@ -38,10 +42,13 @@ Result<EventEntry> eventFromCbor(const QCborMap &map)
 
 QJsonObject toJson(const EventEntry &entry)
 {
-    return {{u"seq"_s, qint64(entry.seq)}, {u"time"_s, entry.time},
+    QJsonObject object{{u"seq"_s, qint64(entry.seq)}, {u"time"_s, entry.time},
         {u"boot_ms"_s, static_cast<double>(entry.bootUs) / 1000.0}, {u"node"_s, entry.node},
         {u"term"_s, qint64(entry.term)}, {u"event"_s, entry.event},
         {u"detail"_s, entry.detail.toJsonObject()}};
+    if (entry.clockOffsetMs != 0)
+        object.insert(u"clock_offset_ms"_s, qint64(entry.clockOffsetMs));
+    return object;
 }
 
 Result<EventEntry> eventFromJson(const QJsonObject &object)
@@ -54,6 +61,7 @@ Result<EventEntry> eventFromJson(const QJsonObject &object)
     entry.term = static_cast<std::uint64_t>(std::max<qint64>(0, object[u"term"].toInteger()));
     entry.event = object[u"event"].toString();
     entry.detail = QCborMap::fromJsonObject(object[u"detail"].toObject());
+    entry.clockOffsetMs = object[u"clock_offset_ms"].toInteger();
     if (entry.seq == 0 || entry.time.isEmpty() || entry.node.isEmpty() || entry.event.isEmpty())
         return fail(
             ErrorCode::Malformed, {}, u"an event without a number, a time, a machine or a name"_s);

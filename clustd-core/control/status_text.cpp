@@ -217,7 +217,6 @@ QString electionRemedy(const ClusterStatus &status)
     if (status.master || status.hearsay || status.paused || !hasQuorum(status))
         return {};
     QStringList missing;
-    bool hasData = false;
     for (const NodeRow &node : status.nodes) {
         if (node.role == u"witness")
             continue;
@@ -226,17 +225,15 @@ QString electionRemedy(const ClusterStatus &status)
             return u"'clustd maintenance off %1'"_s.arg(node.id);
         if (!isThere)
             missing << (node.id.isEmpty() ? node.uri : node.id);
-        hasData |= std::any_of(node.drivers.begin(), node.drivers.end(),
-            [](const DriverRow &driver) { return driver.type == u"postgresql"; });
     }
     // Nobody is to give up data while an ordinary election is under way.
     const bool isOverdue = status.outage && status.outage->forMs > 2 * status.failoverWithinMs;
     if (!isOverdue || missing.isEmpty())
         return {};
     return u"start or reconnect %1"_s.arg(missing.join(u", "_s))
-        + (hasData ? u"; if the newest data are gone for good: 'clustd switchover --to ID "
-                     u"--accept-loss'"_s
-                   : QString());
+        + (status.keepsData ? u"; if the newest data are gone for good: 'clustd switchover --to ID "
+                              u"--accept-loss'"_s
+                            : QString());
 }
 
 QString orderText(const OrderRow &order)

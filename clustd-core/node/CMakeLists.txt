@@ -3,6 +3,7 @@ add_library(clustd_node STATIC
     alarms.cpp
     approvals.cpp
     membership_requests.cpp
+    clock_offset.cpp
     cluster_plan.cpp
     delay_record.cpp
     lookout.cpp

@@ -156,6 +156,7 @@ PeerDetail ClusterView::ownDetail() const
     detail.alarms = ownAlarms(view);
     detail.areCommitsProtected = m_facts.election.situation().areCommitsProtected;
     detail.isSuspendable = m_facts.policy.policy().isSuspendable();
+    detail.keepsData = self.dataDriver() != nullptr;
     detail.accessHash = accessHash(self.config.revoked);
     detail.revision = self.revisionNow();
     detail.pause = m_facts.settings.now().pause;
@@ -371,6 +372,10 @@ control::ClusterStatus ClusterView::status() const
     status.term = view.term.value();
     status.token = view.token.value();
     status.election = config::toText(m_facts.self.config.cluster.election);
+    // A witness's own file need not name the drivers.
+    status.keepsData = m_facts.self.dataDriver() != nullptr
+        || std::ranges::any_of(
+            m_facts.peers.all(), [](const auto &peer) { return peer.second.detail.keepsData; });
     status.paused = view.isPaused;
     if (view.isPaused)
         status.pause = {m_facts.settings.now().pause.by, m_facts.settings.now().pause.reason,

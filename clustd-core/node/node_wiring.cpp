@@ -65,6 +65,9 @@ void Node::connectMesh()
     p.mesh.setInvitations([&p](const std::string &name) { return p.joining.isInvited(name); });
     p.mesh.setMembership([&p](const NodeId &machine) { return p.peers.counts({machine, {}}); });
     connect(&p.peers, &Peers::detailHeard, this, [this, &p](const NodeId &machine) {
+        p.events.journal().setClockOffset(text(machine),
+            p.peers.find(machine)->clock.offsetMs(
+                QDateTime::currentMSecsSinceEpoch(), p.self.clock.now()));
         if (!p.fleet) // A fleet says too much for that; the tick does it.
             rollOut(p.rollout.look());
         // It may have changed since the link began.

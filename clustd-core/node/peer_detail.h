@@ -2,6 +2,7 @@
 
 #include "control/control_api.h"
 #include "mesh/mesh.h"
+#include "node/clock_offset.h"
 #include "node/missed_apply.h"
 #include "notify/notifier.h"
 #include "storage/settings.h"
@@ -51,6 +52,9 @@ struct PeerDetail
     bool hasNewData = false; ///< D9: its file names data that have not been elected with yet
     bool areCommitsProtected = false; ///< See election::Situation.
     bool isSuspendable = false; ///< U1: the service runs there and could be suspended.
+    bool keepsData = false; ///< See control::ClusterStatus.
+    /// The sender's wall clock when it sent the message, in milliseconds since 1970; 0: not sent.
+    std::int64_t clockMs = 0;
     QStringList admissions; ///< See Joining
     QByteArray accessHash; ///< First 8 bytes of SHA-256 over the sorted revoked list
     std::optional<Revision> revision; ///< Nothing: an earlier release
@@ -77,6 +81,8 @@ struct PeerDetail
             Field("new_data", &PeerDetail::hasNewData, Shown::IfSet),
             Field("synchronous", &PeerDetail::areCommitsProtected, Shown::IfSet),
             Field("suspendable", &PeerDetail::isSuspendable, Shown::IfSet),
+            Field("keeps_data", &PeerDetail::keepsData, Shown::IfSet),
+            Field("clock_ms", &PeerDetail::clockMs, Shown::IfSet),
             Field("admissions", &PeerDetail::admissions, Shown::IfSet),
             Field("revision", &PeerDetail::revision, Shown::IfSet),
             Field("sight", &PeerDetail::sight, Shown::IfSet),
@@ -105,6 +111,7 @@ struct HeardPeer
     std::optional<Instant> detailAt; ///< When `detail` was heard; nothing: not yet
     Incarnation incarnation;
     std::optional<Instant> expiredAt; ///< The peer's word has expired on etcd
+    ClockOffset clock;
 };
 
 } // namespace clustd::node

@@ -121,6 +121,8 @@ void Peers::take(const election::NodeIncarnation &machine, const wire::NodeStatu
         const QDateTime saidAt = writtenAt.isValid() && writtenAt < wall ? writtenAt : wall;
         peer.detailAt = peer.heardAt - std::chrono::milliseconds(saidAt.msecsTo(wall));
         peer.detail = detailFromCbor(*message.detail, text(machine.machine), saidAt);
+        if (peer.detail.clockMs > 0)
+            peer.clock.record(peer.detail.clockMs, peer.heardAt);
         compareAccess(machine.machine, peer.detail);
         Q_EMIT detailHeard(machine.machine);
     }

@@ -23,8 +23,11 @@ void StatusSender::send(const election::NodeIncarnation &to, const election::Nod
     wire::NodeStatusMessage message{status, {}};
     const Instant now = m_self.clock.now();
     const auto sent = m_sentAt.find(to.machine);
-    if (sent == m_sentAt.end() || now - sent->second >= kDetailEvery)
+    if (sent == m_sentAt.end() || now - sent->second >= kDetailEvery) {
         message.detail = detail(now);
+        // The cached map may be a heartbeat old, so the time is added here.
+        message.detail->insert(QLatin1StringView("clock_ms"), QDateTime::currentMSecsSinceEpoch());
+    }
     if (m_mesh.send(to, message) && message.detail)
         m_sentAt[to.machine] = now;
 }

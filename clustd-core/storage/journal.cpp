@@ -60,6 +60,16 @@ QCborValue plain(const QCborValue &value, int depth = 0)
     return QCborValue(nullptr);
 }
 
+/// Returns @p time plus @p ms, or @p time unchanged if it is not an ISO time.
+QString shiftedTime(const QString &time, std::int64_t ms)
+{
+    if (ms == 0)
+        return time;
+    const QString shifted
+        = QDateTime::fromString(time, Qt::ISODateWithMs).addMSecs(ms).toString(Qt::ISODateWithMs);
+    return shifted.isEmpty() ? time : shifted;
+}
+
 } // namespace
 
 Journal::Journal(QString node, const QString &file, QObject *parent)
@@ -97,7 +107,7 @@ Journal::~Journal() = default;
 
 Journal::Key Journal::keyOf(const EventEntry &entry)
 {
-    return {entry.node, entry.bootUs, entry.time};
+    return {entry.node, entry.bootUs, shiftedTime(entry.time, -entry.clockOffsetMs)};
 }
 
 void Journal::readBack(const QList<QByteArray> &lines)
@@ -188,15 +198,22 @@ void Journal::merge(const QString &peer, const std::vector<EventEntry> &entries)
         if (entry.node != peer)
             continue;
         heardUpTo = std::max<quint64>(heardUpTo, entry.seq);
-        if (m_keys.contains(keyOf(entry)))
-            continue;
         EventEntry own = entry;
+        own.clockOffsetMs = m_clockOffsetsMs[peer];
+        own.time = shiftedTime(entry.time, own.clockOffsetMs);
+        if (m_keys.contains(keyOf(own)))
+            continue;
         own.detail = plain(entry.detail).toMap();
         keep(std::move(own), entry.seq);
         hasGrown = true;
     }
     if (hasGrown)
         Q_EMIT grown();
+}
+
+void Journal::setClockOffset(const QString &peer, std::int64_t offsetMs)
+{
+    m_clockOffsetsMs[peer] = offsetMs;
 }
 
 quint64 Journal::heardUpTo(const QString &peer) const

@@ -62,6 +62,9 @@ public:
     /// Events of machine @p peer, with its numbers. Those that are known already, or that name
     /// another machine, are left out.
     void merge(const QString &peer, const std::vector<control::EventEntry> &entries);
+    /// Adds @p offsetMs to the time of each event of @p peer that is merged from now on, so that
+    /// the journal is in this machine's time even if the peer's wall clock differs.
+    void setClockOffset(const QString &peer, std::int64_t offsetMs);
     /// The highest number of @p peer's that was merged; 0: none.
     [[nodiscard]] quint64 heardUpTo(const QString &peer) const;
     /// @p peer has begun to count anew (its file was lost).
@@ -121,6 +124,7 @@ private:
     std::deque<wire::CborBytes> m_encoded; ///< m_entries as bytes
     std::set<Key> m_keys; ///< Of m_entries
     std::map<QString, quint64> m_heardUpTo;
+    std::map<QString, std::int64_t> m_clockOffsetsMs;
     quint64 m_lastSeq = 0;
     std::int64_t m_lastBootUs = 0;
     std::unique_ptr<LineSink> m_file;

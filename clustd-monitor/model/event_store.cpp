@@ -72,8 +72,9 @@ quint64 EventStore::identityOf(const Event &event) const
 {
     // The boot clock of one machine tells its events apart to the microsecond; the name, the term
     // and the number of details (the first byte of a CBOR map) those of one instant.
-    const std::size_t hash = qHashMulti(0x5eedU, event.timeMs, event.bootUs, event.term,
-        m_nodes.value(event.node), event.name, event.cbor.isEmpty() ? 0 : event.cbor.front());
+    const std::size_t hash
+        = qHashMulti(0x5eedU, event.timeMs - event.clockOffsetMs, event.bootUs, event.term,
+            m_nodes.value(event.node), event.name, event.cbor.isEmpty() ? 0 : event.cbor.front());
     return hash;
 }
 
@@ -88,6 +89,7 @@ void EventStore::add(const std::vector<EventEntry> &entries)
                       // place on an axis
         Event event;
         event.timeMs = *timeMs;
+        event.clockOffsetMs = entry.clockOffsetMs;
         event.bootUs = entry.bootUs;
         event.term = entry.term;
         event.node = nodeIndex(entry.node);

@@ -23,7 +23,8 @@ struct Event
     [[nodiscard]] QString text() const { return QString::fromUtf8(utf8); }
     [[nodiscard]] QCborMap detail() const { return QCborValue::fromCbor(cbor).toMap(); }
 
-    qint64 timeMs = 0; ///< Wall clock of its machine, milliseconds since 1970 UTC
+    qint64 timeMs = 0; ///< control::EventEntry::time, milliseconds since 1970 UTC
+    qint64 clockOffsetMs = 0; ///< See control::EventEntry.
     qint64 bootUs = 0; ///< CLOCK_BOOTTIME of its machine, microseconds
     quint64 term = 0;
     quint16 node = 0; ///< Index in EventStore::nodes()

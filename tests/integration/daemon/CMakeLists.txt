@@ -3,7 +3,7 @@ add_executable(stamp_service ${CMAKE_SOURCE_DIR}/tests/support/stamp_service.cpp
 target_link_libraries(stamp_service PRIVATE clustd_warnings Threads::Threads)
 set_target_properties(stamp_service PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
-foreach(name hung_disk hung_reads)
+foreach(name hung_disk hung_reads wrong_clock)
     add_library(${name} MODULE ${CMAKE_SOURCE_DIR}/tests/support/${name}.cpp)
     target_link_libraries(${name} PRIVATE clustd_warnings ${CMAKE_DL_LIBS})
     target_compile_options(${name} PRIVATE -fno-sanitize=all)
@@ -17,7 +17,7 @@ if(CLUSTD_SANITIZER MATCHES "address|thread")
     execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${runtime} OUTPUT_VARIABLE preloaded_first
         OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 endif()
-set_target_properties(hung_disk hung_reads PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+set_target_properties(hung_disk hung_reads wrong_clock PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
 add_library(clustd_daemon_cluster STATIC ${CMAKE_SOURCE_DIR}/tests/support/daemon_cluster.cpp)
 clustd_qt_target(clustd_daemon_cluster WITHOUT_MOC)
@@ -55,6 +55,7 @@ clustd_test(NAME tst_daemon_ready LABEL integration TIMEOUT 900 SOURCES tst_daem
 clustd_test(NAME tst_daemon_sets LABEL integration TIMEOUT 900 SOURCES tst_daemon_sets.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_slow_reload LABEL integration TIMEOUT 900 SOURCES tst_daemon_slow_reload.cpp LIBS clustd_daemon_cluster DEPENDS hung_reads)
 clustd_test(NAME tst_daemon_missed_apply LABEL integration TIMEOUT 900 SOURCES tst_daemon_missed_apply.cpp LIBS clustd_daemon_cluster)
+clustd_test(NAME tst_daemon_wrong_clock LABEL integration TIMEOUT 900 SOURCES tst_daemon_wrong_clock.cpp LIBS clustd_daemon_cluster DEPENDS wrong_clock)
 clustd_test(NAME tst_daemon_strangers LABEL integration TIMEOUT 900 SOURCES tst_daemon_strangers.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_addresses LABEL integration TIMEOUT 900 SOURCES tst_daemon_addresses.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_http LABEL integration TIMEOUT 900 SOURCES tst_daemon_http.cpp LIBS clustd_daemon_cluster)

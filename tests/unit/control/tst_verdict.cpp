@@ -125,12 +125,14 @@ private Q_SLOTS:
         ClusterStatus status = sampleStatus();
         status.master.reset();
         status.active = false;
-        status.nodes[0].drivers[0].type = u"postgresql"_s;
+        status.keepsData = true; // The driver is of type exec.
         status.nodes[2].link = u"down"_s;
         status.outage = OutageRow{status.since, 1000, {}, {}};
         QVERIFY(!statusDetails(status).contains(u"remedy")); // An election may be under way.
         status.outage->forMs = 5000;
         QVERIFY(statusDetails(status).contains(u"remedy  start or reconnect cm-3; if the newest"));
+        status.keepsData = false;
+        QVERIFY(!statusDetails(status).contains(u"--accept-loss"));
         status.nodes[1].maintenance = true;
         QVERIFY(statusDetails(status).contains(u"remedy  'clustd maintenance off cm-2'"));
     }

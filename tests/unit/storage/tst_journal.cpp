@@ -93,6 +93,25 @@ class TestJournal : public QObject
 private Q_SLOTS:
     void init() { QTest::failOnWarning(QRegularExpression(u".*"_s)); }
 
+    void convertsTheTimesOfAPeerWithAnotherClock()
+    {
+        const QTemporaryDir folder;
+        const QString file = folder.filePath(u"events.jsonl"_s);
+        {
+            Journal journal(u"cm-1"_s, file, {}, Ticks());
+            journal.setClockOffset(u"cm-2"_s, 60'000);
+            journal.merge(u"cm-2"_s, {foreign(1, u"cm-2"_s)});
+        }
+        // The event is recognised when it arrives again under another offset.
+        Journal journal(u"cm-1"_s, file, {}, Ticks());
+        journal.setClockOffset(u"cm-2"_s, 60'001);
+        journal.merge(u"cm-2"_s, {foreign(1, u"cm-2"_s)});
+        const std::vector<EventEntry> entries = read(journal.after(0, {10}));
+        QCOMPARE(entries.size(), 1U);
+        QCOMPARE(entries[0].time, u"2026-01-01T12:00:00.000Z"_s);
+        QCOMPARE(entries[0].clockOffsetMs, 60'000);
+    }
+
     void numbersAndStampsWhatHappened()
     {
         Journal journal(u"cm-1"_s, {}, {}, Ticks());

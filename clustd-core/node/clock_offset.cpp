@@ -1,0 +1,39 @@
+#include "node/clock_offset.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+namespace clustd::node {
+
+namespace {
+
+/// The window is longer than any backlog of messages that a stalled receiver finds.
+constexpr std::size_t kClockSamplesMax = 12;
+constexpr std::int64_t kClockToleranceMs = 1000;
+constexpr std::int64_t kWallMsMax = 253'402'300'799'000; ///< The end of the year 9999.
+
+std::int64_t bootMs(Instant instant)
+{
+    return instant.time_since_epoch() / std::chrono::milliseconds(1);
+}
+
+} // namespace
+
+void ClockOffset::record(std::int64_t sentMs, Instant receivedAt)
+{
+    m_samplesMs.push_back(std::clamp<std::int64_t>(sentMs, 0, kWallMsMax) - bootMs(receivedAt));
+    if (m_samplesMs.size() > kClockSamplesMax)
+        m_samplesMs.pop_front();
+}
+
+std::int64_t ClockOffset::offsetMs(std::int64_t wallMs, Instant now) const
+{
+    if (m_samplesMs.empty())
+        return 0;
+    // A delay in transit only lowers a sample, so the highest one is the most accurate.
+    const std::int64_t peerMs
+        = bootMs(now) + *std::max_element(m_samplesMs.begin(), m_samplesMs.end());
+    return std::abs(wallMs - peerMs) < kClockToleranceMs ? 0 : wallMs - peerMs;
+}
+
+} // namespace clustd::node
