@@ -27,7 +27,7 @@ struct Container
     QString healthOutput; ///< The last line of that
     QString restartPolicy; ///< "no", "always", "unless-stopped", "on-failure"
     bool isRemovedAtEnd = false; ///< `--rm`
-    bool isOneOff = false; ///< Of `docker compose run`
+    bool isOneOff = false; ///< Of `docker compose run`, or a `pre_start` hook
     QDateTime created;
     QString project = {}; ///< The project's name, if Compose has made it
     QString folder = {}; ///< From which it did

@@ -148,7 +148,11 @@ void ContainerDriver::start(const Activation &activation, Done done)
     // systemd gives one to each of its services.
     if (qEnvironmentVariableIsSet("INVOCATION_ID"))
         m_bus.open();
-    prepare();
+    // An examination has usually asked already. If Compose does not work, the start reports that.
+    if (m_docker.needsComposeVersion())
+        m_docker.askComposeVersion(m_asked.whileOn([this](const Result<void> &) { prepare(); }));
+    else
+        prepare();
 }
 
 /// When the machine goes down, Docker has to wait until clustd has stopped. An After= in the unit

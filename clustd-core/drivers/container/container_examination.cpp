@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <tuple>
 #include <utility>
 
 #include <unistd.h>
@@ -169,6 +170,10 @@ private:
 
     bool list()
     {
+        // If Compose does not work, readProject() reports that.
+        if (m_docker.needsComposeVersion())
+            std::ignore = awaited<Result<void>>(
+                [this](const auto &then) { m_docker.askComposeVersion(then); });
         const auto found
             = awaited<Result<Containers>>([this](const auto &then) { m_docker.list({}, then); });
         if (!found)
@@ -195,7 +200,7 @@ private:
                 u"Compose refuses %1"_s.arg(m_own.folder), u"config"_s, config.error(), since);
         m_project = ComposeProject::read(*config);
         // Compose 1 prints those of all profiles.
-        m_hasProfiles = !hasComposePlugin()
+        m_hasProfiles = !hasCompose2()
             && m_project.services.removeIf([](const auto &one) { return one.hasProfiles; }) > 0;
         return true;
     }

@@ -196,13 +196,13 @@ void Docker::order(ChildSpec spec, Duration within, const Then &then)
 /// To a single one, Compose 2 may add files, secrets and hooks of its own; 1 only takes its time.
 bool Docker::isForCompose(const Containers &containers) const
 {
-    return m_settings.isProject() && (containers.size() > 1 || hasComposePlugin());
+    return m_settings.isProject() && (containers.size() > 1 || hasCompose2());
 }
 
 bool Docker::isOurs(const Container &one, const QStringList &known) const
 {
     return (one.isRunning() && known.contains(one.id))
-        || (m_settings.isProject() ? m_declared.contains(one.id) || isUndeclared(one)
+        || (m_settings.isProject() ? m_declared.contains(one.id) || isUndeclared(one) || isHook(one)
                                    : one.name == m_settings.container);
 }
 
@@ -211,6 +211,29 @@ bool Docker::isUndeclared(const Container &one) const
 {
     return !m_project.isEmpty() && one.project == m_project && !m_declared.contains(one.id)
         && isSameFolder(one.folder, m_settings.folder);
+}
+
+/// Compose 5.3 runs each `pre_start` hook as a container that `compose ps` omits. It has the labels
+/// of its project and service, but none for the directory.
+bool Docker::isHook(const Container &one) const
+{
+    return !m_project.isEmpty() && one.project == m_project && !m_declared.contains(one.id)
+        && one.folder.isEmpty() && m_services.contains(one.service);
+}
+
+bool Docker::needsComposeVersion() const
+{
+    return m_settings.isProject() && !isComposeVersionKnown();
+}
+
+void Docker::askComposeVersion(const Then &then)
+{
+    run(composeCommand(m_settings.folder, {u"version"_s, u"--short"_s}), m_answerWithin,
+        [then](const Result<QStringList> &lines) {
+            if (lines)
+                recordComposeVersion(*lines);
+            then(lines ? Result<void>() : fail(lines.error()));
+        });
 }
 
 void Docker::findOptions(const std::function<void(const QStringList &)> &then)
@@ -239,6 +262,7 @@ void Docker::list(const QStringList &known, const Listed &then)
             ours.removeIf([&](const Container &one) { return !isOurs(one, known); });
             m_options.clear();
             for (Container &one : ours) {
+                one.isOneOff = one.isOneOff || isHook(one);
                 one.isDeclared = !m_settings.isProject() || m_declared.contains(one.id);
                 if (m_declared.contains(one.id) && !one.isOneOff) // The newest counts.
                     m_options
@@ -270,10 +294,13 @@ void Docker::askCompose(const Containers &all, const std::function<void()> &then
             m_declared = QSet<QString>(ids->begin(), ids->end());
             m_judged.clear();
             m_project.clear();
+            m_services.clear();
             for (const Container &one : all) {
                 m_judged += one.id;
-                if (m_declared.contains(one.id))
+                if (m_declared.contains(one.id)) {
                     m_project = one.project;
+                    m_services += one.service;
+                }
             }
             askForFurther(all, then);
         });

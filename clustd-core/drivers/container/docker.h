@@ -40,6 +40,11 @@ public:
     void setTimeout(Duration check) { m_answerWithin = std::max(check, kAnswerWithin); }
     [[nodiscard]] Duration timeout() const { return m_answerWithin; }
 
+    /// Whether askComposeVersion() should be called before containers are created or started.
+    [[nodiscard]] bool needsComposeVersion() const;
+    /// Asks a stand-alone `docker-compose` for its version; see hasCompose2().
+    void askComposeVersion(const Then &then);
+
     /// Those that run and those that do not, in the order in which they were made: that of their
     /// `depends_on`. @param known ids of an earlier list: while one of them runs it is still ours,
     /// whatever its name or that of its project is by now
@@ -92,6 +97,7 @@ private:
     void askForFurther(const Containers &all, const std::function<void()> &then);
     [[nodiscard]] bool isForCompose(const Containers &containers) const;
     [[nodiscard]] bool isUndeclared(const Container &one) const;
+    [[nodiscard]] bool isHook(const Container &one) const;
     [[nodiscard]] bool isOurs(const Container &one, const QStringList &known) const;
 
     static constexpr Duration kAnswerWithin = std::chrono::seconds(5);
@@ -100,6 +106,7 @@ private:
     Duration m_answerWithin = kAnswerWithin;
     QSet<QString> m_judged; ///< Ids of which Compose has said whether they are the project's
     QSet<QString> m_declared; ///< Those of the services that its files have
+    QSet<QString> m_services; ///< The names of those services
     QString m_project; ///< The name; empty: not known, or it has no container
     QStringList m_options; ///< For compose(); empty: Compose finds the files by itself
     QTimer m_unsure;

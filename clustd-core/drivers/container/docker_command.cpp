@@ -2,10 +2,15 @@
 
 #include "drivers/processes/command_environment.h"
 
+#include <QDateTime>
 #include <QFileInfo>
+#include <QMutex>
+#include <QRegularExpression>
+#include <QStandardPaths>
 
 #include <algorithm>
 #include <array>
+#include <optional>
 
 #include <pwd.h>
 #include <unistd.h>
@@ -52,7 +57,57 @@ ChildSpec commandOf(const QStringList &argv)
     return spec;
 }
 
+struct ComposeVersion
+{
+    QMutex mutex;
+    QString program; ///< As standaloneCompose() names it
+    std::optional<int> major;
+};
+
+ComposeVersion &recordedComposeVersion()
+{
+    static ComposeVersion version;
+    return version;
+}
+
+/// Identifies the installed `docker-compose` by its path and the time of its last change.
+QString standaloneCompose()
+{
+    const QFileInfo file(QStandardPaths::findExecutable(u"docker-compose"_s));
+    return file.filePath() + u' '
+        + QString::number(file.fileTime(QFile::FileMetadataChangeTime).toMSecsSinceEpoch());
+}
+
+std::optional<int> standaloneComposeVersion()
+{
+    const QString program = standaloneCompose();
+    ComposeVersion &version = recordedComposeVersion();
+    const QMutexLocker lock(&version.mutex);
+    return version.program == program ? version.major : std::nullopt;
+}
+
 } // namespace
+
+bool isComposeVersionKnown()
+{
+    return hasComposePlugin() || standaloneComposeVersion().has_value();
+}
+
+void recordComposeVersion(const QStringList &lines)
+{
+    static const QRegularExpression form(uR"(^v?(\d+)\.\d)"_s, QRegularExpression::MultilineOption);
+    const QRegularExpressionMatch match = form.match(lines.join(u'\n'));
+    const QString program = standaloneCompose();
+    ComposeVersion &version = recordedComposeVersion();
+    const QMutexLocker lock(&version.mutex);
+    version.program = program;
+    version.major = match.hasMatch() ? match.captured(1).toInt() : 1;
+}
+
+bool hasCompose2()
+{
+    return hasComposePlugin() || standaloneComposeVersion().value_or(1) >= 2;
+}
 
 bool hasComposePlugin()
 {
@@ -86,10 +141,11 @@ ChildSpec composeCommand(const QString &folder, const QStringList &arguments)
 /// Compose 1 lists just these, and 2 has the options since 2.21.
 ChildSpec composeList(const QString &folder, const QStringList &options)
 {
-    if (!hasComposePlugin())
+    if (!hasCompose2())
         return composeCommand(folder, options + QStringList{u"ps"_s, u"-aq"_s});
-    ChildSpec spec = dockerScript(u"docker compose \"$@\" --profile '*' ps -aq --orphans=false || "
-                                  u"docker compose \"$@\" ps -aq"_s,
+    const QString compose = hasComposePlugin() ? u"docker compose"_s : u"docker-compose"_s;
+    ChildSpec spec = dockerScript(
+        u"%1 \"$@\" --profile '*' ps -aq --orphans=false || %1 \"$@\" ps -aq"_s.arg(compose),
         options);
     spec.folder = QFile::encodeName(folder);
     return spec;

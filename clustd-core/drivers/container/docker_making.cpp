@@ -15,7 +15,7 @@ ChildSpec Docker::makingCommand(Images images, const QStringList &services) cons
     QStringList arguments{u"up"_s, u"--no-start"_s, u"--no-recreate"_s};
     if (images == Images::AsTheyAre)
         arguments += u"--no-build"_s;
-    if (images == Images::AsTheyAre && hasComposePlugin())
+    if (images == Images::AsTheyAre && hasCompose2())
         arguments += u"--pull=never"_s;
     if (!services.isEmpty())
         arguments += QStringList(u"--no-deps"_s) + services;
@@ -108,7 +108,7 @@ void Docker::joinServiceNetworks(const Containers &containers, Duration within,
 bool mayHaveServiceNetworks(const QString &folder)
 {
     static const QRegularExpression mode(u"network_mode:\\s*[\"']?service:"_s);
-    if (hasComposePlugin())
+    if (hasCompose2())
         return false;
     const QFileInfoList files = QDir(folder).entryInfoList({u"*.y*ml"_s}, QDir::Files);
     return std::any_of(files.begin(), files.end(), [](const QFileInfo &info) {

@@ -3,6 +3,7 @@
 
 #include "drivers/chain/machine_examination.h"
 #include "drivers/container/compose_project.h"
+#include "drivers/container/docker_command.h"
 #include "drivers/processes/process_table.h"
 #include "unit/drivers/driver_by_hand.h"
 
@@ -278,6 +279,73 @@ private Q_SLOTS:
             R"("Aliases": ["db"], "IPAMConfig": {"IPv4Address": "172.20.0.2"}}}}})");
         QCOMPARE(lacking(), QString());
         QVERIFY(read(u"calls"_s).contains("network connect --alias=db --ip=172.20.0.2 back bot"));
+    }
+
+    void aContainerOutsideItsServiceNetworkIsCreatedAgain()
+    {
+        if (hasComposePlugin())
+            QSKIP("the Compose plugin is installed, and only Compose 1 has this fault");
+        makeProject("web");
+        const QByteArray file = "services:\n  web-app-1:\n    network_mode: service:web-db-1\n"
+                                "  web-db-1:\n    image: db\n";
+        write(u"folder/compose.yml"_s, file);
+        write(u"config"_s, file);
+        for (const QString &name : {u"web-db-1"_s, u"web-app-1"_s})
+            create(name, "no", "web");
+        write(u"all/web-app-1/network-of"_s, "web-db-1");
+        QCOMPARE(m_hand->start(), u"ok"_s);
+        QVERIFY(isRunning(u"web-db-1"_s) && isRunning(u"web-app-1"_s));
+        QCOMPARE(read(u"all/web-app-1/mode"_s), "container:web-db-1"_ba);
+        // A container that has the right network is kept.
+        QCOMPARE(m_hand->stop(), u"ok"_s);
+        QCOMPARE(m_hand->start(), u"ok"_s);
+        QCOMPARE(read(u"calls"_s).count("--force-recreate"), 1);
+    }
+
+    void aStandaloneComposeIsAskedForItsVersionOnce_data()
+    {
+        QTest::addColumn<QByteArray>("version");
+        QTest::addColumn<bool>("isStartedByCompose");
+        QTest::newRow("1") << "1.29.2"_ba << false;
+        QTest::newRow("2") << "v2.3.3"_ba << true;
+        QTest::newRow("5, after a warning") << "WARNING: 1.5 is deprecated\n5.5.0"_ba << true;
+    }
+
+    /// Compose 2 adds secrets and runs hooks only when it starts the container itself.
+    void aStandaloneComposeIsAskedForItsVersionOnce()
+    {
+        QFETCH(QByteArray, version);
+        QFETCH(bool, isStartedByCompose);
+        if (hasComposePlugin())
+            QSKIP("the Compose plugin is installed, and is preferred to a stand-alone program");
+        write(u"version"_s, version + '\n');
+        makeProject("web");
+        create(u"web-app-1"_s, "no", "web");
+        QCOMPARE(m_hand->start(), u"ok"_s);
+        QVERIFY(isRunning(u"web-app-1"_s));
+        QCOMPARE(read(u"calls"_s).contains("compose start"), isStartedByCompose);
+        QCOMPARE(m_hand->stop(), u"ok"_s);
+        QCOMPARE(lacking(), QString());
+        QCOMPARE(m_hand->start(), u"ok"_s);
+        QCOMPARE(read(u"calls"_s).count("compose version"), 1);
+    }
+
+    void aHookContainerIsStoppedAndNeverStarted()
+    {
+        makeProject("web");
+        create(u"web-app-1"_s, "no", "web");
+        // The second hook belongs to another project of the same name.
+        for (const QString &name : {u"hook"_s, u"foreign"_s}) {
+            create(name, "no", "web");
+            write(u"all/%1/hook"_s.arg(name), name == u"hook" ? "web-app-1" : "other-service");
+            byHand(u"start"_s, name);
+        }
+        QCOMPARE(m_hand->await([this](auto done) { m_hand->driver->sweep(5s, done); }), u"ok"_s);
+        QVERIFY(!isRunning(u"hook"_s));
+        QVERIFY(isRunning(u"foreign"_s));
+        QCOMPARE(m_hand->start(), u"ok"_s);
+        QVERIFY(isRunning(u"web-app-1"_s));
+        QCOMPARE(read(u"events"_s).count("start hook"), 1);
     }
 
     void whatRunsIsTakenOver()
