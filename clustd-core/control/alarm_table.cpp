@@ -100,6 +100,14 @@ const QList<AlarmText> &alarmTable()
             u"or where it cannot be removed"_s,
             u"run the command of the text there, or use another address; the alarm clears some "
             u"seconds later"_s},
+        {u"job-failed"_s, u"the most recent run of a timer's job failed; the timer keeps running"_s,
+            u"read the job's log (`journalctl -u`); the alarm clears when a run succeeds, or after "
+            u"`systemctl reset-failed`"_s},
+        {u"job-skipped"_s,
+            u"a timer was due around a change of master, so that run may have been skipped or "
+            u"interrupted"_s,
+            u"if the previous master did not complete the run, start the job on the master; the "
+            u"alarm clears with the next run, or after 5 minutes"_s},
         // The machine
         {u"recovering"_s,
             u"first start, or the state file is lost: this machine waits for the ones named"_s,

@@ -116,7 +116,7 @@ bool isSuspended(const ClusterStatus &status)
 
 bool isAdvisory(const AlarmRow &alarm)
 {
-    return alarm.code == u"near-miss";
+    return alarm.code == u"near-miss" || alarm.code == u"job-skipped";
 }
 
 bool isMasterLost(const ClusterStatus &status)

@@ -49,9 +49,11 @@ SystemdDriver::SystemdDriver(DriverConfig config, ProcessScope scope, QObject *p
     , m_action(this)
     , m_inStep(this)
     , m_probe(this)
+    , m_timerWatch(this)
     , m_pulse(this)
 {
     connect(&m_probe, &ServiceProbe::output, this, &Driver::checkOutput);
+    connect(&m_timerWatch, &TimerWatch::alarmed, this, &Driver::alarmed);
     m_bus.follow(m_units.units);
     connect(&m_pulse, &QTimer::timeout, this, &SystemdDriver::onPulse);
     connect(&m_bus, &SystemdBus::ready, this, &SystemdDriver::onReady);
@@ -61,6 +63,7 @@ SystemdDriver::SystemdDriver(DriverConfig config, ProcessScope scope, QObject *p
         &m_bus, &SystemdBus::jobEnded, this, [this](const QString &unit, const QString &result) {
             if (unit == m_units.units.first())
                 m_jobResult = result;
+            m_timerWatch.handleJobEnd(unit, result);
             look();
         });
 }
@@ -226,6 +229,8 @@ void SystemdDriver::onExamined(const UnitsExamined &examined)
         return;
     }
     m_last = examined.units.first();
+    if (config().runOn == RunOn::Master && !m_last.isUp())
+        m_timerWatch.expectStart(m_activation);
     m_startWithin = startWithin();
     m_units = unitsToStop(own().unit, own().isOfUser);
     learn(examined.units);
@@ -384,6 +389,7 @@ void SystemdDriver::sweep(Duration killWithin, Done done)
 void SystemdDriver::beginStop(Duration killAfter, Duration killWithin, Done done)
 {
     m_action.begin(std::move(done));
+    m_timerWatch.stop();
     m_killWithin = killWithin;
     m_isKilling = false;
     m_areLeft = false;

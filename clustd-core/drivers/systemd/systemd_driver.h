@@ -6,6 +6,7 @@
 #include "drivers/systemd/stop_command.h"
 #include "drivers/systemd/systemd_bus.h"
 #include "drivers/systemd/systemd_settings.h"
+#include "drivers/systemd/timer_watch.h"
 #include "drivers/systemd/unit_state.h"
 
 #include <QList>
@@ -154,6 +155,7 @@ private:
     Instant m_lookedAt{}; ///< When the last look began
     QPointer<CommandRun> m_command; ///< systemctl; our child
     ServiceProbe m_probe;
+    TimerWatch m_timerWatch;
     QTimer m_pulse; ///< Looks where no signal has come
 };
 

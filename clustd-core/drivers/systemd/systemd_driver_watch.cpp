@@ -58,6 +58,8 @@ void SystemdDriver::onLooked(const QList<UnitState> &units)
             look();
         return;
     }
+    if (m_step == Step::Starting || m_step == Step::Probing || m_step == Step::Up)
+        m_timerWatch.update(units);
     switch (m_step) {
     case Step::Starting:
         if (unit.isUp())

@@ -118,7 +118,8 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
         list += {subject, Health::Warning,
             u"%1: %2 counts from the boot or from its last run on the same machine, so its job "
             u"may run again after every move"_s.arg(name, unit.unit()),
-            u"use OnCalendar= instead of OnBootSec=, OnUnitActiveSec= and the like"_s};
+            u"on every machine, replace OnBootSec=, OnUnitActiveSec= and the like with a calendar "
+            u"time, such as 'OnCalendar=daily' or 'OnCalendar=*:0/15' (every 15 minutes)"_s};
     const QString restart = examined.units.last().text(u"Restart"_s);
     if (!restart.isEmpty() && restart != u"no")
         list += {subject, Health::Warning,

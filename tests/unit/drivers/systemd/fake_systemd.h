@@ -44,8 +44,31 @@ inline const QDBusArgument &operator>>(const QDBusArgument &argument, JobRef &jo
     return argument;
 }
 
+/// (sst): one OnCalendar= of a timer.
+struct CalendarRef
+{
+    QString expression;
+};
+inline QDBusArgument &operator<<(QDBusArgument &argument, const CalendarRef &calendar)
+{
+    argument.beginStructure();
+    argument << QStringLiteral("OnCalendar") << calendar.expression << qulonglong(0);
+    argument.endStructure();
+    return argument;
+}
+inline const QDBusArgument &operator>>(const QDBusArgument &argument, CalendarRef &calendar)
+{
+    QString key;
+    qulonglong next = 0;
+    argument.beginStructure();
+    argument >> key >> calendar.expression >> next;
+    argument.endStructure();
+    return argument;
+}
+
 } // namespace clustd::drivers
 Q_DECLARE_METATYPE(clustd::drivers::JobRef)
+Q_DECLARE_METATYPE(clustd::drivers::CalendarRef)
 
 namespace clustd::drivers {
 
@@ -60,6 +83,8 @@ public:
     FakeSystemd()
     {
         qDBusRegisterMetaType<JobRef>();
+        qDBusRegisterMetaType<CalendarRef>();
+        qDBusRegisterMetaType<QList<CalendarRef>>();
         for (const QString &name : {QStringLiteral("systemctl"), QStringLiteral("busctl")})
             script(name,
                 QStringLiteral("#!/bin/sh\necho \"$@\" >> '%1'\n[ ! -e '%2' ]\n")

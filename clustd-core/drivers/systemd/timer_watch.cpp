@@ -1,0 +1,201 @@
+#include "drivers/systemd/timer_watch.h"
+
+#include "drivers/processes/command_environment.h"
+#include "drivers/processes/tool_run.h"
+#include "drivers/systemd/unit_reason.h"
+#include "util/log_categories.h"
+
+#include <QDBusArgument>
+#include <QDateTime>
+#include <QRegularExpression>
+
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// Allows for the drivers that stop after the timer on the previous master and start before it
+/// here.
+constexpr Duration kMoveMargin = 10s;
+constexpr Duration kCalendarTimeout = 10s;
+/// Long enough for a notification to be sent.
+constexpr std::chrono::milliseconds kSkippedAlarmDuration = 5min;
+
+qulonglong timestampOf(const UnitState &unit, const QString &transition)
+{
+    return unit.properties().value(transition + u"TimestampMonotonic"_s).toULongLong();
+}
+
+/// The OnCalendar= expressions of @p timer. The property has the form a(sst): key, expression and
+/// next elapse.
+QStringList calendarsOf(const UnitState &timer)
+{
+    const QVariant property = timer.properties().value(u"TimersCalendar"_s);
+    if (!property.canConvert<QDBusArgument>())
+        return {};
+    const auto argument = property.value<QDBusArgument>();
+    if (argument.currentSignature() != u"a(sst)")
+        return {};
+    QStringList expressions;
+    argument.beginArray();
+    while (!argument.atEnd()) {
+        QString key;
+        QString expression;
+        qulonglong next = 0;
+        argument.beginStructure();
+        argument >> key >> expression >> next;
+        argument.endStructure();
+        expressions += expression;
+    }
+    argument.endArray();
+    return expressions;
+}
+
+/// The latest time up to @p limit that `systemd-analyze calendar` has printed; invalid if there is
+/// none. Where the local zone is not UTC, each "Next elapse" is followed by a line "(in UTC)".
+QDateTime elapseUpTo(const QStringList &lines, const QDateTime &limit)
+{
+    static const QRegularExpression form(uR"((?:Next elapse|\(in UTC\)): \w+ (\S+) (\S+) UTC$)"_s);
+    QDateTime latest;
+    for (const QString &line : lines) {
+        const QRegularExpressionMatch match = form.match(line);
+        const QDateTime due = QDateTime::fromString(
+            u"%1T%2Z"_s.arg(match.captured(1), match.captured(2)), Qt::ISODate);
+        if (due.isValid() && due <= limit && (!latest.isValid() || due > latest))
+            latest = due;
+    }
+    return latest;
+}
+
+} // namespace
+
+TimerWatch::TimerWatch(QObject *parent)
+    : QObject(parent)
+    , m_skippedAlarm(this)
+{
+    m_skippedAlarm.setSingleShot(true);
+    connect(
+        &m_skippedAlarm, &QTimer::timeout, this, [this] { Q_EMIT alarmed(u"job-skipped"_s, {}); });
+}
+
+void TimerWatch::expectStart(const Activation &activation)
+{
+    if (!activation.previousMaster.isEmpty() && activation.token != m_checkedTenure)
+        m_move = activation;
+}
+
+void TimerWatch::update(const QList<UnitState> &units)
+{
+    const UnitState &timer = units.first();
+    if (units.size() < 2 || !timer.unit().endsWith(u".timer") || !timer.isUp())
+        return;
+    const UnitState &job = units.at(1);
+    m_job = job.unit();
+    const qulonglong startedAt = timestampOf(job, u"InactiveExit"_s);
+    if (std::exchange(m_jobStartedAt, startedAt) < startedAt) {
+        m_isRefused = false;
+        clearSkippedRun();
+    }
+    if (const std::optional<Activation> move = std::exchange(m_move, std::nullopt)) {
+        m_checkedTenure = move->token;
+        checkForSkippedRun(timer, *move);
+    }
+    if (m_isRefused)
+        return;
+    // A failure from before the timer's start belongs to a previous tenure.
+    const QString state = job.text(u"ActiveState"_s);
+    if (state == u"failed"
+        && timestampOf(job, u"InactiveEnter"_s) >= timestampOf(timer, u"ActiveEnter"_s))
+        setFailure(u"%1 (result: %2)"_s.arg(unitReason(job, {}), job.text(u"Result"_s)));
+    else if (state == u"inactive")
+        setFailure({});
+}
+
+void TimerWatch::handleJobEnd(const QString &unit, const QString &result)
+{
+    if (unit != m_job || (result != u"dependency" && result != u"assert"))
+        return;
+    m_isRefused = true;
+    setFailure(u"%1 was not started (result: %2)"_s.arg(unit, result));
+}
+
+void TimerWatch::stop()
+{
+    m_job.clear();
+    m_move.reset();
+    m_isRefused = false;
+    if (ToolRun *calendar = std::exchange(m_calendar, nullptr))
+        calendar->cancel();
+    setFailure({});
+    clearSkippedRun();
+}
+
+/// This machine does not know when the timer stopped on the previous master, so it assumes an
+/// ordinary move. A run that was due earlier may still have been waiting there for its accuracy
+/// window or its random delay.
+void TimerWatch::checkForSkippedRun(const UnitState &timer, const Activation &activation)
+{
+    const QStringList calendars = calendarsOf(timer);
+    if (calendars.isEmpty())
+        return;
+    const Duration lookBack = kMoveMargin + 2 * activation.outageTolerance
+        + timer.limit(u"AccuracyUSec"_s).value_or(Duration::zero())
+        + timer.limit(u"RandomizedDelayUSec"_s).value_or(Duration::zero());
+    const QDateTime started = QDateTime::fromMSecsSinceEpoch(
+        timer.properties().value(u"ActiveEnterTimestamp"_s).toLongLong() / 1000);
+    const qint64 since
+        = started.toSecsSinceEpoch() - std::chrono::ceil<std::chrono::seconds>(lookBack).count();
+
+    ChildSpec spec;
+    spec.argv
+        = QStringList{u"systemd-analyze"_s, u"calendar"_s, u"--base-time=@%1"_s.arg(since), u"--"_s}
+        + calendars;
+    spec.environment = withEnvironment(inheritedEnvironment(), {"SYSTEMD_COLORS=0"});
+    auto *tool = new ToolRun(this);
+    m_calendar = tool;
+    tool->start(std::move(spec), u"systemd-analyze"_s, kCalendarTimeout,
+        [this, tool, started, previous = activation.previousMaster](
+            const Result<QStringList> &lines) {
+            tool->deleteLater();
+            if (m_calendar != tool)
+                return;
+            m_calendar = nullptr;
+            if (!lines) {
+                qCWarning(lcDrivers).noquote()
+                    << u"cannot tell whether a run of %1 was skipped: %2"_s.arg(
+                           m_job, lines.error().text());
+                return;
+            }
+            const QDateTime due = elapseUpTo(*lines, started);
+            if (!due.isValid())
+                return;
+            m_skippedAlarm.start(kSkippedAlarmDuration);
+            Q_EMIT alarmed(u"job-skipped"_s,
+                u"%1 was due at %2, around the change of master, so that run may have been skipped "
+                u"or interrupted; remedy: see 'journalctl -u %1' on %3, and if the run is missing, "
+                u"run 'systemctl start %1' on the master"_s.arg(
+                    m_job, due.toString(Qt::ISODate), previous));
+        });
+}
+
+void TimerWatch::setFailure(const QString &why)
+{
+    if (std::exchange(m_failure, why) == why)
+        return;
+    Q_EMIT alarmed(u"job-failed"_s,
+        why.isEmpty() ? why : u"%1; remedy: see 'journalctl -u %2'"_s.arg(why, m_job));
+}
+
+void TimerWatch::clearSkippedRun()
+{
+    if (!m_skippedAlarm.isActive())
+        return;
+    m_skippedAlarm.stop();
+    Q_EMIT alarmed(u"job-skipped"_s, {});
+}
+
+} // namespace clustd::drivers
