@@ -17,6 +17,7 @@ namespace clustd::http {
 namespace {
 
 constexpr std::size_t kStreamsMax = 32;
+constexpr std::ptrdiff_t kStreamsPerAddressMax = 8;
 constexpr std::string_view kGroup = "/groups/main";
 constexpr const char *kJson = "application/json";
 
@@ -262,18 +263,20 @@ void Pages::follow(const Request &request, Take take)
     const std::optional<quint64> since = numberOf(request.lastEventId);
     if (!since && !request.lastEventId.empty())
         return take(refusal(400, "Last-Event-ID and since must be the number of an event.\n"));
-    std::erase_if(m_streams, [](const auto &stream) { return stream.expired(); });
+    std::erase_if(m_streams, [](const OpenStream &open) { return open.stream.expired(); });
+    if (std::ranges::count(m_streams, request.client, &OpenStream::client) >= kStreamsPerAddressMax)
+        return take(refusal(503, "Too many clients at your address are following the events.\n"));
     if (m_streams.size() >= kStreamsMax)
         return take(refusal(503, "Too many clients are following the events.\n"));
     reply.stream = std::make_shared<EventStream>(m_dispatcher, m_backend, since);
-    m_streams.push_back(reply.stream);
+    m_streams.push_back({reply.stream, request.client});
     take(std::move(reply));
 }
 
 void Pages::noteEvents()
 {
-    for (const std::weak_ptr<EventStream> &weak : m_streams) {
-        if (const auto stream = weak.lock())
+    for (const OpenStream &open : m_streams) {
+        if (const auto stream = open.stream.lock())
             stream->noteGrown();
     }
 }

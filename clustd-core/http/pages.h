@@ -3,6 +3,7 @@
 #include "http/event_stream.h"
 #include "http/role_verdict.h"
 
+#include <QHostAddress>
 #include <QJsonArray>
 
 #include <functional>
@@ -22,6 +23,7 @@ struct Request
     std::string authorization;
     std::string lastEventId; ///< Of the header, else `since` of the query
     std::string lag = {}; ///< Of the query: "1MB"
+    QHostAddress client = {};
 };
 
 struct Reply
@@ -63,6 +65,12 @@ private:
         bool isAsked = false;
     };
 
+    struct OpenStream
+    {
+        std::weak_ptr<EventStream> stream;
+        QHostAddress client;
+    };
+
     void answer(Question question, Take take, std::optional<std::uint64_t> lagMost = {});
     /// @param make runs on the thread that decides, what it returns on this one
     void show(CachedText &cached, std::function<std::function<std::string()>()> make, Reply shape,
@@ -82,7 +90,7 @@ private:
     CachedText m_summary;
     QJsonArray m_stories;
     quint64 m_storiesUpTo = 0; ///< The number of the newest event in them
-    std::vector<std::weak_ptr<EventStream>> m_streams;
+    std::vector<OpenStream> m_streams;
 };
 
 } // namespace clustd::http

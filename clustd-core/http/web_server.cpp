@@ -146,7 +146,7 @@ void WebServer::take(Incoming incoming)
     if (arrival.displaced)
         end(*arrival.displaced);
     const int socket = incoming.socket.release();
-    m_connections[socket] = {arrival.number, m_dispatcher.now() + kHeadTime};
+    m_connections[socket] = {arrival.number, m_dispatcher.now() + kHeadTime, incoming.address};
     sockaddr_storage peer{};
     socklen_t size = sizeof peer;
     ::getpeername(socket, reinterpret_cast<sockaddr *>(&peer), &size);
@@ -174,10 +174,11 @@ WebServer::Exchange *WebServer::begin(
     std::string since = valueOf(connection, MHD_HEADER_KIND, "Last-Event-ID");
     if (since.empty())
         since = valueOf(connection, MHD_GET_ARGUMENT_KIND, "since");
-    m_connections[socketOf(connection)].until = m_dispatcher.now() + kAnswerTime;
+    Connection &accepted = m_connections[socketOf(connection)];
+    accepted.until = m_dispatcher.now() + kAnswerTime;
     return new Exchange{connection,
         {method, path, valueOf(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_AUTHORIZATION),
-            std::move(since), valueOf(connection, MHD_GET_ARGUMENT_KIND, "lag")},
+            std::move(since), valueOf(connection, MHD_GET_ARGUMENT_KIND, "lag"), accepted.client},
         {}, false};
 }
 

@@ -38,6 +38,7 @@ private:
     {
         link::Admission::Number number = 0;
         Instant until{}; ///< kNever: follows events
+        QHostAddress client;
     };
     struct Exchange;
     struct Calls; ///< What libmicrohttpd calls

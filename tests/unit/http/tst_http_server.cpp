@@ -86,6 +86,12 @@ class Client
 {
 public:
     explicit Client(quint16 port) { m_socket.connectToHost(QHostAddress::LocalHost, port); }
+    /// Connects from 127.0.0.@p host.
+    Client(quint16 port, int host)
+    {
+        m_socket.bind(QHostAddress(u"127.0.0.%1"_s.arg(host)));
+        m_socket.connectToHost(QHostAddress::LocalHost, port);
+    }
 
     void say(const QByteArray &text) { m_socket.write(text); }
     [[nodiscard]] QByteArray heard()
@@ -373,7 +379,7 @@ private Q_SLOTS:
     {
         std::vector<std::unique_ptr<Client>> followers;
         for (int i = 0; i < 33; ++i) {
-            followers.push_back(std::make_unique<Client>(m_server->webPort()));
+            followers.push_back(std::make_unique<Client>(m_server->webPort(), 1 + i / 8));
             followers.back()->say(request("/events"));
         }
         const auto count = [&](const QByteArray &status) {
@@ -394,6 +400,24 @@ private Q_SLOTS:
                 && parsed(client.heard()).status == 200;
         };
         QTRY_VERIFY_WITH_TIMEOUT(hasPlace(), kWait);
+    }
+
+    void oneAddressCannotTakeAllStreams()
+    {
+        std::vector<std::unique_ptr<Client>> followers;
+        const auto follow = [&](int host) {
+            Client &client
+                = *followers.emplace_back(std::make_unique<Client>(m_server->webPort(), host));
+            client.say(request("/events"));
+            return QTest::qWaitFor([&] { return client.heard().contains("\r\n\r\n"); }, kWait)
+                ? parsed(client.heard()).status
+                : 0;
+        };
+        for (int i = 0; i < 8; ++i)
+            QCOMPARE(follow(1), 200);
+        QCOMPARE(follow(1), 503);
+        QCOMPARE(follow(2), 200);
+        QCOMPARE(ask("/cluster").status, 200);
     }
 
     /// Each address has its limit, and the oldest gives way: a flood keeps nobody out.
@@ -434,6 +458,19 @@ private Q_SLOTS:
         Client client(m_server->webPort());
         client.say("GET /master HTTP/1.1\r\nX: " + QByteArray(64 * 1024, 'x') + "\r\n\r\n");
         QVERIFY(parsed(client.all()).status != 200);
+    }
+
+    void aLongBodyIsRefusedBeforeItsEnd()
+    {
+        Client small(m_server->webPort());
+        small.say(request("/master", "POST", "Content-Length: 1024\r\n") + QByteArray(1024, 'x'));
+        QCOMPARE(parsed(small.all()).status, 405);
+
+        // A server that waited for the rest would close the connection only after 10 s.
+        Client large(m_server->webPort());
+        large.say(request("/master", "POST", "Content-Length: 1000000000\r\n")
+            + QByteArray(64 * 1024, 'x'));
+        QTRY_VERIFY_WITH_TIMEOUT(large.isClosed(), 5000);
     }
 
     void theAgentSaysOneLine()
