@@ -11,3 +11,6 @@ clustd_test(NAME tst_renewal LABEL unit SOURCES tst_renewal.cpp LIBS clustd_daem
 clustd_test(NAME tst_process_tree LABEL unit SOURCES tst_process_tree.cpp LIBS clustd_daemon)
 clustd_test(NAME tst_kept_config LABEL unit SOURCES tst_kept_config.cpp LIBS clustd_daemon)
 clustd_test(NAME tst_runner_protocol LABEL unit SOURCES tst_runner_protocol.cpp LIBS clustd_daemon)
+
+add_test(NAME tst_upgrade_units COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_upgrade_units.py)
+set_tests_properties(tst_upgrade_units PROPERTIES LABELS unit TIMEOUT 30)
