@@ -26,13 +26,13 @@ public:
         const QString &address, const QString &text, const QString &file, Sender sender);
 
     [[nodiscard]] const QUrl &inviter() const { return m_inviter; }
-    /// Nothing for a line of an earlier release.
     [[nodiscard]] const runner::JoinKey &key() const { return *m_key; }
     /// Whether this very line has written the file before.
     [[nodiscard]] bool isDone() const { return m_isDone; }
     /// From now on it has.
     [[nodiscard]] Result<void> noteDone() const { return writeNote(true); }
 
+    /// The seal covers the first three members. The others come from the inviter's daemon.
     struct Answer
     {
         QByteArray yaml;
