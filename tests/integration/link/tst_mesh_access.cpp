@@ -26,6 +26,7 @@ private Q_SLOTS:
     void previousSecretIsTriedOnceAfterTheCurrent();
     void aNewSecretIsBroughtRoundWithoutLosingALink();
     void aTokenOfAPreviousSecretIsNamed();
+    void aJoinerWithAPreviousSecretIsRefused();
     void reloadClosesLinksOfADroppedKey();
     void reloadClosesARevokedClient();
     void observerIsAdmittedAndAnswered();
@@ -264,6 +265,23 @@ void TestMeshAccess::aTokenOfAPreviousSecretIsNamed()
     QCOMPARE(a.alarms, QStringList{u"old-secret observer/alice"_s});
     a.mesh->closeClient(a.clientUps[0].id, {});
     QTRY_VERIFY(a.alarms.isEmpty());
+}
+
+/// It would get the configuration, which contains the current secret.
+void TestMeshAccess::aJoinerWithAPreviousSecretIsRefused()
+{
+    MeshMachine a("n1");
+    a.config.secrets = {kSecret, kOtherSecret};
+    QCOMPARE(a.listen(), QString());
+    a.mesh->setInvitations([](const std::string &name) { return name == "invited"; });
+    HandClient previous(MeshMachine::uriOf(a.port()), PeerRole::Joiner, "invited",
+        credentialsOf(kOtherSecret, PeerRole::Joiner, "invited"));
+    QTRY_VERIFY(previous.isClosed());
+    QCOMPARE(previous.closedWith(), u"expired"_s);
+    const auto current = client(a, PeerRole::Joiner, "invited");
+    QTRY_VERIFY(current->hasSession());
+    current->sendReady();
+    QTRY_COMPARE(a.clientUps.size(), 1U);
 }
 
 void TestMeshAccess::reloadClosesLinksOfADroppedKey()
