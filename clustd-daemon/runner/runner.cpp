@@ -136,14 +136,23 @@ storage::MachineNames namesOf(const config::Config &config)
     return names;
 }
 
+/// Neither the guard nor the service manager restarts clustd after an error of usage or
+/// configuration. Only a start can find those, so a daemon that was up cannot report them.
+int exitCodeFor(int daemonCode, bool wasUp)
+{
+    return daemonCode != 0 && wasUp ? int(ExitCode::Failed) : daemonCode;
+}
+
 /// The guard sees what has happened to the daemon, and nothing is tidied up before it acts.
-[[noreturn]] void dieLike(int status)
+[[noreturn]] void dieLike(int status, bool wasUp)
 {
     if (WIFSIGNALED(status)) {
         ::signal(WTERMSIG(status), SIG_DFL);
         ::raise(WTERMSIG(status));
     }
-    std::_Exit(WIFEXITED(status) && WEXITSTATUS(status) != 0 ? WEXITSTATUS(status) : 1);
+    std::_Exit(WIFEXITED(status) && WEXITSTATUS(status) != 0
+            ? exitCodeFor(WEXITSTATUS(status), wasUp)
+            : 1);
 }
 
 } // namespace
@@ -419,9 +428,7 @@ void Runner::onEnded(int status)
     m_line.drain();
     if (const std::optional<int> code = m_host.leaving()) {
         m_guard.sayLeaving();
-        // The service manager does not restart clustd after an error of usage or configuration, and
-        // only a start can find those.
-        const int exitCode = *code != 0 && m_host.wasUp() ? int(ExitCode::Failed) : *code;
+        const int exitCode = exitCodeFor(*code, m_host.wasUp());
         QCoreApplication::exit(
             m_isBeginningAnew && !m_isAskedToEnd ? Renewal::kBeginAnew : exitCode);
         return;
@@ -435,7 +442,7 @@ void Runner::onEnded(int status)
     if (const QString why = isNoDeath ? QString() : whyNotGoOn(); !why.isEmpty()) {
         qCWarning(lcDaemon).noquote() << u"the daemon has ended (%1), %2 -> stop everything that "
                                          u"runs here, and begin anew"_s.arg(end, why);
-        dieLike(status);
+        dieLike(status, m_host.wasUp());
     }
     qCWarning(lcDaemon).noquote()
         << u"the daemon has ended (%1) -> another one goes on, and the services keep running"_s.arg(
@@ -444,7 +451,7 @@ void Runner::onEnded(int status)
     m_setup.start.formerIncarnations.clear(); // The one before has told the others of them.
     if (const Result<void> started = startDaemon(end); !started) {
         qCCritical(lcDaemon).noquote() << started.error().text();
-        dieLike(status);
+        dieLike(status, m_host.wasUp());
     }
 }
 

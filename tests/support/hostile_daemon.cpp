@@ -23,6 +23,19 @@ void say(const FromDaemon &message)
         = ::send(s_runner, packet.constData(), std::size_t(packet.size()), MSG_NOSIGNAL);
 }
 
+/// Ends with the exit code of a configuration error. @p steps: any of "up", "forget" and "leave".
+int claimConfigError(const QByteArray &steps)
+{
+    constexpr int kConfigError = 3;
+    if (steps.contains("up"))
+        say(Up{});
+    if (steps.contains("forget")) // No other daemon can continue, so the runner ends too.
+        say(Remember{});
+    if (steps.contains("leave"))
+        say(Leaving{kConfigError});
+    return kConfigError;
+}
+
 } // namespace
 
 int main()
@@ -35,6 +48,8 @@ int main()
     const auto *begin = news ? std::get_if<Begin>(&*news) : nullptr;
     if (begin == nullptr)
         return 1;
+    if (const QByteArray steps = qgetenv("HOSTILE_EXIT"); !steps.isEmpty())
+        return claimConfigError(steps);
     const QByteArray folder = qgetenv("HOSTILE_FOLDER");
 
     say(Up{});

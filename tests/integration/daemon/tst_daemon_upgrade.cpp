@@ -4,6 +4,8 @@
 #include "support/daemon_cluster.h"
 
 #include <QFile>
+#include <QRegularExpression>
+#include <QScopeGuard>
 #include <QTest>
 
 #include <signal.h>
@@ -108,6 +110,30 @@ private Q_SLOTS:
         QCOMPARE(refused.code, 3);
         QVERIFY2(refused.err.contains("previous version keeps running"), refused.err.constData());
         QCOMPARE(cluster.daemonPid(0), daemon);
+    }
+
+    /// Nothing restarts clustd after exit code 2 or 3.
+    void onlyAStartingDaemonReportsAConfigError_data()
+    {
+        QTest::addColumn<QByteArray>("steps");
+        QTest::addColumn<int>("code");
+        QTest::newRow("leaves while starting") << "leave"_ba << 3;
+        QTest::newRow("leaves when up") << "up leave"_ba << 1;
+        QTest::newRow("exits when up") << "up forget"_ba << 1;
+    }
+    void onlyAStartingDaemonReportsAConfigError()
+    {
+        QFETCH(QByteArray, steps);
+        QFETCH(int, code);
+        qputenv("HOSTILE_EXIT", steps);
+        const auto unset = qScopeGuard([] { qunsetenv("HOSTILE_EXIT"); });
+        DaemonCluster cluster(options());
+        QCOMPARE(cluster.startOnFirst(), QString());
+        cluster.install(QStringLiteral(CLUSTD_BINARY_DIR "/tests/hostile_daemon"));
+        cluster.signalGuard(0, SIGUSR2);
+        const QRegularExpression end(uR"(runner \(pid [^)]*\) ended: exit code (\d+))"_s);
+        QTRY_VERIFY2_WITH_TIMEOUT(cluster.log(0).contains(end), qPrintable(cluster.log(0)), kWait);
+        QCOMPARE(end.match(cluster.log(0)).captured(1).toInt(), code);
     }
 
     /// Somebody has taken over the process that listens.
