@@ -16,8 +16,12 @@ PoolerConfig::PoolerConfig(const QStringList &lines, const QString &connection)
 {
     static const QRegularExpression network(u"(^| )host(addr)? *= *'?[^/@' ]"_s);
     m_isByUnixSocket = !connection.contains(network);
-    for (const QString &line : lines)
-        m_numbers[line.section(u'|', 0, 0)] = line.section(u'|', 1, 1).toDouble();
+    for (const QString &line : lines) {
+        bool isNumber = false;
+        const double value = line.section(u'|', 1, 1).toDouble(&isNumber);
+        if (isNumber)
+            m_numbers[line.section(u'|', 0, 0)] = value;
+    }
 }
 
 bool PoolerConfig::isOneOfSeveral() const

@@ -2,6 +2,7 @@
 
 #include "drivers/postgresql/copy_memory.h"
 #include "drivers/postgresql/data_folder.h"
+#include "drivers/postgresql/replication_queries.h"
 #include "drivers/processes/command_environment.h"
 #include "util/log_categories.h"
 
@@ -19,14 +20,6 @@ namespace {
 constexpr std::chrono::milliseconds kFetchAgainAfter = 1s;
 constexpr std::chrono::milliseconds kProgressEvery = 2s;
 constexpr Duration kCopyMost = 7 * 24h; ///< A large database, a slow line
-
-/// In which folder a tablespace has its data, then each with its size; a master of an earlier
-/// release does not let its size be seen.
-constexpr auto kPlacesQuery
-    = "SELECT 'PG_' || current_setting('server_version_num')::int / 10000 || '_' || "
-      "catalog_version_no FROM pg_control_system(); SELECT CASE WHEN pg_has_role("
-      "'pg_read_all_stats', 'USAGE') THEN pg_tablespace_size(oid) ELSE 0 END, "
-      "pg_tablespace_location(oid) FROM pg_tablespace;";
 
 } // namespace
 
@@ -98,19 +91,15 @@ void CopyFetch::findPlaces()
         again(u"a server runs in "_s + m_settings.dataFolder);
         return;
     }
-    m_master.ask(QString::fromLatin1(kPlacesQuery), 30s, [this](const Result<QStringList> &lines) {
+    m_master.ask(queries::tablespaces(), 30s, [this](const Result<CopyPlaces::Wanted> &wanted) {
         if (!m_isAtWork || m_isCancelled)
             return;
-        if (!lines) {
-            again(lines.error().text());
+        if (!wanted) {
+            again(wanted.error().text());
             return;
         }
-        CopyPlaces::Wanted wanted;
-        wanted.folderName = lines->value(0);
-        for (const QString &line : lines->mid(1))
-            wanted.tablespaces += {line.section(u'|', 1), line.section(u'|', 0, 0).toLongLong()};
         const Result<CopyPlaces> places = CopyPlaces::find(
-            m_settings.dataFolder, m_settings.owner, m_memory.tablespaces(), wanted);
+            m_settings.dataFolder, m_settings.owner, m_memory.tablespaces(), *wanted);
         if (!places) {
             again(places.error().text());
             return;
@@ -258,14 +247,11 @@ void CopyFetch::remove(const QStringList &paths, const std::function<void()> &th
 
 void CopyFetch::askProgress()
 {
-    m_master.ask(u"SELECT backup_streamed, backup_total FROM pg_stat_progress_basebackup JOIN "
-                 u"pg_stat_replication USING (pid) WHERE application_name = left(%1, 63);"_s.arg(
-                     sqlText(m_nameAtMaster)),
-        5s, [this](const Result<QStringList> &lines) {
-            if (!lines || lines->isEmpty() || !m_look.isActive())
+    m_master.ask(queries::backupProgress(m_nameAtMaster), 5s,
+        [this](const Result<queries::BackupProgress> &backup) {
+            if (!backup || !backup->isRunning || !m_look.isActive())
                 return;
-            control::CopyRow progress{lines->value(0).section(u'|', 0, 0).toLongLong(),
-                lines->value(0).section(u'|', 1).toLongLong(), {}};
+            control::CopyRow progress{backup->streamedBytes, backup->totalBytes, {}};
             const auto seconds = double((clusterNow() - m_copyingSince) / 1ms) / 1000;
             if (progress.doneBytes > 0 && progress.totalBytes > progress.doneBytes)
                 progress.secondsLeft

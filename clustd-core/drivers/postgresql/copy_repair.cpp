@@ -2,6 +2,7 @@
 
 #include "drivers/postgresql/control_data.h"
 #include "drivers/postgresql/copy_memory.h"
+#include "drivers/postgresql/replication_queries.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/wal_end.h"
 #include "util/log_categories.h"
@@ -33,13 +34,6 @@ std::optional<quint64> divergence(const QStringList &said)
     }
     return std::nullopt;
 }
-
-/// Whether the master is promoted and has had a checkpoint since: before it, pg_rewind would read
-/// its old timeline.
-constexpr auto kIsReady
-    = "SELECT CASE WHEN pg_is_in_recovery() THEN false ELSE (SELECT lpad(upper(to_hex("
-      "timeline_id)), 8, '0') FROM pg_control_checkpoint()) = left(pg_walfile_name("
-      "pg_current_wal_lsn()), 8) END;";
 
 } // namespace
 
@@ -122,15 +116,14 @@ void CopyRepair::setSource(const Source &source)
 
 void CopyRepair::awaitCheckpoint(quint64 parting)
 {
-    m_master.ask(
-        QString::fromLatin1(kIsReady), 5s, [this, parting](const Result<QStringList> &lines) {
-            if (!m_isAtWork || m_isCancelled)
-                return;
-            if (lines && lines->value(0) == u"t")
-                tryRewind(parting);
-            else
-                later(kCheckpointLook, [this, parting] { awaitCheckpoint(parting); });
-        });
+    m_master.ask(queries::isReadyForRewind(), 5s, [this, parting](const Result<bool> &isReady) {
+        if (!m_isAtWork || m_isCancelled)
+            return;
+        if (isReady && *isReady)
+            tryRewind(parting);
+        else
+            later(kCheckpointLook, [this, parting] { awaitCheckpoint(parting); });
+    });
 }
 
 /// Two machines that were promoted without hearing of each other have made the same timeline, and
@@ -157,7 +150,7 @@ void CopyRepair::tryRewind(quint64 parting)
                 if (size == 0 || hasArchive())
                     rewind();
                 else
-                    askForWal(u"right(f, 16) = '%1'"_s.arg(next.name().right(16)), rewind);
+                    askForWal(next.name().right(16), rewind);
             } else if (!lines && reason.contains("connection to server"_L1)) {
                 // That is no reason for a copy of terabytes.
                 Q_EMIT troubled(reason + u"; clustd tries again"_s);
@@ -199,7 +192,7 @@ void CopyRepair::checkStart()
         || QFileInfo::exists(m_folder.path() + u"/pg_wal/"_s + first))
         start();
     else
-        askForWal(u"f = "_s + sqlText(first), start);
+        askForWal(first, start);
 }
 
 bool CopyRepair::hasArchive() const
@@ -207,20 +200,18 @@ bool CopyRepair::hasArchive() const
     return !ServerConfig(m_settings.fileOfServer()).value(u"restore_command"_s).isEmpty();
 }
 
-void CopyRepair::askForWal(const QString &which, const std::function<void()> &then)
+void CopyRepair::askForWal(const QString &nameEnd, const std::function<void()> &then)
 {
-    m_master.ask(u"SELECT EXISTS (SELECT FROM pg_ls_dir('pg_wal', true, false) f WHERE f ~ "
-                 u"'^[0-9A-F]{24}$' AND %1);"_s.arg(which),
-        5s, [=, this](const Result<QStringList> &has) {
-            if (!m_isAtWork || m_isCancelled)
-                return;
-            if (!has)
-                later(kRetryAfter, [=, this] { askForWal(which, then); });
-            else if (has->value(0) == u"t")
-                then();
-            else
-                fetchInstead(u"nobody has the WAL any more that it would need"_s);
-        });
+    m_master.ask(queries::hasWalFile(nameEnd), 5s, [=, this](const Result<bool> &has) {
+        if (!m_isAtWork || m_isCancelled)
+            return;
+        if (!has)
+            later(kRetryAfter, [=, this] { askForWal(nameEnd, then); });
+        else if (*has)
+            then();
+        else
+            fetchInstead(u"nobody has the WAL any more that it would need"_s);
+    });
 }
 
 void CopyRepair::fetchInstead(const QString &reason)

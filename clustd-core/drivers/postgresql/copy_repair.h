@@ -52,9 +52,9 @@ private:
     void rewindNow(const QStringList &argv, quint64 parting);
     void checkStart();
     [[nodiscard]] bool hasArchive() const;
-    /// @param which of the master's WAL files, as a condition on f; without it a new copy is
-    /// fetched
-    void askForWal(const QString &which, const std::function<void()> &then);
+    /// Calls @p then if the master has the WAL file, and takes a base backup otherwise.
+    /// @param nameEnd see queries::hasWalFile()
+    void askForWal(const QString &nameEnd, const std::function<void()> &then);
     void fetchInstead(const QString &reason);
     void later(std::chrono::milliseconds after, const std::function<void()> &what);
     void end(bool isMended);

@@ -1,5 +1,7 @@
 #include "drivers/postgresql/failover_slots.h"
 
+#include "drivers/postgresql/monitoring_queries.h"
+
 namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
@@ -8,13 +10,6 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::chrono::milliseconds kStandbySlotsLookEvery = 500ms;
-
-/// The value that it should have, if it has another one of clustd's.
-constexpr auto kWantedStandbySlots
-    = "SELECT wanted FROM (SELECT coalesce(string_agg(slot_name, ', ' ORDER BY slot_name), '') AS "
-      "wanted, current_setting('synchronized_standby_slots') AS present FROM pg_replication_slots "
-      "JOIN pg_stat_replication ON pid = active_pid WHERE slot_name LIKE 'clustd\\_%' AND state = "
-      "'streaming') s WHERE wanted <> present AND present ~ '^(clustd_\\w+(, )?)*$';";
 
 } // namespace
 
@@ -33,11 +28,11 @@ void FailoverSlots::begin()
 
 void FailoverSlots::look()
 {
-    m_server.ask(
-        QString::fromLatin1(kWantedStandbySlots), 5s, [this](const Result<QStringList> &lines) {
-            if (!lines || lines->isEmpty() || !m_timer.isActive())
+    m_server.ask(queries::standbySlotsChange(), 5s,
+        [this](const Result<queries::StandbySlotsChange> &change) {
+            if (!change || !change->isNeeded || !m_timer.isActive())
                 return;
-            const QString names = lines->first(); // Letters, digits and '_'
+            const QString &names = change->names;
             m_server.ask(names.isEmpty()
                     ? u"ALTER SYSTEM RESET synchronized_standby_slots; SELECT pg_reload_conf();"_s
                     : u"ALTER SYSTEM SET synchronized_standby_slots = %1; SELECT pg_reload_conf();"_s

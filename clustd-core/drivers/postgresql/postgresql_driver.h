@@ -13,6 +13,7 @@
 #include "drivers/postgresql/psql_session.h"
 #include "drivers/postgresql/replay_watch.h"
 #include "drivers/postgresql/replica_watch.h"
+#include "drivers/postgresql/replication_queries.h"
 #include "drivers/postgresql/replication_role.h"
 #include "drivers/postgresql/server_options.h"
 #include "drivers/postgresql/server_watch.h"
@@ -145,7 +146,7 @@ private:
 
     // Whether it works: postgresql_health.cpp
     void answerLater(const Done &done, const Outcome &outcome);
-    void onProgress(const QStringList &row);
+    void onProgress(const queries::Progress &row);
     [[nodiscard]] bool cannotWrite(qint64 written);
     void lookAround();
     void admitReplicasAgain();
@@ -189,7 +190,7 @@ private:
     void aimAtMaster();
     void tryOtherPort();
     void notePort(quint16 port);
-    void compareWithMaster(const QStringList &master);
+    void compareWithMaster(const queries::MasterState &master);
     void follow(const WriteHistory &master);
     void takeSlots();
     void tellServer(const QString &more);
@@ -211,7 +212,7 @@ private:
     // How far its data reach: postgresql_position.cpp
     /// Nothing: it is not known yet.
     void readPosition(const std::function<void(const std::optional<Position> &)> &then);
-    [[nodiscard]] std::optional<Position> positionOf(const QStringList &row);
+    [[nodiscard]] std::optional<Position> positionOf(const queries::LocalPosition &row);
     void findWalEnd(const std::function<void(quint64)> &then);
     void findWalEnd(const WalFile &file, const std::function<void(quint64)> &then);
     void readStopped(const DataRead &then);

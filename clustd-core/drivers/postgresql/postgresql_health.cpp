@@ -1,7 +1,6 @@
 // Whether the server works, and what is looked at while it does.
 
 #include "drivers/postgresql/postgresql_driver.h"
-#include "drivers/postgresql/shared_sql.h"
 #include "util/log_categories.h"
 
 #include <QFileInfo>
@@ -13,22 +12,6 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
-
-namespace {
-
-/// One look at a replica, or at a primary: how far it has got, and what its replay waits for.
-QString progressQuery()
-{
-    return u"SELECT r, coalesce(%2, false), coalesce(CASE WHEN r THEN "
-           u"pg_last_wal_receive_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0', 0)::bigint, "
-           u"coalesce(CASE WHEN r THEN pg_last_wal_replay_lsn() END - '0/0', 0)::bigint, "
-           u"coalesce(latest_end_lsn - '0/0', 0)::bigint, CASE WHEN r THEN "
-           u"pg_is_wal_replay_paused() ELSE false END, r AND %1, r AND "
-           u"current_setting('recovery_min_apply_delay') <> '0' FROM (SELECT pg_is_in_recovery() "
-           u"AS r) s LEFT JOIN pg_stat_wal_receiver ON true;"_s.arg(kIsReplayBlocked, kIsStreaming);
-}
-
-} // namespace
 
 void PostgresqlDriver::answerLater(const Done &done, const Outcome &outcome)
 {
@@ -57,31 +40,28 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
         answerLater(done, Outcome::ok());
         return;
     }
-    m_local.ask(progressQuery(), config().timeouts.check,
-        [this, isOfMaster = activation.isOfMaster(), done](const Result<QStringList> &lines) {
-            if (!lines) {
-                done(Outcome::failed(lines.error().text()));
+    m_local.ask(queries::progress(), config().timeouts.check,
+        [this, isOfMaster = activation.isOfMaster(), done](const Result<queries::Progress> &row) {
+            if (!row) {
+                done(Outcome::failed(row.error().text()));
                 return;
             }
-            const QStringList row = lines->value(0).split(u'|');
-            const bool isReplica = row.value(0) == u"t";
-            onProgress(row);
-            if (isOfMaster && isReplica)
+            onProgress(*row);
+            if (isOfMaster && row->isReplica)
                 done(Outcome::failed(u"the server is a replica"_s));
-            else if (isOfMaster && cannotWrite(row.value(2).toLongLong()))
+            else if (isOfMaster && cannotWrite(row->received))
                 done(Outcome::failed(m_disk.trouble()));
             else
                 done(Outcome::ok());
         });
 }
 
-void PostgresqlDriver::onProgress(const QStringList &row)
+void PostgresqlDriver::onProgress(const queries::Progress &row)
 {
-    const bool isPaused = row.value(5) == u"t";
-    const bool isInConflict = row.value(6) == u"t";
-    ReplicaWatch::Progress progress{row.value(0) == u"t", row.value(1) == u"t",
-        row.value(2).toLongLong(), row.value(3).toLongLong(), row.value(4).toLongLong(), {},
-        row.value(7) == u"t"};
+    const bool isPaused = row.isReplayPaused;
+    const bool isInConflict = row.isReplayBlocked;
+    ReplicaWatch::Progress progress{row.isReplica, row.isStreaming, row.received, row.replayed,
+        row.primaryEnd, {}, row.isReplayDelayed};
     if (isPaused)
         progress.heldBy = u"somebody has paused the replay here, so that this machine would take "
                           u"over late -> SELECT pg_wal_replay_resume()"_s;
@@ -144,7 +124,7 @@ void PostgresqlDriver::lookAround()
         return;
     m_slots.look(m_topology.master, m_visit);
     m_primarySettings.look(m_topology.master, m_visit);
-    m_visit.ask({}, 5s, [this](const auto &) { // Others may need the connection.
+    m_visit.ask(QString(), 5s, [this](const auto &) { // Others may need the connection.
         if (m_visit.isIdle())
             m_visit.close({});
     });

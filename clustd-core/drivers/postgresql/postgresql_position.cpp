@@ -1,7 +1,6 @@
 // D1, D2: how far the data reach here, whether the server runs or not.
 
 #include "drivers/postgresql/postgresql_driver.h"
-#include "drivers/postgresql/shared_sql.h"
 
 #include <algorithm>
 #include <utility>
@@ -15,36 +14,26 @@ namespace {
 
 constexpr Duration kReadWithin = 10min;
 
-/// What was received, what was replayed or written, and whose writes the tables know of.
-QString positionQuery()
-{
-    return u"SELECT r, coalesce(CASE WHEN r THEN pg_last_wal_receive_lsn() END - '0/0', 0), "
-           u"coalesce(CASE WHEN r THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() "
-           u"END - '0/0', 0), %1, CASE WHEN r THEN pg_is_wal_replay_paused() ELSE false END FROM "
-           u"(SELECT pg_is_in_recovery() AS r) s;"_s.arg(kHistoryInTables);
-}
-
 } // namespace
 
 void PostgresqlDriver::readPosition(
     const std::function<void(const std::optional<Position> &)> &then)
 {
-    m_local.ask(
-        positionQuery(), config().timeouts.check, [this, then](const Result<QStringList> &lines) {
-            then(lines ? positionOf(lines->value(0).split(u'|')) : std::nullopt);
+    m_local.ask(queries::localPosition(), config().timeouts.check,
+        [this, then](const Result<queries::LocalPosition> &row) {
+            then(row ? positionOf(*row) : std::nullopt);
         });
 }
 
 /// What was received counts, since that is confirmed, and whose writes those are: the tables say it
 /// only once they have been replayed.
-std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(const QStringList &row)
+std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(
+    const queries::LocalPosition &row)
 {
-    if (row.size() != 5)
-        return std::nullopt;
-    const bool isReplica = row.value(0) == u"t";
-    const quint64 received = row.value(1).toULongLong();
-    const quint64 replayed = row.value(2).toULongLong();
-    const auto known = WriteHistory::fromText(row.value(3));
+    const bool isReplica = row.isReplica;
+    const quint64 received = row.received;
+    const quint64 replayed = row.replayed;
+    const WriteHistory &known = row.history;
     if (isReplica && received == 0 && !m_walEnd) {
         // It has received nothing since its start, and may still have to replay what it had.
         findWalEnd([this](quint64 end) { m_walEnd = end; });
@@ -58,7 +47,7 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(const QSt
     const bool isOld = isReplica && replayed < end && m_following == masterAddress()
         && m_topology.token != m_followedToken;
     return isOld ? std::nullopt
-                 : std::optional(Position{history, end, row.value(4) == u"t", received > 0});
+                 : std::optional(Position{history, end, row.isReplayPaused, received > 0});
 }
 
 /// Of WAL that is on disk: by its last record.

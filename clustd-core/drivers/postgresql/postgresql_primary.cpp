@@ -87,12 +87,12 @@ void PostgresqlDriver::awaitPromotion(Instant until)
     const Instant now = clusterNow();
     const bool isLate = now >= until - config().timeouts.start + kQueriesMost;
     const QString end = isLate ? endQueries() + u';' : QString();
-    m_local.ask(end + u"SELECT pg_is_in_recovery();"_s, config().timeouts.check,
-        inStep([this, until](const Result<QStringList> &lines) {
+    m_local.ask(afterStatements(end, queries::isInRecovery()), config().timeouts.check,
+        inStep([this, until](const Result<bool> &isInRecovery) {
             const bool isOver = clusterNow() >= until;
-            if (!lines)
-                fail(lines.error().text(), lastWords());
-            else if (lines->last() == u"f")
+            if (!isInRecovery)
+                fail(isInRecovery.error().text(), lastWords());
+            else if (!*isInRecovery)
                 noteMastership();
             else if (isOver && !isGettingOn())
                 fail(u"is still a replica"_s);
@@ -107,22 +107,19 @@ void PostgresqlDriver::awaitPromotion(Instant until)
 /// the replicas here; whoever writes next does.
 void PostgresqlDriver::noteMastership()
 {
-    const QString begun
-        = u"SELECT coalesce(pg_last_wal_replay_lsn(), pg_current_wal_lsn()) - '0/0', %1;"_s.arg(
-            kHistoryInTables);
-    m_local.ask(takeRule() + begun, config().timeouts.check,
-        inStep([this](const Result<QStringList> &lines) {
-            if (!lines) {
-                fail(lines.error().text(), lastWords());
+    m_local.ask(afterStatements(takeRule(), queries::tenureStart()), config().timeouts.check,
+        inStep([this](const Result<queries::TenureStart> &begun) {
+            if (!begun) {
+                fail(begun.error().text(), lastWords());
                 return;
             }
             // All is replayed, so the data know it best.
             const Term token = m_activation.token;
-            WriteHistory history = WriteHistory::fromText(lines->last().section(u'|', 1));
+            WriteHistory history = begun->history;
             if (history.last() == Term{}) // Somebody may have dropped the role that keeps it.
                 history = m_memory.historyOf(m_control->system);
             if (history.last() != token)
-                history.add({token, lines->last().section(u'|', 0, 0).toULongLong()});
+                history.add({token, begun->position});
             m_local.ask(ReplicationRole::noting(history), config().timeouts.check,
                 inStep([this, history](const Result<QStringList> &written) {
                     if (!written) {

@@ -1,5 +1,6 @@
 // A replica: whom it follows, and when its copy must be mended.
 
+#include "drivers/postgresql/monitoring_queries.h"
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/shared_sql.h"
 #include "util/log_categories.h"
@@ -22,14 +23,6 @@ constexpr std::chrono::milliseconds kAgain = 1s;
 constexpr Duration kAskAfter = 2s; ///< Then the master is asked what is wrong
 constexpr int kKeepsSlots = 17; ///< Version from which replicas can keep logical slots
 constexpr Duration kArchiveWithin = 1min; ///< It may have what the master does not have any more
-
-/// Its history, whether it is promoted, which database it is, how far it has written.
-QString masterQuery()
-{
-    return u"SELECT %1, NOT pg_is_in_recovery(), system_identifier, coalesce(CASE WHEN NOT "
-           u"pg_is_in_recovery() THEN pg_current_wal_flush_lsn() END - '0/0', 0) FROM "
-           u"pg_control_system();"_s.arg(kHistoryInTables);
-}
 
 } // namespace
 
@@ -141,32 +134,31 @@ void PostgresqlDriver::considerMaster()
         return;
     }
     m_question.forget();
-    m_master.ask(masterQuery(), 5s,
-        inStep(m_question.whileOn([this, isFollowing](const Result<QStringList> &lines) {
-            const QStringList state = lines ? lines->value(0).split(u'|') : QStringList();
-            if (!lines)
-                m_watch.setReason(lines.error().text());
-            if (!lines && !isFollowing)
+    m_master.ask(queries::masterState(), 5s,
+        inStep(m_question.whileOn([this, isFollowing](const Result<queries::MasterState> &state) {
+            if (!state)
+                m_watch.setReason(state.error().text());
+            if (!state && !isFollowing)
                 tryOtherPort();
-            if (state.value(1) != u"t")
-                lookAgain(lines ? kAgainSoon : kAgain);
+            if (!state || !state->isPromoted)
+                lookAgain(state ? kAgainSoon : kAgain);
             else if (isFollowing)
                 findReason();
             else
-                compareWithMaster(state);
+                compareWithMaster(*state);
         })));
 }
 
-void PostgresqlDriver::compareWithMaster(const QStringList &master)
+void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
 {
-    const auto theirs = WriteHistory::fromText(master.value(0));
+    const WriteHistory theirs = master.history;
     if (theirs.last() != m_topology.token) { // It has been promoted, and has not noted where yet.
         lookAgain(kAgainSoon);
         return;
     }
     m_masterHistory = theirs;
-    m_masterSystem = master.value(2);
-    m_memory.limitBefore({theirs.last(), master.value(3).toULongLong()});
+    m_masterSystem = master.systemIdentifier;
+    m_memory.limitBefore({theirs.last(), master.flushed});
     using Former = CopyFetch::Former;
     if (m_isRebuildAsked || m_memory.isReplacementAsked()) {
         fetchCopy(u"a new copy was asked for"_s, Former::Parted);
@@ -247,21 +239,16 @@ QString PostgresqlDriver::slotName() const
 /// Of the slots that the master has, the former primary must not have its own any more.
 void PostgresqlDriver::takeSlots()
 {
-    const QString sql
-        = u"SELECT pg_create_physical_replication_slot('%1', true) WHERE NOT EXISTS (SELECT FROM "
-          u"pg_replication_slots WHERE slot_name = '%1'); SELECT 'has ' || slot_name FROM "
-          u"pg_replication_slots WHERE failover;"_s.arg(m_slot);
-    m_master.ask(sql, 5s, inStep([this](const Result<QStringList> &lines) {
-        if (!lines) {
-            m_watch.setReason(lines.error().text());
+    const Query<QStringList> query = queries::createSlotAndListFailoverSlots(m_slot);
+    m_master.ask(query, 5s, inStep([this](const Result<QStringList> &failoverSlots) {
+        if (!failoverSlots) {
+            m_watch.setReason(failoverSlots.error().text());
             lookAgain(kAgain);
             return;
         }
         QStringList names{sqlText({})};
-        for (const QString &line : *lines) {
-            if (line.startsWith("has "_L1))
-                names += sqlText(line.mid(4));
-        }
+        for (const QString &name : *failoverSlots)
+            names += sqlText(name);
         tellServer(
             u"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT "
             u"active AND NOT synced AND (slot_name LIKE 'clustd\\_%' OR slot_name IN (%1)); ALTER "
@@ -325,13 +312,11 @@ void PostgresqlDriver::findReason()
             }
             const WalFile next{0, own->end / m_control->segmentSize * m_control->segmentSize,
                 m_control->segmentSize};
-            const QString hasIt
-                = u"SELECT EXISTS (SELECT FROM pg_ls_dir('pg_wal', true, false) f WHERE f ~ "
-                  u"'^[0-9A-F]{24}$' AND right(f, 16) = '%1');"_s.arg(next.name().right(16));
-            m_master.ask(hasIt, 5s, inStep([this](const Result<QStringList> &has) {
+            const Query<bool> hasIt = queries::hasWalFile(next.name().right(16));
+            m_master.ask(hasIt, 5s, inStep([this](const Result<bool> &has) {
                 const bool isPatient = !serverConfig().value(u"restore_command"_s).isEmpty()
                     && m_watch.silence() < kArchiveWithin;
-                if (has && has->value(0) == u"f" && !isPatient)
+                if (has && !*has && !isPatient)
                     fetchCopy(u"the master does not have the WAL that it needs next"_s,
                         CopyFetch::Former::Beginning);
                 else
@@ -344,12 +329,11 @@ void PostgresqlDriver::findReason()
 /// Somebody may have reset what the server here was told.
 void PostgresqlDriver::tellAgain()
 {
-    m_local.ask(u"SELECT current_setting('primary_slot_name') = '%1' AND "
-                u"current_setting('primary_conninfo') = %2;"_s.arg(
-                    m_slot, sqlText(replicationAs(scope().node))),
-        config().timeouts.check, inStep([this](const Result<QStringList> &isTold) {
+    m_local.ask(queries::hasSettings({{u"primary_slot_name"_s, m_slot},
+                    {u"primary_conninfo"_s, replicationAs(scope().node)}}),
+        config().timeouts.check, inStep([this](const Result<bool> &isTold) {
             // The master drops the slot of a replica that is away for long.
-            if ((isTold && isTold->value(0) == u"f") || !m_slot.isEmpty())
+            if ((isTold && !*isTold) || !m_slot.isEmpty())
                 m_following.clear();
             lookAgain(kAgain);
         }));
@@ -382,15 +366,9 @@ void PostgresqlDriver::restartIfAllAreThere(const QString &why)
 {
     if (m_step != Step::Replica || isPaused() || m_topology.master.isEmpty())
         return;
-    QStringList names;
-    for (const QString &machine : m_topology.machines)
-        names += sqlText(nameInServer(machine));
-    m_master.ask(
-        u"SELECT count(DISTINCT application_name) >= %1 FROM pg_stat_replication WHERE state "
-        u"= 'streaming' AND application_name IN (%2);"_s.arg(names.size() - 1)
-            .arg(names.join(u", "_s)),
-        5s, inStep([this, why](const Result<QStringList> &areAllThere) {
-            if (areAllThere && areAllThere->value(0) == u"t")
+    m_master.ask(queries::areAllStreaming(m_topology.machines), 5s,
+        inStep([this, why](const Result<bool> &areAllThere) {
+            if (areAllThere && *areAllThere)
                 relaunch(why);
             else
                 m_master.close({});

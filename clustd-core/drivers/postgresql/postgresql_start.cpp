@@ -2,7 +2,6 @@
 
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/server_parameters.h"
-#include "drivers/postgresql/shared_sql.h"
 #include "drivers/processes/command_environment.h"
 #include "drivers/processes/file_rights.h"
 #include "util/log_categories.h"
@@ -27,18 +26,6 @@ constexpr std::chrono::milliseconds kRestMost = 10s;
 constexpr Duration kCompareEvery = 10s;
 constexpr int kMayForbidAlterSystem = 17; ///< From this version on
 constexpr qsizetype kSaidMost = 50; ///< Lines that are kept while a server starts
-
-/// Which database it is, whether anything is in it, and whose writes. An account alone is nothing:
-/// whoever prepares machines makes the same on each.
-QByteArray surveyQuery()
-{
-    return u"SELECT 'clustd:' || (EXISTS (SELECT FROM pg_database WHERE datname NOT IN "
-           u"('postgres', 'template0', 'template1')) OR EXISTS (SELECT FROM pg_class c JOIN "
-           u"pg_namespace n ON n.oid = relnamespace WHERE nspname !~ '^pg_' AND nspname <> "
-           u"'information_schema') OR EXISTS (SELECT FROM pg_largeobject_metadata)) || ':' || %1 "
-           u"|| ':'\n"_s.arg(kHistoryInTables)
-               .toUtf8();
-}
 
 /// Of a server, not of a client that came too early.
 bool isReasonForEnd(const QString &line)
@@ -163,21 +150,20 @@ void PostgresqlDriver::survey(const QString &database)
             else
                 fail(lines.error().text());
         }),
-        create + account + surveyQuery());
+        create + account + queries::survey().sql.toUtf8());
 }
 
 void PostgresqlDriver::onSurveyed(const QStringList &lines)
 {
-    const auto said = std::find_if(lines.begin(), lines.end(),
-        [](const QString &line) { return line.contains(u"\"clustd:"_s); });
-    if (said == lines.end()) {
+    const std::optional<queries::Survey> found = queries::survey().parse(lines);
+    if (!found) {
         fail(u"cannot be asked what its data are"_s, lines.isEmpty() ? QString() : lines.last());
         return;
     }
-    const QStringList words = said->mid(said->indexOf(u"\"clustd:"_s)).split(u':');
-    const bool isUsed = words.value(1) == u"true";
-    m_surveyed = Position{WriteHistory::fromText(words.value(2)), 0};
-    m_origin = isUsed || m_surveyed->history.last() != Term{} ? m_control->system.toULongLong() : 0;
+    m_surveyed = Position{found->history, 0};
+    m_origin = found->hasUserData || found->history.last() != Term{}
+        ? m_control->system.toULongLong()
+        : 0;
     prepare(); // It has written since.
 }
 
@@ -407,14 +393,8 @@ void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)
                 then(false);
                 return;
             }
-            QStringList lacking;
-            for (auto it = control->leastOfReplica.begin(); it != control->leastOfReplica.end();
-                 ++it)
-                lacking += u"current_setting('%1')::int < %2"_s.arg(it.key()).arg(it.value());
-            m_local.ask(u"SELECT %1;"_s.arg(lacking.join(u" OR "_s)), config().timeouts.check,
-                inStep([then](const Result<QStringList> &row) {
-                    then(row && row->value(0) == u"t");
-                }));
+            m_local.ask(queries::hasSettingBelow(control->leastOfReplica), config().timeouts.check,
+                inStep([then](const Result<bool> &isBelow) { then(isBelow && *isBelow); }));
         }));
 }
 

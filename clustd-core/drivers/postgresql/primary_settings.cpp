@@ -15,34 +15,14 @@ namespace {
 
 constexpr qsizetype kRulesNamedMost = 3;
 
-/// "set|NAME|VALUE", with '?' for what waits for a restart; then "rule|" and each line of
-/// pg_hba.conf, without its options: they may hold passwords.
-constexpr auto kWhatMatters
-    = "SELECT 'set', name, CASE WHEN pending_restart THEN '?' WHEN name = 'archive_mode' THEN "
-      "replace(setting, 'always', 'on') WHEN name = 'archive_command' THEN CASE WHEN setting = "
-      "'(disabled)' THEN '?' WHEN setting = '' THEN 'empty' ELSE 'set' END ELSE setting END FROM "
-      "pg_settings WHERE name IN ('archive_mode', 'archive_command', 'archive_library', 'port', "
-      "'shared_preload_libraries', 'ssl', 'wal_level'); SELECT 'rule', concat_ws(' ', type, "
-      "array_to_string(database, ','), array_to_string(user_name, ','), address, netmask, "
-      "auth_method) FROM pg_hba_file_rules() WHERE error IS NULL;";
-
-QMap<QString, QString> settingsIn(const QStringList &rows)
-{
-    QMap<QString, QString> found;
-    for (const QString &row : rows) {
-        if (row.startsWith("set|"_L1) && !row.endsWith("|?"_L1))
-            found[row.section(u'|', 1, 1)] = row.section(u'|', 2);
-    }
-    return found;
-}
-
-/// The rules of @p rows that @p others lacks, in quotes.
-QStringList rulesBeyond(const QStringList &rows, const QStringList &others)
+/// The access rules of @p settings that @p others lacks, in quotes.
+QStringList rulesBeyond(
+    const queries::ComparedSettings &settings, const queries::ComparedSettings &others)
 {
     QStringList rules;
-    for (const QString &row : rows) {
-        if (row.startsWith("rule|"_L1) && !others.contains(row))
-            rules += u'\'' + row.section(u'|', 1) + u'\'';
+    for (const QString &rule : settings.accessRules) {
+        if (!others.accessRules.contains(rule))
+            rules += u'\'' + rule + u'\'';
     }
     rules.removeDuplicates();
     return rules;
@@ -105,19 +85,18 @@ void PrimarySettings::end()
 
 void PrimarySettings::look(const QString &master, PsqlSession &primary)
 {
-    primary.ask(u"SELECT encode(pg_read_binary_file('postgresql.auto.conf'), 'hex');"_s, 5s,
-        [this, master](const Result<QStringList> &lines) {
-            if (lines)
-                take(master, QByteArray::fromHex(lines->value(0).toLatin1()));
-        });
-    primary.ask(QString::fromLatin1(kWhatMatters), 5s, [this](const Result<QStringList> &theirs) {
+    primary.ask(queries::autoConf(), 5s, [this, master](const Result<QByteArray> &file) {
+        if (file)
+            take(master, *file);
+    });
+    using Compared = Result<queries::ComparedSettings>;
+    primary.ask(queries::comparedSettings(), 5s, [this](const Compared &theirs) {
         if (!theirs)
             return;
-        m_server.ask(
-            QString::fromLatin1(kWhatMatters), 5s, [this, theirs](const Result<QStringList> &own) {
-                if (own)
-                    compare(*theirs, *own);
-            });
+        m_server.ask(queries::comparedSettings(), 5s, [this, theirs](const Compared &own) {
+            if (own)
+                compare(*theirs, *own);
+        });
     });
 }
 
@@ -144,7 +123,8 @@ void PrimarySettings::take(const QString &master, const QByteArray &file)
     m_seen.write(head + file);
 }
 
-void PrimarySettings::compare(const QStringList &theirs, const QStringList &own)
+void PrimarySettings::compare(
+    const queries::ComparedSettings &theirs, const queries::ComparedSettings &own)
 {
     // These are the rules of the file, not those in force. And no unit reloads this server.
     if (const QStringList rules = rulesBeyond(own, {}); std::exchange(m_rules, rules) != rules)
@@ -157,8 +137,8 @@ void PrimarySettings::compare(const QStringList &theirs, const QStringList &own)
     if (const QStringList more = rulesBeyond(own, theirs).filter(refusal); !more.isEmpty())
         texts += u"pg_hba.conf has %1 here and not on the primary -> make the files alike"_s.arg(
             someOf(more));
-    const QMap<QString, QString> here = settingsIn(own);
-    const QMap<QString, QString> there = settingsIn(theirs);
+    const QMap<QString, QString> &here = own.values;
+    const QMap<QString, QString> &there = theirs.values;
     QStringList settings;
     for (auto it = here.begin(); it != here.end(); ++it) {
         if (there.value(it.key(), it.value()) != it.value())

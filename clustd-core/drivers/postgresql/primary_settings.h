@@ -2,6 +2,7 @@
 
 #include "drivers/contract/driver_note.h"
 #include "drivers/postgresql/data_folder.h"
+#include "drivers/postgresql/monitoring_queries.h"
 #include "drivers/postgresql/psql_session.h"
 #include "drivers/postgresql/server_config.h"
 
@@ -41,7 +42,7 @@ Q_SIGNALS:
 
 private:
     void take(const QString &master, const QByteArray &file);
-    void compare(const QStringList &theirs, const QStringList &own);
+    void compare(const queries::ComparedSettings &theirs, const queries::ComparedSettings &own);
     void tell(const QString &what);
 
     PsqlSession &m_server;

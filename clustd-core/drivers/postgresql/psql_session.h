@@ -1,5 +1,6 @@
 #pragma once
 
+#include "drivers/postgresql/query.h"
 #include "drivers/processes/child_process.h"
 #include "util/descriptor.h"
 #include "util/instant.h"
@@ -47,6 +48,20 @@ public:
     void setServer(const ChildSpec &spec);
     /// @p then comes once, from the event loop, unless this object goes before.
     void ask(const QString &sql, Duration within, Then then);
+    /// Calls @p then with a Result<Value>. Rows that @p query cannot parse are a Malformed error.
+    template <typename Value, typename Callback>
+    void ask(const Query<Value> &query, Duration within, const Callback &then)
+    {
+        ask(query.sql, within, [parse = query.parse, then](const Result<QStringList> &rows) {
+            if (!rows)
+                then(Result<Value>(fail(rows.error())));
+            else if (const std::optional<Value> value = parse(*rows))
+                then(Result<Value>(*value));
+            else
+                then(Result<Value>(fail(ErrorCode::Malformed, {},
+                    QStringLiteral("the result of a query does not have the expected form"))));
+        });
+    }
     [[nodiscard]] bool isIdle() const { return m_questions.empty(); }
     /// Whoever waits hears @p why.
     void close(const QString &why);

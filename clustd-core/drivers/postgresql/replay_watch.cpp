@@ -1,6 +1,6 @@
 #include "drivers/postgresql/replay_watch.h"
 
-#include "drivers/postgresql/shared_sql.h"
+#include "drivers/postgresql/replication_queries.h"
 
 #include <utility>
 
@@ -36,16 +36,9 @@ void ReplayWatch::look()
 {
     if (std::exchange(m_isAsking, true))
         return;
-    const QString isCutOff
-        = u"NOT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE %1 AND sender_host = %2)"_s.arg(
-            kIsStreaming, sqlText(m_host));
-    const QString sql
-        = u"%1 AND %2; SELECT CASE WHEN pg_is_wal_replay_paused() THEN "
-          u"pg_wal_replay_resume() END WHERE pg_is_in_recovery() AND %2; SELECT %3;"_s.arg(
-              endQueries(), isCutOff, kIsReplayBlocked);
-    m_server.ask(sql, 5s, [this](const Result<QStringList> &lines) {
+    m_server.ask(queries::unblockReplay(m_host), 5s, [this](const Result<bool> &isBlocked) {
         m_isAsking = false;
-        if (!lines || (!lines->endsWith(u"t"_s) && clusterNow() >= m_until))
+        if (!isBlocked || (!*isBlocked && clusterNow() >= m_until))
             end();
     });
 }

@@ -1,6 +1,6 @@
 #include "drivers/postgresql/replication_role.h"
 
-#include "drivers/postgresql/shared_sql.h"
+#include "drivers/postgresql/replication_queries.h"
 #include "util/log_categories.h"
 
 #include <utility>
@@ -19,14 +19,6 @@ constexpr QStringView kRoleFunctions
     = u"pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text), "
       u"pg_read_binary_file(text, bigint, bigint, boolean), pg_control_system(), "
       u"pg_control_checkpoint(), pg_hba_file_rules()";
-
-QString roleDigest()
-{
-    return u"SELECT md5(concat((SELECT concat(a, has_database_privilege(a.oid, 'postgres', "
-           u"'CONNECT'), has_function_privilege(a.oid, 'pg_read_binary_file(text)', 'EXECUTE'), "
-           u"ARRAY(SELECT roleid FROM pg_auth_members WHERE member = a.oid ORDER BY 1)) FROM "
-           u"pg_authid a WHERE rolname = 'clustd'), %1));"_s.arg(kHistoryInTables);
-}
 
 } // namespace
 
@@ -71,14 +63,15 @@ void ReplicationRole::make()
           u"CONNECTION LIMIT -1 VALID UNTIL 'infinity' PASSWORD %2; GRANT CONNECT ON DATABASE "
           u"postgres TO clustd; GRANT pg_read_all_stats, pg_read_all_settings TO clustd; GRANT "
           u"EXECUTE ON FUNCTION %3 TO clustd; GRANT SELECT ON pg_roles, pg_db_role_setting, "
-          u"pg_settings TO clustd; %4"_s.arg(noting(m_history),
-              sqlText(QString::fromLatin1(m_password)), kRoleFunctions, roleDigest());
-    m_server.ask(sql, 1min, [this, password = m_password](const Result<QStringList> &lines) {
-        if (lines && password == m_password)
-            m_made = lines->value(0);
-        else if (!lines && m_timer.isActive())
+          u"pg_settings TO clustd; "_s.arg(
+              noting(m_history), sqlText(QString::fromLatin1(m_password)), kRoleFunctions);
+    const Query<QString> query = afterStatements(sql, queries::roleDigest());
+    m_server.ask(query, 1min, [this, password = m_password](const Result<QString> &digest) {
+        if (digest && password == m_password)
+            m_made = *digest;
+        else if (!digest && m_timer.isActive())
             qCWarning(lcDrivers).noquote()
-                << u"%1: replicas cannot be let in: %2"_s.arg(m_driver, lines.error().text());
+                << u"%1: replicas cannot be let in: %2"_s.arg(m_driver, digest.error().text());
     });
 }
 
@@ -86,8 +79,8 @@ void ReplicationRole::look()
 {
     if (!m_server.isIdle())
         return;
-    m_server.ask(roleDigest(), 5s, [this](const Result<QStringList> &lines) {
-        if (!lines || !m_timer.isActive() || lines->value(0) == m_made)
+    m_server.ask(queries::roleDigest(), 5s, [this](const Result<QString> &digest) {
+        if (!digest || !m_timer.isActive() || *digest == m_made)
             return;
         if (!m_made.isEmpty())
             qCWarning(lcDrivers).noquote()

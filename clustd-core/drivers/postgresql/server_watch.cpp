@@ -30,46 +30,8 @@ constexpr auto kDropSlots
     = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name LIKE "
       "'clustd\\_%' AND NOT active AND pg_current_wal_lsn() - restart_lsn > pg_size_bytes("
       "current_setting('wal_keep_size'));";
-/// Its version; what a restart would change, and whether that lowers one of the settings that a
-/// replica must have at least; for how many seconds the oldest replica has been connected.
-constexpr auto kPending
-    = "SELECT current_setting('server_version'); SELECT coalesce(string_agg(name, ', ' ORDER BY "
-      "name), ''), bool_or(CASE WHEN name IN ('max_connections', 'max_worker_processes', "
-      "'max_wal_senders', 'max_prepared_transactions', 'max_locks_per_transaction') THEN "
-      "setting::int > coalesce((SELECT f.setting FROM pg_file_settings f WHERE lower(f.name) = "
-      "s.name "
-      "AND f.setting ~ '^[0-9]{1,9}$' ORDER BY seqno DESC LIMIT 1), boot_val)::int END) FROM "
-      "pg_settings s WHERE pending_restart AND source <> 'command line'; SELECT extract(epoch FROM "
-      "now() - min(backend_start))::bigint FROM pg_stat_replication WHERE usename = 'clustd';";
-
-/// The databases whose indexes were sorted by another version of their collation than this
-/// machine has. PostgreSQL notes that from version 15 on.
-constexpr auto kCollations
-    = "SET lc_messages = 'C'; SELECT datname || ' (' || datcollversion || ', here ' || actual || "
-      "')' FROM (SELECT *, CASE "
-      "WHEN datcollversion IS NOT NULL THEN pg_database_collation_actual_version(oid) END AS "
-      "actual "
-      "FROM pg_database WHERE datallowconn) d WHERE datcollversion <> actual ORDER BY datname;";
+/// PostgreSQL records collation versions from this version on.
 constexpr int kNotesCollations = 15;
-
-/// What archives, if it fails, hangs or is missing; how many pages have failed their checksum; then
-/// where it is set that commits do not wait for replicas. What a session or a role chooses is its
-/// own business.
-constexpr auto kState
-    = "SELECT CASE WHEN current_setting('archive_mode') <> 'off' AND coalesce(last_archived_time, "
-      "'-infinity') < now() - interval '1min' AND EXISTS (SELECT FROM pg_ls_archive_statusdir() "
-      "WHERE name LIKE '%.ready') THEN "
-      "translate(coalesce(nullif(current_setting('archive_library', true), "
-      "''), nullif(current_setting('archive_command'), ''), 'archive_command is empty'), chr(10), "
-      "' ') END FROM "
-      "pg_stat_archiver; SELECT coalesce(sum(checksum_failures), 0) FROM pg_stat_database; SELECT "
-      "CASE WHEN "
-      "setdatabase = 0 THEN 'all roles' ELSE "
-      "'database ' || (SELECT datname FROM pg_database d WHERE d.oid = setdatabase) END FROM "
-      "pg_db_role_setting, unnest(setconfig) c WHERE setrole = 0 AND c ~* "
-      "'^synchronous_commit=(off|local|remote_write|false|no|0)$'; SELECT sourcefile FROM "
-      "pg_file_settings WHERE name = 'synchronous_commit' AND setting ~* "
-      "'^(off|local|remote_write|false|no|0)$' ORDER BY seqno DESC LIMIT 1;";
 
 /// "15.18 (Debian 15.18-0+deb12u1)": what the packager adds is of interest only where the rest is
 /// equal.
@@ -152,23 +114,24 @@ void ServerWatch::look()
     lookAtDisks();
     lookAtCollations();
     Q_EMIT looking();
-    m_server.ask(QString::fromLatin1(kPending), 5s, [this](const Result<QStringList> &lines) {
-        if (lines && m_timer.isActive())
-            lookAtVersion(*lines);
-    });
+    m_server.ask(
+        queries::pendingRestart(), 5s, [this](const Result<queries::PendingRestart> &pending) {
+            if (pending && m_timer.isActive())
+                lookAtVersion(*pending);
+        });
     if (!m_isPrimary)
         return;
     m_server.ask(QString::fromLatin1(kDropSlots), 5s, [](const auto &) {});
-    m_server.ask(QString::fromLatin1(kState), 5s, [this](const Result<QStringList> &lines) {
-        if (!lines || !m_timer.isActive())
+    m_server.ask(queries::primaryHealth(), 5s, [this](const Result<queries::PrimaryHealth> &health) {
+        if (!health || !m_timer.isActive())
             return;
-        lookAtArchive(lines->value(0));
+        lookAtArchive(health->failingArchiver);
         tell(u"data-damaged"_s,
-            lines->value(1) == u"0"
+            health->checksumFailures == 0
                 ? QString()
                 : u"a page of the database has failed its checksum; the server's log names it -> "
                   u"switch over to a machine whose copy is older than the damage, 'clustd rebuild' the others"_s);
-        lookAtCommits(lines->mid(2));
+        lookAtCommits(*health);
     });
 }
 
@@ -176,7 +139,7 @@ void ServerWatch::lookAtCollations()
 {
     if (DataFolder(m_dataFolder, m_owner).version() < kNotesCollations)
         return;
-    m_server.ask(QString::fromLatin1(kCollations), 5s, [this](const Result<QStringList> &lines) {
+    m_server.ask(queries::collationMismatches(), 5s, [this](const Result<QStringList> &lines) {
         // The server's own refusal: a locale is missing here.
         const bool isRefused = !lines && lines.error().what.startsWith("ERROR:"_L1);
         if (!m_timer.isActive() || (!lines && !isRefused))
@@ -197,18 +160,14 @@ void ServerWatch::lookAtCollations()
     });
 }
 
-/// @param lines see kPending
-void ServerWatch::lookAtVersion(const QStringList &lines)
+void ServerWatch::lookAtVersion(const queries::PendingRestart &pending)
 {
-    const QString running = lines.value(0);
-    const QString settings = lines.value(1).section(u'|', 0, 0);
-    m_isLowered = lines.value(1).section(u'|', 1) == u"t";
-    m_oldestReplica = lines.value(2).isEmpty()
-        ? std::nullopt
-        : std::optional<Duration>(std::chrono::seconds(lines.value(2).toLongLong()));
+    const QString running = pending.version;
+    m_isLowered = pending.lowersReplicaMinimum;
+    m_oldestReplica = pending.oldestReplicaAge;
     QStringList waiting;
-    if (!settings.isEmpty())
-        waiting += settings + u" would be changed by a restart"_s;
+    if (!pending.settings.isEmpty())
+        waiting += pending.settings + u" would be changed by a restart"_s;
     bool isReplaced = false;
     if (const auto server = DataFolder(m_dataFolder, m_owner).server()) {
         const FileRights rights(m_owner); // Root without CAP_SYS_PTRACE does not see this.
@@ -301,21 +260,18 @@ void ServerWatch::lookAtArchive(const QString &failing)
             : QString());
 }
 
-/// @param where databases, then a file
-void ServerWatch::lookAtCommits(const QStringList &where)
+void ServerWatch::lookAtCommits(const queries::PrimaryHealth &health)
 {
     QStringList trouble;
     if (m_ruleRestoredAt && clusterNow() - *m_ruleRestoredAt < kRestoredShown)
         trouble += u"synchronous_standby_names was changed, so that commits did not wait for "
                    u"replicas; clustd has set it again -> leave it to clustd"_s;
-    for (const QString &one : where) {
-        if (one.startsWith(u'/'))
-            trouble += u"synchronous_commit in %1 is not in force, as 'synchronous: true' needs "
-                       u"more -> remove it there"_s.arg(one);
-        else
-            trouble += u"sessions of %1 do not wait for replicas, so that what they commit may be "
-                       u"lost -> reset synchronous_commit there"_s.arg(one);
-    }
+    for (const QString &scope : health.weakCommitScopes)
+        trouble += u"sessions of %1 do not wait for replicas, so that what they commit may be "
+                   u"lost -> reset synchronous_commit there"_s.arg(scope);
+    if (!health.weakCommitFile.isEmpty())
+        trouble += u"synchronous_commit in %1 is not in force, as 'synchronous: true' needs "
+                   u"more -> remove it there"_s.arg(health.weakCommitFile);
     tell(u"unsafe-commits"_s, m_isSynchronous ? trouble.join(u"; "_s) : QString());
 }
 

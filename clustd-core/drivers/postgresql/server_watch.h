@@ -1,5 +1,6 @@
 #pragma once
 
+#include "drivers/postgresql/monitoring_queries.h"
 #include "drivers/postgresql/postgresql_settings.h"
 #include "drivers/postgresql/psql_session.h"
 #include "drivers/processes/tool_run.h"
@@ -51,12 +52,12 @@ Q_SIGNALS:
 private:
     void look();
     void lookAtDisks();
-    void lookAtVersion(const QStringList &lines);
+    void lookAtVersion(const queries::PendingRestart &pending);
     void lookAtRestart(const QStringList &waiting);
     void lookAtCollations();
     [[nodiscard]] QString restartRemedy() const;
     void lookAtArchive(const QString &failing);
-    void lookAtCommits(const QStringList &where);
+    void lookAtCommits(const queries::PrimaryHealth &health);
     void tell(const QString &code, const QString &what);
 
     PsqlSession &m_server;

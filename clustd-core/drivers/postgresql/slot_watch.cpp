@@ -11,24 +11,6 @@ namespace {
 
 constexpr Duration kLostShown = 1h;
 
-/// Those that begin with pg_ are PostgreSQL's own, for as long as a copy is made.
-constexpr QStringView kSlotsOfOthers
-    = u"FROM pg_replication_slots s WHERE NOT temporary AND slot_name !~ '^(clustd|pg)_'";
-
-/// Those that nobody reads and that matter: any logical one on a replica that
-/// PostgreSQL does not keep up itself, and whichever keeps more than the server would anyway.
-QString unusedSlots()
-{
-    return u"SELECT slot_name, slot_type FROM (SELECT "
-           u"*, CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE "
-           u"pg_current_wal_lsn() END - restart_lsn AS kept %1 AND NOT active AND (to_jsonb(s) ->> "
-           u"'synced' IS DISTINCT FROM 'true' OR NOT pg_is_in_recovery())) u WHERE slot_type = "
-           u"'logical' AND "
-           u"pg_is_in_recovery() "
-           u"OR kept > greatest(pg_size_bytes(current_setting('wal_keep_size')), pg_size_bytes("
-           u"current_setting('max_wal_size'))) ORDER BY slot_name;"_s.arg(kSlotsOfOthers);
-}
-
 QString idleTwin(const QString &name)
 {
     return u"FROM pg_replication_slots WHERE slot_name = %1 AND slot_type = 'physical' AND NOT "
@@ -95,28 +77,27 @@ void SlotWatch::end()
 
 void SlotWatch::look(const QString &master, PsqlSession &primary)
 {
-    primary.ask(u"SELECT slot_name, slot_type, restart_lsn, wal_status %1;"_s.arg(kSlotsOfOthers),
-        5s, [this, master, isHere = &primary == &m_server](const Result<QStringList> &rows) {
+    primary.ask(queries::foreignSlots(), 5s,
+        [this, master, isHere = &primary == &m_server](const Result<QList<queries::Slot>> &rows) {
             if (rows)
                 onPrimaryRead(master, *rows, isHere);
         });
 }
 
-void SlotWatch::onPrimaryRead(const QString &master, const QStringList &rows, bool isHere)
+void SlotWatch::onPrimaryRead(const QString &master, const QList<queries::Slot> &rows, bool isHere)
 {
     const Instant now = clusterNow();
     QSet<QString> names;
     QString sql;
     QStringList texts;
-    for (const QString &row : rows) {
-        const QStringList slot = row.split(u'|');
-        names += slot.value(0);
-        if (isHere && slot.value(3) == u"lost")
+    for (const queries::Slot &slot : rows) {
+        names += slot.name;
+        if (isHere && slot.isLost)
             texts += u"the replication slot %1 has fallen behind by more than "
                      u"max_slot_wal_keep_size -> drop it and create it again; its program has lost "
-                     u"its place"_s.arg(slot.value(0));
-        if (!isHere && slot.value(1) == u"physical")
-            sql += keepTwin(slot.value(0), slot.value(2));
+                     u"its place"_s.arg(slot.name);
+        if (!isHere && slot.isPhysical)
+            sql += keepTwin(slot.name, slot.restartLsn);
     }
     for (const QString &gone : m_known - names) {
         if (master != m_master) // Else somebody has dropped it.
@@ -134,18 +115,19 @@ void SlotWatch::onPrimaryRead(const QString &master, const QStringList &rows, bo
     tell(u"slot-lost"_s, texts.join(u"; "_s));
     if (!sql.isEmpty())
         m_server.ask(sql, 5s, [](const auto &) {});
-    m_server.ask(unusedSlots(), 5s, [this, isHere](const Result<QStringList> &unused) {
-        if (unused)
-            tellUnused(*unused, isHere);
-    });
+    m_server.ask(
+        queries::unusedSlots(), 5s, [this, isHere](const Result<QList<queries::Slot>> &unused) {
+            if (unused)
+                tellUnused(*unused, isHere);
+        });
 }
 
-void SlotWatch::tellUnused(const QStringList &rows, bool isHere)
+void SlotWatch::tellUnused(const QList<queries::Slot> &rows, bool isHere)
 {
     QStringList texts;
-    for (const QString &row : rows) {
-        const QString name = row.section(u'|', 0, 0);
-        if (isHere || !m_known.contains(name) || row.endsWith("|logical"_L1)) // Not for twins
+    for (const queries::Slot &slot : rows) {
+        const QString &name = slot.name;
+        if (isHere || !m_known.contains(name) || !slot.isPhysical) // Not for twins
             texts
                 += u"nobody reads the replication slot %1, for which WAL is kept here -> start its "
                    u"program, or SELECT pg_drop_replication_slot('%1') on this machine"_s.arg(name);

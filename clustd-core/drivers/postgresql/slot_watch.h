@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/contract/driver_note.h"
+#include "drivers/postgresql/monitoring_queries.h"
 #include "drivers/postgresql/psql_session.h"
 #include "util/clock.h"
 
@@ -36,8 +37,8 @@ Q_SIGNALS:
     void alarmed(const QString &code, const QString &what);
 
 private:
-    void onPrimaryRead(const QString &master, const QStringList &rows, bool isHere);
-    void tellUnused(const QStringList &rows, bool isHere);
+    void onPrimaryRead(const QString &master, const QList<queries::Slot> &rows, bool isHere);
+    void tellUnused(const QList<queries::Slot> &rows, bool isHere);
     void remember(const QString &master, const QSet<QString> &names);
     void tell(const QString &code, const QString &what);
 

@@ -24,12 +24,6 @@ constexpr Duration kDelayMost = 5s; ///< Replicas follow a new primary in less.
 /// A copy that is no further behind is waited for again: it soon has the rest.
 constexpr quint64 kNear = 16ULL << 20U;
 
-/// How far this server has written, how far each replica has, and which rule is in force.
-constexpr auto kCopies
-    = "SELECT pg_current_wal_flush_lsn() - '0/0', coalesce((SELECT string_agg(application_name || "
-      "'=' || (flush_lsn - '0/0'), ',') FROM pg_stat_replication WHERE state = 'streaming' AND "
-      "flush_lsn IS NOT NULL), ''), current_setting('synchronous_standby_names');";
-
 } // namespace
 
 SynchronousStandbys::SynchronousStandbys(
@@ -138,12 +132,11 @@ void SynchronousStandbys::await(Instant until)
 {
     const quint64 count = ++m_count;
     m_wholeFrom.reset();
-    const QString isInForce
-        = u"SELECT current_setting('synchronous_standby_names') = %1;"_s.arg(sqlText(names()));
-    m_chores.ask(isInForce, kAnswerWithin, [this, count, until](const Result<QStringList> &lines) {
+    const Query<bool> query = queries::hasSettings({{u"synchronous_standby_names"_s, names()}});
+    m_chores.ask(query, kAnswerWithin, [this, count, until](const Result<bool> &isInForce) {
         if (count != m_count)
             return;
-        if (!lines || lines->value(0) != u"t") {
+        if (!isInForce || !*isInForce) {
             QTimer::singleShot(kRuleLook, this, [this, count, until] {
                 if (count != m_count)
                     return;
@@ -157,12 +150,12 @@ void SynchronousStandbys::await(Instant until)
         m_isInForce = m_wasInForce = true;
         if (!m_isWaiting || !m_rule.isSynchronous())
             return;
-        m_chores.ask(u"CHECKPOINT; SELECT pg_current_wal_flush_lsn() - '0/0';"_s, kCheckpointMost,
-            [this, count, until](const Result<QStringList> &end) {
+        m_chores.ask(queries::checkpoint(), kCheckpointMost,
+            [this, count, until](const Result<quint64> &end) {
                 if (count != m_count)
                     return;
                 if (end)
-                    m_wholeFrom = end->value(0).toULongLong();
+                    m_wholeFrom = *end;
                 else // Until then, no copy may take over.
                     QTimer::singleShot(kRuleLook, this, [this, count, until] {
                         if (count == m_count)
@@ -188,13 +181,13 @@ void SynchronousStandbys::restore()
 void SynchronousStandbys::look()
 {
     m_local.ask(
-        QString::fromLatin1(kCopies), kAnswerWithin, [this](const Result<QStringList> &row) {
-            if (row && m_look.isActive())
-                judge(row->value(0).split(u'|'));
+        queries::standbys(), kAnswerWithin, [this](const Result<queries::Standbys> &standbys) {
+            if (standbys && m_look.isActive())
+                judge(*standbys);
         });
 }
 
-void SynchronousStandbys::judge(const QStringList &row)
+void SynchronousStandbys::judge(const queries::Standbys &standbys)
 {
     if (m_isInForce && !m_rule.isSynchronous()) { // Synchronous replication has ended.
         m_look.stop();
@@ -203,18 +196,17 @@ void SynchronousStandbys::judge(const QStringList &row)
         Q_EMIT copiesSeen(m_copies);
         return;
     }
-    if (m_isInForce && row.value(2) != names()) {
+    if (m_isInForce && standbys.synchronousNames != names()) {
         restore();
         return;
     }
-    const quint64 end = row.value(0).toULongLong();
+    const quint64 end = standbys.flushed;
     QStringList whole;
     bool isAnyNear = false;
-    for (const QString &copy : row.value(1).split(u',', Qt::SkipEmptyParts)) {
+    for (const queries::Standbys::Standby &standby : standbys.streaming) {
         const auto machine = std::find_if(m_rule.members.cbegin(), m_rule.members.cend(),
-            [name = copy.section(u'=', 0, -2)](
-                const QString &one) { return nameInServer(one) == name; });
-        const quint64 reached = copy.section(u'=', -1).toULongLong();
+            [&standby](const QString &one) { return nameInServer(one) == standby.name; });
+        const quint64 reached = standby.flushed;
         if (machine == m_rule.members.cend())
             continue;
         isAnyNear = isAnyNear || reached + kNear >= end;

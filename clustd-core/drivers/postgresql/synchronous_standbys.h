@@ -2,6 +2,7 @@
 
 #include "drivers/contract/replication.h"
 #include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/replication_queries.h"
 #include "util/clock.h"
 
 #include <QObject>
@@ -49,7 +50,7 @@ private:
     void await(Instant until);
     void restore();
     void look();
-    void judge(const QStringList &row);
+    void judge(const queries::Standbys &standbys);
     void tellDelay(bool isAnyNear);
     [[nodiscard]] QString names() const { return m_isWaiting ? namesOf(m_rule) : QString(); }
 

@@ -1,0 +1,251 @@
+#include "drivers/postgresql/replication_queries.h"
+
+#include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/shared_sql.h"
+
+#include <QRegularExpression>
+
+namespace clustd::drivers::queries {
+
+using namespace Qt::Literals::StringLiterals;
+
+// The parsers rely on the elements of a braced list being evaluated from left to right.
+
+Query<Progress> progress()
+{
+    const QString sql
+        = u"SELECT r, coalesce(%2, false), coalesce(CASE WHEN r THEN "
+          u"pg_last_wal_receive_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0', 0)::bigint, "
+          u"coalesce(CASE WHEN r THEN pg_last_wal_replay_lsn() END - '0/0', 0)::bigint, "
+          u"coalesce(latest_end_lsn - '0/0', 0)::bigint, CASE WHEN r THEN "
+          u"pg_is_wal_replay_paused() ELSE false END, r AND %1, r AND "
+          u"current_setting('recovery_min_apply_delay') <> '0' FROM (SELECT pg_is_in_recovery() "
+          u"AS r) s LEFT JOIN pg_stat_wal_receiver ON true;"_s.arg(kIsReplayBlocked, kIsStreaming);
+    const auto parse = [](const QStringList &rows) {
+        RowReader row = RowReader::ofOnlyRow(rows);
+        return row.ifComplete(Progress{.isReplica = row.boolean(),
+            .isStreaming = row.boolean(),
+            .received = row.integer(),
+            .replayed = row.integer(),
+            .primaryEnd = row.integer(),
+            .isReplayPaused = row.boolean(),
+            .isReplayBlocked = row.boolean(),
+            .isReplayDelayed = row.boolean()});
+    };
+    return {sql, parse};
+}
+
+Query<LocalPosition> localPosition()
+{
+    const QString sql
+        = u"SELECT r, coalesce(CASE WHEN r THEN pg_last_wal_receive_lsn() END - '0/0', 0), "
+          u"coalesce(CASE WHEN r THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() "
+          u"END - '0/0', 0), %1, CASE WHEN r THEN pg_is_wal_replay_paused() ELSE false END FROM "
+          u"(SELECT pg_is_in_recovery() AS r) s;"_s.arg(kHistoryInTables);
+    const auto parse = [](const QStringList &rows) {
+        RowReader row = RowReader::ofOnlyRow(rows);
+        return row.ifComplete(LocalPosition{.isReplica = row.boolean(),
+            .received = row.position(),
+            .replayed = row.position(),
+            .history = WriteHistory::fromText(row.text()),
+            .isReplayPaused = row.boolean()});
+    };
+    return {sql, parse};
+}
+
+Query<MasterState> masterState()
+{
+    const QString sql
+        = u"SELECT %1, NOT pg_is_in_recovery(), system_identifier, coalesce(CASE WHEN NOT "
+          u"pg_is_in_recovery() THEN pg_current_wal_flush_lsn() END - '0/0', 0) FROM "
+          u"pg_control_system();"_s.arg(kHistoryInTables);
+    const auto parse = [](const QStringList &rows) {
+        RowReader row = RowReader::ofOnlyRow(rows);
+        return row.ifComplete(MasterState{.history = WriteHistory::fromText(row.text()),
+            .isPromoted = row.boolean(),
+            .systemIdentifier = QString::number(row.integer()),
+            .flushed = row.position()});
+    };
+    return {sql, parse};
+}
+
+Query<TenureStart> tenureStart()
+{
+    const QString sql
+        = u"SELECT coalesce(pg_last_wal_replay_lsn(), pg_current_wal_lsn()) - '0/0', %1;"_s.arg(
+            kHistoryInTables);
+    const auto parse = [](const QStringList &rows) {
+        RowReader row = RowReader::ofOnlyRow(rows);
+        return row.ifComplete(TenureStart{
+            .position = row.position(), .history = WriteHistory::fromText(row.remainder())});
+    };
+    return {sql, parse};
+}
+
+/// Other programs choose their own application_name, so each name is the last column of its row.
+Query<Standbys> standbys()
+{
+    const QString sql = u"SELECT pg_current_wal_flush_lsn() - '0/0', "
+                        u"translate(current_setting('synchronous_standby_names'), chr(10), ' '); "
+                        u"SELECT flush_lsn - '0/0', application_name FROM pg_stat_replication "
+                        u"WHERE state = 'streaming' AND flush_lsn IS NOT NULL;"_s;
+    const auto parse = [](const QStringList &rows) -> std::optional<Standbys> {
+        RowReader first(rows.value(0));
+        Standbys result{
+            .flushed = first.position(), .synchronousNames = first.remainder(), .streaming = {}};
+        for (qsizetype i = 1; i < rows.size(); ++i) {
+            RowReader row(rows.at(i));
+            result.streaming += Standbys::Standby{row.position(), row.remainder()};
+            if (!row.isComplete())
+                return std::nullopt;
+        }
+        return first.ifComplete(result);
+    };
+    return {sql, parse};
+}
+
+/// Roles do not count as user data, because provisioning creates the same ones on every machine.
+Query<Survey> survey()
+{
+    const QString sql
+        = u"SELECT 'clustd:' || (EXISTS (SELECT FROM pg_database WHERE datname NOT IN "
+          u"('postgres', 'template0', 'template1')) OR EXISTS (SELECT FROM pg_class c JOIN "
+          u"pg_namespace n ON n.oid = relnamespace WHERE nspname !~ '^pg_' AND nspname <> "
+          u"'information_schema') OR EXISTS (SELECT FROM pg_largeobject_metadata)) || ':' || %1 "
+          u"|| ':'\n"_s.arg(kHistoryInTables);
+    const auto parse = [](const QStringList &lines) -> std::optional<Survey> {
+        static const QRegularExpression form(u"\"clustd:(true|false):([^:\\n]*):"_s);
+        const QRegularExpressionMatch match = form.match(lines.join(u'\n'));
+        if (!match.hasMatch())
+            return std::nullopt;
+        return Survey{match.captured(1) == u"true", WriteHistory::fromText(match.captured(2))};
+    };
+    return {sql, parse};
+}
+
+Query<CopyPlaces::Wanted> tablespaces()
+{
+    const QString sql
+        = u"SELECT 'PG_' || current_setting('server_version_num')::int / 10000 || '_' || "
+          u"catalog_version_no FROM pg_control_system(); SELECT CASE WHEN pg_has_role("
+          u"'pg_read_all_stats', 'USAGE') THEN pg_tablespace_size(oid) ELSE 0 END, "
+          u"pg_tablespace_location(oid) FROM pg_tablespace;"_s;
+    const auto parse = [](const QStringList &rows) -> std::optional<CopyPlaces::Wanted> {
+        static const QRegularExpression directory(u"^PG_\\d+_\\d+$"_s);
+        if (rows.size() < 2 || !directory.match(rows.constFirst()).hasMatch())
+            return std::nullopt;
+        CopyPlaces::Wanted result;
+        result.folderName = rows.constFirst();
+        for (qsizetype i = 1; i < rows.size(); ++i) {
+            RowReader row(rows.at(i));
+            const qint64 size = row.skipNull() ? 0 : row.integer();
+            result.tablespaces += CopyPlaces::Tablespace{row.remainder(), size};
+            if (!row.isComplete())
+                return std::nullopt;
+        }
+        return result;
+    };
+    return {sql, parse};
+}
+
+Query<BackupProgress> backupProgress(const QString &applicationName)
+{
+    const QString sql
+        = u"SELECT backup_streamed, backup_total FROM pg_stat_progress_basebackup JOIN "
+          u"pg_stat_replication USING (pid) WHERE application_name = left(%1, 63);"_s.arg(
+              sqlText(applicationName));
+    const auto parse = [](const QStringList &rows) -> std::optional<BackupProgress> {
+        if (rows.isEmpty())
+            return BackupProgress();
+        RowReader row(rows.constFirst()); // An earlier attempt may still be listed as well.
+        return row.ifComplete(BackupProgress{.isRunning = true,
+            .streamedBytes = row.integer(),
+            .totalBytes = row.skipNull() ? 0 : row.integer()});
+    };
+    return {sql, parse};
+}
+
+Query<quint64> checkpoint()
+{
+    const auto parse = [](const QStringList &rows) {
+        RowReader row = RowReader::ofOnlyRow(rows);
+        return row.ifComplete(row.position());
+    };
+    return {u"CHECKPOINT; SELECT pg_current_wal_flush_lsn() - '0/0';"_s, parse};
+}
+
+Query<QString> roleDigest()
+{
+    const QString sql
+        = u"SELECT md5(concat((SELECT concat(a, has_database_privilege(a.oid, 'postgres', "
+          u"'CONNECT'), has_function_privilege(a.oid, 'pg_read_binary_file(text)', 'EXECUTE'), "
+          u"ARRAY(SELECT roleid FROM pg_auth_members WHERE member = a.oid ORDER BY 1)) FROM "
+          u"pg_authid a WHERE rolname = 'clustd'), %1));"_s.arg(kHistoryInTables);
+    const auto parse = [](const QStringList &rows) -> std::optional<QString> {
+        static const QRegularExpression form(u"^[0-9a-f]{32}$"_s);
+        if (rows.size() != 1 || !form.match(rows.constFirst()).hasMatch())
+            return std::nullopt;
+        return rows.constFirst();
+    };
+    return {sql, parse};
+}
+
+Query<bool> isInRecovery()
+{
+    return booleanQuery(u"SELECT pg_is_in_recovery();"_s);
+}
+
+Query<bool> isReadyForRewind()
+{
+    return booleanQuery(
+        u"SELECT CASE WHEN pg_is_in_recovery() THEN false ELSE (SELECT lpad(upper(to_hex("
+        u"timeline_id)), 8, '0') FROM pg_control_checkpoint()) = left(pg_walfile_name("
+        u"pg_current_wal_lsn()), 8) END;"_s);
+}
+
+Query<bool> hasWalFile(const QString &nameEnd)
+{
+    return booleanQuery(
+        u"SELECT EXISTS (SELECT FROM pg_ls_dir('pg_wal', true, false) f WHERE f ~ "
+        u"'^[0-9A-F]{24}$' AND right(f, length(%1)) = %1);"_s.arg(sqlText(nameEnd)));
+}
+
+Query<bool> hasSettings(const QMap<QString, QString> &values)
+{
+    QStringList conditions;
+    for (auto it = values.begin(); it != values.end(); ++it)
+        conditions += u"current_setting(%1) = %2"_s.arg(sqlText(it.key()), sqlText(it.value()));
+    return booleanQuery(u"SELECT %1;"_s.arg(conditions.join(u" AND "_s)));
+}
+
+Query<bool> hasSettingBelow(const QMap<QString, int> &minimums)
+{
+    QStringList conditions;
+    for (auto it = minimums.begin(); it != minimums.end(); ++it)
+        conditions += u"current_setting('%1')::int < %2"_s.arg(it.key()).arg(it.value());
+    return booleanQuery(u"SELECT %1;"_s.arg(conditions.join(u" OR "_s)));
+}
+
+Query<bool> areAllStreaming(const QStringList &machines)
+{
+    QStringList names;
+    for (const QString &machine : machines)
+        names += sqlText(nameInServer(machine));
+    return booleanQuery(
+        u"SELECT count(DISTINCT application_name) >= %1 FROM pg_stat_replication WHERE state "
+        u"= 'streaming' AND application_name IN (%2);"_s.arg(names.size() - 1)
+            .arg(names.join(u", "_s)));
+}
+
+Query<bool> unblockReplay(const QString &host)
+{
+    const QString isCutOff
+        = u"NOT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE %1 AND sender_host = %2)"_s.arg(
+            kIsStreaming, sqlText(host));
+    return afterStatements(
+        u"%1 AND %2; SELECT CASE WHEN pg_is_wal_replay_paused() THEN pg_wal_replay_resume() END "
+        u"WHERE pg_is_in_recovery() AND %2; "_s.arg(endQueries(), isCutOff),
+        booleanQuery(u"SELECT %1;"_s.arg(kIsReplayBlocked)));
+}
+
+} // namespace clustd::drivers::queries
