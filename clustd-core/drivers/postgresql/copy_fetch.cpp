@@ -76,32 +76,39 @@ void CopyFetch::end(bool isFetched)
         Q_EMIT ended(isFetched);
 }
 
-void CopyFetch::again(const QString &trouble)
+void CopyFetch::again(const RepairTrouble &trouble)
 {
     m_look.stop();
     setProgress({});
-    Q_EMIT troubled(trouble.contains(" -> "_L1) ? trouble : trouble + u"; clustd tries again"_s);
+    Q_EMIT troubled(trouble.remedy.isEmpty()
+            ? RepairTrouble{trouble.what + u"; clustd tries again"_s}
+            : trouble);
     m_retry.start(kFetchAgainAfter);
+}
+
+void CopyFetch::againAfter(const Error &error)
+{
+    again({Error{error.code, error.where, error.what, {}}.text(), error.remedy});
 }
 
 void CopyFetch::findPlaces()
 {
     m_isCleared = false;
     if (DataFolder(m_settings.dataFolder, m_settings.owner).isServed()) {
-        again(u"a server runs in "_s + m_settings.dataFolder);
+        again({u"a server runs in "_s + m_settings.dataFolder});
         return;
     }
     m_master.ask(queries::tablespaces(), 30s, [this](const Result<CopyPlaces::Wanted> &wanted) {
         if (!m_isAtWork || m_isCancelled)
             return;
         if (!wanted) {
-            again(wanted.error().text());
+            againAfter(wanted.error());
             return;
         }
         const Result<CopyPlaces> places = CopyPlaces::find(
             m_settings.dataFolder, m_settings.owner, m_memory.tablespaces(), *wanted);
         if (!places) {
-            again(places.error().text());
+            againAfter(places.error());
             return;
         }
         m_places = *places;
@@ -116,16 +123,17 @@ void CopyFetch::makeRoom()
     const bool hasRoom = m_places->hasRoom();
     const bool mustGoFirst = !hasRoom || (isOwnWay() && m_places->hasTablespaces());
     if (m_former == Former::Other && !m_places->canKeep()) {
-        again(u"%1 holds another database than the master, and cannot be moved aside -> save what "
-              u"you need of it, then run 'clustd rebuild' here"_s.arg(m_settings.dataFolder));
+        again({u"%1 holds another database than the master, and cannot be moved aside"_s.arg(
+                   m_settings.dataFolder),
+            u"save what you need of it, then run 'clustd rebuild' here"_s});
     } else if (!m_places->areLargeEnough()) { // What lies here may be the only other copy.
         tellNoRoom();
     } else if (!mustGoFirst) {
         copy();
     } else if (m_former == Former::Other && !hasRoom) {
-        again(u"%1 holds another database than the master, and there is no room for both -> make "
-              u"room, or save what you need of it and run 'clustd rebuild' here"_s.arg(
-                  m_settings.dataFolder));
+        again({u"%1 holds another database than the master, and there is no room for both"_s.arg(
+                   m_settings.dataFolder),
+            u"make room, or save what you need of it and run 'clustd rebuild' here"_s});
     } else {
         m_memory.setBroken(true);
         if (!clear(hasRoom))
@@ -141,8 +149,8 @@ void CopyFetch::makeRoom()
 
 void CopyFetch::tellNoRoom()
 {
-    again(u"the master's data do not fit on the disk of %1 -> make room"_s.arg(
-        m_settings.dataFolder));
+    again({u"the master's data do not fit on the disk of %1"_s.arg(m_settings.dataFolder),
+        u"make room"_s});
 }
 
 /// What the file says comes first; the master itself is asked where that has failed.
@@ -189,7 +197,7 @@ void CopyFetch::onCopied()
     if (!m_isCleared && !clear(true))
         return;
     if (const Result<void> installed = m_places->install(); !installed) {
-        again(installed.error().text());
+        againAfter(installed.error());
         return;
     }
     m_memory.setBroken(false);
@@ -211,7 +219,7 @@ bool CopyFetch::clear(bool hasRoom)
         done = m_places->clear();
     }
     if (!done)
-        again(done.error().text());
+        againAfter(done.error());
     m_isCleared = done.has_value();
     if (!m_kept.isEmpty())
         qCWarning(lcDrivers).noquote()
@@ -281,7 +289,7 @@ void CopyFetch::run(const QStringList &argv, const QString &what, const std::fun
             if (what == u"pg_basebackup")
                 noteDamage();
             ++m_failures;
-            again(u"%1: %2"_s.arg(what, lines.error().text()));
+            again({u"%1: %2"_s.arg(what, lines.error().text())});
         }
     });
 }

@@ -4,6 +4,7 @@
 #include "drivers/postgresql/copy_places.h"
 #include "drivers/postgresql/postgresql_settings.h"
 #include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/repair_trouble.h"
 #include "drivers/processes/tool_run.h"
 #include "util/clock.h"
 
@@ -75,7 +76,7 @@ public:
 Q_SIGNALS:
     void ended(bool isFetched);
     void progressed();
-    void troubled(const QString &what);
+    void troubled(const clustd::drivers::RepairTrouble &trouble);
 
 private:
     void findPlaces();
@@ -90,7 +91,8 @@ private:
     void setProgress(const std::optional<control::CopyRow> &progress);
     void run(const QStringList &argv, const QString &what, const std::function<void()> &then,
         const QList<QByteArray> &environment = {});
-    void again(const QString &trouble);
+    void again(const RepairTrouble &trouble);
+    void againAfter(const Error &error);
     void end(bool isFetched);
     [[nodiscard]] bool isOwnWay() const;
 

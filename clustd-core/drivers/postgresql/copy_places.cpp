@@ -25,9 +25,9 @@ namespace {
 constexpr auto kWal = "pg_wal"_L1;
 constexpr auto kLinks = "/pg_tblspc"_L1;
 
-tl::unexpected<Error> notAt(const QString &path, const QString &why)
+tl::unexpected<Error> notAt(const QString &path, const QString &why, const QString &remedy = {})
 {
-    return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(path, why));
+    return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(path, why), remedy);
 }
 
 QString lastFault()
@@ -141,14 +141,15 @@ Result<CopyPlaces> CopyPlaces::find(const QString &dataFolder, const std::option
         if (!places.m_oldTablespaces.contains(one.path) && !there.isEmpty())
             return notAt(one.path,
                 u"a tablespace of the master belongs here, but there is %1, which clustd does not "
-                u"know -> move it away"_s.arg(there.first()));
+                u"know"_s.arg(there.first()),
+                u"move it away"_s);
         if (QFileInfo::exists(one.path))
             continue;
         // Root makes none where the master's server wants one.
         if (const Result<void> made = places.makeFolder(one.path, owner); !made)
-            return notAt(one.path,
-                u"a tablespace of the master belongs here -> make the folder: install -d -m 700 -o "
-                u"%1 %2"_s.arg(owner ? owner->user : u"postgres"_s, one.path));
+            return notAt(one.path, u"a tablespace of the master belongs here"_s,
+                u"make the folder: install -d -m 700 -o %1 %2"_s.arg(
+                    owner ? owner->user : u"postgres"_s, one.path));
     }
     return places;
 }

@@ -153,7 +153,7 @@ void CopyRepair::tryRewind(quint64 parting)
                     askForWal(next.name().right(16), rewind);
             } else if (!lines && reason.contains("connection to server"_L1)) {
                 // That is no reason for a copy of terabytes.
-                Q_EMIT troubled(reason + u"; clustd tries again"_s);
+                Q_EMIT troubled({reason + u"; clustd tries again"_s});
                 later(kRetryAfter, [this, parting] { tryRewind(parting); });
             } else {
                 fetchInstead(reason);

@@ -43,7 +43,7 @@ Q_SIGNALS:
     /// @param isMended the copy has the master's history now
     void ended(bool isMended);
     void progressed();
-    void troubled(const QString &what);
+    void troubled(const clustd::drivers::RepairTrouble &trouble);
 
 private:
     void begin(const Source &source);

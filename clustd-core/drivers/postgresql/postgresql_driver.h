@@ -207,7 +207,7 @@ private:
     [[nodiscard]] QString masterAddress() const;
     /// @param name by which the master counts this copy among those that confirm its writes
     [[nodiscard]] QString replicationAs(const QString &name) const;
-    void tellTrouble(const QString &what);
+    void tellTrouble(const RepairTrouble &trouble);
 
     // How far its data reach: postgresql_position.cpp
     /// Nothing: it is not known yet.

@@ -171,9 +171,10 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
     if (m_control && m_control->system != m_masterSystem) {
         const bool isUnused = m_surveyed && m_origin == 0;
         if (m_surveyed && !isUnused && !m_topology.isChosen) { // D8: a person decides.
-            tellTrouble(u"%1 holds a database in use, and not that of %2 -> it is left alone. Save "
-                        u"what you need of it; 'clustd rebuild' here sets it aside and fetches the "
-                        u"master's"_s.arg(m_folder.path(), m_topology.master));
+            tellTrouble({u"%1 holds a database in use, and not that of %2"_s.arg(
+                             m_folder.path(), m_topology.master),
+                u"it is left alone. Save what you need of it; 'clustd rebuild' here sets it aside "
+                u"and fetches the master's"_s});
             return;
         }
         fetchCopy(u"it holds another database than the master"_s,
@@ -390,7 +391,7 @@ void PostgresqlDriver::mend(const QString &what, const Next &how)
 {
     const auto stop = [this, what, how] {
         qCWarning(lcDrivers).noquote() << u"%1: %2 -> mend the copy"_s.arg(config().name, what);
-        tellTrouble(what);
+        tellTrouble({what});
         closeServer();
         setStep(Step::Mending);
         ExecDriver::stop(m_activation, whenDone([how](const Outcome &) { how(); }));
@@ -455,13 +456,9 @@ void PostgresqlDriver::onRepaired(bool isMended)
     }
 }
 
-void PostgresqlDriver::tellTrouble(const QString &what)
+void PostgresqlDriver::tellTrouble(const RepairTrouble &trouble)
 {
-    // Where a person has to do something, it says so.
-    const QString meanwhile = what.contains(" -> "_L1)
-        ? u"; this machine does not become master until then"_s
-        : u" -> the copy is being mended, and this machine does not become master until then"_s;
-    Q_EMIT alarmed(u"replica-not-whole"_s, what.isEmpty() ? what : what + meanwhile);
+    Q_EMIT alarmed(u"replica-not-whole"_s, trouble.alarmText());
 }
 
 } // namespace clustd::drivers

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <QString>
+
+namespace clustd::drivers {
+
+/// Why a replica is not consistent yet.
+struct RepairTrouble
+{
+    QString what; ///< Empty if there is no trouble.
+    QString remedy = {}; ///< What the operator must do; empty if clustd repairs the replica itself.
+
+    /// The text of the alarm `replica-not-whole`.
+    [[nodiscard]] QString alarmText() const
+    {
+        if (what.isEmpty())
+            return {};
+        if (remedy.isEmpty())
+            return QStringLiteral("%1 -> the copy is being mended, and this machine does not "
+                                  "become master until then")
+                .arg(what);
+        return QStringLiteral("%1 -> %2; this machine does not become master until then")
+            .arg(what, remedy);
+    }
+};
+
+} // namespace clustd::drivers
