@@ -242,11 +242,7 @@ Result<void> PostgresqlDriver::writeFiles(StartAs as)
         : QString();
     DataFolder::Own own = parameterLines(settings());
     own[u"primary_conninfo"_s] = from;
-    own[u"primary_slot_name"_s] = u""_s; // Of who looked after replication before
-    own[u"sync_replication_slots"_s] = QString(); // Until there is a slot for it
-    // A former primary keeps the names of slots that are dropped here, and 17.5 fails on those.
-    if (isReplica && serverConfig().value(u"synchronized_standby_slots"_s).startsWith(u"clustd_"))
-        own[u"synchronized_standby_slots"_s] = QString();
+    own.insert(slotLinesAtStart(isReplica, serverConfig()));
     const QString standbys = serverConfig().value(u"synchronous_standby_names"_s);
     if (m_commitRule.isSynchronous())
         own[u"synchronous_standby_names"_s] = SynchronousStandbys::namesOf(m_commitRule);

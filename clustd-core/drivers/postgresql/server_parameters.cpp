@@ -70,4 +70,15 @@ DataFolder::Own parameterLines(const PostgresqlSettings &settings)
     return lines;
 }
 
+DataFolder::Own slotLinesAtStart(bool isReplica, const ServerConfig &config)
+{
+    DataFolder::Own lines;
+    lines[u"primary_slot_name"_s] = u""_s; // A previous replication manager may have set it.
+    lines[u"sync_replication_slots"_s] = QString(); // It is set once the replica has a slot.
+    // A previous primary still names slots that a replica drops, and PostgreSQL 17.5 fails on them.
+    if (isReplica && config.value(u"synchronized_standby_slots"_s).startsWith(u"clustd_"))
+        lines[u"synchronized_standby_slots"_s] = QString();
+    return lines;
+}
+
 } // namespace clustd::drivers

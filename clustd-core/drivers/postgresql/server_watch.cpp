@@ -55,11 +55,19 @@ bool hasOldLibrary(pid_t server)
 
 } // namespace
 
+DiskSpace diskSpaceOf(const QString &directory)
+{
+    const QStorageInfo disk(directory);
+    return {disk.rootPath(), disk.bytesAvailable(), disk.bytesTotal()};
+}
+
 ServerWatch::ServerWatch(PsqlSession &server, std::function<ChildSpec()> program,
-    const PostgresqlSettings &settings, QObject *parent)
+    const PostgresqlSettings &settings, QObject *parent,
+    std::function<DiskSpace(const QString &)> spaceOf)
     : QObject(parent)
     , m_server(server)
     , m_program(std::move(program))
+    , m_spaceOf(std::move(spaceOf))
     , m_dataFolder(settings.dataFolder)
     , m_owner(settings.owner)
     , m_version(this)
@@ -232,11 +240,11 @@ void ServerWatch::lookAtDisks()
     const QStringList folders = foldersOfData(m_dataFolder);
     QStringList full;
     for (const QString &folder : folders) {
-        const QStorageInfo disk(folder);
+        const DiskSpace disk = m_spaceOf(folder);
         const QString text
-            = u"%1 has %2 % free"_s.arg(disk.rootPath())
-                  .arg(disk.bytesAvailable() * 100 / std::max<qint64>(disk.bytesTotal(), 1));
-        if (disk.bytesTotal() > 0 && disk.bytesAvailable() * 100 < disk.bytesTotal() * kFreeLeast
+            = u"%1 has %2 % free"_s.arg(disk.mountPoint)
+                  .arg(disk.availableBytes * 100 / std::max<qint64>(disk.totalBytes, 1));
+        if (disk.totalBytes > 0 && disk.availableBytes * 100 < disk.totalBytes * kFreeLeast
             && !full.contains(text))
             full += text;
     }

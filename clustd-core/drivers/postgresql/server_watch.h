@@ -15,6 +15,14 @@
 
 namespace clustd::drivers {
 
+struct DiskSpace
+{
+    QString mountPoint;
+    qint64 availableBytes = 0;
+    qint64 totalBytes = 0; ///< Not positive if the disk cannot be read.
+};
+[[nodiscard]] DiskSpace diskSpaceOf(const QString &directory);
+
 /// What will stop a database, or what voids its promises, while there is still time: a disk that is
 /// nearly full, an archive that fails, settings by which commits wait for nobody, damaged pages,
 /// another sort order, and what waits for a restart.
@@ -27,7 +35,8 @@ public:
     /// @param server a session with the server here
     /// @param program prints the version of the server that is installed
     ServerWatch(PsqlSession &server, std::function<ChildSpec()> program,
-        const PostgresqlSettings &settings, QObject *parent);
+        const PostgresqlSettings &settings, QObject *parent,
+        std::function<DiskSpace(const QString &directory)> spaceOf = diskSpaceOf);
 
     /// The server is up. Harmless if it was.
     void begin(bool isPrimary);
@@ -62,6 +71,7 @@ private:
 
     PsqlSession &m_server;
     const std::function<ChildSpec()> m_program;
+    const std::function<DiskSpace(const QString &)> m_spaceOf;
     const QString m_dataFolder;
     const std::optional<Account> m_owner;
     bool m_isSynchronous = false;

@@ -9,3 +9,6 @@ clustd_test(NAME tst_start_step LABEL unit SOURCES tst_start_step.cpp LIBS clust
 clustd_test(NAME tst_neighbours LABEL unit SOURCES tst_neighbours.cpp LIBS clustd_driver_postgresql clustd_driver_pgbouncer)
 clustd_test(NAME tst_owner_files LABEL unit SOURCES tst_owner_files.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_psql_session LABEL unit SOURCES tst_psql_session.cpp LIBS clustd_driver_postgresql)
+clustd_test(NAME tst_queries LABEL unit SOURCES tst_queries.cpp LIBS clustd_driver_postgresql)
+clustd_test(NAME tst_server_upkeep LABEL unit SOURCES tst_server_upkeep.cpp LIBS clustd_config clustd_driver_postgresql)
+clustd_test(NAME tst_pgbouncer_driver LABEL unit SOURCES tst_pgbouncer_driver.cpp LIBS clustd_driver_pgbouncer)

@@ -3,7 +3,9 @@
 #include "drivers/pgbouncer/pooler_config.h"
 #include "drivers/postgresql/backup_places.h"
 #include "drivers/postgresql/primary_settings.h"
+#include "drivers/postgresql/repair_trouble.h"
 #include "drivers/postgresql/replica_watch.h"
+#include "drivers/postgresql/server_parameters.h"
 #include "drivers/postgresql/synchronous_standbys.h"
 
 #include <QDir>
@@ -58,6 +60,40 @@ private Q_SLOTS:
         QVERIFY(changes[u"jit"_s].isNull());
         QVERIFY(!changes[u"archive_command"_s].isNull());
         QCOMPARE(changes[u"work_mem"_s], u"8MB"_s);
+    }
+
+    void sslIsNotEnabledWithoutItsFiles()
+    {
+        const auto none = ServerConfig::fromText({});
+        const auto now = ServerConfig::fromText(
+            "ssl = 'on'\nssl_cert_file = 'a.pem'\nssl_key_file = 'a.key'\njit = 'off'\n");
+        QCOMPARE(changesToTake(none, now, none).keys(), QStringList{u"jit"_s});
+    }
+
+    void aPreviousPrimaryForgetsTheSlotsOfItsReplicas()
+    {
+        const QString name = u"synchronized_standby_slots"_s;
+        const auto ours = ServerConfig::fromText("synchronized_standby_slots = 'clustd_cm_2'\n");
+        const DataFolder::Own lines = slotLinesAtStart(true, ours);
+        QVERIFY(lines.contains(name) && lines.value(name).isNull());
+        QVERIFY(!slotLinesAtStart(false, ours).contains(name));
+        const auto users = ServerConfig::fromText("synchronized_standby_slots = 'barman'\n");
+        QVERIFY(!slotLinesAtStart(true, users).contains(name));
+    }
+
+    void onlyARemedyAsksTheOperatorToAct()
+    {
+        QCOMPARE(RepairTrouble().alarmText(), QString());
+        QVERIFY(RepairTrouble{u"a -> b: no such link"_s}.alarmText().contains(u"is being mended"));
+        const RepairTrouble full{u"the disk is full"_s, u"make room"_s};
+        QCOMPARE(full.alarmText(),
+            u"the disk is full -> make room; this machine does not become master until then"_s);
+    }
+
+    void aPoolerSettingThatIsNoNumberIsNotZero()
+    {
+        QCOMPARE(PoolerConfig({u"tcp_keepidle|0|0|yes"_s}, {}).advice().size(), 1);
+        QVERIFY(PoolerConfig({u"tcp_keepidle"_s}, {}).advice().isEmpty());
     }
 
     void foldersOfBackupProgramsAreFoundInTheirFiles()

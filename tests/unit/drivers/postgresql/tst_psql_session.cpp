@@ -36,6 +36,20 @@ private Q_SLOTS:
             });
         }
         QTRY_COMPARE(answers, (QStringList{u"f"_s, u"ERROR:  syntax error"_s, u"t"_s}));
+
+        // A typed query passes on errors, and does not take a malformed row for 'false'.
+        answers.clear();
+        for (const QString &statement : {u"row f"_s, u"bad"_s, u"row maybe"_s}) {
+            session.ask(booleanQuery(statement), std::chrono::minutes(1),
+                [&answers](const Result<bool> &value) {
+                    if (value)
+                        answers += *value ? u"true"_s : u"false"_s;
+                    else
+                        answers += value.error().code == ErrorCode::Malformed ? u"malformed"_s
+                                                                              : u"error"_s;
+                });
+        }
+        QTRY_COMPARE(answers, (QStringList{u"false"_s, u"error"_s, u"malformed"_s}));
     }
 };
 

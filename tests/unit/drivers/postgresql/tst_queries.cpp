@@ -1,0 +1,227 @@
+// Does each query read its columns into the right fields, and refuse a result of another form?
+
+#include "drivers/postgresql/monitoring_queries.h"
+#include "drivers/postgresql/replication_queries.h"
+
+#include <QTest>
+#include <QVariant>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr auto kMalformed = "malformed";
+
+template <typename... Fields> QString joined(const Fields &...fields)
+{
+    return QStringList{QVariant(fields).toString()...}.join(u';');
+}
+
+QString shown(bool value)
+{
+    return joined(value);
+}
+QString shown(quint64 value)
+{
+    return joined(value);
+}
+QString shown(const QString &value)
+{
+    return value;
+}
+QString shown(const QByteArray &value)
+{
+    return QString::fromUtf8(value);
+}
+QString shown(const QStringList &value)
+{
+    return value.join(u'+');
+}
+
+QString shown(const queries::Progress &row)
+{
+    return joined(row.isReplica, row.isStreaming, row.received, row.replayed, row.primaryEnd,
+        row.isReplayPaused, row.isReplayBlocked, row.isReplayDelayed);
+}
+
+QString shown(const queries::LocalPosition &row)
+{
+    return joined(
+        row.isReplica, row.received, row.replayed, row.history.toText(), row.isReplayPaused);
+}
+
+QString shown(const queries::MasterState &row)
+{
+    return joined(row.history.toText(), row.isPromoted, row.systemIdentifier, row.flushed);
+}
+
+QString shown(const queries::TenureStart &row)
+{
+    return joined(row.position, row.history.toText());
+}
+QString shown(const queries::Survey &row)
+{
+    return joined(row.hasUserData, row.history.toText());
+}
+QString shown(const queries::StandbySlotsChange &row)
+{
+    return joined(row.isNeeded, row.names);
+}
+
+QString shown(const queries::Standbys &row)
+{
+    QString text = joined(row.flushed, row.synchronousNames);
+    for (const queries::Standbys::Standby &standby : row.streaming)
+        text += u'+' + joined(standby.name, standby.flushed);
+    return text;
+}
+
+QString shown(const CopyPlaces::Wanted &row)
+{
+    QString text = row.folderName;
+    for (const CopyPlaces::Tablespace &tablespace : row.tablespaces)
+        text += u'+' + joined(tablespace.path, tablespace.size);
+    return text;
+}
+
+QString shown(const queries::BackupProgress &row)
+{
+    return joined(row.isRunning, row.streamedBytes, row.totalBytes);
+}
+
+QString shown(const queries::PendingRestart &row)
+{
+    return joined(row.version, row.settings, row.lowersReplicaMinimum,
+        row.oldestReplicaAge ? QString::number(row.oldestReplicaAge->count()) : u"none"_s);
+}
+
+QString shown(const queries::PrimaryHealth &row)
+{
+    return joined(
+        row.failingArchiver, row.checksumFailures, shown(row.weakCommitScopes), row.weakCommitFile);
+}
+
+QString shown(const queries::ComparedSettings &row)
+{
+    return joined(shown(row.values.keys()), shown(row.values.values()), shown(row.accessRules));
+}
+
+QString shown(const QList<queries::Slot> &rows)
+{
+    QStringList texts;
+    for (const queries::Slot &slot : rows)
+        texts += joined(slot.name, slot.isPhysical, slot.restartLsn, slot.isLost);
+    return shown(texts);
+}
+
+struct Example
+{
+    const char *output; ///< As psql prints it: every row ends with a line break.
+    const char *expected;
+};
+
+/// Adds a row for each example, and one for output that no query may accept.
+template <typename Value>
+void addRows(const char *name, const Query<Value> &query, QList<Example> examples)
+{
+    examples += Example{"WARNING:  a collation version mismatch\n", kMalformed};
+    int number = 0;
+    for (const Example &example : std::as_const(examples)) {
+        QStringList rows = QString::fromUtf8(example.output).split(u'\n');
+        rows.removeLast();
+        const std::optional<Value> value = query.parse(rows);
+        QTest::addRow("%s %d", name, ++number)
+            << (value ? shown(*value) : QString::fromUtf8(kMalformed))
+            << QString::fromUtf8(example.expected);
+    }
+}
+
+} // namespace
+
+class TestQueries : public QObject
+{
+    Q_OBJECT
+
+private Q_SLOTS:
+    void parses_data()
+    {
+        QTest::addColumn<QString>("parsed");
+        QTest::addColumn<QString>("expected");
+        addRows("boolean", queries::isInRecovery(),
+            {{"t\n", "true"}, {"f\n", "false"}, {"", kMalformed}, {"\n", kMalformed},
+                {"t|t\n", kMalformed}, {"t\nt\n", kMalformed}});
+        addRows("after statements", queries::unblockReplay(u"a"_s),
+            {{"t\n\nf\n", "false"}, {"t\n", "true"}, {"", kMalformed}, {"t\n\n", kMalformed}});
+        addRows("progress", queries::progress(),
+            {{"t|f|3|2|4|t|f|f\n", "true;false;3;2;4;true;false;false"},
+                {"f|t|3|0|0|f|t|f\n", "false;true;3;0;0;false;true;false"}, {"", kMalformed},
+                {"t|f|3|2|4|t|f\n", kMalformed}, {"t|f|3|2|4|t|f|f|f\n", kMalformed},
+                {"t|f|x|2|4|t|f|f\n", kMalformed}, {"|f|3|2|4|t|f|f\n", kMalformed}});
+        addRows("position", queries::localPosition(),
+            {{"t|9|8|5@1,7@6|f\n", "true;9;8;5@1,7@6;false"},
+                {"f|0|18446744073709551615||f\n", "false;0;18446744073709551615;;false"},
+                {"t||8||f\n", kMalformed}, {"t|-1|8||f\n", kMalformed}});
+        addRows("master", queries::masterState(),
+            {{"5@1|t|7400000000000000001|9\n", "5@1;true;7400000000000000001;9"},
+                {"|f|-5|0\n", ";false;-5;0"}, {"5@1|t||9\n", kMalformed},
+                {"5@1|t|7\n", kMalformed}});
+        addRows("tenure", queries::tenureStart(),
+            {{"9|5@1\n", "9;5@1"}, {"9|\n", "9;"}, {"9\n", kMalformed}, {"|5@1\n", kMalformed}});
+        addRows("standbys", queries::standbys(),
+            {{"9|\n", "9;"}, {"9|ANY 1 (\"a\")\n8|a\n7|x|y,a=9\n", "9;ANY 1 (\"a\")+a;8+x|y,a=9;7"},
+                {"", kMalformed}, {"|\n", kMalformed}, {"9|\n|a\n", kMalformed}});
+        addRows("survey", queries::survey(),
+            {{"backend>\n\t 1: ?column? = \"clustd:true:5@1:\"\t(typeid = 25)\n", "true;5@1"},
+                {"\"clustd:false::\"\n", "false;"}, {"\"clustd:tr\n", kMalformed}});
+        addRows("tablespaces", queries::tablespaces(),
+            {{"PG_15_1\n10|\n|/a|b\n", "PG_15_1+;10+/a|b;0"}, {"PG_15_1\n", kMalformed},
+                {"\n10|\n", kMalformed}, {"PG_15_1\n/a\n", kMalformed}});
+        addRows("backup", queries::backupProgress(u"a"_s),
+            {{"", "false;0;0"}, {"1|2\n", "true;1;2"}, {"0|\n", "true;0;0"}, {"1\n", kMalformed}});
+        addRows("checkpoint", queries::checkpoint(),
+            {{"42\n", "42"}, {"", kMalformed}, {"\n", kMalformed}});
+        addRows("digest", queries::roleDigest(),
+            {{"d41d8cd98f00b204e9800998ecf8427e\n", "d41d8cd98f00b204e9800998ecf8427e"},
+                {"", kMalformed}});
+        addRows("pending", queries::pendingRestart(),
+            {{"15.18\n|\n\n", "15.18;;false;none"}, {"15.18\na, b|t\n7\n", "15.18;a, b;true;7"},
+                {"15.18\n|\n", kMalformed}, {"15.18\na\n\n", kMalformed},
+                {"15.18\n|\nx\n", kMalformed}});
+        addRows("health", queries::primaryHealth(),
+            {{"\n0\n", ";0;;"}, {"/bin/a | b\n2\n", "/bin/a | b;2;;"},
+                {"\n0\nall roles\ndatabase a\n/etc/p\n", ";0;all roles+database a;/etc/p"},
+                {"", kMalformed}, {"\n\n", kMalformed}});
+        addRows("collations", queries::collationMismatches(),
+            {{"", ""}, {"shop (1.0, here 2.36)\n", "shop (1.0, here 2.36)"}});
+        addRows("auto.conf", queries::autoConf(),
+            {{"613d31\n", "a=1"}, {"\n", ""}, {"", kMalformed}, {"613\n", kMalformed}});
+        addRows("settings", queries::comparedSettings(),
+            {{"set|port|5432\nset|ssl|?\nset|x|a|b\nrule|local all all peer\n",
+                 "port+x;5432+a|b;local all all peer"},
+                {"", kMalformed}, {"set|port\n", kMalformed}, {"rule\n", kMalformed}});
+        addRows("slots", queries::foreignSlots(),
+            {{"", ""},
+                {"a|physical|0/3A|reserved\nb|logical||lost\nc|physical||\n",
+                    "a;true;0/3A;false+b;false;;true+c;true;;false"},
+                {"a|physical\n", kMalformed}, {"a|other||\n", kMalformed}});
+        addRows("failover slots", queries::createSlotAndListFailoverSlots(u"clustd_a"_s),
+            {{"", ""}, {"(clustd_a,0/3A)\nhas b\nhas c\n", "b+c"}, {"has b\n", "b"}});
+        addRows("standby slots", queries::standbySlotsChange(),
+            {{"", "false;"}, {"\n", "true;"}, {"clustd_a, clustd_b\n", "true;clustd_a, clustd_b"},
+                {"clustd_a; x\n", kMalformed}, {"\n\n", kMalformed}});
+    }
+
+    void parses()
+    {
+        QFETCH(QString, parsed);
+        QFETCH(QString, expected);
+        QCOMPARE(parsed, expected);
+    }
+};
+
+} // namespace clustd::drivers
+
+QTEST_APPLESS_MAIN(clustd::drivers::TestQueries)
+#include "tst_queries.moc"

@@ -1,0 +1,113 @@
+// Does clustd notice a full disk and a lost slot, and keep autovacuum working on old versions?
+
+#include "config/config_loader.h"
+#include "drivers/postgresql/server_watch.h"
+#include "drivers/postgresql/slot_watch.h"
+#include "unit/config/sample_config.h"
+
+#include <QTemporaryDir>
+#include <QTest>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+class TestServerUpkeep : public QObject
+{
+    Q_OBJECT
+
+    /// Stands in for psql, and answers the query for all foreign slots with @p row.
+    static ChildSpec psqlWithSlot(const QString &row)
+    {
+        const QString script = uR"(
+            while read -r word rest; do
+                case "$word $rest" in
+                '\echo '*) echo "$rest" ;;
+                *kept*) ;;
+                *wal_status*) echo "$0" ;;
+                esac
+            done)"_s;
+        ChildSpec spec;
+        spec.argv = {u"/bin/sh"_s, u"-c"_s, script, row};
+        return spec;
+    }
+
+private Q_SLOTS:
+    void aFullDiskIsReportedWhileTheServerIsDown()
+    {
+        const QTemporaryDir directory;
+        PostgresqlSettings settings;
+        settings.dataFolder = directory.path();
+        PsqlSession session;
+        qint64 available = 0;
+        ServerWatch watch(session, {}, settings, nullptr, [&available](const QString &) {
+            return DiskSpace{u"/srv"_s, available, 100};
+        });
+        QStringList texts;
+        connect(&watch, &ServerWatch::alarmed, this,
+            [&texts](const QString &code, const QString &what) {
+                if (code == u"disk-nearly-full")
+                    texts += what;
+            });
+        const QList<QTimer *> timers = watch.findChildren<QTimer *>();
+        for (QTimer *timer : timers)
+            timer->setInterval(1); // This does not start a stopped timer.
+
+        QTRY_COMPARE(texts.size(), 1);
+        QVERIFY(texts.constLast().startsWith(u"/srv has 0 % free"));
+        watch.begin(false);
+        watch.end();
+        QCOMPARE(texts.size(), 1);
+        available = 50;
+        QTRY_COMPARE(texts.size(), 2);
+        QCOMPARE(texts.constLast(), QString());
+    }
+
+    void aSlotThatTheServerHasInvalidatedIsLost()
+    {
+        const QTemporaryDir directory;
+        PsqlSession session;
+        SlotWatch watch(session, {u"c"_s, u"cm-1"_s, directory.path()}, u"db"_s, nullptr);
+        QMap<QString, QString> alarms;
+        connect(&watch, &SlotWatch::alarmed, this,
+            [&alarms](const QString &code, const QString &what) { alarms[code] = what; });
+
+        session.setServer(psqlWithSlot(u"debezium|logical||lost"_s));
+        watch.look(u"cm-1"_s, session);
+        QTRY_VERIFY(alarms.value(u"slot-lost"_s).contains(u"debezium has fallen behind"));
+
+        session.setServer(psqlWithSlot(u"debezium|logical|0/3A|reserved"_s));
+        watch.look(u"cm-1"_s, session);
+        QTRY_COMPARE(alarms.value(u"slot-lost"_s), QString());
+    }
+
+    /// Debian's own value names a directory in /run, which is missing after a reboot.
+    void oldDebianClustersKeepStatisticsInTheDataDirectory_data()
+    {
+        QTest::addColumn<QByteArray>("keys");
+        QTest::addColumn<bool>("isSet");
+        QTest::newRow("13") << QByteArray("cluster: 13/unit-test") << true;
+        QTest::newRow("14") << QByteArray("cluster: 14/unit-test") << true;
+        QTest::newRow("15 refuses the setting") << QByteArray("cluster: 15/unit-test") << false;
+        QTest::newRow("the user's value wins")
+            << QByteArray("cluster: 14/unit-test, parameters: {stats_temp_directory: /srv}")
+            << false;
+    }
+
+    void oldDebianClustersKeepStatisticsInTheDataDirectory()
+    {
+        QFETCH(QByteArray, keys);
+        QFETCH(bool, isSet);
+        const config::Loaded loaded = config::parseConfig(
+            config::kSample + "drivers: [{name: db, type: postgresql, " + keys + "}]\n",
+            u"test.yml"_s);
+        QVERIFY(loaded.config);
+        const auto &settings = loaded.config->drivers.front().own.as<PostgresqlSettings>();
+        QCOMPARE(settings.server.run.argv.contains(u"stats_temp_directory=pg_stat_tmp"_s), isSet);
+    }
+};
+
+} // namespace clustd::drivers
+
+QTEST_GUILESS_MAIN(clustd::drivers::TestServerUpkeep)
+#include "tst_server_upkeep.moc"
