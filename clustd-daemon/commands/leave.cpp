@@ -65,8 +65,7 @@ ExitCode leaveAll(const config::Config &config, DaemonAccess &daemon,
     ClusterEnd end(config, daemon, ask, options);
     if (const Result<void> checked = end.check(); !checked)
         return report(checked.error(), arguments);
-    if (!Questions(arguments).confirm(
-            {u"the cluster ends; its services run on here, without clustd"_s}))
+    if (!Questions(arguments).confirm(Departure::consequencesOfEnd(config)))
         return ExitCode::Failed;
     const DeferredSignals deferred;
     return printDeparture(end.run(), config.file, arguments);

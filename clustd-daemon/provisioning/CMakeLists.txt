@@ -21,6 +21,7 @@ add_library(clustd_provisioning STATIC
     join_notes.cpp
     join_request.cpp
     keepalived.cpp
+    keepalived_return.cpp
     local_database.cpp
     membership.cpp
     neighbours.cpp

@@ -2,7 +2,7 @@
 
 #include "provisioning/deferred_signals.h"
 #include "provisioning/give_back.h"
-#include "provisioning/keepalived.h"
+#include "provisioning/keepalived_return.h"
 #include "provisioning/membership.h"
 #include "provisioning/new_config_file.h"
 #include "provisioning/system_unit.h"
@@ -33,6 +33,13 @@ bool isRefusal(const wire::ResponseError &error)
 {
     return error.code != u"timeout" && error.code != u"failed"
         && error.code != QLatin1StringView(control::kUnreachable);
+}
+
+KeepalivedReturn::Decision keepalivedDecisionFor(const config::Config &config)
+{
+    const KeepalivedReturn::Decision decision
+        = KeepalivedReturn::onThisHost(config.file).decide(config);
+    return !decision.text.isEmpty() && hasSystemUnit({}) ? decision : KeepalivedReturn::Decision();
 }
 
 } // namespace
@@ -193,12 +200,20 @@ Result<Departure::Plan> Departure::planWithoutVotes()
     return Plan();
 }
 
+QStringList Departure::consequencesOfEnd(const config::Config &config)
+{
+    QStringList lines{u"the cluster ends; its services run on here, without clustd"_s};
+    if (const QString text = keepalivedDecisionFor(config).text; !text.isEmpty())
+        lines += text;
+    return lines;
+}
+
 QStringList Departure::consequences(const Plan &plan) const
 {
     if (plan.isRemoved)
         return {};
     if (plan.isLast) {
-        QStringList lines{u"the cluster ends; its services run on here, without clustd"_s};
+        QStringList lines = consequencesOfEnd(m_config);
         QStringList others;
         for (const config::Machine &machine : m_config.cluster.machines)
             others += machine.id ? QString::fromStdString(machine.id->value()) : machine.uri.host();
@@ -371,7 +386,7 @@ void Departure::announce()
 
 Result<void> Departure::stopAsLast()
 {
-    const bool returnsToKeepalived = !addressOfKeepalived(m_config).isEmpty() && hasSystemUnit({});
+    const bool returnsToKeepalived = keepalivedDecisionFor(m_config).isStarted;
     const auto refuse = [&](const Error &why) {
         if (returnsToKeepalived)
             static_cast<void>(replaceKeepalived());

@@ -55,6 +55,8 @@ public:
 
     /// One sentence for each consequence of @p plan, to be shown before run().
     [[nodiscard]] QStringList consequences(const Plan &plan) const;
+    /// The consequences on the host where the cluster of @p config ends.
+    [[nodiscard]] static QStringList consequencesOfEnd(const config::Config &config);
 
     /// Whether @p record is of a `leave` that has only asked the daemon so far. The daemon then has
     /// the alarm `leave-unfinished`, and `maintenance off` cancels the departure.

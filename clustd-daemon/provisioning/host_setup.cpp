@@ -1,6 +1,6 @@
 #include "provisioning/host_setup.h"
 
-#include "provisioning/keepalived.h"
+#include "provisioning/keepalived_return.h"
 #include "provisioning/local_database.h"
 #include "provisioning/membership.h"
 #include "provisioning/programs.h"
@@ -17,21 +17,6 @@ namespace clustd::provisioning {
 using namespace Qt::Literals::StringLiterals;
 
 namespace {
-
-/// `systemctl disable` also removes the link by which systemd finds a unit outside its directories.
-Result<void> disableUnits(const QStringList &units)
-{
-    QStringList linked;
-    for (const QString &unit : units) {
-        const QFileInfo file(QStringLiteral("/etc/systemd/system/") + unit);
-        if (file.isSymLink() && !file.symLinkTarget().contains(QStringLiteral("/systemd/system/")))
-            linked += file.symLinkTarget();
-    }
-    auto done = systemctl(QStringList{QStringLiteral("disable")} + units);
-    if (done && !linked.isEmpty())
-        done = systemctl(QStringList{QStringLiteral("link")} + linked);
-    return done ? Result<void>() : fail(done.error());
-}
 
 QString checksumOf(const QByteArray &yaml)
 {
@@ -89,7 +74,8 @@ Result<bool> HostSetup::abandon(const QString &file)
             if (const auto enabled = systemctl(QStringList{u"enable"_s} + units); !enabled)
                 return fail(enabled.error());
         }
-        if (record.value(u"keepalived"_s).toBool()) {
+        if (record.value(u"keepalived"_s).toBool()
+            && KeepalivedReturn::onThisHost(file).addressOfOtherInstance().isEmpty()) {
             if (const Result<void> restored = restoreKeepalived(); !restored)
                 return fail(restored.error());
         }
@@ -157,6 +143,11 @@ Result<void> HostSetup::write(
     Result<void> done = prepareState();
     if (done)
         done = forgetLeft(*loaded.config);
+    // With --force, what was recorded for the replaced configuration still holds.
+    const bool hasEndedKeepalived = m_record.value(u"keepalived"_s).toBool();
+    if (done && (hasEndedKeepalived || !QFileInfo::exists(m_file.path())))
+        done = KeepalivedReturn::onThisHost(m_file.path())
+                   .record(*loaded.config, hasEndedKeepalived);
     if (done)
         done = m_file.write(loaded.yaml);
     if (done)

@@ -20,15 +20,14 @@ namespace {
 const QString kKeepalived = u"keepalived.service"_s;
 
 /// All that it may include, without comments.
-QString configurationText()
+QString configurationText(const QString &directory = kKeepalivedDirectory)
 {
     constexpr qsizetype kFilesMax = 1000;
     static const QRegularExpression comment(u"[#!].*"_s);
     static const QRegularExpression include(
         u"^\\s*include[rmwba]?\\s+\"?([^\\s\"]+)"_s, QRegularExpression::MultilineOption);
     QStringList paths;
-    QDirIterator files(
-        u"/etc/keepalived"_s, {u"*.conf"_s}, QDir::Files, QDirIterator::Subdirectories);
+    QDirIterator files(directory, {u"*.conf"_s}, QDir::Files, QDirIterator::Subdirectories);
     while (files.hasNext())
         paths += files.next();
     QString all;
@@ -75,10 +74,10 @@ std::vector<drivers::InterfaceAddress> floatingAddressesOf(const config::Config 
     return addresses;
 }
 
-QString addressOfKeepalived(const config::Config &config)
+QString addressOfKeepalived(const config::Config &config, const QString &directory)
 {
     static const QRegularExpression between(u"[\\s/{}=]+"_s);
-    const QStringList words = configurationText().split(between);
+    const QStringList words = configurationText(directory).split(between);
     for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
         const QString host = one.address.section(u'/', 0, 0);
         if (words.contains(host, Qt::CaseInsensitive))
@@ -98,19 +97,19 @@ QStringList keepalivedExtras()
     return found;
 }
 
-bool keepalivedUsesOwnInterface()
+bool keepalivedUsesOwnInterface(const QString &directory)
 {
     static const QRegularExpression option(u"\\buse_(vmac|ipvlan)\\b"_s);
-    return option.match(configurationText()).hasMatch();
+    return option.match(configurationText(directory)).hasMatch();
 }
 
-QStringList otherAddressesOfKeepalived(const config::Config &config)
+QStringList otherAddressesOfKeepalived(const config::Config &config, const QString &directory)
 {
     static const QRegularExpression block(u"\\bvirtual_ipaddress(?:_excluded)?\\s*\\{([^}]*)"_s);
     static const QRegularExpression first(
         u"^\\s*([0-9a-fA-F:.]{3,})"_s, QRegularExpression::MultilineOption);
     QStringList others;
-    for (const QRegularExpressionMatch &list : block.globalMatch(configurationText())) {
+    for (const QRegularExpressionMatch &list : block.globalMatch(configurationText(directory))) {
         for (const QRegularExpressionMatch &line : first.globalMatch(list.captured(1)))
             others += line.captured(1).toLower();
     }

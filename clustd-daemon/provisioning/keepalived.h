@@ -9,19 +9,23 @@
 /// A keepalived that moves the same floating address. Thread: main; all block.
 namespace clustd::provisioning {
 
+inline const QString kKeepalivedDirectory = QStringLiteral("/etc/keepalived");
+
 /// Of the drivers of @p config, with their prefix lengths.
 [[nodiscard]] std::vector<drivers::InterfaceAddress> floatingAddressesOf(
     const config::Config &config);
 
 /// The first floating address of @p config that the files of keepalived name too; empty: none.
-[[nodiscard]] QString addressOfKeepalived(const config::Config &config);
+[[nodiscard]] QString addressOfKeepalived(
+    const config::Config &config, const QString &directory = kKeepalivedDirectory);
 
 /// Those of its keywords that check a service or run a script, and are in its files.
 [[nodiscard]] QStringList keepalivedExtras();
 /// Whether it puts addresses on an interface of its own, from which clustd would not remove them.
-[[nodiscard]] bool keepalivedUsesOwnInterface();
+[[nodiscard]] bool keepalivedUsesOwnInterface(const QString &directory = kKeepalivedDirectory);
 /// The addresses that it moves and that no driver of @p config has.
-[[nodiscard]] QStringList otherAddressesOfKeepalived(const config::Config &config);
+[[nodiscard]] QStringList otherAddressesOfKeepalived(
+    const config::Config &config, const QString &directory = kKeepalivedDirectory);
 
 /// Whether it runs, or would after a boot.
 [[nodiscard]] bool isKeepalivedOn();

@@ -75,6 +75,22 @@ Result<void> permitContainers(const config::Instance &instance)
     return permit(instance.unit(), {u"cap_dac_read_search"_s}, u"container.conf"_s, kContainerConf);
 }
 
+Result<void> disableUnits(const QStringList &units, const QString &directory)
+{
+    // `systemctl disable` also removes the link by which systemd finds a unit outside its
+    // directories.
+    QStringList linked;
+    for (const QString &unit : units) {
+        const QFileInfo file(directory + u'/' + unit);
+        if (file.isSymLink() && !file.symLinkTarget().contains(u"/systemd/system/"_s))
+            linked += file.symLinkTarget();
+    }
+    auto done = systemctl(QStringList{u"disable"_s} + units);
+    if (done && !linked.isEmpty())
+        done = systemctl(QStringList{u"link"_s} + linked);
+    return done ? Result<void>() : fail(done.error());
+}
+
 Result<void> stopSystemUnit(const config::Instance &instance)
 {
     return need(instance.unit(), {u"disable"_s, u"--quiet"_s, u"--now"_s, instance.unit()});

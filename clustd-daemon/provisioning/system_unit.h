@@ -3,6 +3,8 @@
 #include "config/instance.h"
 #include "util/result.h"
 
+#include <QStringList>
+
 /// The unit of an instance in this machine's systemd. Thread: main; all block while systemctl
 /// works.
 namespace clustd::provisioning {
@@ -23,5 +25,10 @@ enum class Restart { No, Yes };
     const config::Instance &instance, Restart restart = Restart::Yes);
 /// Stops it, which hands over first; it no longer starts at boot. Errors: System.
 [[nodiscard]] Result<void> stopSystemUnit(const config::Instance &instance);
+
+/// Disables the @p units of a service. Units that are linked into @p directory stay known to
+/// systemd. Errors: System.
+[[nodiscard]] Result<void> disableUnits(
+    const QStringList &units, const QString &directory = QStringLiteral("/etc/systemd/system"));
 
 } // namespace clustd::provisioning

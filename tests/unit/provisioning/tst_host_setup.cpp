@@ -1,6 +1,7 @@
 // Can an `init` or `join` that was interrupted be finished or undone?
 
 #include "provisioning/host_setup.h"
+#include "provisioning/system_unit.h"
 #include "unit/provisioning/scripted_host.h"
 
 using namespace clustd;
@@ -68,6 +69,32 @@ private Q_SLOTS:
         QVERIFY(HostSetup::abandon(m_host->file()).value());
         QVERIFY(m_systemctl->calls().endsWith("\nenable web.service\n"));
         QVERIFY(m_host->files().isEmpty());
+    }
+
+    void aLinkedUnitIsLinkedAgainAfterItIsDisabled()
+    {
+        QVERIFY(QFile::link(u"/opt/app/worker.service"_s, m_host->path(u"worker.service"_s)));
+        QVERIFY(QFile::link(u"/lib/systemd/system/ssh.service"_s, m_host->path(u"sshd.service"_s)));
+        QVERIFY(disableUnits(
+            {u"worker.service"_s, u"sshd.service"_s, u"web.service"_s}, m_host->path({})));
+        QCOMPARE(m_systemctl->calls(),
+            "disable worker.service sshd.service web.service\nlink /opt/app/worker.service\n");
+    }
+
+    void itRecordsWhetherItEndedKeepalived()
+    {
+        const auto recordAfter = [this](bool hasKeepalived) {
+            const NewConfigFile file = NewConfigFile::prepare(m_host->file(), true).value();
+            HostSetup setup(file, kInit, false);
+            const bool isDone = setup.begin(m_loaded, {.hasKeepalived = hasKeepalived}, {})
+                && setup.write(m_loaded, [] { return Result<void>(); })
+                && setup.start(*m_loaded.config, m_host->daemon);
+            return isDone ? m_host->read(u"state/keepalived.state"_s) : QByteArray();
+        };
+        QCOMPARE(recordAfter(true), "ended\n");
+        QCOMPARE(recordAfter(false), "ended\n"); // --force replaces the configuration.
+        QVERIFY(QFile::remove(m_host->file()));
+        QCOMPARE(recordAfter(false), "untouched\n");
     }
 
     void aMachineThatHasLeftMayBeginAgain()

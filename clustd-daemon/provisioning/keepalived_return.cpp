@@ -1,0 +1,78 @@
+#include "provisioning/keepalived_return.h"
+
+#include "config/config_loader.h"
+#include "config/instance.h"
+#include "provisioning/membership.h"
+
+#include <algorithm>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr const char *kKeepalivedStateName = "keepalived.state";
+
+/// Also true without a record, because earlier releases ended keepalived without writing one.
+bool mayHaveEndedKeepalived(const config::Config &config)
+{
+    return runner::readStateFile(config.stateDir, kKeepalivedStateName) != "untouched";
+}
+
+} // namespace
+
+KeepalivedReturn KeepalivedReturn::onThisHost(const QString &file)
+{
+    std::vector<config::Config> others;
+    const std::optional<config::Instance> own = config::Instance::ofFile(file);
+    for (const config::Instance &one : config::Instance::all()) {
+        if (one != own)
+            others.push_back(config::loadConfig(one.file()).asFarAsRead);
+    }
+    return {std::move(others), kKeepalivedDirectory};
+}
+
+KeepalivedReturn::KeepalivedReturn(std::vector<config::Config> others, QString directory)
+    : m_others(std::move(others))
+    , m_directory(std::move(directory))
+{
+}
+
+Result<void> KeepalivedReturn::record(const config::Config &config, bool hasEnded) const
+{
+    // The first instance ends keepalived for all, and whichever leaves last starts it again.
+    const bool isEnded
+        = hasEnded || std::any_of(m_others.begin(), m_others.end(), [this](const auto &other) {
+              return !addressOfKeepalived(other, m_directory).isEmpty()
+                  && mayHaveEndedKeepalived(other);
+          });
+    return writeStateFile(config, kKeepalivedStateName, isEnded ? "ended\n" : "untouched\n");
+}
+
+KeepalivedReturn::Decision KeepalivedReturn::decide(const config::Config &config) const
+{
+    const QString address = addressOfKeepalived(config, m_directory);
+    if (address.isEmpty())
+        return {};
+    if (const QString other = addressOfOtherInstance(); !other.isEmpty())
+        return {false,
+            u"keepalived is not started for %1, because it would also claim %2, which another "
+            u"instance of clustd drives"_s.arg(address, other)};
+    if (!mayHaveEndedKeepalived(config))
+        return {false,
+            u"keepalived is not started, because clustd did not end it here. To let it move %1 "
+            u"again, run 'systemctl enable --now keepalived' afterwards"_s.arg(address)};
+    return {true, u"keepalived is enabled and started here, and moves %1 again"_s.arg(address)};
+}
+
+QString KeepalivedReturn::addressOfOtherInstance() const
+{
+    for (const config::Config &other : m_others) {
+        if (QString address = addressOfKeepalived(other, m_directory); !address.isEmpty())
+            return address;
+    }
+    return {};
+}
+
+} // namespace clustd::provisioning

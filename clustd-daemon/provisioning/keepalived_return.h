@@ -1,0 +1,38 @@
+#pragma once
+
+#include "provisioning/keepalived.h"
+
+namespace clustd::provisioning {
+
+/// Decides whether the end of a cluster starts keepalived again. One keepalived process runs all
+/// `vrrp_instance`s, so the decision concerns every instance of clustd on this host.
+///
+/// Thread: main; blocks.
+class KeepalivedReturn
+{
+public:
+    struct Decision
+    {
+        bool isStarted = false;
+        QString text
+            = {}; ///< For the user. Empty if keepalived's files name none of the addresses.
+    };
+
+    /// For the instance with the configuration @p file, beside the other instances of this host.
+    [[nodiscard]] static KeepalivedReturn onThisHost(const QString &file);
+    /// @param others the configurations of the other instances
+    /// @param directory contains keepalived's files
+    KeepalivedReturn(std::vector<config::Config> others, QString directory);
+
+    /// Stores whether `init` or `join` has ended keepalived. Errors: System.
+    [[nodiscard]] Result<void> record(const config::Config &config, bool hasEnded) const;
+    [[nodiscard]] Decision decide(const config::Config &config) const;
+    /// An address in keepalived's files that another instance drives. Empty if there is none.
+    [[nodiscard]] QString addressOfOtherInstance() const;
+
+private:
+    const std::vector<config::Config> m_others;
+    const QString m_directory;
+};
+
+} // namespace clustd::provisioning
