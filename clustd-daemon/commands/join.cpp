@@ -12,6 +12,7 @@
 #include "provisioning/membership.h"
 #include "provisioning/neighbours.h"
 #include "provisioning/programs.h"
+#include "provisioning/web_page.h"
 #include "runner/control_socket.h"
 
 #include <QTcpServer>
@@ -350,7 +351,12 @@ ExitCode executeJoin(const Arguments &arguments)
             return ExitCode::Config;
         const config::Config &config = *own->loaded.config;
         if (look(start, *request, *answer, config, questions, arguments)) {
-            if (!questions.confirm(start.changes() + changesToDatabase(config, answer->notes)))
+            QStringList notes = start.changes() + changesToDatabase(config, answer->notes);
+            if (const QString warning
+                = start.startsClustd() ? webPageWarningFor(config) : QString();
+                !warning.isEmpty())
+                notes += warning;
+            if (!questions.confirm(notes))
                 break;
             return enter(config, self, isWitness, start, *request, *answer, arguments);
         }

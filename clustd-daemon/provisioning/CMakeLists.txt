@@ -31,7 +31,8 @@ add_library(clustd_provisioning STATIC
     rollout.cpp
     ssh_command.cpp
     system_unit.cpp
-    unfinished.cpp)
+    unfinished.cpp
+    web_page.cpp)
 target_include_directories(clustd_provisioning PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/.. PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(clustd_provisioning PUBLIC clustd_config clustd_control clustd_runner
     PRIVATE clustd_crypto clustd_driver_postgresql clustd_driver_vip Qt6::Network)

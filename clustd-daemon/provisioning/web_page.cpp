@@ -1,0 +1,91 @@
+#include "provisioning/web_page.h"
+
+#include "drivers/contract/driver_type.h"
+#include "provisioning/keepalived.h"
+
+#include <QDeadlineTimer>
+#include <QNetworkProxy>
+#include <QRegularExpression>
+#include <QTcpSocket>
+
+#include <algorithm>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr int kPageTimeoutMs = 2000;
+constexpr qsizetype kPageBytesMax = qsizetype{64} * 1024;
+constexpr qsizetype kTitleLengthMax = 60;
+
+/// Returns the status and the title, such as `200 "Shop"`. Empty if there is no answer in HTTP.
+QString pageSummary(const QString &address, quint16 port, const QByteArray &request)
+{
+    static const QRegularExpression status(u"^HTTP/1\\.[01] ([0-9]{3})"_s);
+    static const QRegularExpression title(
+        u"<title[^<>]*>([^<]*)<"_s, QRegularExpression::CaseInsensitiveOption);
+    // The title is printed on a terminal.
+    static const QRegularExpression control(u"\\p{C}"_s);
+
+    const QDeadlineTimer end(kPageTimeoutMs);
+    QTcpSocket socket;
+    socket.setProxy(QNetworkProxy::NoProxy);
+    socket.setReadBufferSize(kPageBytesMax);
+    socket.connectToHost(address, port);
+    if (!socket.waitForConnected(kPageTimeoutMs))
+        return {};
+    socket.write(request);
+    QByteArray answer;
+    while (answer.size() < kPageBytesMax && !end.hasExpired()
+        && socket.waitForReadyRead(int(end.remainingTime())))
+        answer += socket.readAll();
+
+    const QString text = QString::fromUtf8(answer.left(kPageBytesMax));
+    const QString code = status.match(text).captured(1);
+    const QString name
+        = title.match(text).captured(1).simplified().remove(control).left(kTitleLengthMax);
+    return code.isEmpty() || name.isEmpty() ? code : u"%1 \"%2\""_s.arg(code, name);
+}
+
+bool mayRunWebServer(const config::Config &config)
+{
+    return config.cluster.role != election::MachineRole::Witness
+        && std::any_of(config.drivers.begin(), config.drivers.end(), [](const auto &driver) {
+               return driver.type->name() == u"systemd" || driver.type->name() == u"container";
+           });
+}
+
+} // namespace
+
+QString webPageWarning(const WebServers &servers)
+{
+    // Both servers are asked for the same site, as they would be after a failover.
+    const QString &address = servers.virtualIp;
+    const QString host = address.contains(u':') ? u"[%1]"_s.arg(address) : address;
+    const QByteArray request = "GET / HTTP/1.0\r\nHost: " + host.toLatin1() + "\r\n\r\n";
+    const QString here = pageSummary(servers.ownAddress, servers.port, request);
+    const QString there = here.isEmpty() ? QString() : pageSummary(address, servers.port, request);
+    if (there.isEmpty() || there == here)
+        return {};
+    return u"warning: on port %1, this machine answers %2, but %3 answers %4. After a failover, "
+           u"clients would get this machine's page. Copy the service's configuration and files to "
+           u"this machine, or join with --witness"_s.arg(
+               QString::number(servers.port), here, address, there);
+}
+
+QString webPageWarningFor(const config::Config &config)
+{
+    if (!mayRunWebServer(config))
+        return {};
+    for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
+        QString warning
+            = webPageWarning({config.server.remoteAddress.host(), one.address.section(u'/', 0, 0)});
+        if (!warning.isEmpty())
+            return warning;
+    }
+    return {};
+}
+
+} // namespace clustd::provisioning
