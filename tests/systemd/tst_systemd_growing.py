@@ -10,6 +10,7 @@ Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no n
 import concurrent.futures
 import itertools
 import json
+import shlex
 import sys
 
 import three_hosts
@@ -21,7 +22,8 @@ from tst_systemd_init import FILE, NET, refused
 
 INIT = f"clustd init --vip {NET}.100/24 --service web --service job.timer"
 UNITS = {
-    "keepalived.service": "[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sleep infinity\n",
+    "keepalived.service": "[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n",
+    "page.service": "[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/usr/bin/python3 -m http.server --directory /run/page 80\n",
     "job.service": "[Unit]\nDefaultDependencies=no\n[Service]\nType=oneshot\nExecStart=/bin/sh -c 'echo ran >>/exchange/runs'\n",
     "job.timer": "[Unit]\nDefaultDependencies=no\n[Timer]\nOnCalendar=*-02-29 03:00\nPersistent=true\n",
 }
@@ -48,6 +50,31 @@ def status(box):
 def worker(box):
     """Its process, or 0."""
     return int(good(box, "systemctl show -P MainPID web"))
+
+
+def snapshot(box):
+    """The units with their states and processes, the addresses, and the configuration of systemd and clustd.
+
+    The file .config.yml.join is left out: it only holds the nonce with which the same join command can be used again.
+    """
+    return good(box, "systemctl show -p Id,UnitFileState,ActiveState,MainPID web job.timer keepalived clustd; ip -4 -o address; "
+        "find /etc/systemd/system /etc/clustd ! -type d ! -name .config.yml.join -printf '%p %s %T@ %l\\n' 2>/dev/null | sort")
+
+
+def declined(box, line):
+    """Answers 'n' on a terminal, and checks that nothing has changed. @return what the command printed"""
+    state = "find /var/lib/clustd ! -type d -printf '%p %s %T@\\n' 2>/dev/null | sort"
+    before = snapshot(box) + good(box, state)
+    answer = run(box, f"echo n | script -qec {shlex.quote(line)} /dev/null")
+    check(f"{line} was not declined: {answer.stdout}{answer.stderr}", answer.returncode == 1 and "Go on?" in answer.stdout)
+    after = snapshot(box) + good(box, state)
+    check(f"{line} changed {sorted(set(before.splitlines()) ^ set(after.splitlines()))}", after == before)
+    return answer.stdout
+
+
+def serve_page(box, title):
+    good(box, f"mkdir -p /run/page && echo '<title>{title}</title>' >/run/page/index.html && systemctl start page")
+    until("the page is served", lambda: good(box, "ss -Hltn sport = :80"))
 
 
 def prepare(box):
@@ -113,7 +140,10 @@ def warns_of_what_it_cannot_change(_):
     check(f"no word of the backup: {said}", f"another machine has taken {NET}.100" in said)
     check(f"no word of Restart=always: {said}", "Restart=always" in said)
     good(backup, f"ip address del {NET}.100/24 dev eth0")
-    good(box, "rm -r /etc/keepalived /run/systemd/system/web.service.d && systemctl daemon-reload && clustd leave && "
+    good(box, "rm -r /run/systemd/system/web.service.d && systemctl daemon-reload")
+    said = good(box, "clustd leave 2>&1")
+    check(f"leave does not announce keepalived: {said}", "keepalived is enabled and started" in said)
+    good(box, "systemctl is-active keepalived && systemctl disable --now keepalived && rm -r /etc/keepalived && "
         f"ip address del {NET}.100/24 dev eth0 && systemctl disable --now web && rm /etc/clustd/*")
 
 
@@ -132,7 +162,8 @@ def begins_with_what_runs(first):
     good(first, f"mkdir -p /etc/keepalived; systemctl start keepalived; echo 'vrrp_script up {{}} virtual_ipaddress {{ {NET}.100 }}' "
         ">/etc/keepalived/keepalived.conf")
     refused(first, INIT, 1, "does not take over keepalived's vrrp_script")
-    good(first, "systemctl stop keepalived; rm -r /etc/keepalived")
+    check("the question does not name keepalived", "is ended and disabled" in declined(first, INIT))
+    good(first, "systemctl stop keepalived")  # Its files stay, and all_leave() must not start it.
     said = good(first, INIT)
     check(f"init says: {said}", f"queue-1 serves web, job.timer at {NET}.100" in said)
     check("the worker was restarted", worker(first) == before)
@@ -153,15 +184,36 @@ def no_second_cluster(first):
     refused(hosts[1], f"clustd init --machine {NET}.1", 1, "a clustd answers")
 
 
+def read_only_commands_change_nothing(first):
+    """The configuration gains a unit that is enabled and stopped."""
+    good(first, f"cp -p {FILE} /run/config.yml && systemctl enable keepalived && "
+        f"sed -i 's/unit: .*job.timer.*/unit: keepalived/' {FILE} && ! cmp -s {FILE} /run/config.yml")
+    before = snapshot(first)
+    for words in ("status", "links", "events", "doctor", "check --file-only", "reload --dry-run", "apply --dry-run"):
+        answer = run(first, f"clustd {words}")
+        check(f"{words}: {answer.returncode} {answer.stderr}", answer.returncode in (0, 1))
+        check(f"{words} changed something", snapshot(first) == before)
+    good(first, f"cp -p /run/config.yml {FILE} && systemctl disable keepalived")
+
+
 def grows(first):
     before = worker(first)
     good(hosts[1], "systemctl enable --now web")
-    check("it does not say what is missing", "One more machine" in good(hosts[1], lines[0]))
+    serve_page(first, "Shop")
+    serve_page(hosts[1], "Welcome")
+    warning = f'answers 200 "Welcome", but {NET}.100 answers 200 "Shop"'
+    check("the question does not name the page", warning in declined(hosts[1], lines[0]))
+    said = good(hosts[1], lines[0] + " 2>&1")
+    check(f"no word of the page: {said}", warning in said)
+    check("it does not say what is missing", "One more machine" in said)
     check("the worker runs twice", worker(hosts[1]) == 0)
     good(hosts[1], lines[0])
     good(hosts[2], "mkdir -p /run/systemd/system.control; ln -s /dev/null /run/systemd/system.control/web.service; systemctl daemon-reload")
     refused(hosts[2], lines[1], 1, "--witness")
-    check("it does not say that one may fail", "Any one machine may fail" in good(hosts[2], lines[1] + " --witness"))
+    serve_page(hosts[2], "Welcome")
+    said = good(hosts[2], lines[1] + " --witness 2>&1")
+    check("it does not say that one may fail", "Any one machine may fail" in said)
+    check("a witness is asked for the page", "Welcome" not in said)
     until("all is well", lambda: all(run(box, "clustd status --exit-code").returncode == 0 for box in hosts))
     check("doctor asks a witness for the service", "web.service" not in run(hosts[2], "clustd doctor").stdout)
     check("the files differ", len({good(box, f"cat {FILE}") for box in hosts}) == 1)
@@ -182,7 +234,8 @@ def all_leave(first):
     good(hosts[1], "clustd leave")
     until("the first serves", lambda: status(first).get("active") and worker(first))
     before = worker(first)
-    good(first, "clustd leave")
+    said = good(first, "clustd leave 2>&1")
+    check(f"the retired keepalived is back: {said}", "clustd did not end it" in said and run(first, "systemctl is-active keepalived").returncode != 0)
     check("the worker was restarted", worker(first) == before)
     check("the address is gone", f" {NET}.100/" in good(first, "ip -o address"))
     good(first, "systemctl is-enabled web && systemctl is-active job.timer")
@@ -192,7 +245,7 @@ def all_leave(first):
 
 
 STORY = [connects, survives_a_signal_at_any_step, warns_of_what_it_cannot_change, removing_the_package_keeps_a_shared_unit,
-    begins_with_what_runs, no_second_cluster, grows, a_timer_makes_up_for_nothing, all_leave]
+    begins_with_what_runs, no_second_cluster, read_only_commands_change_nothing, grows, a_timer_makes_up_for_nothing, all_leave]
 
 
 if __name__ == "__main__":
