@@ -157,7 +157,10 @@ void Mesh::Private::closeWhatIsNoLongerAccepted()
     for (const auto &[link, note] : links) {
         if (!link->isAuthenticated())
             continue;
-        if (!isKeyAccepted(link->peer()) || isRevoked(link->peer()))
+        // A joiner gets the current secret, so a previous one is not enough for it.
+        const bool isOutdatedJoiner = link->peer().role == crypto::PeerRole::Joiner
+            && link->peer().keyId != keys->front().keyId();
+        if (!isKeyAccepted(link->peer()) || isRevoked(link->peer()) || isOutdatedJoiner)
             unwanted.push_back(link);
     }
     for (link::Link *link : unwanted)

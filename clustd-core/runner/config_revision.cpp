@@ -91,6 +91,12 @@ void undoApplyRecord(const config::Loaded &loaded, const QByteArray &previous)
         QFile::remove(revisionPath(loaded));
 }
 
+bool isRecordOf(const QByteArray &record, const config::Loaded &loaded)
+{
+    const QString fingerprint = fingerprintOf(loaded);
+    return !fingerprint.isEmpty() && record.startsWith(fingerprint.toLatin1() + ' ');
+}
+
 ConfigRevision updateRevision(const config::Loaded &loaded)
 {
     using namespace std::chrono;

@@ -18,6 +18,9 @@ QByteArray recordApply(const config::Loaded &loaded);
 /// Takes back recordApply(), which returned @p previous.
 void undoApplyRecord(const config::Loaded &loaded, const QByteArray &previous);
 
+/// Returns true if @p record, from recordApply(), describes @p loaded, which must have a config.
+[[nodiscard]] bool isRecordOf(const QByteArray &record, const config::Loaded &loaded);
+
 /// Returns the revision of @p loaded, which must have a config. Unless it is the recorded one, it
 /// is recorded as a change that was made just now by other means than `clustd apply`.
 [[nodiscard]] ConfigRevision updateRevision(const config::Loaded &loaded);

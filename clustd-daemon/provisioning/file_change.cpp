@@ -156,10 +156,15 @@ Result<void> FileChange::undo(const QByteArray &previous)
     };
     if (!isEditedInPlace())
         return reloadAfter(restoreFiles());
-    // The daemon reloads only from the file, so the edit waits in a copy meanwhile.
+    const QByteArray record = m_formerRevision.value_or(QByteArray());
+    if (!m_daemon.isRunning() || runner::isRecordOf(record, m_fresh))
+        return {}; // apply has put nothing into force here.
+    // Another machine supplied the previous text, and must not choose what root runs here.
     const config::Loaded back = config::parseConfig(previous, m_file);
-    if (!back.config || back.config->cluster.id != m_fresh.config->cluster.id)
+    if (!back.config || back.config->cluster.id != m_fresh.config->cluster.id
+        || !runner::isRecordOf(record, back))
         return fail(ErrorCode::Refused, m_file, u"was edited in place, and has no previous text"_s);
+    // The daemon reloads only from the file, so the edit waits in a copy meanwhile.
     const QString edit = m_file + u".edited"_s;
     if (Result<void> saved = replaceTrustedFile(edit, m_fresh.yaml); !saved)
         return saved;

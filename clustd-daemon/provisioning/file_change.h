@@ -18,7 +18,8 @@ namespace clustd::provisioning {
 ///   answer has `changes`, and the present file as `previous`.
 /// - `put` writes the file, keeps the previous one as FILE.old, and reloads.
 /// - `undo` restores what `put` has changed. If the file was edited in place, the daemon goes back
-///   to `previous` of the question, and the edit stays in the file.
+///   to `previous` of the question, provided that this was in force here. The edit stays in the
+///   file.
 ///
 /// It holds the CommandLock from `check` on.
 ///

@@ -282,6 +282,11 @@ void TestMeshAccess::aJoinerWithAPreviousSecretIsRefused()
     QTRY_VERIFY(current->hasSession());
     current->sendReady();
     QTRY_COMPARE(a.clientUps.size(), 1U);
+
+    // An open connection ends when its secret becomes a previous one.
+    a.config.secrets = {kOtherSecret, kSecret};
+    a.mesh->reconfigure(a.config);
+    QTRY_VERIFY(current->isClosed());
 }
 
 void TestMeshAccess::reloadClosesLinksOfADroppedKey()

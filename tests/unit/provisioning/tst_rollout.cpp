@@ -3,6 +3,7 @@
 #include "provisioning/file_change.h"
 #include "provisioning/membership.h"
 #include "provisioning/rollout.h"
+#include "runner/config_revision.h"
 #include "unit/provisioning/scripted_host.h"
 
 #include <array>
@@ -159,6 +160,7 @@ private Q_SLOTS:
     void anEditInPlaceIsTakenOutOfForceButKept()
     {
         ScriptedHost &own = host(kOwn);
+        QVERIFY(!runner::updateRevision(config::loadConfig(own.file())).fingerprint.isEmpty());
         own.write(u"config.yml"_s, m_fresh);
         QByteArray inForce;
         own.daemon.script[u"reload"_s] = [&](const QCborMap &) {
@@ -170,6 +172,22 @@ private Q_SLOTS:
         QCOMPARE(apply(), ErrorCode::Refused);
         QCOMPARE(inForce, ScriptedHost::yaml());
         QCOMPARE(allFiles(), before);
+    }
+
+    void anotherMachineCannotChooseWhatAnUndoLoads()
+    {
+        ScriptedHost &own = host(kOwn);
+        QVERIFY(!runner::updateRevision(config::loadConfig(own.file())).fingerprint.isEmpty());
+        own.write(u"config.yml"_s, m_fresh);
+        host(kMaster).write(u"config.yml"_s, ScriptedHost::yaml() + "notify: {command: 'true'}\n");
+        QByteArray inForce;
+        own.daemon.script[u"reload"_s] = [&](const QCborMap &) {
+            inForce = own.read(u"config.yml"_s);
+            return QCborMap();
+        };
+        failReloads(kMaster, u"refused"_s);
+        QCOMPARE(apply(), ErrorCode::Timeout);
+        QCOMPARE(inForce, m_fresh);
     }
 
     void anEditWhileItAsksIsNotOverwritten()
