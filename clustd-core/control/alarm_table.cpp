@@ -108,6 +108,12 @@ const QList<AlarmText> &alarmTable()
             u"interrupted"_s,
             u"if the previous master did not complete the run, start the job on the master; the "
             u"alarm clears with the next run, or after 5 minutes"_s},
+        {u"address-unreachable"_s,
+            u"the master has a virtual IP, but another machine gets no answer from it, so clients "
+            u"probably get none either"_s,
+            u"if the network filters ARP, as most providers do, move the address with the "
+            u"provider's API; if only clustd's port is blocked at that address, open it or set "
+            u"`probe: false`"_s},
         // The machine
         {u"recovering"_s,
             u"first start, or the state file is lost: this machine waits for the ones named"_s,

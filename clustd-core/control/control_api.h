@@ -145,6 +145,21 @@ struct DelayRow
     friend bool operator==(const DelayRow &, const DelayRow &) = default;
 };
 
+/// What a machine that probes the virtual IPs saw of the latest move.
+struct ProbeRow
+{
+    std::uint64_t term = 0; ///< Term of the latest master that answered; 0 if none has.
+    /// The longest time without an answer during the move; absent if the probe missed its start.
+    std::optional<qint64> downtimeMs = {};
+
+    [[nodiscard]] static constexpr auto fields()
+    {
+        return std::tuple(Field("term", &ProbeRow::term),
+            Field("downtime_ms", &ProbeRow::downtimeMs, Shown::IfSet));
+    }
+    friend bool operator==(const ProbeRow &, const ProbeRow &) = default;
+};
+
 /// One machine as the asked one sees it.
 struct NodeRow
 {
@@ -170,6 +185,7 @@ struct NodeRow
     std::optional<DelayRow> delays
         = {}; ///< Nothing: unreachable, no quorum election, or an earlier release
     bool learner = false; ///< J3: it is new, and its data have not caught up yet.
+    std::optional<ProbeRow> probe = {}; ///< Absent unless the machine probes a virtual IP.
 
     [[nodiscard]] static constexpr auto fields()
     {
@@ -182,7 +198,8 @@ struct NodeRow
             Field("fencing", &NodeRow::fencing), Field("healthy", &NodeRow::healthy),
             Field("version", &NodeRow::version), Field("uptime_s", &NodeRow::uptimeS),
             Field("drivers", &NodeRow::drivers), Field("delays", &NodeRow::delays, Shown::IfSet),
-            Field("learner", &NodeRow::learner, Shown::IfSet));
+            Field("learner", &NodeRow::learner, Shown::IfSet),
+            Field("probe", &NodeRow::probe, Shown::IfSet));
     }
     friend bool operator==(const NodeRow &, const NodeRow &) = default;
 };

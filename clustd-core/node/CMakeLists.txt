@@ -1,6 +1,8 @@
 # One machine: the components that know one thing each, and the node that makes and joins them.
 add_library(clustd_node STATIC
+    address_probe.cpp
     alarms.cpp
+    probe_schedule.cpp
     approvals.cpp
     membership_requests.cpp
     clock_offset.cpp

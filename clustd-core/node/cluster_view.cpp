@@ -157,6 +157,7 @@ PeerDetail ClusterView::ownDetail() const
     detail.areCommitsProtected = m_facts.election.situation().areCommitsProtected;
     detail.isSuspendable = m_facts.policy.policy().isSuspendable();
     detail.keepsData = self.dataDriver() != nullptr;
+    detail.probe = m_facts.probe.result();
     detail.accessHash = accessHash(self.config.revoked);
     detail.revision = self.revisionNow();
     detail.pause = m_facts.settings.now().pause;
@@ -184,6 +185,7 @@ control::NodeRow ClusterView::ownRow(const election::View &view) const
     row.uptimeS = detail.uptimeSeconds;
     row.drivers = detail.drivers;
     row.delays = detail.delays;
+    row.probe = detail.probe;
     return row;
 }
 
@@ -220,6 +222,7 @@ control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
             + (m_facts.self.clock.now() - *heard.detailAt) / std::chrono::seconds(1);
     row.drivers = heard.detail.drivers;
     row.delays = heard.detail.delays;
+    row.probe = heard.detail.probe;
     if (!heard.detail.role.isEmpty())
         row.role = heard.detail.role;
     if (row.state == u"unreachable") {
@@ -228,6 +231,7 @@ control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
         row.healthy = false;
         row.drivers.clear();
         row.delays.reset();
+        row.probe.reset();
     }
     return row;
 }

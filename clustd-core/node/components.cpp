@@ -77,13 +77,14 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , history(self)
     , change(self.nodeId(), clock)
     , lookout(self, peers, election, policy, change)
+    , probe(self, peers, election, alarms)
     , failures(self, settings, history)
     , notifications(self.config, events.journal(), clock, setup.makeSender)
     , fleet(self.config.cluster.election == config::ElectionMode::Etcd
               ? std::make_unique<EtcdFleet>(self, election, peers, events, alarms)
               : nullptr)
     , facts{self, mesh, peers, election, policy, *services, settings, suitability, history, lookout,
-          alarms, notifications, events.journal(), fleet}
+          alarms, notifications, events.journal(), fleet, probe}
     , explanations(facts)
     , clusterView(facts, explanations)
     , sender(self, mesh,

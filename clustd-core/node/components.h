@@ -2,6 +2,7 @@
 
 #include "link/refusal_reports.h"
 #include "mastership/policy_loop.h"
+#include "node/address_probe.h"
 #include "node/disk_health.h"
 #include "node/driver_rollout.h"
 #include "node/http_front.h"
@@ -40,6 +41,7 @@ struct Components
     RoleHistory history;
     RoleChange change;
     Lookout lookout;
+    AddressProbe probe;
     FailureMemory failures;
     notify::Notifications notifications;
     std::unique_ptr<EtcdFleet> fleet; ///< Null: the machines elect one themselves

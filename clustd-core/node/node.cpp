@@ -110,6 +110,7 @@ void Node::tick()
     p.policy.tell(p.suitability.now());
     p.topology.tell();
     p.disk.look();
+    p.probe.updateTargets();
     const QString nearMiss = p.nearMiss.alarmText(m_clock.now());
     p.alarms.set(!nearMiss.isEmpty(), u"near-miss"_s, p.self.id(), nearMiss);
     p.peers.look();
@@ -157,6 +158,8 @@ void Node::onStep()
         m_awaitsElection = false;
         p.services->tell(drivers::AwaitElection{false});
     }
+    if (isOtherMaster || situation.phase != before)
+        p.probe.updateMaster();
     const bool isNews = p.lookout.look();
     if (isNews)
         renewDetail();

@@ -346,6 +346,7 @@ void Node::connectPeople()
     };
     connect(&p.alarms, &Alarms::raised, this, tell);
     connect(&p.alarms, &Alarms::cleared, this, tell);
+    connect(&p.probe, &AddressProbe::resultChanged, this, tell);
     connect(&p.events, &EventLog::recorded, this,
         [&p] { p.http.count(p.events.journal().entries().back()); });
     connect(this, &Node::changed, &p.control, &serving::ControlServer::noteChanged);

@@ -64,6 +64,7 @@ struct PeerDetail
     std::optional<Sight> sight; ///< Nothing: no quorum election, or an earlier release
     std::optional<control::DelayRow> delays; ///< The same
     std::optional<control::OutageRow> outage;
+    std::optional<control::ProbeRow> probe;
 
     /// Those that travel as they are.
     [[nodiscard]] static constexpr auto fields()
@@ -87,7 +88,8 @@ struct PeerDetail
             Field("revision", &PeerDetail::revision, Shown::IfSet),
             Field("sight", &PeerDetail::sight, Shown::IfSet),
             Field("delays", &PeerDetail::delays, Shown::IfSet),
-            Field("outage", &PeerDetail::outage, Shown::IfSet));
+            Field("outage", &PeerDetail::outage, Shown::IfSet),
+            Field("probe", &PeerDetail::probe, Shown::IfSet));
     }
 };
 

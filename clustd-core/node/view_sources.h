@@ -1,6 +1,7 @@
 #pragma once
 
 #include "mastership/policy_loop.h"
+#include "node/address_probe.h"
 #include "node/alarms.h"
 #include "node/etcd_fleet.h"
 #include "node/kept_settings.h"
@@ -31,6 +32,7 @@ struct ViewSources
     const notify::Notifications &notifications;
     const storage::Journal &journal;
     const std::unique_ptr<EtcdFleet> &fleet; ///< Null: the machines elect one themselves
+    const AddressProbe &probe;
 };
 
 } // namespace clustd::node

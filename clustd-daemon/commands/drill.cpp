@@ -20,6 +20,7 @@ using control::ClusterStatus;
 using wire::ResponseError;
 
 constexpr auto kLookEvery = 200ms;
+constexpr auto kProbeTimeout = 15s; ///< The alarm `address-unreachable` takes about 5 s.
 
 /// Why this is no time to rehearse, or nothing.
 std::optional<ResponseError> objection(const ClusterStatus &status)
@@ -60,6 +61,45 @@ bool waitEligible(ControlSession &session, const QString &id, std::chrono::milli
     return false;
 }
 
+/// What the other machines' probes of the virtual IP saw of one move.
+struct Probed
+{
+    std::optional<double> downtimeMs = {}; ///< The longest that any of them saw.
+    QString trouble = {}; ///< Not empty if the address does not answer.
+};
+
+/// Waits until every machine that probes has reached the master, or one has raised the alarm.
+Probed awaitProbes(ControlSession &session)
+{
+    const QDeadlineTimer deadline(kProbeTimeout);
+    Probed probed;
+    do {
+        const ControlSession::Answer answer = session.request(u"get_cluster"_s);
+        const Result<ClusterStatus> status = control::statusFromCbor(answer.value_or(QCborMap()));
+        if (!answer || !status)
+            return probed;
+        for (const control::AlarmRow &alarm : status->alarms) {
+            if (alarm.code == u"address-unreachable")
+                return {std::nullopt, alarm.text};
+        }
+        bool isComplete = true;
+        for (const control::NodeRow &node : status->nodes) {
+            if (!node.probe || node.id == status->master)
+                continue;
+            isComplete = isComplete && node.probe->term >= status->term;
+            if (node.probe->term >= status->term && node.probe->downtimeMs)
+                probed.downtimeMs
+                    = std::max(probed.downtimeMs.value_or(0), double(*node.probe->downtimeMs));
+        }
+        if (isComplete)
+            break;
+        QEventLoop loop;
+        QTimer::singleShot(kLookEvery, &loop, &QEventLoop::quit);
+        loop.exec();
+    } while (!deadline.hasExpired());
+    return probed;
+}
+
 /// The report, on the way and at the end.
 class Report
 {
@@ -69,13 +109,19 @@ public:
     {
     }
 
-    void moved(const Moved &moved)
+    void moved(const Moved &moved, const Probed &probed)
     {
         const QJsonValue gap = moved.gapMs ? QJsonValue(*moved.gapMs) : QJsonValue();
-        m_moves += QJsonObject{{u"from"_s, moved.from}, {u"to"_s, moved.to}, {u"gap_ms"_s, gap}};
+        m_moves += QJsonObject{{u"from"_s, moved.from}, {u"to"_s, moved.to}, {u"gap_ms"_s, gap},
+            {u"downtime_ms"_s, probed.downtimeMs ? QJsonValue(*probed.downtimeMs) : QJsonValue()}};
         say(moved.gapMs ? u"%1 -> %2: no machine was active for %3 ms"_s.arg(moved.from, moved.to)
                               .arg(*moved.gapMs, 0, 'f', 1)
                         : u"%1 -> %2"_s.arg(moved.from, moved.to));
+        if (!probed.trouble.isEmpty())
+            say(u"  the virtual IP did not answer on %1"_s.arg(moved.to));
+        else if (probed.downtimeMs)
+            say(u"  the virtual IP did not answer the other machines for %1 ms"_s.arg(
+                *probed.downtimeMs, 0, 'f', 0));
     }
     ExitCode passed()
     {
@@ -137,7 +183,8 @@ ExitCode executeDrill(const Arguments &arguments)
     const auto gone = moveMeasured(**session, there, wait);
     if (!gone)
         return report.failed(gone.error(), where);
-    report.moved(*gone);
+    const Probed away = awaitProbes(**session);
+    report.moved(*gone, away);
     if (!waitEligible(**session, gone->from, wait))
         return report.failed(
             {u"failed"_s,
@@ -148,7 +195,11 @@ ExitCode executeDrill(const Arguments &arguments)
         = moveMeasured(**session, {{u"to"_s, gone->from}, {u"reason"_s, u"drill"_s}}, wait);
     if (!back)
         return report.failed(back.error(), where);
-    report.moved(*back);
+    const Probed home = awaitProbes(**session);
+    report.moved(*back, home);
+    if (const QString &trouble = away.trouble.isEmpty() ? home.trouble : away.trouble;
+        !trouble.isEmpty())
+        return report.failed({u"failed"_s, trouble, {}}, where);
     return report.passed();
 }
 
@@ -161,7 +212,7 @@ Command drillCommand()
         .details = u"Two planned switchovers; the service stops and starts each time. Refused if "
                    u"there is an alarm (except naive-election), or if no further machine may fail. "
                    u"Exit code 1: a "
-                   u"switchover did not happen, 7: not in time."_s,
+                   u"switchover did not happen or the virtual IP did not answer, 7: not in time."_s,
         .options = {{u"to"_s, u"The machine to move to (default: the next in order)."_s, u"ID"_s},
             {u"wait"_s, u"How long each way may take (30s, at most 10m)."_s, u"TIME"_s}},
         .run = executeDrill};

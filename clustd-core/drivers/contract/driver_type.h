@@ -96,6 +96,11 @@ public:
     {
         return {};
     }
+    /// Returns the IP addresses at which clients reach the master. Other machines probe them.
+    [[nodiscard]] virtual QList<ExclusiveResource> clientAddresses(const Settings & /*own*/) const
+    {
+        return {};
+    }
     /// What its keys say together with the rest of the file.
     virtual void check(
         const DriverConfig &driver, const Site &site, const yaml::KeyReport &report) const;

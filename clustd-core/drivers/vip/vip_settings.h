@@ -25,6 +25,7 @@ struct VipSettings
     QString label; ///< Of the IPv4 addresses, "eth0:web"; empty: none of its own
     bool isSource = true; ///< Connections of this machine may leave from the addresses
     std::vector<VipRoute> routes;
+    bool isProbed = true; ///< Other machines check that the addresses answer.
 
     friend bool operator==(const VipSettings &, const VipSettings &) = default;
 };

@@ -174,7 +174,9 @@ public:
             {u"routes"_s, u"list of `{to: 10.2.0.0/16, via: 10.0.0.1}`"_s, u"none"_s,
                 u"connections to these networks, or to `default`, do use it as their source; "
                 u"without `via` the network is directly connected"_s},
-            {u"label"_s, u"`eth0:web`"_s, u"none"_s, u"a name that `ip` and `ifconfig` show"_s}};
+            {u"label"_s, u"`eth0:web`"_s, u"none"_s, u"a name that `ip` and `ifconfig` show"_s},
+            {u"probe"_s, u"`true`, `false`"_s, u"true"_s,
+                u"`false`: the other machines do not check that the addresses answer"_s}};
     }
 
     [[nodiscard]] Settings read(const Section &section, Reading &reading) const override
@@ -186,6 +188,8 @@ public:
         own.addresses = readAddresses(section, own.interface, reading);
         own.isSource = section.choice<bool>(u"source"_s, {{u"true"_s, true}, {u"false"_s, false}})
                            .value_or(true);
+        own.isProbed = section.choice<bool>(u"probe"_s, {{u"true"_s, true}, {u"false"_s, false}})
+                           .value_or(true);
         own.routes = readRoutes(section, own, reading);
         if (!own.interface.isEmpty())
             own.label = readLabel(section, own);
@@ -195,6 +199,11 @@ public:
     [[nodiscard]] QList<ExclusiveResource> owned(const Settings &own) const override
     {
         return ownedAddresses(own.as<VipSettings>().addresses, u"address"_s);
+    }
+
+    [[nodiscard]] QList<ExclusiveResource> clientAddresses(const Settings &own) const override
+    {
+        return own.as<VipSettings>().isProbed ? owned(own) : QList<ExclusiveResource>();
     }
 
     void check(

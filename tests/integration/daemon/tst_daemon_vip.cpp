@@ -4,6 +4,7 @@
 #include "support/daemon_cluster.h"
 #include "support/test_network.h"
 
+#include <QScopeGuard>
 #include <QTest>
 
 using namespace Qt::Literals::StringLiterals;
@@ -93,6 +94,37 @@ private Q_SLOTS:
         QTRY_VERIFY_WITH_TIMEOUT(!m_network->hasAddress(2, kFloating4), kWait);
         QVERIFY(m_network->hasAddress(0, kFloating4));
         QCOMPARE(cluster.activeMaster(1), u"cm-1"_s);
+    }
+
+    void aNetworkThatPinsTheAddressIsAnAlarm()
+    {
+        DaemonCluster cluster(options());
+        QCOMPARE(cluster.startOnFirst(), QString());
+        const QStringList drill{u"drill"_s, u"--to"_s, u"cm-2"_s, u"--json"_s};
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.status(0)[u"can_lose"].toInt(), 1, kWait);
+        const QJsonObject passed = cluster.command(0, drill, 4 * kWait).json();
+        QVERIFY2(passed[u"ok"].toBool(), qPrintable(passed[u"error"].toString()));
+        QVERIFY(passed[u"moves"][0][u"downtime_ms"].isDouble());
+        QVERIFY(passed[u"moves"][1][u"downtime_ms"].isDouble());
+
+        // As at a provider, only the first machine may claim the address or send from it.
+        const auto unpin
+            = qScopeGuard([this] { QVERIFY(outside(u"nft delete table bridge pin"_s)); });
+        QVERIFY(outside(u"nft \"table bridge pin { chain f { type filter hook forward priority 0; "
+                        u"iifname != p0 arp saddr ip %1 drop; iifname != p0 ip saddr %1 drop; }; "
+                        u"}\""_s.arg(kFloating4)));
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.status(0)[u"can_lose"].toInt(), 1, kWait);
+        const QJsonObject failed = cluster.command(0, drill, 4 * kWait).json();
+        QVERIFY(failed[u"error"].toString().contains(u"filters ARP"));
+        QCOMPARE(cluster.activeMaster(0), u"cm-1"_s);
+
+        const QString code = u"address-unreachable"_s;
+        QCOMPARE(cluster.command(0, {u"switchover"_s, u"--to"_s, u"cm-3"_s}).code, 0);
+        for (int i = 0; i < 3; ++i)
+            QTRY_VERIFY_WITH_TIMEOUT(cluster.alarms(i).contains(code), kWait);
+        QVERIFY(cluster.command(2, {u"status"_s}).out.startsWith("DEGRADED"));
+        QVERIFY(outside(u"nft flush chain bridge pin f"_s));
+        QTRY_VERIFY_WITH_TIMEOUT(!cluster.alarms(2).contains(code), kWait);
     }
 
 private:

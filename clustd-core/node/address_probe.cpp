@@ -1,0 +1,228 @@
+#include "node/address_probe.h"
+
+#include "drivers/contract/driver_type.h"
+#include "node/node_text.h"
+
+#include <QNetworkInterface>
+#include <QNetworkProxy>
+#include <QTcpSocket>
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr int kProbersMax = 3;
+/// Attempts overlap, so that a round trip may be longer than the interval between them.
+constexpr std::size_t kOpenProbesMax = 4;
+constexpr auto kInterfacesPollInterval = 60s;
+
+bool isPrivateAddress(const QHostAddress &address)
+{
+    const QStringList networks{u"10.0.0.0/8"_s, u"172.16.0.0/12"_s, u"192.168.0.0/16"_s,
+        u"100.64.0.0/10"_s, u"fc00::/7"_s};
+    return std::ranges::any_of(networks, [&address](const QString &network) {
+        return address.isInSubnet(QHostAddress::parseSubnet(network));
+    });
+}
+
+/// A machine may have no route to a private network that it is not part of, as a witness at another
+/// site does not. Silence then says nothing about the clients.
+bool isWithinReach(const QHostAddress &address, const QList<QNetworkInterface> &interfaces)
+{
+    if (!address.isGlobal())
+        return false;
+    if (!isPrivateAddress(address))
+        return true;
+    for (const QNetworkInterface &interface : interfaces) {
+        const QList<QNetworkAddressEntry> entries = interface.addressEntries();
+        for (const QNetworkAddressEntry &entry : entries) {
+            if (entry.ip() != address && address.isInSubnet(entry.ip(), entry.prefixLength()))
+                return true;
+        }
+    }
+    return false;
+}
+
+} // namespace
+
+AddressProbe::AddressProbe(const OwnMachine &self, const Peers &peers,
+    const mastership::ElectionLoop &election, Alarms &alarms)
+    : m_self(self)
+    , m_peers(peers)
+    , m_election(election)
+    , m_alarms(alarms)
+{
+    m_timer.setSingleShot(true);
+    m_timer.setTimerType(Qt::PreciseTimer);
+    connect(&m_timer, &QTimer::timeout, this, &AddressProbe::attempt);
+    connect(&peers, &Peers::changed, this, &AddressProbe::updateMaster);
+}
+
+std::optional<control::ProbeRow> AddressProbe::result() const
+{
+    return m_isProbing ? std::optional(m_schedule.result()) : std::nullopt;
+}
+
+void AddressProbe::updateTargets()
+{
+    std::vector<Target> configured;
+    for (const drivers::DriverConfig &driver : m_self.config.drivers) {
+        if (driver.runOn != drivers::RunOn::Master)
+            continue;
+        const QList<drivers::ExclusiveResource> addresses
+            = driver.type->clientAddresses(driver.own);
+        for (const drivers::ExclusiveResource &address : addresses) {
+            const auto written = driver.written.find(address.key);
+            configured.push_back({QHostAddress(address.name), driver.name, address.key,
+                written != driver.written.end() ? written->second : QString()});
+        }
+    }
+    const Instant now = m_self.clock.now();
+    const bool isDue = !configured.empty() && now - m_targetsAt >= kInterfacesPollInterval;
+    if (configured != m_configured || isDue) {
+        m_configured = configured;
+        m_targetsAt = now;
+        const QList<QNetworkInterface> interfaces = QNetworkInterface::allInterfaces();
+        std::erase_if(configured,
+            [&](const Target &target) { return !isWithinReach(target.address, interfaces); });
+        if (configured != m_targets) {
+            m_targets = std::move(configured);
+            closeAttempts(0);
+            m_schedule.setAddressCount(m_targets.size());
+        }
+    }
+    updateMaster();
+}
+
+/// Only the first few machines probe, so that a large fleet does not flood its master.
+bool AddressProbe::isAmongTheProbers() const
+{
+    const auto isBefore = [this](const auto &peer) {
+        return peer.first < m_self.nodeId() && peer.second.detail.probe && m_peers.isUp(peer.first);
+    };
+    return std::ranges::count_if(m_peers.all(), isBefore) < kProbersMax;
+}
+
+void AddressProbe::updateMaster()
+{
+    if (m_configured.empty() && !m_isProbing)
+        return;
+    const election::Situation situation = m_election.situation();
+    const bool isServing = situation.phase == election::Phase::Active;
+    const HeardPeer *master = situation.master ? m_peers.find(*situation.master) : nullptr;
+    std::uint64_t activeTerm = isServing ? situation.term.value() : 0;
+    if (master != nullptr) {
+        m_master = *situation.master;
+        m_port = static_cast<quint16>(QUrl(master->detail.uri).port(m_port));
+        if (master->status.state == "active")
+            activeTerm = master->status.term.value();
+    }
+    if (m_port == 0)
+        m_port = static_cast<quint16>(m_self.config.server.remoteAddress.port(3001));
+
+    const bool isProbing = !m_targets.empty() && !isServing && isAmongTheProbers();
+    const bool hasMoved = m_schedule.setActiveTerm(activeTerm, m_self.clock.now());
+    const bool hasToggled = std::exchange(m_isProbing, isProbing) != isProbing;
+    if (!hasMoved && !hasToggled)
+        return;
+    closeAttempts(0);
+    if (isProbing) {
+        schedule({});
+    } else {
+        m_timer.stop();
+        m_schedule.interrupt();
+    }
+    // The signals lead to a step of the election, and this function may be called from within one.
+    QMetaObject::invokeMethod(
+        this,
+        [this, hasToggled] {
+            updateAlarm();
+            if (hasToggled)
+                Q_EMIT resultChanged();
+        },
+        Qt::QueuedConnection);
+}
+
+void AddressProbe::schedule(Duration delay)
+{
+    m_timer.start(std::chrono::ceil<std::chrono::milliseconds>(delay));
+}
+
+void AddressProbe::attempt()
+{
+    closeAttempts(kOpenProbesMax - 1);
+    schedule(m_schedule.recordAttempt(m_self.clock.now()));
+    auto *socket = new QTcpSocket(this);
+    m_attempts.push_back(socket);
+    socket->setProxy(QNetworkProxy::NoProxy);
+    connect(socket, &QTcpSocket::connected, this, &AddressProbe::handleAnswer);
+    connect(socket, &QTcpSocket::errorOccurred, this, [this](QAbstractSocket::SocketError error) {
+        if (error == QAbstractSocket::ConnectionRefusedError)
+            handleAnswer();
+    });
+    socket->connectToHost(m_targets[m_schedule.addressIndex()].address, m_port);
+    updateAlarm();
+}
+
+void AddressProbe::handleAnswer()
+{
+    closeAttempts(0);
+    const control::ProbeRow before = m_schedule.result();
+    schedule(m_schedule.recordAnswer(m_self.clock.now()));
+    updateAlarm();
+    if (m_schedule.result() != before)
+        Q_EMIT resultChanged();
+}
+
+void AddressProbe::closeAttempts(std::size_t kept)
+{
+    for (; m_attempts.size() > kept; m_attempts.pop_front()) {
+        m_attempts.front()->disconnect(this);
+        m_attempts.front()->deleteLater();
+    }
+}
+
+/// Returns true if only the way to the virtual IP can explain the silence: the master is alive, has
+/// the same addresses in its configuration, and reports that its driver works.
+bool AddressProbe::isAtFault(const Target &target, Instant silentSince) const
+{
+    const HeardPeer *master = m_peers.find(m_master);
+    if (master == nullptr || master->detail.pause.on)
+        return false;
+    const bool isAlive = std::max(master->heardAt, master->heartbeatAt) > silentSince + 2s
+        || m_self.clock.now() - silentSince > m_self.config.timing.failoverWithin + 2s;
+    return isAlive
+        && std::ranges::any_of(master->detail.drivers, [&target](const control::DriverRow &row) {
+               const auto written = row.keys.find(target.key);
+               return row.name == target.driver && row.isUp() && row.healthy
+                   && written != row.keys.end() && written->second == target.checksum;
+           });
+}
+
+void AddressProbe::updateAlarm()
+{
+    const QString code = u"address-unreachable"_s;
+    const std::optional<Instant> since = m_isProbing ? m_schedule.silentSince() : std::nullopt;
+    const bool isRaised = since && isAtFault(m_targets[m_schedule.addressIndex()], *since);
+    const QString master = text(m_master);
+    m_alarms.clearWhere(
+        code, [&](const QString &machine) { return !isRaised || machine != master; });
+    if (!isRaised)
+        return;
+    m_alarms.set(true, code, master,
+        u"%1 has the virtual IP %2, but %3 gets no answer from that address, so clients probably "
+        u"get none either. The network probably filters ARP or ties the address to one server, as "
+        u"most hosting providers do: move the address with the provider's API "
+        u"(/usr/share/doc/clustd/PROVIDERS.md). Other causes are a lost link between %1 and the "
+        u"clients' network, and a firewall that drops port %4 at this address"_s.arg(master,
+            m_targets[m_schedule.addressIndex()].address.toString(), m_self.id(),
+            QString::number(m_port)));
+}
+
+} // namespace clustd::node

@@ -1,0 +1,85 @@
+#include "node/probe_schedule.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::node {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr Duration kProbeFastInterval = 20ms; ///< This is the resolution of the measured downtime.
+constexpr Duration kProbeFastPeriod = 2s;
+constexpr Duration kProbeRetryInterval = 500ms;
+constexpr Duration kProbeRoundInterval = 5s;
+constexpr int kProbeRetriesMax = 6;
+
+} // namespace
+
+void ProbeSchedule::setAddressCount(std::size_t count)
+{
+    m_count = std::max<std::size_t>(1, count);
+    m_index = 0;
+    m_slowAttempts = 0;
+}
+
+bool ProbeSchedule::setActiveTerm(std::uint64_t term, Instant now)
+{
+    if (term == m_term)
+        return false;
+    // A move that follows an unanswered one continues the same downtime.
+    if (std::exchange(m_term, term) != 0 && !m_answeredAt) {
+        m_answeredAt = now;
+        m_longestGap = {};
+    }
+    m_termChangedAt = now;
+    m_index = 0;
+    m_slowAttempts = 0;
+    return true;
+}
+
+void ProbeSchedule::interrupt()
+{
+    m_answeredAt.reset();
+    m_slowAttempts = 0;
+}
+
+bool ProbeSchedule::isMoving(Instant now) const
+{
+    return now - m_termChangedAt < kProbeFastPeriod;
+}
+
+Duration ProbeSchedule::recordAttempt(Instant now)
+{
+    if (isMoving(now))
+        return kProbeFastInterval;
+    if (m_slowAttempts == 0)
+        m_firstSlowAttemptAt = now;
+    m_slowAttempts = std::min(m_slowAttempts + 1, kProbeRetriesMax + 1);
+    return kProbeRetryInterval;
+}
+
+Duration ProbeSchedule::recordAnswer(Instant now)
+{
+    m_slowAttempts = 0;
+    if (m_answeredAt)
+        m_longestGap = std::max(m_longestGap, now - *std::exchange(m_answeredAt, now));
+    if (m_term == 0) // The previous master still has the address, or the next one has it already.
+        return isMoving(now) ? kProbeFastInterval : kProbeRetryInterval;
+    if (m_answeredAt)
+        m_result = {m_term, m_longestGap / 1ms};
+    else if (m_result.term != m_term)
+        m_result = {m_term, std::nullopt};
+    m_answeredAt.reset();
+    m_index = (m_index + 1) % m_count;
+    return m_index == 0 ? kProbeRoundInterval : kProbeFastInterval;
+}
+
+std::optional<Instant> ProbeSchedule::silentSince() const
+{
+    return m_term != 0 && m_slowAttempts > kProbeRetriesMax ? std::optional(m_firstSlowAttemptAt)
+                                                            : std::nullopt;
+}
+
+} // namespace clustd::node

@@ -1,0 +1,97 @@
+// When is a virtual IP probed, when does it count as silent, and what downtime is measured?
+
+#include "node/probe_schedule.h"
+
+#include <QTest>
+
+using namespace std::chrono_literals;
+
+namespace clustd::node {
+
+class TestProbeSchedule : public QObject
+{
+    Q_OBJECT
+
+    /// Probes for @p span without an answer.
+    void staySilent(Duration span)
+    {
+        for (const Instant end = m_now + span; m_now < end;)
+            m_now += m_schedule.recordAttempt(m_now);
+    }
+
+    void answer()
+    {
+        static_cast<void>(m_schedule.recordAttempt(m_now));
+        m_now += m_schedule.recordAnswer(m_now);
+    }
+
+    ProbeSchedule m_schedule;
+    Instant m_now{1h};
+
+private Q_SLOTS:
+    void init()
+    {
+        m_schedule = {};
+        m_schedule.setActiveTerm(1, m_now);
+        answer();
+    }
+
+    void theFirstMasterHasNoDowntime()
+    {
+        QCOMPARE(m_schedule.result(), (control::ProbeRow{1, std::nullopt}));
+    }
+
+    void downtimeIsTheLongestGapOfTheMove()
+    {
+        m_schedule.setActiveTerm(0, m_now);
+        for (int i = 0; i < 10; ++i)
+            answer(); // The previous master still has the address.
+        staySilent(200ms);
+        m_schedule.setActiveTerm(2, m_now);
+        staySilent(100ms);
+        QCOMPARE(m_schedule.result().term, 1U);
+        answer();
+        QCOMPARE(m_schedule.result(), (control::ProbeRow{2, 320}));
+        answer();
+        QCOMPARE(m_schedule.result(), (control::ProbeRow{2, 320}));
+    }
+
+    void silenceAfterAMoveCountsAfterFiveSeconds()
+    {
+        m_schedule.setActiveTerm(2, m_now);
+        staySilent(4s);
+        QVERIFY(!m_schedule.silentSince());
+        staySilent(1500ms);
+        QVERIFY(m_schedule.silentSince());
+        answer();
+        QVERIFY(!m_schedule.silentSince());
+    }
+
+    void neitherAStallNorAnElectionIsSilence()
+    {
+        staySilent(1s);
+        m_now += 1min;
+        staySilent(1s);
+        QVERIFY(!m_schedule.silentSince());
+        m_schedule.setActiveTerm(0, m_now);
+        staySilent(1min);
+        QVERIFY(!m_schedule.silentSince());
+    }
+
+    void itStaysAtTheAddressThatIsSilent()
+    {
+        m_schedule.setAddressCount(3);
+        answer();
+        staySilent(10s);
+        QCOMPARE(m_schedule.addressIndex(), 1U);
+        QVERIFY(m_schedule.silentSince());
+        answer();
+        answer();
+        QCOMPARE(m_schedule.addressIndex(), 0U);
+    }
+};
+
+} // namespace clustd::node
+
+QTEST_APPLESS_MAIN(clustd::node::TestProbeSchedule)
+#include "tst_probe_schedule.moc"
