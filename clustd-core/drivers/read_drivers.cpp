@@ -255,6 +255,13 @@ void checkFenceTime(
             durationText(failover)));
 }
 
+/// DRBD can be driven by an agent, a unit or a command, so any value of the entry may name it.
+bool mentionsDrbd(const YamlNode &node)
+{
+    static const QRegularExpression word(u"\\bdrbd"_s, QRegularExpression::CaseInsensitiveOption);
+    return node.text.contains(word) || std::ranges::any_of(node.children, mentionsDrbd);
+}
+
 } // namespace
 
 const QList<KeyText> &commonKeys()
@@ -287,6 +294,7 @@ std::vector<DriverConfig> readDrivers(const Section &top, DriverTypes types, Rea
     std::vector<DriverConfig> drivers;
     const std::vector<YamlNode> elements = top.list(u"drivers"_s);
     QHash<QString, int> firstLines;
+    bool hasWarnedOfDrbd = false;
     for (std::size_t i = 0; i < elements.size(); ++i) {
         const QString path = u"drivers[%1]"_s.arg(i);
         const std::optional<DriverConfig> driver = readDriver(elements[i], path, types, reading);
@@ -299,6 +307,13 @@ std::vector<DriverConfig> readDrivers(const Section &top, DriverTypes types, Rea
                 u"the driver on line %2 is also named %1"_s.arg(quoted(driver->name)).arg(*first),
                 u"give each driver its own name"_s});
         }
+        if (mentionsDrbd(elements[i]) && !std::exchange(hasWarnedOfDrbd, true))
+            reading.findings.warn({elements[i].line, path,
+                u"uses DRBD, and clustd does not know which DRBD copy is up to date: if "
+                u"replication breaks and the master then fails, it promotes a stale copy, and "
+                u"the writes in between are lost"_s,
+                u"enable DRBD's own quorum, so that DRBD refuses that; see 'DRBD and shared "
+                u"disks' in /usr/share/doc/clustd/drivers/ocf.md"_s});
         firstLines.insert(driver->name, elements[i].line);
         drivers.push_back(*driver);
     }

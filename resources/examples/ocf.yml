@@ -7,6 +7,7 @@ cluster:
     - {uri: 'ws://10.0.0.1:3001', id: web-1}
     - {uri: 'ws://10.0.0.2:3001', id: web-2}
     - {uri: 'ws://10.0.0.3:3001', id: web-3}
+last_resort: reset                       # two machines that mount the disk at once corrupt it
 state_dir: /var/lib/clustd
 drivers:
   - name: disk

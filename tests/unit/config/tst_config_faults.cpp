@@ -428,6 +428,20 @@ private Q_SLOTS:
         }
     }
 
+    void warnsOnceOfDrbd()
+    {
+        const QByteArray primary = "  - {name: a, type: exec, start: [drbdadm, primary, r0], "
+                                   "stop: [drbdadm, secondary, r0]}\n";
+        const QByteArray mount
+            = "  - {name: b, type: exec, start: 'mount /dev/drbd0 /srv', stop: 'umount /srv'}\n";
+        for (const QByteArray &drivers : {primary, mount, QByteArray(primary + mount)}) {
+            const Loaded loaded = parsed(kSample + "drivers:\n" + drivers);
+            QVERIFY2(loaded.config.has_value(), qPrintable(loaded.faultText()));
+            QCOMPARE(loaded.findings.warnings.size(), 1);
+            QVERIFY(loaded.findings.warnings[0].what.contains(u"promotes a stale copy"));
+        }
+    }
+
     /// The guard can end only what clustd has started.
     void warnsOfAStopThatOnlyAsks_data()
     {
