@@ -56,6 +56,15 @@ class TestRollout : public QObject
         return done ? std::nullopt : std::optional(done.error().code);
     }
 
+    /// Records the configuration as being in force, as a running clustd does.
+    static void recordRevision(const ScriptedHost &host)
+    {
+        const config::Loaded loaded = config::loadConfig(host.file());
+        QVERIFY(QDir().mkpath(loaded.config->stateDir));
+        QVERIFY(!runner::updateRevision(loaded).fingerprint.isEmpty());
+        QVERIFY(runner::isRecordOf(host.read(u"state/revision"_s), loaded));
+    }
+
     void failReloads(std::size_t i, const QString &code) const
     {
         host(i).daemon.script[u"reload"_s]
@@ -160,7 +169,7 @@ private Q_SLOTS:
     void anEditInPlaceIsTakenOutOfForceButKept()
     {
         ScriptedHost &own = host(kOwn);
-        QVERIFY(!runner::updateRevision(config::loadConfig(own.file())).fingerprint.isEmpty());
+        recordRevision(own);
         own.write(u"config.yml"_s, m_fresh);
         QByteArray inForce;
         own.daemon.script[u"reload"_s] = [&](const QCborMap &) {
@@ -177,7 +186,7 @@ private Q_SLOTS:
     void anotherMachineCannotChooseWhatAnUndoLoads()
     {
         ScriptedHost &own = host(kOwn);
-        QVERIFY(!runner::updateRevision(config::loadConfig(own.file())).fingerprint.isEmpty());
+        recordRevision(own);
         own.write(u"config.yml"_s, m_fresh);
         host(kMaster).write(u"config.yml"_s, ScriptedHost::yaml() + "notify: {command: 'true'}\n");
         QByteArray inForce;
