@@ -20,6 +20,7 @@ target_sources(clustd_daemon PRIVATE
     commands/events.cpp
     commands/explain.cpp
     commands/first_start.cpp
+    commands/if_needed.cpp
     commands/init.cpp
     commands/init_answers.cpp
     commands/instance_conflicts.cpp
@@ -40,6 +41,7 @@ target_sources(clustd_daemon PRIVATE
     commands/resume.cpp
     commands/status.cpp
     commands/status_board.cpp
+    commands/status_wait.cpp
     commands/switchover.cpp
     commands/upgrade.cpp
     commands/watch.cpp

@@ -1,6 +1,7 @@
 #include "commands/first_start.h"
 
 #include "commands/doctor_checks.h"
+#include "commands/if_needed.h"
 #include "commands/instance_conflicts.h"
 #include "commands/load_config.h"
 #include "commands/provisioning_support.h"
@@ -39,7 +40,8 @@ QList<QCommandLineOption> FirstStart::options()
     return {{u"replace-keepalived"_s,
                 u"End a keepalived that moves the same address here, and leave the address up."_s},
         {u"force"_s, u"Replace an existing configuration; it is kept as FILE.old."_s},
-        {u"no-start"_s, u"Only write the configuration."_s}, Questions::yesOption()};
+        {u"no-start"_s, u"Only write the configuration."_s}, ifNeededOption(),
+        Questions::yesOption()};
 }
 
 bool FirstStart::accept(config::Loaded &loaded, const Arguments &arguments)
@@ -97,6 +99,14 @@ bool FirstStart::look(const config::Config &config, bool mayAsk)
         }
     }
     return isReady;
+}
+
+ExitCode FirstStart::reportNotReady() const
+{
+    if (m_arguments.isJson())
+        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, false}, {u"code"_s, u"refused"_s},
+            {u"error"_s, u"this machine is not ready; standard error lists the reasons"_s}});
+    return ExitCode::Failed;
 }
 
 bool FirstStart::lookAtKeepalived(const config::Config &config, bool mayAsk)

@@ -19,7 +19,7 @@ public:
     FirstStart(const Arguments &arguments, const provisioning::NewConfigFile &file,
         provisioning::Unfinished::Kind kind);
 
-    /// --replace-keepalived, --force, --no-start and --yes.
+    /// --replace-keepalived, --force, --no-start, --if-needed and --yes.
     [[nodiscard]] static QList<QCommandLineOption> options();
     /// Prints the errors and warnings of @p loaded, also beside the other instances of this
     /// machine. False: there are errors.
@@ -43,7 +43,11 @@ public:
     /// among it. Changes nothing.
     /// @param mayAsk somebody can be asked whether keepalived is to go
     [[nodiscard]] bool look(const config::Config &config, bool mayAsk);
+    /// Ends a command that cannot go on after look(): prints the reply for --json.
+    [[nodiscard]] ExitCode reportNotReady() const;
     [[nodiscard]] bool replacesKeepalived() const { return !m_addressOfKeepalived.isEmpty(); }
+    /// The units that look() found enabled, although only clustd may start them.
+    [[nodiscard]] const QStringList &enabledUnits() const { return m_enabledUnits; }
     /// What clearTheWay() will do, for people.
     [[nodiscard]] QStringList changes() const;
 

@@ -1,5 +1,6 @@
 #include "commands/command_table.h"
 #include "commands/first_start.h"
+#include "commands/if_needed.h"
 #include "commands/init_answers.h"
 #include "commands/load_config.h"
 #include "commands/provisioning_support.h"
@@ -8,6 +9,7 @@
 #include "crypto/cluster_secret.h"
 #include "output.h"
 #include "provisioning/deferred_signals.h"
+#include "provisioning/differences.h"
 #include "provisioning/invitations.h"
 #include "provisioning/keepalived.h"
 #include "provisioning/local_database.h"
@@ -15,6 +17,7 @@
 #include "provisioning/neighbours.h"
 #include "provisioning/programs.h"
 
+#include <QFileInfo>
 #include <QSet>
 #include <QTcpServer>
 
@@ -200,6 +203,12 @@ ExitCode startFirst(const config::Loaded &loaded, FirstStart &start, const Argum
         QJsonObject object = invitationsJson(*invitations);
         object.insert(u"schema"_s, control::kSchema);
         object.insert(u"ok"_s, trouble.isEmpty());
+        if (!trouble.isEmpty()) {
+            object.insert(u"code"_s, u"failed"_s);
+            object.insert(u"error"_s, u"the service does not run: "_s + trouble);
+        }
+        object.insert(u"changed"_s, true);
+        object.insert(u"id"_s, QString::fromStdString(config.cluster.id.value()));
         object.insert(u"file"_s, loaded.file);
         object.insert(u"started"_s, start.startsClustd());
         printJson(object);
@@ -268,6 +277,26 @@ ExitCode resumeInit(const QString &file, FirstStart &start, const Arguments &arg
     return startFirst(loaded, start, arguments);
 }
 
+/// Handles --if-needed where @p file exists. Nothing if it differs and --force replaces it.
+std::optional<ExitCode> compareWithExisting(
+    const QString &file, FirstStart &start, const Arguments &arguments)
+{
+    const config::Loaded loaded = loadFile(file, Uses::State);
+    QStringList differences = membershipDifferences(loaded);
+    if (differences.isEmpty()) {
+        const Result<NewCluster> requested
+            = readRequestedCluster(arguments, loaded.config->server.remoteAddress.port());
+        if (!requested)
+            return report(requested.error(), arguments);
+        differences = differencesFrom(*requested, *loaded.config);
+    }
+    if (differences.isEmpty())
+        return confirmMember(*loaded.config, start, arguments, invitationsJson({}));
+    if (arguments.isSet(u"force"_s))
+        return std::nullopt;
+    return reportDifferences(differences, file, arguments);
+}
+
 ExitCode executeInit(const Arguments &arguments)
 {
     const Result<NewConfigFile> file = NewConfigFile::prepare(
@@ -278,6 +307,11 @@ ExitCode executeInit(const Arguments &arguments)
     FirstStart start(arguments, *file, Unfinished::Kind::Init);
     if (start.resumes(optionsKey(arguments)))
         return resumeInit(file->path(), start, arguments);
+    if (arguments.isSet(u"if-needed"_s) && QFileInfo::exists(file->path())
+        && !isMembershipUnfinished(file->path())) {
+        if (const auto code = compareWithExisting(file->path(), start, arguments))
+            return *code;
+    }
     if (const std::optional<Error> conflict = start.conflict())
         return report(*conflict, arguments);
     const auto giveUp = [](ExitCode code) {
@@ -308,7 +342,7 @@ ExitCode executeInit(const Arguments &arguments)
     if (!FirstStart::accept(loaded, arguments))
         return giveUp(ExitCode::Config);
     if (!start.look(*loaded.config, questions.isAnybodyThere()))
-        return giveUp(ExitCode::Failed);
+        return giveUp(start.reportNotReady());
     const Result<bool> isAlone = beginsAlone(*cluster, *loaded.config, start, arguments);
     if (!isAlone)
         return giveUp(report(isAlone.error(), arguments));

@@ -51,10 +51,6 @@ void askForService(NewCluster &cluster, Questions &questions)
 
 Result<void> readService(NewCluster &cluster, const Arguments &arguments, Questions &questions)
 {
-    cluster.address = arguments.value(u"vip"_s);
-    cluster.services = arguments.values(u"service"_s);
-    cluster.postgresql = arguments.value(u"postgresql"_s);
-    cluster.compose = arguments.value(u"compose"_s);
     if (cluster.others.isEmpty() && cluster.address.isEmpty() && cluster.services.isEmpty()
         && cluster.postgresql.isEmpty() && cluster.compose.isEmpty())
         askForService(cluster, questions);
@@ -64,10 +60,6 @@ Result<void> readService(NewCluster &cluster, const Arguments &arguments, Questi
         return fail(ErrorCode::Config, u"--vip"_s, fault->what, fault->remedy);
     if (!cluster.compose.isEmpty())
         cluster.composeOptions = drivers::composeOptionsIn(cluster.compose);
-    cluster.areServicesEverywhere = arguments.isSet(u"everywhere"_s);
-    if (cluster.areServicesEverywhere && arguments.isSet(u"once"_s))
-        return fail(ErrorCode::Usage, u"init"_s, u"--once and --everywhere contradict each other"_s,
-            u"give one of them"_s);
     if (!cluster.services.isEmpty() && !cluster.address.isEmpty() && !cluster.areServicesEverywhere
         && !arguments.isSet(u"once"_s))
         cluster.areServicesEverywhere = questions.askYesOrNo(
@@ -126,7 +118,16 @@ Result<Member> readOwnMember(const QString &text, int port)
     return self;
 }
 
-Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questions, int port)
+Result<Member> readRequestedMember(const Arguments &arguments, int port)
+{
+    const QString given = arguments.value(u"address"_s);
+    if (given.isEmpty())
+        return Member();
+    const Result<Member> self = readMember(given, port);
+    return self ? self : at(u"--address"_s, self.error());
+}
+
+Result<NewCluster> readRequestedCluster(const Arguments &arguments, int port)
 {
     NewCluster cluster;
     for (const QString &text : arguments.values(u"machine"_s)) {
@@ -135,6 +136,29 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
             return at(u"--machine"_s, member.error());
         cluster.others += *member;
     }
+    const Result<Member> self = readRequestedMember(arguments, port);
+    if (!self)
+        return fail(self.error());
+    cluster.self = *self;
+    cluster.address = arguments.value(u"vip"_s);
+    cluster.interface = arguments.value(u"interface"_s);
+    cluster.services = arguments.values(u"service"_s);
+    cluster.postgresql = arguments.value(u"postgresql"_s);
+    cluster.compose = arguments.value(u"compose"_s);
+    cluster.preferred = arguments.values(u"prefer"_s);
+    cluster.areServicesEverywhere = arguments.isSet(u"everywhere"_s);
+    if (cluster.areServicesEverywhere && arguments.isSet(u"once"_s))
+        return fail(ErrorCode::Usage, u"init"_s, u"--once and --everywhere contradict each other"_s,
+            u"give one of them"_s);
+    return cluster;
+}
+
+Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questions, int port)
+{
+    const Result<NewCluster> requested = readRequestedCluster(arguments, port);
+    if (!requested)
+        return fail(requested.error());
+    NewCluster cluster = *requested;
     if (const Result<void> read = readService(cluster, arguments, questions); !read)
         return fail(read.error());
     const QString given = arguments.value(u"address"_s);
@@ -147,14 +171,12 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
     cluster.self = *self;
     if (std::optional<Error> conflict = conflictIn(cluster))
         return fail(std::move(*conflict));
-    cluster.preferred = arguments.values(u"prefer"_s);
     for (const QString &name : std::as_const(cluster.preferred)) {
         if (!isName(name))
             return fail(ErrorCode::Usage, u"--prefer"_s,
                 quoted(name) + u" is not the name of a machine"_s,
                 u"use its host name, such as cm-2; repeat --prefer for the next best"_s);
     }
-    cluster.interface = arguments.value(u"interface"_s);
     if (cluster.interface.isEmpty()) {
         const QStringList beside = ownAddresses(cluster.address);
         const QString own = cluster.self.uri.host();

@@ -11,6 +11,14 @@ namespace clustd::daemon {
 [[nodiscard]] Result<provisioning::NewCluster> readNewCluster(
     const Arguments &arguments, Questions &questions, int port);
 
+/// Only what the command line says. It asks nothing and fills in no defaults. Errors: Usage.
+[[nodiscard]] Result<provisioning::NewCluster> readRequestedCluster(
+    const Arguments &arguments, int port);
+
+/// The machine that --address names; empty without that option. Errors: Usage.
+[[nodiscard]] Result<provisioning::Member> readRequestedMember(
+    const Arguments &arguments, int port);
+
 /// This machine as @p text names it, with the host's name where that has no id. Errors: Usage,
 /// Refused.
 [[nodiscard]] Result<provisioning::Member> readOwnMember(const QString &text, int port);

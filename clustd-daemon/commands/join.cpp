@@ -1,12 +1,14 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
 #include "commands/first_start.h"
+#include "commands/if_needed.h"
 #include "commands/init_answers.h"
 #include "commands/load_config.h"
 #include "commands/provisioning_support.h"
 #include "control/control_api.h"
 #include "output.h"
 #include "provisioning/deferred_signals.h"
+#include "provisioning/differences.h"
 #include "provisioning/join_request.h"
 #include "provisioning/local_database.h"
 #include "provisioning/membership.h"
@@ -15,6 +17,7 @@
 #include "provisioning/web_page.h"
 #include "runner/control_socket.h"
 
+#include <QFileInfo>
 #include <QTcpServer>
 #include <QTextStream>
 
@@ -228,8 +231,8 @@ ExitCode finish(const config::Config &config, FirstStart &start, const JoinReque
     const QString id = QString::fromStdString(config.cluster.id.value());
     const QString next = start.startsClustd() ? outlook(config, hasMaster) : QString();
     if (arguments.isJson())
-        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"id"_s, id},
-            {u"file"_s, config.file}, {u"started"_s, start.startsClustd()}});
+        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"changed"_s, true},
+            {u"id"_s, id}, {u"file"_s, config.file}, {u"started"_s, start.startsClustd()}});
     else if (start.startsClustd())
         printOut(
             u"This machine has joined as %1. %2\n"_s.arg(id, next.arg(start.instanceOption())));
@@ -239,6 +242,27 @@ ExitCode finish(const config::Config &config, FirstStart &start, const JoinReque
     return ExitCode::Done;
 }
 
+/// How the membership that @p loaded describes differs from the requested one. Errors: Usage.
+Result<QStringList> differencesFromRequest(
+    const config::Loaded &loaded, const JoinRequest &request, const Arguments &arguments)
+{
+    if (const QStringList differences = membershipDifferences(loaded); !differences.isEmpty())
+        return differences;
+    const config::Config &config = *loaded.config;
+    if (!request.isFor(config))
+        return QStringList{u"this machine is a member of another cluster than that of "_s
+            + request.inviter().toString()};
+    const Result<Member> self = readRequestedMember(arguments, config.server.remoteAddress.port());
+    if (!self)
+        return fail(self.error());
+    QStringList differences = differencesFrom(*self, config);
+    const bool isWitness = config.cluster.role == MachineRole::Witness;
+    if (isWitness != arguments.isSet(u"witness"_s))
+        differences += isWitness ? u"this machine is a witness, but --witness is not given"_s
+                                 : u"this machine is not a witness"_s;
+    return differences;
+}
+
 /// The line has written the file before: what was left is to start clustd.
 ExitCode goOn(const NewConfigFile &file, FirstStart &start, const JoinRequest &request,
     const Arguments &arguments)
@@ -246,14 +270,38 @@ ExitCode goOn(const NewConfigFile &file, FirstStart &start, const JoinRequest &r
     config::Loaded loaded = loadFile(file.path(), Uses::State);
     if (!FirstStart::accept(loaded, arguments))
         return ExitCode::Config;
-    if (start.setup().record().exists() || !ControlSocket::find(*loaded.config))
+    if (start.setup().record().exists()
+        || (start.startsClustd() && !ControlSocket::find(*loaded.config)))
         return finish(*loaded.config, start, request, arguments);
-    printNote(u"this machine has joined with this line already, and clustd runs"_s);
+    const Result<QStringList> differences = differencesFromRequest(loaded, request, arguments);
+    if (differences && differences->isEmpty())
+        return confirmMember(*loaded.config, start, arguments, {});
+    // Without --if-needed, a command that has joined before succeeds whatever its options are.
+    printNote(u"this machine has joined with this line already, but "_s
+        + (differences ? differences->join(u"; "_s) : differences.error().text()));
     if (arguments.isJson())
-        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true},
+        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"changed"_s, false},
             {u"id"_s, QString::fromStdString(loaded.config->cluster.id.value())},
-            {u"file"_s, file.path()}, {u"started"_s, true}});
+            {u"file"_s, file.path()},
+            {u"started"_s, ControlSocket::find(*loaded.config).has_value()}});
     return ExitCode::Done;
+}
+
+/// Handles --if-needed where @p file exists. Nothing if it differs and --force replaces it.
+std::optional<ExitCode> compareWithMembership(const NewConfigFile &file, FirstStart &start,
+    const JoinRequest &request, const Arguments &arguments)
+{
+    const config::Loaded loaded = loadFile(file.path(), Uses::State);
+    const Result<QStringList> differences = differencesFromRequest(loaded, request, arguments);
+    if (!differences)
+        return report(differences.error(), arguments);
+    if (differences->isEmpty())
+        return start.setup().record().exists()
+            ? goOn(file, start, request, arguments)
+            : confirmMember(*loaded.config, start, arguments, {});
+    if (arguments.isSet(u"force"_s))
+        return std::nullopt;
+    return reportDifferences(*differences, file.path(), arguments);
 }
 
 Result<Member> ownMember(const Arguments &arguments, const QUrl &inviter)
@@ -268,7 +316,7 @@ Result<JoinRequest> readRequest(const Arguments &arguments, const QString &file)
     // On standard input no other user of this machine sees it.
     QString token = arguments.positional(1);
     if (token.isEmpty() && readMember(arguments.positional(0))) {
-        if (isatty(STDIN_FILENO) != 0)
+        if (isatty(STDIN_FILENO) != 0 && !arguments.isJson())
             printOut(u"Token: "_s);
         token = QTextStream(stdin).readLine();
     }
@@ -329,10 +377,18 @@ ExitCode executeJoin(const Arguments &arguments)
     if (!lock)
         return report(lock.error(), arguments);
     FirstStart start(arguments, *file, Unfinished::Kind::Join);
-    // The token is not needed once the file is written, so a newer line finishes the job too.
     const bool isLeaving = Unfinished(path, Unfinished::Kind::Leave).exists();
-    if (!isLeaving && (request->isDone() || start.resumes(request->inviter().toString())))
+    if (arguments.isSet(u"if-needed"_s)) {
+        const bool isWritten = isMembershipUnfinished(path)
+            ? !isLeaving && HostSetup::hasWritten(start.setup().record(), path)
+            : QFileInfo::exists(path);
+        if (const std::optional<ExitCode> code
+            = isWritten ? compareWithMembership(*file, start, *request, arguments) : std::nullopt)
+            return *code;
+    } else if (!isLeaving && (request->isDone() || start.resumes(request->inviter().toString()))) {
+        // The token is not needed once the file is written, so a newer line finishes the job too.
         return goOn(*file, start, *request, arguments);
+    }
     if (const std::optional<Error> conflict = start.conflict())
         return report(*conflict, arguments);
     const Result<Member> self = ownMember(arguments, request->inviter());
@@ -365,7 +421,7 @@ ExitCode executeJoin(const Arguments &arguments)
     }
     printNote(u"nothing was changed. Correct this and type the line again; with --witness this "
               u"machine only votes, and needs no service"_s);
-    return ExitCode::Failed;
+    return start.reportNotReady();
 }
 
 } // namespace

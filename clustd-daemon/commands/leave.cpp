@@ -1,4 +1,5 @@
 #include "commands/command_table.h"
+#include "commands/if_needed.h"
 #include "commands/load_config.h"
 #include "commands/provisioning_support.h"
 #include "commands/questions.h"
@@ -7,10 +8,14 @@
 #include "provisioning/cluster_end.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/host_setup.h"
+#include "provisioning/membership.h"
 
 #include <QFile>
 
+#include <cerrno>
 #include <map>
+
+#include <sys/stat.h>
 
 namespace clustd::daemon {
 
@@ -27,7 +32,7 @@ ExitCode printDeparture(
     const QString earlier = file + u".old"_s;
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, outcome->areServicesWell},
-            {u"last"_s, outcome->wasLast}, {u"file"_s, outcome->keptFile}});
+            {u"changed"_s, true}, {u"last"_s, outcome->wasLast}, {u"file"_s, outcome->keptFile}});
     else
         printOut(
             u"This machine has left. Its configuration, with the secret, is kept as %1%2\n"_s.arg(
@@ -48,8 +53,32 @@ std::optional<ExitCode> leaveWithoutFile(const QString &file, const Arguments &a
         return std::nullopt;
     printNote(u"the unfinished set-up is undone, and the system starts the services as before"_s);
     if (arguments.isJson())
-        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"last"_s, false}});
+        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"changed"_s, true},
+            {u"last"_s, false}});
     return ExitCode::Done;
+}
+
+/// Whether this machine has left the cluster of @p file, or has never joined it.
+bool isInNoCluster(const QString &file)
+{
+    if (isMembershipUnfinished(file))
+        return false;
+    // A file that this user cannot see may exist all the same.
+    struct stat info = {};
+    if (::lstat(QFile::encodeName(file).constData(), &info) == 0 || errno != ENOENT) {
+        const std::optional<config::Config> kept = loadFile(file, Uses::State).config;
+        return kept && hasLeftCluster(*kept) && !OwnDaemonAccess(*kept).isRunning();
+    }
+    const std::optional<config::Instance> instance = config::Instance::ofFile(file);
+    if (!instance)
+        return true;
+    config::Config lost;
+    lost.stateDir = instance->stateFolder();
+    if (storedVoters(lost).isEmpty())
+        return true;
+    printNote(u"%1 is missing, but %2 shows that this machine is still a member; restore the "
+              u"file from another machine"_s.arg(file, lost.stateDir));
+    return false;
 }
 
 ExitCode leaveAll(const config::Config &config, DaemonAccess &daemon,
@@ -86,6 +115,9 @@ ExitCode executeLeave(const Arguments &arguments)
     if (const std::optional<ExitCode> code
         = lock ? leaveWithoutFile(file, arguments) : std::nullopt)
         return *code;
+    if (arguments.isSet(u"if-needed"_s) && isInNoCluster(file))
+        return reportUnchanged(
+            u"this machine is not a member of a cluster"_s, arguments, {{u"last"_s, false}});
     const std::optional<config::Config> config = loadConfigFor(arguments, Uses::State);
     if (!config)
         return ExitCode::Config;
@@ -124,7 +156,7 @@ Command leaveCommand()
                                         u"Let all other machines leave first, through your ssh."_s},
               {u"force"_s,
                   u"Also if the others are down or cannot be told. This can stop the service, or lose data that only this machine has."_s},
-              Questions::yesOption()}
+              ifNeededOption(), Questions::yesOption()}
             + sshOptions(),
         .isLocal = true,
         .run = executeLeave};

@@ -3,6 +3,7 @@
 #include "commands/control_session.h"
 #include "commands/provisioning_support.h"
 #include "commands/status_board.h"
+#include "commands/status_wait.h"
 #include "control/printable.h"
 #include "output.h"
 #include "provisioning/departure.h"
@@ -100,28 +101,14 @@ ExitCode pluginCodeOf(ExitCode code)
                                                         : 3);
 }
 
-ExitCode executeStatus(const Arguments &arguments)
+ExitCode showStatus(
+    ControlSession &session, const ControlSession::Answer &data, const Arguments &arguments)
 {
-    if (arguments.isSet(u"nagios"_s)) {
-        if (arguments.isJson() || arguments.isSet(u"exit-code"_s))
-            return pluginCodeOf(report({ErrorCode::Usage, u"--nagios"_s,
-                u"has its own output and exit codes"_s, u"remove --json and --exit-code"_s}));
-        return pluginCodeOf(arguments.isSet(u"all"_s) ? runForAll(arguments, Extent::FirstLine)
-                                                      : showForPlugin(arguments));
-    }
-    if (arguments.isSet(u"all"_s))
-        return runForAll(arguments, Extent::FirstLine);
-    const auto session = ControlSession::make(arguments);
-    if (!session) {
-        noteUnfinished(arguments, nullptr);
-        return session.error();
-    }
-    const ControlSession::Answer data = (*session)->request(u"get_cluster"_s);
     if (!data) {
         noteUnfinished(arguments, nullptr);
-        const ExitCode exitCode = reportRefusal(arguments, data.error(), (*session)->where());
+        const ExitCode exitCode = reportRefusal(arguments, data.error(), session.where());
         if (!arguments.isJson() && exitCode == ExitCode::Unreachable)
-            showFromElsewhere(**session, nullptr);
+            showFromElsewhere(session, nullptr);
         return exitCode;
     }
     const Result<control::ClusterStatus> status = control::statusFromCbor(*data);
@@ -134,10 +121,56 @@ ExitCode executeStatus(const Arguments &arguments)
             object.insert(u"unfinished"_s, unfinished);
         printJson(object);
     } else {
-        showFromElsewhere(**session, &*status);
+        showFromElsewhere(session, &*status);
         printOut(statusText(*status, QDateTime::currentDateTimeUtc()));
     }
     return arguments.isSet(u"exit-code"_s) ? exactExitCodeFor(*status) : exitCodeFor(*status);
+}
+
+ExitCode waitAndShow(const StatusWait &wait, const Arguments &arguments)
+{
+    const auto last = awaitStatus(wait, arguments);
+    if (!last) {
+        noteUnfinished(arguments, nullptr);
+        return last.error();
+    }
+    const ExitCode code = showStatus(*last->session, last->answer, arguments);
+    if (last->isReached)
+        return ExitCode::Done;
+    if (code == ExitCode::Forbidden)
+        return code;
+    return report({ErrorCode::Timeout, u"--wait"_s,
+        u"the %1 after %2"_s.arg(
+            wait.goal == StatusWait::Goal::Ok ? u"status is not OK"_s : u"service is not served"_s,
+            arguments.value(u"wait"_s)),
+        {}});
+}
+
+ExitCode executeStatus(const Arguments &arguments)
+{
+    const Result<std::optional<StatusWait>> wait = readStatusWait(arguments);
+    if (arguments.isSet(u"nagios"_s)) {
+        if (arguments.isJson() || arguments.isSet(u"exit-code"_s))
+            return pluginCodeOf(report({ErrorCode::Usage, u"--nagios"_s,
+                u"has its own output and exit codes"_s, u"remove --json and --exit-code"_s}));
+        if (!wait || *wait)
+            return pluginCodeOf(report({ErrorCode::Usage, u"--nagios"_s, u"does not wait"_s,
+                u"remove --wait and --for"_s}));
+        return pluginCodeOf(arguments.isSet(u"all"_s) ? runForAll(arguments, Extent::FirstLine)
+                                                      : showForPlugin(arguments));
+    }
+    if (!wait)
+        return report(wait.error(), arguments);
+    if (arguments.isSet(u"all"_s))
+        return runForAll(arguments, Extent::FirstLine);
+    if (*wait)
+        return waitAndShow(**wait, arguments);
+    const auto session = ControlSession::make(arguments);
+    if (!session) {
+        noteUnfinished(arguments, nullptr);
+        return session.error();
+    }
+    return showStatus(**session, (*session)->request(u"get_cluster"_s), arguments);
 }
 
 } // namespace
@@ -157,6 +190,14 @@ Command statusCommand()
                         u"attention (DEGRADED, PAUSED, STARTING, STOPPING)."_s},
             {u"nagios"_s,
                 u"For Nagios, Icinga, Checkmk and the like: print one line, and end with 0 if everything is OK, 1 if something needs attention, 2 if the service is down or no machine answers, 3 if clustd cannot be asked."_s},
+            {u"wait"_s,
+                u"Wait until the status is OK, also while clustd starts or restarts. Exit code 7: "
+                u"it was not OK in time; the last status is printed."_s,
+                u"TIME"_s},
+            {u"for"_s,
+                u"What --wait waits for: ok (default), or served: a master is active and the "
+                u"service works. With fewer than three voters the status is never OK."_s,
+                u"STATE"_s},
             allOption()},
         .run = executeStatus};
 }

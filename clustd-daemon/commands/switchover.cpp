@@ -1,8 +1,10 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
+#include "commands/if_needed.h"
 #include "commands/measured_switchover.h"
 #include "control/request_limits.h"
 #include "output.h"
+#include "provisioning/programs.h"
 
 namespace clustd::daemon {
 namespace {
@@ -24,12 +26,45 @@ QString doneText(const QString &from, const QString &to, std::optional<double> g
         : u"%1 has taken over from %2\n"_s.arg(to, from);
 }
 
+/// The status once a master is active, or else after @p wait.
+Result<control::ClusterStatus> settledStatus(
+    ControlSession &session, std::chrono::milliseconds wait)
+{
+    Result<control::ClusterStatus> status = control::ClusterStatus();
+    const auto isSettled = [&] {
+        status = session.status();
+        return !status || status->active;
+    };
+    static_cast<void>(provisioning::waitUntil(isSettled, wait));
+    return status;
+}
+
+/// Handles --if-needed. Nothing if the machine of --to is not master.
+std::optional<ExitCode> reportIfMaster(
+    const Result<control::ClusterStatus> &status, const Arguments &arguments)
+{
+    const QString to = arguments.value(u"to"_s);
+    if (!status || status->master != to)
+        return std::nullopt;
+    if (!status->active)
+        return report({ErrorCode::Timeout, {}, u"%1 is master, but is not active"_s.arg(to),
+                          u"see 'clustd status'"_s},
+            arguments);
+    return reportUnchanged(u"%1 is master"_s.arg(to), arguments,
+        {{u"from"_s, to}, {u"to"_s, to}, {u"gap_ms"_s, QJsonValue()}});
+}
+
 ExitCode executeSwitchover(const Arguments &arguments)
 {
+    const bool isIfNeeded = arguments.isSet(u"if-needed"_s);
+    if (isIfNeeded && !arguments.isSet(u"to"_s))
+        return report({ErrorCode::Usage, u"--if-needed"_s, u"needs --to"_s,
+                          u"name the machine that should be master"_s},
+            arguments);
     const Result<std::optional<Duration>> wait
         = arguments.durationUpTo(u"wait"_s, control::kSwitchoverWaitMax);
     if (!wait)
-        return report(wait.error());
+        return report(wait.error(), arguments);
     const auto waits
         = std::chrono::duration_cast<std::chrono::milliseconds>(wait->value_or(kWaitDefault));
     const bool isDryRun = arguments.isSet(u"dry-run"_s);
@@ -40,19 +75,34 @@ ExitCode executeSwitchover(const Arguments &arguments)
         params[u"accept_loss"_s] = true;
     const Result<std::optional<QString>> reason = arguments.reason();
     if (!reason)
-        return report(reason.error());
+        return report(reason.error(), arguments);
     if (*reason)
         params[u"reason"_s] = **reason;
 
     const auto session = ControlSession::make(arguments);
     if (!session)
         return session.error();
+    if (isIfNeeded) {
+        Result<control::ClusterStatus> status = (*session)->status();
+        if (!status)
+            return report(status.error(), arguments);
+        if (status->master && !status->active)
+            status = settledStatus(**session, waits);
+        if (const std::optional<ExitCode> code = reportIfMaster(status, arguments))
+            return *code;
+    }
     const auto moved = moveMeasured(**session, params, waits);
+    // Another command may have asked for the same switchover a moment earlier.
+    if (isIfNeeded && !moved && moved.error().code == u"refused") {
+        if (const auto code = reportIfMaster(settledStatus(**session, waits), arguments))
+            return *code;
+    }
     if (!moved)
         return reportRefusal(arguments, moved.error(), (*session)->where());
     if (arguments.isJson()) {
         QJsonObject object = doneJson(moved->data);
         object.insert(u"gap_ms"_s, moved->gapMs ? QJsonValue(*moved->gapMs) : QJsonValue());
+        object.insert(u"changed"_s, true);
         printJson(object);
     } else {
         printOut(doneText(moved->from, moved->to, moved->gapMs, isDryRun));
@@ -79,7 +129,7 @@ Command switchoverCommand()
             {u"accept-loss"_s,
                 u"If no master can be elected because the newest data are gone: let the machine of "
                 u"--to become master with those that it has."_s},
-            {u"dry-run"_s, u"Only show what would happen."_s}},
+            {u"dry-run"_s, u"Only show what would happen."_s}, ifNeededOption()},
         .run = executeSwitchover};
 }
 

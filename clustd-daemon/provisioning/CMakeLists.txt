@@ -13,6 +13,7 @@ add_library(clustd_provisioning STATIC
     daemon_access.cpp
     deferred_signals.cpp
     departure.cpp
+    differences.cpp
     driver_checks.cpp
     file_change.cpp
     give_back.cpp

@@ -175,4 +175,10 @@ Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon
     return {};
 }
 
+Result<void> HostSetup::startAgain(const config::Config &config) const
+{
+    const Result<void> permitted = permitDrivers(config, m_instance);
+    return permitted ? startSystemUnit(m_instance, Restart::No) : permitted;
+}
+
 } // namespace clustd::provisioning

@@ -52,6 +52,8 @@ public:
         const config::Loaded &loaded, const std::function<Result<void>()> &prepareState);
     /// Starts clustd unless the user does, and removes the record.
     [[nodiscard]] Result<void> start(const config::Config &config, DaemonAccess &daemon);
+    /// Starts clustd on a host that is already set up. It needs no record. Errors: System.
+    [[nodiscard]] Result<void> startAgain(const config::Config &config) const;
 
 private:
     const NewConfigFile &m_file;

@@ -1,11 +1,14 @@
 #include "provisioning/join_request.h"
 
 #include "config/host.h"
+#include "crypto/cluster_secret.h"
 #include "provisioning/new_config_file.h"
 #include "util/trusted_file.h"
 
 #include <QCborArray>
 #include <QFileInfo>
+
+#include <algorithm>
 
 namespace clustd::provisioning {
 
@@ -39,6 +42,23 @@ Result<JoinRequest> JoinRequest::read(
     request.m_nonce = isAgain ? noted[1] : runner::JoinKey::fresh().text();
     request.m_isDone = isAgain && noted.size() > 2 && QFileInfo::exists(file);
     return request;
+}
+
+bool JoinRequest::isFor(const config::Config &config) const
+{
+    // The join key and the secret can each be replaced, so either one identifies the cluster.
+    if (m_key == runner::JoinKey::readFrom(config.stateDir))
+        return true;
+    const auto token = crypto::parseToken(m_token);
+    std::vector<QByteArray> secrets = config.cluster.previousSecrets;
+    secrets.push_back(config.cluster.secret);
+    return std::ranges::any_of(secrets, [&](const QByteArray &secret) {
+        const auto keys = crypto::keysOf(secret, config.cluster.name.toStdString());
+        if (!keys)
+            return false;
+        const auto own = keys->credentialsFor(token->role, token->name);
+        return own && own->clusterPublic == token->clusterPublic;
+    });
 }
 
 Result<void> JoinRequest::writeNote(bool isDone) const

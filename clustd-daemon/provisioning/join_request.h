@@ -1,5 +1,6 @@
 #pragma once
 
+#include "config/config.h"
 #include "crypto/key_schedule.h"
 #include "provisioning/daemon_access.h"
 #include "provisioning/join_notes.h"
@@ -27,6 +28,9 @@ public:
 
     [[nodiscard]] const QUrl &inviter() const { return m_inviter; }
     [[nodiscard]] const runner::JoinKey &key() const { return *m_key; }
+    /// Whether the command was printed by the cluster of @p config, even if its token is used or
+    /// has expired. Sends nothing.
+    [[nodiscard]] bool isFor(const config::Config &config) const;
     /// Whether this very line has written the file before.
     [[nodiscard]] bool isDone() const { return m_isDone; }
     /// From now on it has.

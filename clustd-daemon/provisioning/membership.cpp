@@ -81,6 +81,11 @@ Result<void> recordLeft(const config::Config &config)
     return written ? removeMembership(config) : written;
 }
 
+bool hasLeftCluster(const config::Config &config)
+{
+    return storedCommitment(config).hasLeft && storedVoters(config).isEmpty();
+}
+
 Result<void> forgetLeft(const config::Config &config)
 {
     return storedCommitment(config).hasLeft ? removeStateFiles(config, {kCommitmentName})

@@ -16,6 +16,8 @@ namespace clustd::provisioning {
 
 /// The same, and the machine remembers that it has left: it never starts a cluster by itself (V4).
 [[nodiscard]] Result<void> recordLeft(const config::Config &config);
+/// Whether recordLeft() still holds: the machine has not been taken into a cluster since.
+[[nodiscard]] bool hasLeftCluster(const config::Config &config);
 /// Withdraws recordLeft(), for a machine that begins or joins a cluster.
 [[nodiscard]] Result<void> forgetLeft(const config::Config &config);
 

@@ -50,6 +50,7 @@ ELSEWHERE = {
     "clustd apply --new-join-key": "tst_daemon_growing",
     "clustd invite --new": "tst_daemon_growing",
     "clustd invite --new cm-3": "tst_daemon_growing",
+    "clustd status --wait 1m": "tst_daemon_unattended",
     "clustd join": "tst_daemon_join",
     "clustd leave": "tst_systemd_growing",
     "clustd leave --all": "tst_daemon_growing",

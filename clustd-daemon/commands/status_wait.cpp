@@ -1,0 +1,77 @@
+#include "commands/status_wait.h"
+
+#include "commands/status_board.h"
+#include "provisioning/programs.h"
+#include "util/words.h"
+
+#include <QDeadlineTimer>
+
+namespace clustd::daemon {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+bool meetsGoal(const QCborMap &reply, StatusWait::Goal goal)
+{
+    const Result<control::ClusterStatus> status = control::statusFromCbor(reply);
+    if (!status)
+        return false;
+    return goal == StatusWait::Goal::Ok
+        ? exactExitCodeFor(*status) == ExitCode::Done
+        : status->master && status->active && exitCodeFor(*status) == ExitCode::Done;
+}
+
+} // namespace
+
+Result<std::optional<StatusWait>> readStatusWait(const Arguments &arguments)
+{
+    const Result<std::optional<Duration>> timeout = arguments.duration(u"wait"_s);
+    if (!timeout)
+        return fail(timeout.error());
+    const bool hasGoal = arguments.isSet(u"for"_s);
+    const QString goal = hasGoal ? arguments.value(u"for"_s) : u"ok"_s;
+    if (goal != u"ok" && goal != u"served")
+        return fail(
+            ErrorCode::Usage, u"--for"_s, quoted(goal) + u" is unknown"_s, u"use ok or served"_s);
+    if (!*timeout && hasGoal)
+        return fail(ErrorCode::Usage, u"--for"_s, u"needs --wait"_s, u"add --wait 1m"_s);
+    if (!*timeout)
+        return std::optional<StatusWait>();
+    return std::optional(StatusWait{goal == u"ok" ? StatusWait::Goal::Ok : StatusWait::Goal::Served,
+        std::chrono::duration_cast<std::chrono::milliseconds>(**timeout)});
+}
+
+tl::expected<AwaitedStatus, ExitCode> awaitStatus(
+    const StatusWait &wait, const Arguments &arguments)
+{
+    const QDeadlineTimer end(wait.timeout);
+    AwaitedStatus last;
+    std::optional<ExitCode> failure;
+    const auto isOver = [&] {
+        if (!last.session || !last.answer) {
+            // A user who may only use the socket has no access while the daemon is down.
+            if (arguments.tokenFile().isEmpty() && !end.hasExpired() && whyUserMayNotAsk(arguments))
+                return false;
+            auto session = ControlSession::make(arguments);
+            if (!session) {
+                failure = session.error();
+                return true;
+            }
+            last.session = std::move(*session);
+        }
+        last.answer = last.session->request(u"get_cluster"_s, {}, ControlSession::kElsewhere);
+        if (!last.answer)
+            return last.answer.error().code == u"forbidden";
+        last.isReached = meetsGoal(*last.answer, wait.goal);
+        return last.isReached;
+    };
+    // The deadline may pass just after a round that made no session.
+    if (!provisioning::waitUntil(isOver, wait.timeout) && !last.session)
+        static_cast<void>(isOver());
+    if (failure)
+        return tl::unexpected(*failure);
+    return last;
+}
+
+} // namespace clustd::daemon

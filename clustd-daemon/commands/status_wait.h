@@ -1,0 +1,30 @@
+#pragma once
+
+#include "commands/control_session.h"
+
+/// `status --wait`. Thread: main; blocks.
+namespace clustd::daemon {
+
+struct StatusWait
+{
+    enum class Goal { Ok, Served };
+    Goal goal = Goal::Ok;
+    std::chrono::milliseconds timeout = {};
+};
+
+/// Reads --wait and --for. Nothing without them. Errors: Usage.
+[[nodiscard]] Result<std::optional<StatusWait>> readStatusWait(const Arguments &arguments);
+
+struct AwaitedStatus
+{
+    std::unique_ptr<ControlSession> session;
+    ControlSession::Answer answer; ///< The last reply to `get_cluster`
+    bool isReached = false;
+};
+
+/// Polls the daemon until the goal is reached, the time is up or access is denied. A daemon that
+/// does not answer is asked again. Errors: as ControlSession::make().
+[[nodiscard]] tl::expected<AwaitedStatus, ExitCode> awaitStatus(
+    const StatusWait &wait, const Arguments &arguments);
+
+} // namespace clustd::daemon

@@ -1,0 +1,141 @@
+#include "provisioning/differences.h"
+
+#include "drivers/container/container_settings.h"
+#include "drivers/contract/driver_type.h"
+#include "drivers/systemd/systemd_settings.h"
+#include "provisioning/keepalived.h"
+#include "provisioning/local_database.h"
+
+#include <QDir>
+#include <QHostAddress>
+
+#include <algorithm>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+bool isSameVirtualIp(const QString &a, const QString &b)
+{
+    return QHostAddress(a.section(u'/', 0, 0)) == QHostAddress(b.section(u'/', 0, 0))
+        && a.section(u'/', 1) == b.section(u'/', 1);
+}
+
+QString virtualIpDifference(const NewCluster &cluster, const config::Config &config)
+{
+    QStringList configured;
+    for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
+        configured += one.address;
+        if (!isSameVirtualIp(one.address, cluster.address))
+            continue;
+        if (cluster.interface.isEmpty() || cluster.interface == one.interface)
+            return {};
+        return u"%1 is on the interface %2, not on %3"_s.arg(
+            one.address, one.interface, cluster.interface);
+    }
+    return configured.isEmpty()
+        ? u"no driver has the virtual IP "_s + cluster.address
+        : u"the virtual IP is %1, not %2"_s.arg(configured.join(u", "_s), cluster.address);
+}
+
+QString unitDifference(const QString &unit, drivers::RunOn runOn, const config::Config &config)
+{
+    for (const drivers::DriverConfig &driver : config.drivers) {
+        if (driver.type->name() != u"systemd")
+            continue;
+        const QString &configured = driver.own.as<drivers::SystemdSettings>().unit;
+        if (configured != unit && configured != unit + u".service"_s)
+            continue;
+        if (driver.runOn == runOn)
+            return {};
+        return u"%1 has 'run_on: %2', not 'run_on: %3'"_s.arg(
+            unit, toText(driver.runOn), toText(runOn));
+    }
+    return u"no driver runs the unit "_s + unit;
+}
+
+bool runsComposeProject(const QString &directory, const config::Config &config)
+{
+    return std::ranges::any_of(config.drivers, [&](const drivers::DriverConfig &driver) {
+        return driver.type->name() == u"container"
+            && driver.own.as<drivers::ContainerSettings>().folder == QDir::cleanPath(directory);
+    });
+}
+
+bool listsMachine(const Member &member, const config::Config &config)
+{
+    return std::ranges::any_of(config.cluster.machines, [&](const config::Machine &machine) {
+        return machine.uri == member.uri
+            && (member.id.isEmpty()
+                || (machine.id && machine.id->value() == member.id.toStdString()));
+    });
+}
+
+/// Whether the machines of @p preferred rank above all others, and in this order.
+bool prefersMachines(const QStringList &preferred, const config::Config &config)
+{
+    const config::Cluster &cluster = config.cluster;
+    std::vector<config::Machine> machines = cluster.machines;
+    machines.push_back({config.server.remoteAddress, cluster.id, cluster.role, cluster.priority});
+    for (const QString &name : preferred) {
+        const auto named = std::ranges::find_if(machines, [&](const config::Machine &machine) {
+            const QString id = machine.id ? QString::fromStdString(machine.id->value()) : QString();
+            return QStringList{id, machine.uri.host()}.contains(name, Qt::CaseInsensitive);
+        });
+        if (named == machines.end()) {
+            if (!cluster.preferredUnseen.contains(name, Qt::CaseInsensitive))
+                return false;
+            continue;
+        }
+        const std::int64_t usual = config::Cluster().priority;
+        const std::int64_t priority = named->priority.value_or(usual);
+        machines.erase(named);
+        const auto isNotBelow
+            = [&](const config::Machine &other) { return other.priority >= priority; };
+        if (priority <= usual || std::ranges::any_of(machines, isNotBelow))
+            return false;
+    }
+    return true;
+}
+
+} // namespace
+
+QStringList differencesFrom(const Member &self, const config::Config &config)
+{
+    QStringList differences;
+    const QString id = QString::fromStdString(config.cluster.id.value());
+    if (!self.id.isEmpty() && self.id != id)
+        differences += u"this machine is named %1, not %2"_s.arg(id, self.id);
+    if (!self.uri.isEmpty() && self.uri != config.server.remoteAddress)
+        differences += u"this machine has the address %1, not %2"_s.arg(
+            config.server.remoteAddress.toString(), self.uri.toString());
+    return differences;
+}
+
+QStringList differencesFrom(const NewCluster &cluster, const config::Config &config)
+{
+    QStringList differences = differencesFrom(cluster.self, config);
+    if (!cluster.address.isEmpty())
+        differences += virtualIpDifference(cluster, config);
+    for (const QString &unit : cluster.services)
+        differences += unitDifference(unit,
+            cluster.areServicesEverywhere ? drivers::RunOn::All : drivers::RunOn::Master, config);
+    if (const auto database = LocalDatabase::of(config); !cluster.postgresql.isEmpty()
+        && (!database || database->name() != QDir::cleanPath(cluster.postgresql)))
+        differences += u"no driver runs the PostgreSQL cluster "_s + cluster.postgresql;
+    if (!cluster.compose.isEmpty() && !runsComposeProject(cluster.compose, config))
+        differences += u"no driver runs the Compose project "_s + cluster.compose;
+    for (const Member &other : cluster.others) {
+        if (!listsMachine(other, config))
+            differences += u"cluster.machines does not list %1%2"_s.arg(
+                other.id.isEmpty() ? QString() : other.id + u" at "_s, other.uri.toString());
+    }
+    if (!prefersMachines(cluster.preferred, config))
+        differences += u"cluster.prefer does not begin with "_s + cluster.preferred.join(u", "_s);
+    differences.removeAll(QString());
+    return differences;
+}
+
+} // namespace clustd::provisioning
