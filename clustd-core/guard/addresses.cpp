@@ -2,6 +2,7 @@
 
 #include "util/interfaces.h"
 
+#include <algorithm>
 #include <cstring>
 #include <net/if.h>
 
@@ -14,6 +15,7 @@ namespace {
 
 /// More than any interface has of one address, and than anybody adds meanwhile.
 constexpr int kPassesMax = 256;
+constexpr std::size_t kRemovalsPerPass = 256;
 constexpr int kLoopbackIndex = 1; ///< In every network namespace
 
 /// The sysctl net.ipv4.conf.IF.promote_secondaries, without the file, which a service manager may
@@ -53,27 +55,42 @@ int removeEntry(RouteSocket &routes, const AddressEntry &entry)
 int removeAddress(const char *interface, const char *address)
 {
     const std::optional<IpPrefix> prefix = parseIpPrefix(address);
-    if (!prefix || std::strlen(interface) >= IFNAMSIZ)
+    return prefix ? removeAddresses(interface, std::span(&*prefix, 1)) : EINVAL;
+}
+
+int removeAddresses(const char *interface, std::span<const IpPrefix> addresses)
+{
+    if (addresses.empty())
+        return 0;
+    if (std::strlen(interface) >= IFNAMSIZ)
         return EINVAL;
     RouteSocket routes;
     NetworkInterface on;
     const int unknown = findInterface(routes, interface, on);
     if (unknown != 0 && unknown != ENODEV)
         return unknown;
+    std::array<AddressEntry, kRemovalsPerPass> found;
     for (int pass = 0; pass < kPassesMax; ++pass) {
-        std::optional<AddressEntry> found;
+        std::size_t count = 0;
         const int error = eachAddress(routes, [&](const AddressEntry &one) {
             const bool isThere
                 = unknown == 0 ? one.interface == on.index : one.interface != kLoopbackIndex;
-            if (isThere && one.isSameHost(*prefix))
-                found = one;
+            if (isThere && count < found.size()
+                && std::any_of(addresses.begin(), addresses.end(),
+                    [&one](const IpPrefix &address) { return one.isSameHost(address); }))
+                found[count++] = one;
         });
-        if (!found && error != EINTR)
+        if (count == 0 && error != EINTR)
             return error;
-        if (found) {
-            if (const int refused = removeEntry(routes, *found); refused != 0)
-                return refused;
+        // Last first: Linux would promote the next address of a subnet each time its first one
+        // goes.
+        int refused = 0;
+        while (count > 0) {
+            if (const int failure = removeEntry(routes, found[--count]); failure != 0)
+                refused = failure;
         }
+        if (refused != 0)
+            return refused;
     }
     return EEXIST;
 }

@@ -1,5 +1,9 @@
 #pragma once
 
+#include "util/ip_prefix.h"
+
+#include <span>
+
 namespace clustd::guard {
 
 /// Takes an address away from an interface by rtnetlink (RFC 3549), without running a program and
@@ -14,5 +18,10 @@ namespace clustd::guard {
 /// @param address "192.0.2.10/24", see parseIpPrefix()
 /// @return 0 when it is gone: now, before, or with its interface; else an errno
 [[nodiscard]] int removeAddress(const char *interface, const char *address);
+
+/// The same for many addresses, which share the listings of the kernel's addresses. One that cannot
+/// be removed does not keep the others in place.
+/// @return 0 when all are gone; else the errno of one that is not
+[[nodiscard]] int removeAddresses(const char *interface, std::span<const IpPrefix> addresses);
 
 } // namespace clustd::guard

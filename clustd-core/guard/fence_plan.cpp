@@ -7,34 +7,92 @@
 #include <algorithm>
 #include <limits>
 #include <net/if.h>
+#include <set>
+#include <vector>
 
 namespace clustd::guard {
 namespace {
 
 constexpr std::uint16_t kFormat = 1;
 
+/// A step with its words, each ended by a NUL.
+struct StepWithText
+{
+    FencePlan::Step step;
+    std::string text;
+};
+
+/// Gives each interface one RemoveAddress step, which names each of its addresses once.
+std::vector<StepWithText> withAddressesMerged(const std::vector<StepWithText> &steps)
+{
+    std::vector<StepWithText> merged;
+    std::set<std::pair<std::string_view, std::string_view>> seen;
+    for (const StepWithText &one : steps) {
+        if (one.step.kind != FencePlan::StepKind::RemoveAddress) {
+            merged.push_back(one);
+            continue;
+        }
+        const std::string_view text = one.text;
+        const std::string_view interface = text.substr(0, text.find('\0') + 1);
+        auto target = std::find_if(merged.begin(), merged.end(), [&](const StepWithText &other) {
+            return other.step.kind == one.step.kind && other.text.starts_with(interface);
+        });
+        if (target == merged.end())
+            target = merged.insert(target, {one.step, std::string(interface)});
+        for (std::size_t at = interface.size(); at < text.size();) {
+            const std::string_view address = text.substr(at, text.find('\0', at) + 1 - at);
+            if (seen.emplace(interface, address).second)
+                target->text += address;
+            at += address.size();
+        }
+    }
+    return merged;
+}
+
+/// Whether @p text, which ends with a NUL, is an interface followed by at least one address.
+bool isInterfaceWithAddresses(std::string_view text)
+{
+    const std::size_t nameSize = text.find('\0');
+    if (nameSize == 0 || nameSize >= IF_NAMESIZE || nameSize + 1 == text.size())
+        return false;
+    for (std::size_t at = nameSize + 1; at < text.size(); at = text.find('\0', at) + 1) {
+        if (!parseIpPrefix(text.substr(at, text.find('\0', at) - at)))
+            return false;
+    }
+    return true;
+}
+
 } // namespace
 
 bool FencePlan::append(Step step, std::span<const std::string_view> words)
 {
-    std::size_t size = 0;
+    StepWithText added{step, {}};
     for (const std::string_view word : words) {
         if (word.find('\0') != std::string_view::npos)
             return false;
-        size += word.size() + 1;
+        added.text.append(word).push_back('\0');
     }
-    if (m_stepCount == kMaxSteps || size > kMaxTextBytes - m_textSize)
-        return false;
-
-    step.textAt = static_cast<std::uint32_t>(m_textSize);
-    step.textSize = static_cast<std::uint16_t>(size);
-    for (const std::string_view word : words) {
-        std::copy(
-            word.begin(), word.end(), m_text.begin() + static_cast<std::ptrdiff_t>(m_textSize));
-        m_textSize += word.size();
-        m_text[m_textSize++] = '\0';
+    std::vector<StepWithText> toStore{added};
+    // Addresses share a step only where they must, since older releases cannot read such a plan.
+    if (m_stepCount == kMaxSteps || added.text.size() > kMaxTextBytes - m_textSize) {
+        toStore.clear();
+        for (const Step &one : steps())
+            toStore.push_back({one, std::string(m_text.data() + one.textAt, one.textSize)});
+        toStore.push_back(added);
+        toStore = withAddressesMerged(toStore);
+        std::size_t size = 0;
+        for (const StepWithText &one : toStore)
+            size += one.text.size();
+        if (toStore.size() > kMaxSteps || size > kMaxTextBytes)
+            return false;
+        clear();
     }
-    m_steps[m_stepCount++] = step;
+    for (StepWithText &one : toStore) {
+        one.step.textAt = static_cast<std::uint32_t>(m_textSize);
+        one.step.textSize = static_cast<std::uint16_t>(one.text.size());
+        m_textSize += one.text.copy(m_text.data() + m_textSize, one.text.size());
+        m_steps[m_stepCount++] = one.step;
+    }
     return true;
 }
 
@@ -184,14 +242,10 @@ bool FencePlan::decode(std::span<const std::byte> bytes, FencePlan &plan)
             isSound = isSound && words == 1 && arguments == 0 && *begin == '/' && begin[1] != '\0'
                 && step.number == 0 && step.pid == 0 && step.isRequired;
             break;
-        case StepKind::RemoveAddress: {
-            const char *const address = words == 2 ? std::find(begin, end, '\0') + 1 : end;
-            isSound = isSound && words == 2 && arguments == 0 && address > begin + 1
-                && address - begin <= IF_NAMESIZE
-                && parseIpPrefix({address, static_cast<std::size_t>(end - 1 - address)})
+        case StepKind::RemoveAddress:
+            isSound = isSound && arguments == 0 && isInterfaceWithAddresses({begin, step.textSize})
                 && step.number == 0 && step.pid == 0 && step.isRequired;
             break;
-        }
         case StepKind::Tell:
             isSound = isSound && words == 2 && arguments == 0 && !step.isRequired && *begin != '\0'
                 && *(std::find(begin, end, '\0') + 1) != '\0' && step.number >= 1

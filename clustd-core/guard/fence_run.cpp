@@ -87,21 +87,43 @@ bool isForGuardOnly(std::string_view name)
     _exit(errno == ENOENT ? 127 : 126);
 }
 
+/// Carries out a RemoveAddress step, whose words are an interface and one or more addresses.
+bool removeAddressesOf(const FencePlan &plan, const FencePlan::Step &step)
+{
+    std::array<const char *, 1> words{};
+    plan.words(step, words);
+    const char *const interface = words[0];
+    const char *const end = interface + step.textSize;
+    const auto next = [](const char *word) { return word + std::strlen(word) + 1; };
+    bool areGone = true;
+    for (const char *word = next(interface); word < end;) {
+        const char *const first = word;
+        std::array<IpPrefix, FencePlan::kMaxWords> batch;
+        std::size_t count = 0;
+        for (; word < end && count < batch.size(); word = next(word))
+            batch[count++] = parseIpPrefix(word).value_or(IpPrefix());
+        if (removeAddresses(interface, std::span(batch).first(count)) == 0)
+            continue;
+        // One by one, to name those that stay.
+        for (const char *address = first; address < word; address = next(address)) {
+            const int error = removeAddress(interface, address);
+            if (error != 0)
+                logLine(LogLevel::Warning, "address %s on %s: %s -> not removed", address,
+                    interface, std::strerror(error));
+            areGone = areGone && error == 0;
+        }
+    }
+    return areGone;
+}
+
 /// In the forked process: never returns.
-[[noreturn]] void removeAddresses(const FencePlan &plan)
+[[noreturn]] void becomeRemoval(const FencePlan &plan)
 {
     setpgid(0, 0);
     bool areGone = true;
     for (const FencePlan::Step &step : plan.steps()) {
-        if (step.kind != FencePlan::StepKind::RemoveAddress)
-            continue;
-        std::array<const char *, 2> words{};
-        plan.words(step, words);
-        const int error = removeAddress(words[0], words[1]);
-        if (error != 0)
-            logLine(LogLevel::Warning, "address %s on %s: %s -> not removed", words[1], words[0],
-                std::strerror(error));
-        areGone = areGone && error == 0;
+        if (step.kind == FencePlan::StepKind::RemoveAddress)
+            areGone = removeAddressesOf(plan, step) && areGone;
     }
     _exit(areGone ? 0 : 1);
 }
@@ -238,7 +260,7 @@ void FenceRun::startChild(Duration allowed, Instant now)
     const pid_t pid = fork();
     if (pid == 0) {
         if (m_running->kind == FencePlan::StepKind::RemoveAddress)
-            removeAddresses(*m_plan);
+            becomeRemoval(*m_plan);
         becomeCommand(*m_plan, *m_running, allowed);
     }
     if (pid < 0) {

@@ -45,6 +45,7 @@ void checkWritten(const Value &value, std::span<const std::byte> packet, Encode 
 void checkPlan(const FencePlan &plan)
 {
     bool hasGroup = false;
+    bool hasSharedStep = false; // Only a full plan merges its addresses.
     FencePlan again;
     for (const FencePlan::Step &step : plan.steps()) {
         std::array<const char *, FencePlan::kMaxWords + 1> words{};
@@ -57,7 +58,10 @@ void checkPlan(const FencePlan &plan)
         } else if (step.kind == FencePlan::StepKind::KillCgroup) {
             FUZZ_PROMISE(count == 1 && again.killCgroup(words[0]));
         } else if (step.kind == FencePlan::StepKind::RemoveAddress) {
-            FUZZ_PROMISE(count == 2 && again.removeAddress(words[0], words[1]));
+            hasSharedStep = hasSharedStep || count > 2;
+            FUZZ_PROMISE(count >= 2);
+            for (std::size_t i = 1; i < count; ++i)
+                FUZZ_PROMISE(again.removeAddress(words[0], words[i]));
         } else if (step.kind == FencePlan::StepKind::Tell) {
             FUZZ_PROMISE(count == 2);
         } else {
@@ -69,7 +73,7 @@ void checkPlan(const FencePlan &plan)
                 Duration(static_cast<Duration::rep>(step.number)), step.isRequired}));
         }
     }
-    if (hasGroup)
+    if (hasGroup || hasSharedStep)
         return;
     std::array<std::byte, FencePlan::kMaxEncodedBytes> ours, theirs;
     const std::size_t size = plan.encode(ours);

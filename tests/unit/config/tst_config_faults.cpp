@@ -352,13 +352,10 @@ private Q_SLOTS:
             14, "drivers[0].fence_addresses[0].interface", "is not an interface name");
         row("an address that is no map", withDriver("    run: x\n    fence_addresses: [eth0]\n"),
             14, "drivers[0].fence_addresses[0]", "write {address");
-        QByteArray many;
-        for (int i = 0; i < 16; ++i)
-            many += "{address: 10.0.0." + QByteArray::number(i + 1) + "/24, interface: eth0},";
         QByteArray fences;
-        for (const char *name : {"b", "c", "d", "e", "f"})
-            fences += "    run: x\n    fence_addresses: [" + many
-                + "]\n  - name: " + QByteArray(name) + "\n    type: exec\n";
+        for (int i = 0; i < 65; ++i)
+            fences += "    start: x\n    stop: x\n  - name: d" + QByteArray::number(i)
+                + "\n    type: exec\n";
         row("fences that no guard holds", withDriver(fences + "    run: x\n"), 10, "drivers",
             "holds at most 64 steps");
         row("a fence with too much text",

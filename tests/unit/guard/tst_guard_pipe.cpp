@@ -240,6 +240,37 @@ private Q_SLOTS:
         QVERIFY(plan->encode(buffer) > 0);
     }
 
+    void addressesShareAStepOnlyInAFullPlan()
+    {
+        const auto plan = std::make_unique<FencePlan>();
+        const auto longAddress = [](std::size_t i) {
+            return "2001:1db8:1111:2222:3333:4444:5555:" + std::to_string(1000 + i) + "/128";
+        };
+        QVERIFY(plan->run({"web", kArgv, {}, 1s, true}));
+        for (std::size_t i = 0; i + 1 < FencePlan::kMaxSteps; ++i)
+            QVERIFY(plan->removeAddress("a-long-name-100", longAddress(i)));
+        QCOMPARE(plan->steps().size(), FencePlan::kMaxSteps); // As older releases read it.
+
+        // During a reload, the old and the new drivers name the same addresses.
+        for (std::size_t i = 0; i < 512; ++i)
+            QVERIFY(plan->removeAddress("a-long-name-100", longAddress(i % 256)));
+        QVERIFY(plan->run({"db", kArgv, {}, 1s, true}));
+        const auto read = std::make_unique<FencePlan>();
+        QVERIFY(decodeChildMessage(packetOf(PlanMessage{Term{1}, kNever}, plan.get()), *read));
+        QSet<QByteArray> addresses;
+        QByteArrayList commands;
+        for (const FencePlan::Step &step : read->steps()) {
+            std::array<const char *, FencePlan::kMaxWords + 1> words{};
+            const std::size_t count = read->words(step, words);
+            if (step.kind == FencePlan::StepKind::Run)
+                commands += words[0];
+            for (std::size_t i = 1; step.kind != FencePlan::StepKind::Run && i < count; ++i)
+                addresses += words[i];
+        }
+        QCOMPARE(addresses.size(), 256);
+        QCOMPARE(commands, (QByteArrayList{"web", "db"}));
+    }
+
     void fullestPlanFitsIntoOneMessage()
     {
         const auto plan = std::make_unique<FencePlan>();
