@@ -226,7 +226,8 @@ bool DriverChain::exchange()
             this,
             [this] {
                 m_isTaking = false;
-                if (!m_busy && !m_descent && !m_isShuttingDown)
+                // G1: another reload may have come meanwhile, which the guard does not know yet.
+                if (!m_busy && !m_descent && !m_isShuttingDown && !m_isChangeHeld)
                     takeFile();
                 advance();
                 Q_EMIT progressed();

@@ -124,6 +124,13 @@ void MachineDrivers::sayFailure(const QString &name, const QString &why, bool ha
 
 // ---- the role
 
+Result<guard::FencePlan> MachineDrivers::fencePlan(const Activation &activation)
+{
+    m_startPlan = StartPlan::Current;
+    m_planOfStart = 0;
+    return m_list.fencePlan(activation);
+}
+
 void MachineDrivers::activate(const Activation &activation)
 {
     if (m_role && activation.token < m_role->token)
@@ -191,10 +198,24 @@ void MachineDrivers::onProgress()
 
 void MachineDrivers::takeRole()
 {
-    if (!m_isRoleWaiting || !m_areOthersStopped || !settlePromotable())
+    if (!m_isRoleWaiting || !m_areOthersStopped || !settlePromotable() || !isStartGuarded())
         return;
     m_isRoleWaiting = false;
+    m_startPlan = StartPlan::None;
     chain(RunOn::Master).activate(*m_role);
+}
+
+/// G1: after a reload between fencePlan() and the start, the guard needs another plan first.
+bool MachineDrivers::isStartGuarded()
+{
+    if (m_startPlan != StartPlan::Outdated)
+        return m_planOfStart == 0;
+    if (const Result<guard::FencePlan> plan = m_list.fencePlan(*m_role)) {
+        m_startPlan = StartPlan::Current;
+        m_planOfStart = ++m_planCount;
+        Q_EMIT fencePlanChanged(m_role->token, *plan, m_planOfStart);
+    }
+    return false;
 }
 
 /// True: what is promotable belongs to the role, or to this machine without it, as it should.
@@ -382,6 +403,8 @@ void MachineDrivers::reconfigure(
 {
     if (m_list.setFile(drivers, scope) && m_role)
         m_roleSince = m_clock.now(); // What the service takes now is another matter.
+    if (m_startPlan == StartPlan::Current)
+        m_startPlan = StartPlan::Outdated;
     DriverChain &role = chain(RunOn::Master);
     const bool isGuarded = role.isUp() || role.isAnyActive();
     // G1: the guard knows how to stop the new ones before they start.
@@ -414,6 +437,10 @@ void MachineDrivers::notePlanHeld(quint64 number)
             driver->notePlanHeld();
     }
     role.advance();
+    if (m_planOfStart != 0 && number >= m_planOfStart) {
+        m_planOfStart = 0;
+        takeRole();
+    }
 }
 
 /// The master's first: it may rest on what runs everywhere.

@@ -38,10 +38,7 @@ public:
 
     /// What the guard must hold before activate(): also what drivers have found out since the file
     /// was read. Errors: see fencePlanOf().
-    [[nodiscard]] Result<guard::FencePlan> fencePlan(const Activation &activation) const
-    {
-        return m_list.fencePlan(activation);
-    }
+    [[nodiscard]] Result<guard::FencePlan> fencePlan(const Activation &activation);
 
     /// G9: suspends the master's service, and returns when @p suspension has ended. Unless the
     /// service resumes, it is fenced within @p fenceTime. A failure is a SuspensionFailed.
@@ -110,6 +107,7 @@ private:
     void onChecked(RunOn place);
     void onProgress();
     void takeRole();
+    [[nodiscard]] bool isStartGuarded();
     [[nodiscard]] bool settlePromotable();
     void giveUpRole(Term token);
     void startOutsideRole(RunOn place);
@@ -137,6 +135,10 @@ private:
     CommitRule m_commitRule;
     quint64 m_planCount = 0;
     quint64 m_planWanted = 0; ///< The first with what is new in it
+    /// The plan that fencePlan() has made for a start that has not begun yet.
+    enum class StartPlan { None, Current, Outdated };
+    StartPlan m_startPlan = StartPlan::None;
+    quint64 m_planOfStart = 0; ///< The start waits until the guard holds it; 0: it does not wait.
     struct Cleanup
     {
         bool isClean = false;

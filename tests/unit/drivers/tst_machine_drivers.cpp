@@ -170,6 +170,48 @@ private Q_SLOTS:
         m.shutdown();
     }
 
+    /// G1: the plan that the guard got for the start does not know the new driver.
+    void aReloadJustBeforeTheStartNeedsAnotherPlan()
+    {
+        Machine m;
+        m.add(u"old"_s);
+        m.make();
+        QVERIFY(m.drivers->fencePlan(ExecFixture::activation(1)));
+        m.isGuardQuick = false;
+        m.add(u"new"_s);
+        m.reload();
+        QTRY_VERIFY(m.f.log().contains(u"new down"_s));
+        test::Heard<ServiceStarted> started(m.drivers.get());
+        m.drivers->activate(ExecFixture::activation(1));
+        QCOMPARE(m.asked.size(), 1);
+        test::finishDueWork();
+        QCOMPARE(m.phaseOf(u"old"_s), u"stopped"_s);
+        m.isGuardQuick = true;
+        m.drivers->notePlanHeld(m.asked.constLast());
+        QTRY_COMPARE(started.size(), 1);
+        m.shutdown();
+    }
+
+    /// G1: the guard has confirmed the plan of the first reload only.
+    void aSecondReloadWaitsForItsOwnPlan()
+    {
+        Machine m;
+        m.add(u"old"_s);
+        m.make();
+        m.activate(1);
+        m.add(u"first"_s);
+        m.reload();
+        m.isGuardQuick = false;
+        m.add(u"second"_s);
+        m.reload();
+        test::finishDueWork();
+        QCOMPARE(m.phaseOf(u"second"_s), QString());
+        m.isGuardQuick = true;
+        m.drivers->notePlanHeld(m.asked.constLast());
+        QTRY_COMPARE(m.phaseOf(u"second"_s), u"started"_s);
+        m.shutdown();
+    }
+
     void aReloadTouchesOnlyWhatHasChanged()
     {
         Machine m;
