@@ -2,6 +2,7 @@
 
 #include "drivers/chain/fence_plan_of.h"
 #include "drivers/chain/readiness.h"
+#include "drivers/contract/interface_address.h"
 #include "util/duration_text.h"
 #include "util/words.h"
 
@@ -214,6 +215,25 @@ void checkFences(const std::vector<DriverConfig> &drivers, const Site &site,
             .fault(plan.error().where, plan.error().what, plan.error().remedy);
 }
 
+/// False after a fault.
+bool checkAddressCount(const std::vector<DriverConfig> &drivers, const yaml::KeyReport &report)
+{
+    std::size_t count = 0;
+    for (const DriverConfig &driver : drivers) {
+        const QList<ExclusiveResource> owned = driver.type->owned(driver.own);
+        for (const ExclusiveResource &one : owned) {
+            if (driver.needsLease() && one.kind == ExclusiveResource::Kind::Address)
+                ++count;
+        }
+    }
+    if (count > kFloatingAddressesMax)
+        report.fault(u"drivers"_s,
+            u"have %1 floating addresses together, and the limit is %2"_s.arg(count).arg(
+                kFloatingAddressesMax),
+            u"move the others to another instance of clustd"_s);
+    return count <= kFloatingAddressesMax;
+}
+
 /// What moves with the service belongs to no machine, whichever reads the file.
 void checkAddresses(
     const DriverConfig &driver, const QStringList &hosts, const yaml::KeyReport &report)
@@ -332,7 +352,7 @@ void checkDrivers(const std::vector<DriverConfig> &drivers, const Site &site,
         checkAddresses(drivers[i], site.hosts, report);
         drivers[i].type->check(drivers[i], site, report);
     }
-    if (areKnown)
+    if (areKnown && checkAddressCount(drivers, yaml::KeyReport(lines, findings)))
         checkFences(drivers, site, lines, findings);
     if (areKnown && areTimesKnown)
         checkFenceTime(drivers, site.fence, yaml::KeyReport(lines, findings));

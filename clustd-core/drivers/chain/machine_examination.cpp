@@ -93,8 +93,12 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
     std::vector<DriverConfig> fresh;
     std::copy_if(drivers.begin(), drivers.end(), std::back_inserter(fresh),
         [this](const DriverConfig &driver) {
-            return std::none_of(m_drivers.begin(), m_drivers.end(),
-                [&driver](const DriverConfig &old) { return goesOn(old, driver); });
+            return std::none_of(
+                m_drivers.begin(), m_drivers.end(), [&driver](const DriverConfig &old) {
+                    // A driver without processes applies its new settings while it runs.
+                    return goesOn(old, driver)
+                        && (driver.type->hasProcesses() || old.own == driver.own);
+                });
         });
     const bool isAnyLeaving = fresh.size() + m_drivers.size() > drivers.size();
     run(fresh, isAnyLeaving, false, [this, fresh, isAnyLeaving](const Lacking &first) {

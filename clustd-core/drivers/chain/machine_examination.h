@@ -49,8 +49,8 @@ public:
     void setDrivers(const std::vector<DriverConfig> &drivers);
     /// While the service runs here, that shows whether it can. Looks soon after it has ended.
     void setServing(bool isServing);
-    /// Answer: freshExamined(). Only those are looked at that would be started anew, while the
-    /// others run.
+    /// Answer: freshExamined(). Only those are looked at that would be started anew or get
+    /// other addresses, while the others run.
     void examineFresh(const std::vector<DriverConfig> &drivers);
 
 Q_SIGNALS:

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <map>
 
 namespace clustd::drivers {
 
@@ -31,6 +32,15 @@ bool isOfAService(const QHostAddress &address)
 
 } // namespace
 
+QString joinFirstFew(const QStringList &texts, const QString &separator)
+{
+    constexpr qsizetype kNamedMax = 16;
+    if (texts.size() <= kNamedMax)
+        return texts.join(separator);
+    return texts.mid(0, kNamedMax).join(separator) + separator
+        + u"and %1 more"_s.arg(texts.size() - kNamedMax);
+}
+
 std::optional<AddressFault> faultOfServiceAddress(const QString &text)
 {
     if (!parseIpPrefix(text.toStdString()))
@@ -40,6 +50,17 @@ std::optional<AddressFault> faultOfServiceAddress(const QString &text)
         return AddressFault{quoted(text) + u" cannot be a service address"_s,
             u"list only addresses that move with the service"_s};
     return std::nullopt;
+}
+
+std::optional<AddressFault> faultOfInterfaceName(const QString &text)
+{
+    const bool isName = text.size() <= kInterfaceLettersMax && !meansNone(text)
+        && std::none_of(text.begin(), text.end(),
+            [](QChar letter) { return letter == u'/' || letter == u':' || letter.isSpace(); });
+    if (isName)
+        return std::nullopt;
+    return AddressFault{quoted(text) + u" is not an interface name"_s,
+        u"use a name that `ip link` shows, such as eth0"_s};
 }
 
 std::optional<QString> readServiceAddress(const Section &section, const QString &key)
@@ -59,13 +80,10 @@ std::optional<QString> readInterface(const Section &section, const QString &key)
     std::optional<QString> interface = section.text(key);
     if (!interface)
         return std::nullopt;
-    const bool isName = interface->size() <= kInterfaceLettersMax && !meansNone(*interface)
-        && std::none_of(interface->begin(), interface->end(),
-            [](QChar letter) { return letter == u'/' || letter == u':' || letter.isSpace(); });
-    if (isName)
+    const std::optional<AddressFault> fault = faultOfInterfaceName(*interface);
+    if (!fault)
         return interface;
-    section.fault(key, quoted(*interface) + u" is not an interface name"_s,
-        u"use a name that `ip link` shows, such as eth0"_s);
+    section.fault(key, fault->what, fault->remedy);
     return std::nullopt;
 }
 
@@ -130,6 +148,15 @@ std::vector<InterfaceAddress> addressesThere(const std::vector<InterfaceAddress>
 
 QStringList removeAddresses(const std::vector<InterfaceAddress> &addresses)
 {
+    std::map<QString, std::vector<IpPrefix>> byInterface;
+    for (const InterfaceAddress &one : addresses)
+        byInterface[one.interface].push_back(
+            parseIpPrefix(one.address.toStdString()).value_or(IpPrefix()));
+    if (std::all_of(byInterface.begin(), byInterface.end(), [](const auto &group) {
+            return guard::removeAddresses(group.first.toLocal8Bit().constData(), group.second) == 0;
+        }))
+        return {};
+    // One by one, to name those that stay.
     QStringList faults;
     for (const InterfaceAddress &one : addresses) {
         const int error = guard::removeAddress(

@@ -21,8 +21,13 @@ struct InterfaceAddress
     friend bool operator==(const InterfaceAddress &, const InterfaceAddress &) = default;
 };
 
-/// So many of one driver; a fence plan holds 64 steps.
+/// The limit of readInterfaceAddresses().
 inline constexpr std::size_t kAddressesMax = 16;
+/// The limit for all of the master's drivers together. The guard must remove them within a fence.
+inline constexpr std::size_t kFloatingAddressesMax = 256;
+
+/// Joins the first few of @p texts and counts the rest, so that a message stays readable.
+[[nodiscard]] QString joinFirstFew(const QStringList &texts, const QString &separator);
 
 struct AddressFault
 {
@@ -32,6 +37,9 @@ struct AddressFault
 /// Why @p text is no address with its prefix length that can move with a service; nothing where it
 /// is one.
 [[nodiscard]] std::optional<AddressFault> faultOfServiceAddress(const QString &text);
+
+/// Why @p text cannot be the name of an interface; nothing if it can.
+[[nodiscard]] std::optional<AddressFault> faultOfInterfaceName(const QString &text);
 
 /// The one that stands at @p key, or nothing after a fault there.
 [[nodiscard]] std::optional<QString> readServiceAddress(

@@ -18,12 +18,6 @@ namespace {
 constexpr std::chrono::milliseconds kRemoveEvery = 1s;
 constexpr std::chrono::milliseconds kRetryEvery = 10s;
 
-bool isSame(const AddressEntry &entry, const InterfaceAddress &address)
-{
-    const std::optional<IpPrefix> prefix = parseIpPrefix(address.address.toStdString());
-    return prefix && entry.isSameHost(*prefix);
-}
-
 } // namespace
 
 StrayAddresses::StrayAddresses(Driver &driver)
@@ -41,6 +35,9 @@ void StrayAddresses::begin(const std::vector<InterfaceAddress> &addresses, const
         || m_driver.scope().sharesNetwork)
         return;
     m_addresses = addresses;
+    m_prefixes.clear();
+    for (const InterfaceAddress &one : addresses)
+        m_prefixes.push_back(parseIpPrefix(one.address.toStdString()).value_or(IpPrefix()));
     m_remove = remove;
     if (!m_news) {
         m_news = std::make_unique<RouteSocket>(RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
@@ -66,13 +63,19 @@ void StrayAddresses::onNews()
     bool isOurs = false;
     while (const std::optional<RouteReply> news = m_news->next()) {
         const std::optional<AddressEntry> entry = addressIn(*news);
-        isOurs = isOurs
-            || (entry
-                && std::any_of(m_addresses.begin(), m_addresses.end(),
-                    [&entry](const auto &one) { return isSame(*entry, one); }));
+        isOurs = isOurs || (entry && watched(*entry) != nullptr);
     }
     if (isOurs || m_news->error() == ENOBUFS)
         look();
+}
+
+const InterfaceAddress *StrayAddresses::watched(const AddressEntry &entry) const
+{
+    for (std::size_t i = 0; i < m_prefixes.size(); ++i) {
+        if (entry.isSameHost(m_prefixes[i]))
+            return &m_addresses[i];
+    }
+    return nullptr;
 }
 
 StrayAddresses::Found StrayAddresses::find() const
@@ -84,9 +87,8 @@ StrayAddresses::Found StrayAddresses::find() const
     eachAddress(routes, [&](const AddressEntry &entry) {
         const auto on = std::find_if(interfaces.begin(), interfaces.end(),
             [&entry](const auto &one) { return one.index == entry.interface; });
-        const auto address = std::find_if(m_addresses.begin(), m_addresses.end(),
-            [&entry](const auto &one) { return isSame(entry, one); });
-        if (on == interfaces.end() || address == m_addresses.end())
+        const InterfaceAddress *address = watched(entry);
+        if (on == interfaces.end() || address == nullptr)
             return;
         const QString name = QString::fromLocal8Bit(on->name.data());
         const QString text = u"%1/%2 dev %3"_s.arg(address->address.section(u'/', 0, 0))
@@ -117,14 +119,14 @@ void StrayAddresses::look()
         if (stuck.isEmpty())
             Q_EMIT m_driver.intruderStopped(
                 u"somebody added %1 here, although only the master may have it -> removed"_s.arg(
-                    found.here.join(u", "_s)));
+                    joinFirstFew(found.here, u", "_s)));
         else
             troubles += stuck;
     }
     for (const QString &one : found.elsewhere)
         troubles += u"this machine is not master and has %1, so some clients reach it: run 'ip "
                     u"address del %1'"_s.arg(one);
-    tell(troubles.join(u"; "_s));
+    tell(joinFirstFew(troubles, u"; "_s));
     if (!troubles.isEmpty())
         m_next.start(kRetryEvery);
 }

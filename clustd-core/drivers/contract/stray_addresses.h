@@ -2,6 +2,7 @@
 
 #include "drivers/contract/interface_address.h"
 #include "util/instant.h"
+#include "util/interfaces.h"
 #include "util/route_socket.h"
 
 #include <QObject>
@@ -35,6 +36,7 @@ public:
     /// this one's network (ProcessScope::sharesNetwork): they may be theirs.
     void begin(const std::vector<InterfaceAddress> &addresses, const Remove &remove);
     void end();
+    [[nodiscard]] bool isWatching() const { return m_news != nullptr; }
 
 private:
     struct Found
@@ -46,10 +48,12 @@ private:
     void onNews();
     void look();
     [[nodiscard]] Found find() const;
+    [[nodiscard]] const InterfaceAddress *watched(const AddressEntry &entry) const;
     void tell(const QString &what);
 
     Driver &m_driver;
     std::vector<InterfaceAddress> m_addresses;
+    std::vector<IpPrefix> m_prefixes; ///< m_addresses, parsed
     Remove m_remove;
     std::unique_ptr<RouteSocket> m_news;
     std::unique_ptr<QSocketNotifier> m_newsComes;

@@ -1,5 +1,7 @@
 #include "drivers/vip/announcer.h"
 
+#include "drivers/contract/interface_address.h"
+
 #include <QFile>
 #include <QStringList>
 
@@ -28,6 +30,8 @@ constexpr std::chrono::milliseconds kAskEvery = 60s;
 constexpr std::chrono::milliseconds kAskRivalEvery = 2s;
 constexpr int kSilencesMax = 2; ///< A packet may get lost
 constexpr int kReadAtOnce = 64;
+/// Holds the three packets for each of 256 addresses until a slow interface has sent them.
+constexpr int kSendBufferBytes = 1024 * 1024;
 constexpr std::size_t kPacketMost = 1500;
 constexpr int kHopsOnLink = 255; ///< What comes from elsewhere has lost some (RFC 4861, 7.1.2)
 
@@ -137,16 +141,15 @@ bool Announcer::openArp()
     for (const Held &held : m_held) {
         std::uint32_t address = 0;
         std::memcpy(&address, held.address.bytes.data(), sizeof address);
-        if (!held.address.isV6)
-            filter.push_back({BPF_JMP | BPF_JEQ | BPF_K, 0, 0, ntohl(address)});
+        if (held.address.isV6)
+            continue;
+        // A jump reaches only 255 instructions, so each comparison has its own return.
+        filter.push_back({BPF_JMP | BPF_JEQ | BPF_K, 0, 1, ntohl(address)});
+        filter.push_back({BPF_RET | BPF_K, 0, 0, kPacketMost});
     }
-    const std::size_t last = filter.size();
-    if (last == 1)
+    if (filter.size() == 1)
         return true;
     filter.push_back({BPF_RET | BPF_K, 0, 0, 0});
-    filter.push_back({BPF_RET | BPF_K, 0, 0, kPacketMost});
-    for (std::size_t i = 1; i < last; ++i)
-        filter[i].jt = static_cast<std::uint8_t>(last - i);
     const sock_fprog program{static_cast<unsigned short>(filter.size()), filter.data()};
 
     // Nothing comes before it is bound to a protocol, so nothing passes by the filter.
@@ -188,6 +191,9 @@ bool Announcer::openDiscovery()
 
 void Announcer::listen(Ear &ear)
 {
+    // Where this is refused, the default buffer still holds the packets of some dozen addresses.
+    if (!setOption(ear.socket, SOL_SOCKET, SO_SNDBUFFORCE, kSendBufferBytes))
+        setOption(ear.socket, SOL_SOCKET, SO_SNDBUF, kSendBufferBytes);
     ear.notifier = std::make_unique<QSocketNotifier>(ear.socket.get(), QSocketNotifier::Read);
     connect(ear.notifier.get(), &QSocketNotifier::activated, this, &Announcer::readAll);
 }
@@ -421,7 +427,7 @@ void Announcer::tellConflict()
                        .arg(held.address.length)
                        .arg(QString::fromLocal8Bit(m_interface.name.data()));
     }
-    const QString what = rivals.join(u"; "_s);
+    const QString what = joinFirstFew(rivals, u"; "_s);
     if (what != std::exchange(m_conflict, what))
         Q_EMIT conflictChanged(what);
 }

@@ -26,8 +26,7 @@ constexpr Duration kPutBackPause = 200ms;
 
 VipDriver::VipDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : Driver(std::move(config), std::move(scope), parent)
-    , m_own(this->config().own.as<VipSettings>())
-    , m_interface(m_own)
+    , m_interface(configured())
     , m_announcer(this)
     , m_strays(*this)
     , m_later(this)
@@ -51,6 +50,7 @@ void VipDriver::start(const Activation &activation, Done done)
 {
     m_carrierTolerance = activation.outageTolerance;
     m_carrierLostAt = kNever;
+    m_reloadFailure.clear();
     m_strays.end();
     const QString why = bringUp();
     m_isUp = why.isEmpty();
@@ -63,32 +63,47 @@ QString VipDriver::bringUp()
 {
     if (QString trouble = m_interface.trouble(); !trouble.isEmpty())
         return trouble;
-    QString own = m_interface.machinesOwn();
-    m_isRefused = !own.isEmpty();
+    if (QString trouble = m_interface.trackedTrouble(); !trouble.isEmpty())
+        return trouble;
+    QString refusal = m_interface.machinesOwn();
+    m_isRefused = !refusal.isEmpty();
     if (m_isRefused)
-        return own;
+        return refusal;
     m_isOurs = true;
-    // What a previous run left there may differ in more than the address.
-    if (QString stuck = m_interface.remove(); !stuck.isEmpty())
+    // What a previous run left there may differ in more than the address. But with the only address
+    // of an interface Linux would also remove all routes over that interface.
+    if (QString stuck = own().mayBeOnlyAddress ? QString() : m_interface.remove(); !stuck.isEmpty())
         return stuck;
 
     m_putBackAt.clear();
     m_putBackNext = {};
     m_index = m_interface.found().index;
-    const std::uint32_t ofRoutes = m_own.routes.empty() ? 0 : RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE;
+    if (QString deaf = watchNetwork(); !deaf.isEmpty())
+        return deaf;
+    if (QString mute = openAnnouncer(); !mute.isEmpty())
+        return mute;
+    return m_interface.add();
+}
+
+QString VipDriver::watchNetwork()
+{
+    m_newsComes.reset();
+    const std::uint32_t ofRoutes = own().routes.empty() ? 0 : RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE;
     m_news = std::make_unique<RouteSocket>(
         RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | ofRoutes);
     if (m_news->descriptor() < 0)
         return u"cannot monitor network changes: "_s + qt_error_string(m_news->error());
     m_newsComes = std::make_unique<QSocketNotifier>(m_news->descriptor(), QSocketNotifier::Read);
     connect(m_newsComes.get(), &QSocketNotifier::activated, this, &VipDriver::onNews);
+    return {};
+}
 
+QString VipDriver::openAnnouncer()
+{
     std::vector<IpPrefix> addresses;
-    for (const InterfaceAddress &one : m_own.addresses)
+    for (const InterfaceAddress &one : own().addresses)
         addresses.push_back(parseIpPrefix(one.address.toStdString()).value_or(IpPrefix()));
-    if (QString mute = m_announcer.open(m_interface.found(), addresses); !mute.isEmpty())
-        return mute;
-    return m_interface.add();
+    return m_announcer.open(m_interface.found(), addresses);
 }
 
 void VipDriver::stop(const Activation & /*activation*/, Done done)
@@ -110,22 +125,30 @@ void VipDriver::sweep(Duration /*killWithin*/, Done done)
 QString VipDriver::takeDown()
 {
     m_isUp = false;
+    m_reloadFailure.clear();
     m_newsComes.reset();
     m_news.reset();
     m_announcer.close();
     if (std::exchange(m_isRefused, false))
         return {}; // Nothing was added.
     QString stuck = removeAll();
-    if (stuck.isEmpty())
-        m_strays.begin(m_own.addresses, [this] { return removeAll(); });
+    if (stuck.isEmpty()) {
+        m_interface.setSettings(configured());
+        watchStrays();
+    }
     return stuck;
+}
+
+void VipDriver::watchStrays()
+{
+    m_strays.begin(own().addresses, [this] { return removeAll(); });
 }
 
 QString VipDriver::removeAll()
 {
     if (!m_isOurs) {
-        if (QString own = m_interface.machinesOwn(); !own.isEmpty())
-            return own;
+        if (QString refusal = m_interface.machinesOwn(); !refusal.isEmpty())
+            return refusal;
     }
     QString stuck = m_interface.remove();
     m_isOurs = m_isOurs && !stuck.isEmpty();
@@ -178,13 +201,66 @@ void VipDriver::answer(Done done, const QString &why)
         Qt::QueuedConnection);
 }
 
+// ---- reload
+
+/// G1: the guard knows an address until it is removed, even if the file no longer has it.
+bool VipDriver::addFence(guard::FencePlan &plan, const Activation &activation) const
+{
+    return Driver::addFence(plan, activation)
+        && addRemoval(plan, m_interface.addressesNotIn(VipInterface(configured())));
+}
+
+/// G1: the chain calls this only when the guard knows both the old and the new addresses.
+void VipDriver::onAdjusted()
+{
+    if (own() == configured())
+        return;
+    if (!m_isOurs) {
+        m_interface.setSettings(configured());
+        if (m_strays.isWatching())
+            watchStrays();
+        return;
+    }
+    // After a failed start or stop, the next stop removes the old addresses and takes the new ones.
+    if (!m_isUp)
+        return;
+    m_reloadFailure = applyReload();
+    m_later.start(0);
+}
+
+QString VipDriver::applyReload()
+{
+    VipInterface next(configured());
+    if (QString refusal = next.machinesOwn(next.addressesNotIn(m_interface)); !refusal.isEmpty())
+        return refusal;
+    if (QString stuck = m_interface.removeExcept(next); !stuck.isEmpty())
+        return stuck;
+    const bool hasOtherAddresses = own().addresses != configured().addresses;
+    const bool hasOtherRoutes = own().routes != configured().routes;
+    m_interface.setSettings(configured());
+    if (!hasOtherAddresses && !hasOtherRoutes)
+        return {};
+    m_putBackAt.clear();
+    QString why = m_interface.addMissing();
+    if (why.isEmpty())
+        why = watchNetwork();
+    if (why.isEmpty() && hasOtherAddresses) {
+        why = openAnnouncer();
+        m_announcer.announce();
+    }
+    return why;
+}
+
 // ---- what happens to the interface
 
-/// VipInterface::trouble(), except for a carrier that has only just been lost. A switch or a bond
-/// often brings it back sooner than a failover would end.
+/// VipInterface::trouble() or trackedTrouble(), except for a carrier or a tracked interface that
+/// has only just been lost. A switch or a bond often brings it back sooner than a failover would
+/// end.
 QString VipDriver::lastingTrouble()
 {
     QString trouble = m_interface.trouble();
+    if (trouble.isEmpty())
+        trouble = m_interface.trackedTrouble();
     const auto flags = m_interface.found().flags;
     const Instant now = clusterNow();
     if ((flags & IFF_UP) == 0 || trouble.isEmpty()) {
@@ -203,6 +279,8 @@ QString VipDriver::lastingTrouble()
 /// Why the addresses cannot be reached, or what is not as it was set up; or nothing.
 QString VipDriver::fault()
 {
+    if (!m_reloadFailure.isEmpty())
+        return m_reloadFailure;
     if (QString trouble = lastingTrouble(); !trouble.isEmpty())
         return trouble;
     return textOf(m_interface.missing());
@@ -210,8 +288,9 @@ QString VipDriver::fault()
 
 QString VipDriver::textOf(const QStringList &missing) const
 {
-    return missing.isEmpty() ? QString()
-                             : u"%1 does not have %2"_s.arg(m_own.interface, missing.join(u", "_s));
+    return missing.isEmpty()
+        ? QString()
+        : u"%1 does not have %2"_s.arg(own().interface, joinFirstFew(missing, u", "_s));
 }
 
 void VipDriver::onNews()
@@ -220,7 +299,8 @@ void VipDriver::onNews()
     while (const std::optional<RouteReply> news = m_news->next()) {
         const std::optional<NetworkInterface> interface = interfaceIn(*news);
         const std::optional<AddressEntry> address = addressIn(*news);
-        isOurs = isOurs || (interface && interface->index == m_index)
+        isOurs = isOurs
+            || (interface && (interface->index == m_index || !own().trackedInterfaces.isEmpty()))
             || (address && address->interface == m_index) || m_interface.isOfRoutes(*news);
     }
     if (!isOurs && m_news->error() != ENOBUFS)
@@ -234,7 +314,7 @@ void VipDriver::look()
 {
     if (!m_isUp)
         return;
-    QString why = lastingTrouble();
+    QString why = m_reloadFailure.isEmpty() ? lastingTrouble() : m_reloadFailure;
     const QStringList missing = why.isEmpty() ? m_interface.missing() : QStringList();
     if (!missing.isEmpty())
         why = textOf(missing);

@@ -21,12 +21,13 @@ namespace clustd::drivers {
 /// serve, or where an address is the machine's own.
 /// stop, fence, sweep: they are gone; by all three ways alike, at once.
 /// The kernel tells of each change: an interface that is removed, renamed or down is inDoubt(), as
-/// is one whose carrier stays lost for Activation::outageTolerance. An address or a route that
+/// is one whose carrier stays lost for Activation::outageTolerance. A tracked interface may have
+/// any of these faults for that long. An address or a route that
 /// somebody takes away or changes is put back as it was, and is inDoubt() when that happens again
 /// within a minute; what a network service takes away in one go, as often as it looks, counts once.
 /// Another machine that answers for an address is the alarm `address-conflict`; nothing waits for
 /// finding that out. Once it has stopped, it removes these addresses if another program adds them
-/// (StrayAddresses).
+/// (StrayAddresses). A reload adds and removes only the addresses and routes that have changed.
 class VipDriver final : public Driver
 {
     Q_OBJECT
@@ -52,8 +53,20 @@ public:
     /// Whoever connects meanwhile is refused at once, instead of waiting a second for an answer.
     [[nodiscard]] bool restsOnOthers() const override { return false; }
     void leaveRunning() override { m_isLeft = true; }
+    [[nodiscard]] bool addFence(
+        guard::FencePlan &plan, const Activation &activation) const override;
+
+protected:
+    void onAdjusted() override;
 
 private:
+    /// The settings in force. They are those of config() unless a reload could not be applied.
+    [[nodiscard]] const VipSettings &own() const { return m_interface.settings(); }
+    [[nodiscard]] const VipSettings &configured() const { return config().own.as<VipSettings>(); }
+    [[nodiscard]] QString applyReload();
+    [[nodiscard]] QString watchNetwork();
+    [[nodiscard]] QString openAnnouncer();
+    void watchStrays();
     [[nodiscard]] QString bringUp();
     [[nodiscard]] QString takeDown();
     [[nodiscard]] QString removeAll();
@@ -65,7 +78,6 @@ private:
     [[nodiscard]] bool putBack(const QStringList &missing, const QString &why);
     void answer(Done done, const QString &why);
 
-    const VipSettings &m_own; ///< In config()
     VipInterface m_interface;
     Announcer m_announcer;
     StrayAddresses m_strays; ///< While it is down
@@ -76,6 +88,7 @@ private:
     Instant m_putBackNext{}; ///< Not before
     Duration m_carrierTolerance{};
     Instant m_carrierLostAt = kNever;
+    QString m_reloadFailure; ///< The check fails with it until the next start.
     QTimer m_later;
     bool m_isUp = false;
     bool m_isOurs = false; ///< Whatever of the addresses is there, we have put it there

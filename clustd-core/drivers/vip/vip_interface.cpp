@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <map>
 
 #include <linux/if.h>
 #include <linux/ip.h>
@@ -78,30 +79,64 @@ QHostAddress hostOf(const IpPrefix &prefix)
 } // namespace
 
 VipInterface::VipInterface(const VipSettings &own)
-    : m_own(own)
 {
+    setSettings(own);
+}
+
+void VipInterface::setSettings(const VipSettings &own)
+{
+    m_own = own;
+    m_hosts.clear();
+    for (const InterfaceAddress &one : own.addresses) {
+        const IpPrefix prefix = prefixOf(one.address);
+        m_hosts.emplace(prefix.isV6, prefix.bytes);
+    }
+}
+
+std::vector<InterfaceAddress> VipInterface::addressesNotIn(const VipInterface &other) const
+{
+    std::vector<InterfaceAddress> result = m_own.addresses;
+    std::erase_if(result, [&other](const InterfaceAddress &one) {
+        const IpPrefix prefix = prefixOf(one.address);
+        return other.m_hosts.contains({prefix.isV6, prefix.bytes});
+    });
+    return result;
 }
 
 QString VipInterface::trouble()
 {
-    m_found = {};
-    const int error = findInterface(m_routes, m_own.interface.toLocal8Bit().toStdString(), m_found);
+    return troubleOf(m_own.interface, m_found);
+}
+
+QString VipInterface::trackedTrouble()
+{
+    for (const QString &name : std::as_const(m_own.trackedInterfaces)) {
+        NetworkInterface tracked;
+        if (const QString fault = troubleOf(name, tracked); !fault.isEmpty())
+            return u"track_interface: "_s + fault;
+    }
+    return {};
+}
+
+QString VipInterface::troubleOf(const QString &name, NetworkInterface &found)
+{
+    found = {};
+    const int error = findInterface(m_routes, name.toLocal8Bit().toStdString(), found);
     if (error == ENODEV) {
         QStringList others;
         eachInterface(m_routes, [&others](const NetworkInterface &one) {
             others += QString::fromLocal8Bit(one.name.data());
         });
         return u"there is no interface %1: it was removed or renamed, or the name is wrong; "
-               u"existing interfaces: %2"_s.arg(m_own.interface, others.join(u", "_s));
+               u"existing interfaces: %2"_s.arg(name, others.join(u", "_s));
     }
     if (error != 0)
-        return u"interface %1: %2"_s.arg(m_own.interface, why(error));
-    if ((m_found.flags & IFF_UP) == 0)
+        return u"interface %1: %2"_s.arg(name, why(error));
+    if ((found.flags & IFF_UP) == 0)
         return u"interface %1 is down: bring it up ('ip link set %1 up'), or find out what took it "
-               u"down"_s.arg(m_own.interface);
-    if ((m_found.flags & IFF_LOWER_UP) == 0)
-        return u"interface %1 has no carrier: check its cable, switch or bond"_s.arg(
-            m_own.interface);
+               u"down"_s.arg(name);
+    if ((found.flags & IFF_LOWER_UP) == 0)
+        return u"interface %1 has no carrier: check its cable, switch or bond"_s.arg(name);
     return {};
 }
 
@@ -122,8 +157,7 @@ std::vector<AddressEntry> VipInterface::entries()
 
 bool VipInterface::isMeant(const AddressEntry &entry) const
 {
-    return std::any_of(m_own.addresses.begin(), m_own.addresses.end(),
-        [&entry](const auto &one) { return entry.isSameHost(prefixOf(one.address)); });
+    return m_hosts.contains({entry.prefix.isV6, entry.prefix.bytes});
 }
 
 /// An IPv4 address of the scope 'host' is never chosen as a source, and still answers; its
@@ -142,12 +176,16 @@ bool VipInterface::isAsMeant(const AddressEntry &entry, const IpPrefix &address)
 
 std::vector<InterfaceAddress> VipInterface::missingAddresses()
 {
-    const std::vector<AddressEntry> there = entries();
+    std::multimap<Host, AddressEntry> there;
+    for (const AddressEntry &entry : entries())
+        there.emplace(Host{entry.prefix.isV6, entry.prefix.bytes}, entry);
     std::vector<InterfaceAddress> result;
     std::copy_if(m_own.addresses.begin(), m_own.addresses.end(), std::back_inserter(result),
         [&](const InterfaceAddress &one) {
-            return std::none_of(there.begin(), there.end(),
-                [&](const AddressEntry &entry) { return isAsMeant(entry, prefixOf(one.address)); });
+            const IpPrefix address = prefixOf(one.address);
+            const auto same = there.equal_range({address.isV6, address.bytes});
+            return std::none_of(same.first, same.second,
+                [&](const auto &entry) { return isAsMeant(entry.second, address); });
         });
     return result;
 }
@@ -201,8 +239,9 @@ QStringList VipInterface::missing()
     QStringList result;
     const std::vector<AddressEntry> there = entries();
     for (const InterfaceAddress &one : missingAddresses()) {
+        const IpPrefix address = prefixOf(one.address);
         const bool isChanged = std::any_of(there.begin(), there.end(),
-            [&](const AddressEntry &entry) { return entry.isSameHost(prefixOf(one.address)); });
+            [&](const AddressEntry &entry) { return entry.isSameHost(address); });
         result += isChanged ? one.address + u" as configured"_s : one.address;
     }
     // An IPv4 route goes with its source.
@@ -219,7 +258,7 @@ bool VipInterface::isOfRoutes(const RouteReply &news) const
         [&news](const VipRoute &route) { return isRouteTo(news, prefixOf(route.to)); });
 }
 
-QString VipInterface::machinesOwn()
+QString VipInterface::machinesOwn(const std::vector<InterfaceAddress> &among)
 {
     if (!trouble().isEmpty() && m_found.index == 0)
         return {};
@@ -228,18 +267,25 @@ QString VipInterface::machinesOwn()
         if (!isMeant(entry) || entry.origin == kOrigin)
             continue;
         const bool isLeased = (entry.flags & IFA_F_PERMANENT) == 0;
-        const bool isOnlyOne
-            = std::none_of(there.begin(), there.end(), [&](const AddressEntry &other) {
-                  return other.prefix.isV6 == entry.prefix.isV6 && other.scope != RT_SCOPE_LINK
-                      && !isMeant(other);
-              });
+        const bool isOnlyOne = !m_own.mayBeOnlyAddress
+            && std::none_of(there.begin(), there.end(), [&](const AddressEntry &other) {
+                   return other.prefix.isV6 == entry.prefix.isV6 && other.scope != RT_SCOPE_LINK
+                       && !isMeant(other);
+               });
         if (!isLeased && !isOnlyOne)
             continue;
-        const auto named = std::find_if(m_own.addresses.begin(), m_own.addresses.end(),
+        const auto named = std::find_if(among.begin(), among.end(),
             [&entry](const auto &one) { return entry.isSameHost(prefixOf(one.address)); });
-        return u"%1 is this machine's own, fixed address on %2: use another address, or remove it "
-               u"from the machine's network configuration and from the interface"_s.arg(
-                   named->address.section(u'/', 0, 0), m_own.interface);
+        if (named == among.end())
+            continue;
+        const QString text
+            = u"%1 is this machine's own, fixed address on %2: use another address, or remove it "
+              u"from the machine's network configuration and from the interface"_s.arg(
+                  named->address.section(u'/', 0, 0), m_own.interface);
+        return isLeased ? text
+                        : text
+                + u"; if the machines do not reach each other there and it is to move, set "
+                  u"`only_address: true`"_s;
     }
     return {};
 }
@@ -249,13 +295,14 @@ QString VipInterface::outOfReach()
     // Whoever names routes, or an address without a network, has thought of the way there.
     if (!trouble().isEmpty() || (m_found.flags & IFF_LOOPBACK) != 0 || !m_own.routes.empty())
         return {};
-    const std::vector<AddressEntry> there = entries();
+    std::vector<AddressEntry> there = entries();
+    std::erase_if(there, [this](const AddressEntry &entry) { return isMeant(entry); });
     for (const InterfaceAddress &one : m_own.addresses) {
         const IpPrefix address = prefixOf(one.address);
         QString other;
         bool isNear = address.length == (address.isV6 ? 128 : 32);
         for (const AddressEntry &entry : there) {
-            if (entry.prefix.isV6 != address.isV6 || entry.scope == RT_SCOPE_LINK || isMeant(entry))
+            if (entry.prefix.isV6 != address.isV6 || entry.scope == RT_SCOPE_LINK)
                 continue;
             const QHostAddress own = hostOf(entry.prefix);
             isNear = isNear
@@ -280,7 +327,14 @@ bool VipInterface::hasAnyOf(const QStringList &hosts)
 
 QString VipInterface::add()
 {
-    return add(missingAddresses());
+    const QString stuck = add(missingAddresses());
+    return stuck.isEmpty() ? setRoutes(m_own.routes) : stuck;
+}
+
+QString VipInterface::addMissing()
+{
+    const QString stuck = add(missingAddresses());
+    return stuck.isEmpty() ? setRoutes(missingRoutes()) : stuck;
 }
 
 QString VipInterface::giveWay()
@@ -291,22 +345,26 @@ QString VipInterface::giveWay()
         // Without its mark nobody could tell another driver's from the machine's own.
         const bool isFirst = !ours->prefix.isV6 && isMeant(*ours) && ours->origin == kOrigin
             && (ours->flags & IFA_F_SECONDARY) == 0;
-        if (isFirst && std::any_of(ours, there.end(), [&ours](const AddressEntry &other) {
-                return !other.prefix.isV6 && other.origin != kOrigin && other.scope == ours->scope
+        if (isFirst && std::any_of(ours, there.end(), [&](const AddressEntry &other) {
+                return !other.prefix.isV6 && other.origin != kOrigin && !isMeant(other)
+                    && other.scope == ours->scope
                     && ((other.flags & IFA_F_SECONDARY) == 0
                         || isOfSubnet(other.prefix, ours->prefix));
             }))
             std::copy_if(m_own.addresses.begin(), m_own.addresses.end(), std::back_inserter(early),
                 [&ours](const auto &one) { return ours->isSameHost(prefixOf(one.address)); });
     }
-    return early.empty() ? QString() : add(early);
+    if (early.empty())
+        return {};
+    const QString stuck = add(early);
+    return stuck.isEmpty() ? setRoutes(m_own.routes) : stuck;
 }
 
 /// In the place of what is there of them.
 QString VipInterface::add(const std::vector<InterfaceAddress> &addresses)
 {
     // One that is there all the same has another form.
-    if (QString stuck = removeAddresses(addresses).join(u"; "_s); !stuck.isEmpty())
+    if (QString stuck = joinFirstFew(removeAddresses(addresses), u"; "_s); !stuck.isEmpty())
         return stuck;
     for (const InterfaceAddress &one : addresses) {
         const IpPrefix prefix = prefixOf(one.address);
@@ -334,7 +392,12 @@ QString VipInterface::add(const std::vector<InterfaceAddress> &addresses)
         if (const int error = m_routes.ask(request); error != 0)
             return u"%1 cannot be added to %2: %3"_s.arg(one.address, m_own.interface, why(error));
     }
-    for (const VipRoute &route : m_own.routes) {
+    return {};
+}
+
+QString VipInterface::setRoutes(const std::vector<VipRoute> &routes)
+{
+    for (const VipRoute &route : routes) {
         changeRoute(route, false);
         if (const int error = changeRoute(route, true); error != 0)
             return u"the route to %1 over %2 cannot be set: %3"_s.arg(
@@ -350,7 +413,24 @@ QString VipInterface::remove()
         for (const VipRoute &route : m_own.routes)
             changeRoute(route, false);
     }
-    return removeAddresses(m_own.addresses).join(u"; "_s);
+    return joinFirstFew(removeAddresses(m_own.addresses), u"; "_s);
+}
+
+QString VipInterface::removeExcept(const VipInterface &next)
+{
+    const auto isKept = [&](const VipRoute &route) {
+        const std::vector<VipRoute> &kept = next.m_own.routes;
+        const IpPrefix network = prefixOf(route.to);
+        return std::find(kept.begin(), kept.end(), route) != kept.end()
+            && sourceOf(network) == next.sourceOf(network);
+    };
+    if (trouble().isEmpty() || m_found.index != 0) {
+        for (const VipRoute &route : m_own.routes) {
+            if (!isKept(route))
+                changeRoute(route, false);
+        }
+    }
+    return joinFirstFew(removeAddresses(addressesNotIn(next)), u"; "_s);
 }
 
 /// The first address of the same family.

@@ -3,6 +3,7 @@
 #include "drivers/contract/interface_address.h"
 
 #include <QString>
+#include <QStringList>
 
 #include <vector>
 
@@ -26,6 +27,9 @@ struct VipSettings
     bool isSource = true; ///< Connections of this machine may leave from the addresses
     std::vector<VipRoute> routes;
     bool isProbed = true; ///< Other machines check that the addresses answer.
+    QStringList trackedInterfaces; ///< They must be up too.
+    /// An address that is the only one of the interface is not taken for the machine's own.
+    bool mayBeOnlyAddress = false;
 
     friend bool operator==(const VipSettings &, const VipSettings &) = default;
 };

@@ -67,10 +67,35 @@ std::vector<InterfaceAddress> readAddresses(
         else
             result.push_back({*text, interface});
     }
-    if (node->children.empty() || node->children.size() > kAddressesMax)
+    if (node->children.empty() || node->children.size() > kFloatingAddressesMax)
         section.fault(key, u"has %1 entries"_s.arg(node->children.size()),
-            u"list 1 to %1; move the others to another driver"_s.arg(kAddressesMax));
+            u"list 1 to %1, which is also the limit for all drivers together"_s.arg(
+                kFloatingAddressesMax));
     return result;
+}
+
+/// One name, or a list of them.
+QStringList readTrackedInterfaces(const Section &section, Reading &reading)
+{
+    const QString key = u"track_interface"_s;
+    const YamlNode *node = section.find(key);
+    if (node == nullptr || node->kind != YamlNode::Kind::List) {
+        const std::optional<QString> one = readInterface(section, key);
+        return one ? QStringList{*one} : QStringList();
+    }
+    QStringList names;
+    for (std::size_t i = 0; i < node->children.size(); ++i) {
+        const QString path = u"%1[%2]"_s.arg(section.path(key)).arg(i);
+        const std::optional<QString> name
+            = yaml::elementText(node->children[i], path, u"an interface, such as eth1"_s, reading);
+        if (!name)
+            continue;
+        if (const std::optional<AddressFault> fault = faultOfInterfaceName(*name))
+            reading.findings.fault({node->children[i].line, path, fault->what, fault->remedy});
+        else
+            names += *name;
+    }
+    return names;
 }
 
 /// "10.2.0.0/16", or nothing after a fault.
@@ -165,9 +190,16 @@ public:
 
     [[nodiscard]] QList<KeyText> keys() const override
     {
-        return {{u"address"_s, u"`10.0.0.100/24`, or a list"_s, u"needed"_s,
-                    u"the address with its prefix length, IPv4 or IPv6"_s},
+        return {
+            {u"address"_s, u"`10.0.0.100/24`, or a list"_s, u"needed"_s,
+                u"the address with its prefix length, IPv4 or IPv6; at most 256 in all drivers together"_s},
             {u"interface"_s, u"name"_s, u"needed"_s, u"where it is added, as `ip link` shows it"_s},
+            {u"track_interface"_s, u"name, or a list"_s, u"none"_s,
+                u"other interfaces that must be up and have a carrier, such as the uplink of a "
+                u"bridge"_s},
+            {u"only_address"_s, u"`true`, `false`"_s, u"false"_s,
+                u"`true`: an address that clustd finds as the only one of the interface moves too, "
+                u"and is not taken for the machine's own"_s},
             {u"source"_s, u"`true`, `false`"_s, u"true"_s,
                 u"`false`: outgoing connections of this machine do not use the address as their "
                 u"source"_s},
@@ -190,6 +222,10 @@ public:
                            .value_or(true);
         own.isProbed = section.choice<bool>(u"probe"_s, {{u"true"_s, true}, {u"false"_s, false}})
                            .value_or(true);
+        own.trackedInterfaces = readTrackedInterfaces(section, reading);
+        own.mayBeOnlyAddress
+            = section.choice<bool>(u"only_address"_s, {{u"true"_s, true}, {u"false"_s, false}})
+                  .value_or(false);
         own.routes = readRoutes(section, own, reading);
         if (!own.interface.isEmpty())
             own.label = readLabel(section, own);
@@ -230,6 +266,15 @@ public:
             report.warn(u"address"_s, far, kOutOfReachRemedy);
     }
 
+    /// These three keys concern every address. VipDriver::onAdjusted() applies the others.
+    [[nodiscard]] bool isSameService(const Settings &running, const Settings &fresh) const override
+    {
+        const auto &before = running.as<VipSettings>();
+        const auto &after = fresh.as<VipSettings>();
+        return before.interface == after.interface && before.label == after.label
+            && before.isSource == after.isSource;
+    }
+
     [[nodiscard]] bool standsAlone() const override { return true; }
 
     [[nodiscard]] Advice advice(const Settings & /*own*/) const override
@@ -248,7 +293,7 @@ public:
         QStringList addresses;
         for (const InterfaceAddress &one : own.addresses)
             addresses += one.address;
-        return u"%1 on %2"_s.arg(addresses.join(u", "_s), own.interface);
+        return u"%1 on %2"_s.arg(joinFirstFew(addresses, u", "_s), own.interface);
     }
 
     [[nodiscard]] QList<Finding> examine(
@@ -262,6 +307,8 @@ public:
         VipInterface interface(own);
         if (const QString trouble = interface.trouble(); !trouble.isEmpty())
             miss(trouble, u"correct `interface`, or the machine's network"_s);
+        if (const QString trouble = interface.trackedTrouble(); !trouble.isEmpty())
+            miss(trouble, u"correct `track_interface`, or the machine's network"_s);
         if (const QString address = interface.machinesOwn(); !address.isEmpty())
             miss(address, u"correct `address`"_s);
         const QString unit

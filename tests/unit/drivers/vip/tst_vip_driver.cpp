@@ -100,6 +100,30 @@ public:
     {
         return act([](Driver &it, auto done) { it.check({}, done); });
     }
+    void reload(const VipSettings &own)
+    {
+        run([&] {
+            DriverConfig config = driver->config();
+            config.own = Settings(own);
+            QVERIFY(vipType()->isSameService(driver->config().own, config.own));
+            driver->adjust(config);
+        });
+    }
+    /// Does what the guard does when the daemon is dead.
+    void fenceByPlan()
+    {
+        run([this] {
+            guard::FencePlan plan;
+            QVERIFY(driver->addFence(plan, {}));
+            driver->leaveRunning();
+            driver.reset();
+            guard::FenceRun fence;
+            fence.begin(plan, {}, clusterNow() + 10s, clusterNow());
+            while (fence.state() == guard::FenceRun::State::Running)
+                fence.advance(fence.reapChildren(), clusterNow());
+            QVERIFY(fence.state() == guard::FenceRun::State::Stopped);
+        });
+    }
     /// Of the thread alone.
     void giveUp(int capability)
     {
@@ -464,20 +488,174 @@ private Q_SLOTS:
         QCOMPARE(machine.start(), QString());
         QVERIFY(m_network->ip(0, u"addr add 10.98.0.1/24 dev vip0"_s));
         QVERIFY(addresses(0).contains("10.98.0.100") && addresses(0).contains("fd00:98::100"));
-        machine.run([&] {
-            machine.driver->leaveRunning();
-            const DriverConfig config = machine.driver->config();
-            machine.driver.reset(); // As where the daemon is dead
-            guard::FencePlan plan;
-            QVERIFY(vipType()->addFence(plan, config, {}, {}));
-            guard::FenceRun fence;
-            fence.begin(plan, {}, clusterNow() + 10s, clusterNow());
-            while (fence.state() == guard::FenceRun::State::Running)
-                fence.advance(fence.reapChildren(), clusterNow());
-            QVERIFY(fence.state() == guard::FenceRun::State::Stopped);
-        });
+        machine.fenceByPlan();
         QVERIFY(!addresses(0).contains("10.98.0.100") && !addresses(0).contains("fd00:98::100"));
         QVERIFY(addresses(0).contains("10.98.0.1/24"));
+    }
+
+    void aTrackedInterfaceCountsAfterTheToleratedStall()
+    {
+        makePair();
+        VipSettings own = settings({kV4 + u"/24"_s});
+        own.trackedInterfaces = QStringList{u"lo"_s, u"vip0"_s};
+        Machine machine(m_network->name(0), own);
+        const auto startTolerating = [&machine](Duration tolerance) {
+            Activation activation;
+            activation.outageTolerance = tolerance;
+            return machine.act([&](Driver &it, auto done) { it.start(activation, done); });
+        };
+        QCOMPARE(startTolerating(1h), QString());
+        QVERIFY(m_network->ip(0, u"link set vip1 down"_s));
+        QCOMPARE(machine.check(), QString());
+        QVERIFY(m_network->ip(0, u"link set vip1 up"_s));
+        QCOMPARE(machine.stop(), QString());
+        QCoreApplication::processEvents();
+        QVERIFY(machine.doubts.isEmpty());
+
+        QCOMPARE(startTolerating(50ms), QString());
+        QVERIFY(m_network->ip(0, u"link set vip1 down"_s));
+        const QString why = u"track_interface: interface vip0 has no carrier"_s;
+        QTRY_VERIFY_WITH_TIMEOUT(machine.doubts.value(0).startsWith(why), kWait);
+        QVERIFY(machine.check().startsWith(why));
+        QCOMPARE(machine.stop(), QString());
+        QVERIFY(machine.start().startsWith(why));
+        QList<Finding> found;
+        machine.run([&] { found = vipType()->examine(machine.driver->config(), {}); });
+        QVERIFY(
+            found.constFirst().health == Health::Fault && found.constFirst().what.contains(why));
+    }
+
+    void manyAddressesComeAndGo_data()
+    {
+        QTest::addColumn<QString>("pattern");
+        QTest::newRow("IPv4") << u"10.95.1.%1/16"_s;
+        QTest::newRow("IPv6") << u"fd00:95::1:%1/64"_s;
+    }
+
+    void manyAddressesComeAndGo()
+    {
+        QFETCH(QString, pattern);
+        QStringList all;
+        for (int i = 0; i < 256; ++i)
+            all += pattern.arg(i);
+        const auto count
+            = [&] { return addresses(0).count(pattern.section(u'%', 0, 0).toLatin1()); };
+        const bool isV4 = !pattern.contains(u':');
+        if (isV4) // The packet filter must reach from the first address to its end.
+            QVERIFY(m_network->ip(1, u"addr add %1 dev eth0"_s.arg(all.constFirst())));
+        Machine machine(m_network->name(0), settings(all));
+        QCOMPARE(machine.start(), QString());
+        QCOMPARE(count(), 256);
+        if (isV4) {
+            QTRY_VERIFY_WITH_TIMEOUT(!machine.alarms.isEmpty(), kWait);
+            QVERIFY(m_network->ip(1, u"addr del %1 dev eth0"_s.arg(all.constFirst())));
+        }
+        QCOMPARE(machine.check(), QString());
+        QCOMPARE(machine.stop(), QString());
+        QCOMPARE(count(), 0);
+        QVERIFY(machine.check().endsWith(u", and 240 more"));
+        QCOMPARE(machine.start(), QString());
+        machine.fenceByPlan();
+        QCOMPARE(count(), 0);
+    }
+
+    void anOnlyAddressIsTakenOverWithoutARemoval()
+    {
+        makePair();
+        QVERIFY(m_network->ip(0, u"addr add 10.98.0.100/24 dev vip0"_s));
+        QVERIFY(m_network->ip(0, u"route add 10.96.0.0/16 via 10.98.0.1"_s));
+        VipSettings own = settings({u"10.98.0.100/24"_s}, u"vip0"_s);
+        QVERIFY(Machine(m_network->name(0), own).start().contains(u"`only_address: true`"));
+        own.mayBeOnlyAddress = true;
+        Machine machine(m_network->name(0), own);
+        QCOMPARE(machine.start(), QString());
+        QCOMPARE(sourceTo(u"10.96.0.1"_s), u"10.98.0.100"_s); // A removal would take this route.
+        QCOMPARE(machine.stop(), QString());
+        QVERIFY(!addresses(0).contains("10.98.0.100"));
+
+        // As from DHCP.
+        machine.run([&] { machine.driver->setPaused(true); });
+        QVERIFY(m_network->ip(
+            0, u"addr add 10.98.0.100/24 dev vip0 valid_lft 600 preferred_lft 600"_s));
+        QVERIFY(machine.stop().contains(u"this machine's own"));
+        QVERIFY(machine.start().contains(u"this machine's own"));
+        QVERIFY(addresses(0).contains("10.98.0.100"));
+        QVERIFY(m_network->ip(0, u"link del vip0"_s));
+    }
+
+    void aReloadTouchesOnlyWhatHasChanged()
+    {
+        const QString dropped = u"10.99.1.101"_s;
+        const QString added = u"fd00:99::102"_s;
+        VipSettings own = settings({kV4 + u"/24"_s, kV6 + u"/64"_s, dropped + u"/24"_s});
+        own.routes = {{u"10.97.0.0/16"_s, u"10.99.1.3"_s}, {u"10.96.0.0/16"_s, u"10.99.1.3"_s}};
+        Machine machine(m_network->name(0), own);
+        QCOMPARE(machine.start(), QString());
+        std::unique_ptr<RouteSocket> news;
+        machine.run([&] {
+            news = std::make_unique<RouteSocket>(
+                RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | RTMGRP_IPV4_ROUTE);
+        });
+        const auto removals = [&news] {
+            int count = 0;
+            while (const std::optional<RouteReply> one = news->next())
+                count += int(one->type() == RTM_DELADDR
+                    || (one->type() == RTM_DELROUTE
+                        && one->body<rtmsg>().rtm_table == RT_TABLE_MAIN));
+            return count;
+        };
+        own.isProbed = false;
+        own.trackedInterfaces = QStringList{u"lo"_s};
+        machine.reload(own);
+        QCOMPARE(removals(), 0);
+
+        own.addresses.back().address = added + u"/64"_s;
+        own.routes.back().to = u"10.94.0.0/16"_s;
+        machine.reload(own);
+        QCOMPARE(removals(), 2);
+        QVERIFY(!m_network->hasAddress(0, dropped) && m_network->hasAddress(0, added));
+        QVERIFY(setUp().contains("10.94.0.0") && !setUp().contains("10.96.0.0"));
+        QCOMPARE(machine.check(), QString());
+
+        // The first address is the source of the routes.
+        own.addresses.insert(own.addresses.begin(), {dropped + u"/24"_s, own.interface});
+        machine.reload(own);
+        QCOMPARE(sourceTo(u"10.97.0.1"_s), dropped);
+        QCOMPARE(machine.stop(), QString());
+        QCOMPARE(setUp(), QByteArray());
+        QVERIFY(machine.doubts.isEmpty());
+
+        // A follower watches the new addresses.
+        machine.reload(settings({u"10.99.1.103/24"_s}));
+        QVERIFY(m_network->ip(0, u"addr add 10.99.1.103/24 dev eth0"_s));
+        QTRY_VERIFY_WITH_TIMEOUT(!m_network->hasAddress(0, u"10.99.1.103"_s), kWait);
+    }
+
+    /// G1: the guard knows an address until it is removed.
+    void anAddressThatAReloadCannotRemoveStaysInThePlan()
+    {
+        Machine machine(m_network->name(0), settings({kV4 + u"/24"_s, kV6 + u"/64"_s}));
+        QCOMPARE(machine.start(), QString());
+        machine.giveUp(CAP_NET_ADMIN);
+        machine.reload(settings({kV4 + u"/24"_s}));
+        QTRY_VERIFY_WITH_TIMEOUT(machine.doubts.value(0).contains(kV6), kWait);
+        QVERIFY(machine.check().contains(kV6));
+        guard::FencePlan plan;
+        machine.run([&] { QVERIFY(machine.driver->addFence(plan, {})); });
+        QCOMPARE(plan.steps().size(), std::size_t(2));
+        QCOMPARE(Machine(m_network->name(0), settings({kV4 + u"/24"_s, kV6 + u"/64"_s})).stop(),
+            QString());
+    }
+
+    void aReloadLeavesTheMachinesOwnAddressAlone()
+    {
+        Machine machine(m_network->name(0), settings({kV4 + u"/24"_s}));
+        QCOMPARE(machine.start(), QString());
+        machine.reload(settings({kV4 + u"/24"_s, m_network->address(0) + u"/24"_s}));
+        QVERIFY(machine.check().contains(u"this machine's own"));
+        QCOMPARE(machine.stop(), QString());
+        QVERIFY(machine.start().contains(u"this machine's own"));
+        QVERIFY(m_network->hasAddress(0, m_network->address(0)) && !m_network->hasAddress(0, kV4));
     }
 
     void aPreviousRunIsTakenOver()

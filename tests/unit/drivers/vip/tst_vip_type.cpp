@@ -66,6 +66,40 @@ private Q_SLOTS:
         QCOMPARE(QByteArray(words[1]), QByteArray("2001:db8::100/64"));
     }
 
+    void trackedInterfacesAreANameOrAList()
+    {
+        const auto tracked = [](const QByteArray &value) {
+            const config::Loaded loaded
+                = read("address: 10.0.0.100/24, interface: br0, track_interface: " + value);
+            return loaded.config
+                ? loaded.config->drivers.front().own.as<VipSettings>().trackedInterfaces
+                : QStringList(loaded.faultText());
+        };
+        QCOMPARE(tracked("eth1"), QStringList(u"eth1"_s));
+        QCOMPARE(tracked("[eth1, eth2]"), (QStringList{u"eth1"_s, u"eth2"_s}));
+        QVERIFY(tracked("[eth1, a/b]").value(0).contains(u"[1]: 'a/b' is not an interface name"));
+    }
+
+    void allDriversTogetherHaveAtMost256Addresses()
+    {
+        const auto faultWith = [](int count, int perDriver) {
+            QByteArray text = config::kSample + "drivers:\n";
+            for (int i = 0; i < count; ++i) {
+                const QByteArray number = QByteArray::number(1000 + i);
+                if (i % perDriver == 0)
+                    text
+                        += "- name: a" + number + "\n  type: vip\n  interface: none0\n  address:\n";
+                text += "  - '2001:1db8:1111:2222:3333:4444:5555:" + number + "/64'\n";
+            }
+            return config::parseConfig(text, u"/etc/c.yml"_s).faultText();
+        };
+        QCOMPARE(faultWith(256, 256), QString());
+        QCOMPARE(faultWith(256, 16), QString());
+        QVERIFY(faultWith(257, 257).contains(u"has 257 entries"));
+        QVERIFY(
+            faultWith(257, 16).contains(u"257 floating addresses together, and the limit is 256"));
+    }
+
     void aBroadcastAddressIsAWarning()
     {
         const auto warnings = [](const QByteArray &address) {
