@@ -136,8 +136,9 @@ ExitCode executeDoctor(const Arguments &arguments)
     if (loaded.config) {
         list += told + examineLastNets(*loaded.config) + examineNetwork(*loaded.config, isUp)
             + examineCertificates(*loaded.config) + examineState(*loaded.config)
-            + examineDrivers(*loaded.config) + examineNotify(*loaded.config)
-            + examineTiming(*loaded.config);
+            + examineDrivers(*loaded.config)
+            + provisioning::examineHeartbeatInterface(*loaded.config)
+            + examineNotify(*loaded.config) + examineTiming(*loaded.config);
     }
     const bool hasFault = std::any_of(
         list.begin(), list.end(), [](const Finding &one) { return one.health == Health::Fault; });

@@ -96,6 +96,18 @@ Result<QString> ownAddress(const NewCluster &cluster, Questions &questions)
             + (own.isEmpty() ? QString() : u": "_s + own.join(u" or "_s)));
 }
 
+/// Whether it is certain that the machines do not reach each other at the floating address.
+bool isClusterIndependentOfVip(const NewCluster &cluster)
+{
+    const QList<Member> members = QList<Member>{cluster.self} + cluster.others;
+    return std::all_of(members.begin(), members.end(), [&cluster](const Member &member) {
+        const Result<QString> source = addressTowards(member.uri);
+        // A host name that leads to the loopback here may lead the others to any address.
+        return source && !QHostAddress(*source).isLoopback()
+            && QHostAddress(*source) != QHostAddress(cluster.address.section(u'/', 0, 0));
+    });
+}
+
 } // namespace
 
 Result<Member> readOwnMember(const QString &text, int port)
@@ -180,11 +192,16 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
     if (cluster.interface.isEmpty()) {
         const QStringList beside = ownAddresses(cluster.address);
         const QString own = cluster.self.uri.host();
-        cluster.interface = interfaceOf(beside.size() == 1 ? beside.first() : own);
+        const QString holder = interfaceOf(cluster.address.section(u'/', 0, 0));
+        cluster.interface = isOnlyAddressOf(holder, cluster.address)
+            ? holder
+            : interfaceOf(beside.size() == 1 ? beside.first() : own);
     }
     if (!cluster.address.isEmpty() && cluster.interface.isEmpty())
         return missing(u"interface"_s,
             u"give the interface for the floating address, as 'ip link' shows it"_s);
+    cluster.isOnlyAddress
+        = isOnlyAddressOf(cluster.interface, cluster.address) && isClusterIndependentOfVip(cluster);
     return cluster;
 }
 

@@ -18,4 +18,7 @@ using drivers::Health;
 /// driver.
 [[nodiscard]] QList<Finding> examineDrivers(const config::Config &config);
 
+/// Warns of each virtual IP on another interface than the one that carries the heartbeats.
+[[nodiscard]] QList<Finding> examineHeartbeatInterface(const config::Config &config);
+
 } // namespace clustd::provisioning

@@ -139,6 +139,17 @@ QString interfaceOf(const QString &host)
     return {};
 }
 
+bool isOnlyAddressOf(const QString &interface, const QString &floating)
+{
+    const QHostAddress host = hostOf(floating);
+    QList<QNetworkAddressEntry> entries
+        = QNetworkInterface::interfaceFromName(interface).addressEntries();
+    entries.removeIf([&host](const QNetworkAddressEntry &entry) {
+        return entry.ip().protocol() != host.protocol() || entry.ip().isLinkLocal();
+    });
+    return entries.size() == 1 && entries.constFirst().ip() == host;
+}
+
 bool isListening(const QString &host, int port)
 {
     QTcpSocket socket;

@@ -21,6 +21,9 @@ namespace clustd::provisioning {
 /// Which has the address @p host; empty: none.
 [[nodiscard]] QString interfaceOf(const QString &host);
 
+/// Whether @p interface has @p floating and no other address of its family, link-local ones aside.
+[[nodiscard]] bool isOnlyAddressOf(const QString &interface, const QString &floating);
+
 /// Whether a connection to that port of @p host can be made.
 [[nodiscard]] bool isListening(const QString &host, int port);
 

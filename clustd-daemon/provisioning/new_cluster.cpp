@@ -171,6 +171,8 @@ QByteArray configTextOf(const NewCluster &cluster)
     }
     if (!cluster.address.isEmpty())
         text += kAddress.arg(single(cluster.address), single(cluster.interface));
+    if (cluster.isOnlyAddress)
+        text += u"    only_address: true  # it moves although the interface has no other\n"_s;
     // After the address, to which its ports may be bound.
     if (!cluster.compose.isEmpty())
         text += kCompose.arg(single(cluster.compose)) + kSuspends;

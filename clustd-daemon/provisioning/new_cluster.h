@@ -32,6 +32,7 @@ struct NewCluster
     QList<Member> others;
     QString address; ///< "10.0.0.100/24", which moves with the master; empty: none
     QString interface; ///< Where it is added
+    bool isOnlyAddress = false; ///< The interface has it already, and no other
     QStringList services; ///< The systemd units behind it
     bool areServicesEverywhere = false; ///< Else on the master alone
     QString compose; ///< Folder of the Docker Compose project behind it; empty: none

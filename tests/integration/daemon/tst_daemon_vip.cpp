@@ -86,6 +86,41 @@ private Q_SLOTS:
         QTRY_VERIFY_WITH_TIMEOUT(!cluster.alarms(1).contains(code), kWait);
     }
 
+    void theGuardKnowsTheAddressesOfAReload()
+    {
+        DaemonCluster cluster(options());
+        QCOMPARE(cluster.startOnFirst(), QString());
+        const QString added = u"10.99.1.101"_s;
+        cluster.replaceInConfig(0, kFloating4, added);
+        const clustd::test::CommandResult reload = cluster.command(0, {u"reload"_s});
+        QVERIFY2(reload.out.contains("without a restart"), reload.out + reload.err);
+        QTRY_VERIFY_WITH_TIMEOUT(m_network->hasAddress(0, added), kWait);
+        QVERIFY(!m_network->hasAddress(0, kFloating4) && m_network->hasAddress(0, kFloating6));
+
+        cluster.replaceInConfig(
+            0, u"interface: eth0"_s, u"interface: eth0\n    track_interface: eth7"_s);
+        const clustd::test::CommandResult refused = cluster.command(0, {u"reload"_s});
+        QVERIFY2(refused.err.contains("there is no interface eth7"), refused.out + refused.err);
+
+        cluster.strike(0, Fault::KillAllButFencer);
+        QTRY_VERIFY_WITH_TIMEOUT(
+            !m_network->hasAddress(0, added) && !m_network->hasAddress(0, kFloating6), kWait);
+    }
+
+    void doctorWarnsOfAnotherInterfaceThanThatOfTheHeartbeats()
+    {
+        DaemonCluster cluster(options());
+        const auto doctor = [&cluster] { return cluster.command(0, {u"doctor"_s}).out; };
+        QVERIFY(!doctor().contains("heartbeats use"));
+        QVERIFY(m_network->ip(0, u"link add name vip0 type veth peer name vip1"_s));
+        cluster.replaceInConfig(0, u"interface: eth0"_s, u"interface: vip0"_s);
+        const QByteArray said = doctor();
+        QVERIFY(m_network->ip(0, u"link del vip0"_s));
+        QVERIFY2(said.contains("heartbeats use eth0 and the virtual IP uses vip0")
+                && said.contains("track_interface") && said.contains("address-unreachable"),
+            said);
+    }
+
     void aFollowerDoesNotKeepIt()
     {
         DaemonCluster cluster(options());
