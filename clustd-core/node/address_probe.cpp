@@ -219,9 +219,9 @@ void AddressProbe::updateAlarm()
         u"%1 has the virtual IP %2, but %3 gets no answer from that address, so clients probably "
         u"get none either. The network probably filters ARP or ties the address to one server, as "
         u"most hosting providers do: move the address with the provider's API "
-        u"(/usr/share/doc/clustd/PROVIDERS.md). Other causes are a lost link between %1 and the "
-        u"clients' network, and a firewall that drops port %4 at this address"_s.arg(master,
-            m_targets[m_schedule.addressIndex()].address.toString(), m_self.id(),
+        u"(/usr/share/doc/clustd/PROVIDERS.md). Other causes are that %1 or %3 has lost its "
+        u"link to the clients' network, and a firewall that drops port %4 at this address"_s.arg(
+            master, m_targets[m_schedule.addressIndex()].address.toString(), m_self.id(),
             QString::number(m_port)));
 }
 
