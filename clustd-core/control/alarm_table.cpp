@@ -100,6 +100,10 @@ const QList<AlarmText> &alarmTable()
             u"or where it cannot be removed"_s,
             u"run the command of the text there, or use another address; the alarm clears some "
             u"seconds later"_s},
+        {u"assignment-unconfirmed"_s,
+            u"a provider's API does not confirm that the address is assigned to the master"_s,
+            u"check the provider's status, its request limit and the token; clustd keeps trying, "
+            u"and does not move the service"_s},
         {u"job-failed"_s, u"the most recent run of a timer's job failed; the timer keeps running"_s,
             u"read the job's log (`journalctl -u`); the alarm clears when a run succeeds, or after "
             u"`systemctl reset-failed`"_s},

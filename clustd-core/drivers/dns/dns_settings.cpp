@@ -1,6 +1,7 @@
 #include "drivers/dns/dns_settings.h"
 
 #include "drivers/contract/secret_file.h"
+#include "drivers/network/per_machine.h"
 #include "util/words.h"
 
 #include <QHostAddress>
@@ -133,14 +134,8 @@ DnsSettings readDns(const Section &driver, Reading &reading)
         && !own.name.endsWith(u'.' + own.zone))
         driver.fault(
             u"zone"_s, u"%1 is not in %2"_s.arg(own.name, own.zone), u"correct one of them"_s);
-    const QString target = u"target"_s;
-    if (const YamlNode *node = driver.find(target); node && node->kind == YamlNode::Kind::Map) {
-        if (!reading.servingMachine.isEmpty())
-            readTargets(Section::ofAnyKeys(node, driver.path(target), reading),
-                reading.servingMachine, own);
-    } else {
-        readTargets(driver, target, own);
-    }
+    readPerMachine(driver, u"target"_s, reading,
+        [&own](const Section &section, const QString &key) { readTargets(section, key, own); });
     own.lookEvery = driver.duration(u"look_every"_s).value_or(own.lookEvery);
     const Duration ttl = driver.duration(u"ttl"_s, {1s, 1s}).value_or(1min);
     if (ttl < 1s || ttl > kTtlMax || ttl % 1s != Duration::zero())

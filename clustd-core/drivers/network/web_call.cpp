@@ -15,35 +15,43 @@ QString excerpt(const QByteArray &body)
     return line.isEmpty() || line.startsWith(u'<') ? QString() : quoted(line);
 }
 
-void judge(NetworkTask &task, SecretFile &secret, const WebCall &web, const HttpAnswer &answer,
-    const QString &server, const std::function<void(const QString &)> &said)
+WebReply judge(
+    const SecretFile &secret, const WebCall &web, const HttpAnswer &answer, const QString &server)
 {
     const QString text
         = secret.hide(answer.status == 0 ? u"no answer from %1: %2"_s.arg(server, answer.text())
                                          : server + u' ' + answer.text());
-    const QString beside = secret.hide(excerpt(answer.body));
-    said(beside.isEmpty() ? text : text + u": "_s + beside);
-    if (web.request.isExpected(answer.status)) {
-        task.finish(Outcome::ok());
-        return;
-    }
-    if (answer.isPassing())
-        task.noteWait(answer.pause, text);
-    if (web.isRepeated && answer.isPassing())
-        task.retry(
-            text, answer.pause, [&task, &secret, web, said] { call(task, secret, web, said); },
-            beside);
-    else if (answer.status / 100 == 3)
-        task.finish(Outcome::failed(
-            text + u"; clustd does not follow redirects: use the target address"_s, beside));
-    else
-        task.finish(Outcome::failed(text, beside));
+    const bool isExpected = web.request.isExpected(answer.status);
+    return {answer, text, secret.hide(excerpt(answer.body)), isExpected,
+        !isExpected && (answer.isPassing() || isStatusAmong(answer.status, web.retryOn))};
 }
 
 } // namespace
 
+Outcome WebReply::failure() const
+{
+    return Outcome::failed(answer.status / 100 == 3
+            ? text + u"; clustd does not follow redirects: use the target address"_s
+            : text,
+        excerpt);
+}
+
 void call(NetworkTask &task, SecretFile &secret, const WebCall &web,
     const std::function<void(const QString &)> &said)
+{
+    sendOnce(task, secret, web, [&task, &secret, web, said](const WebReply &reply) {
+        said(reply.excerpt.isEmpty() ? reply.text : reply.text + u": "_s + reply.excerpt);
+        if (web.isRepeated && reply.mayRetry)
+            task.retry(
+                reply.text, reply.answer.pause,
+                [&task, &secret, web, said] { call(task, secret, web, said); }, reply.excerpt);
+        else
+            task.finish(reply.isExpected ? Outcome::ok() : reply.failure());
+    });
+}
+
+void sendOnce(NetworkTask &task, SecretFile &secret, const WebCall &web,
+    const std::function<void(const WebReply &)> &then)
 {
     Placeholders values = web.values;
     const Result<QByteArray> token = secret.token();
@@ -54,12 +62,15 @@ void call(NetworkTask &task, SecretFile &secret, const WebCall &web,
     values.insert(kSecretPlaceholder.toString(), QString::fromLatin1(*token));
     const HttpRequest filled = web.request.filled(values, web.caFile);
     ask(task, filled, web.most,
-        [&task, &secret, web, said, server = serverOf(filled.url),
+        [&task, &secret, web, then, server = serverOf(filled.url),
             isWeb = isWebAddress(filled.url)](HttpAnswer answer) {
             // curl takes any other text for the name of a host, and repeats it.
             if (answer.status == 0 && !isWeb)
                 answer.trouble = u"its URL does not begin with http:// or https://"_s;
-            judge(task, secret, web, answer, server, said);
+            const WebReply reply = judge(secret, web, answer, server);
+            if (reply.mayRetry)
+                task.noteWait(answer.pause, reply.text);
+            then(reply);
         });
 }
 

@@ -76,26 +76,32 @@ void readWebRequest(const Section &section, Reading &reading, WebRequest &reques
     }
     if (const std::optional<QString> body = section.textOrNone(u"body"_s))
         request.body = body->isEmpty() ? std::nullopt : body;
-    if (const YamlNode *expect = section.find(u"expect"_s)) {
-        static const QRegularExpression form(u"^[1-5][0-9x]{2}$"_s);
-        request.expect.clear();
-        if (expect->kind == YamlNode::Kind::List) {
-            for (const YamlNode &one : expect->children)
-                request.expect += one.text.toLower();
-        } else {
-            request.expect += section.text(u"expect"_s).value_or(u"2xx"_s).toLower();
-        }
-        const bool isGood = !request.expect.isEmpty()
-            && std::all_of(request.expect.begin(), request.expect.end(),
-                [](const QString &one) { return form.match(one).hasMatch(); });
-        if (!isGood)
-            section.fault(
-                u"expect"_s, u"is not an HTTP status"_s, u"write 2xx, 204 or [200, 404]"_s);
+    request.expect = readStatuses(section, u"expect"_s).value_or(request.expect);
+}
+
+std::optional<QStringList> readStatuses(const Section &section, const QString &key)
+{
+    const YamlNode *node = section.find(key);
+    if (node == nullptr)
+        return std::nullopt;
+    static const QRegularExpression form(u"^[1-5][0-9x]{2}$"_s);
+    QStringList patterns;
+    if (node->kind == YamlNode::Kind::List) {
+        for (const YamlNode &one : node->children)
+            patterns += one.text.toLower();
+    } else {
+        patterns += section.text(key).value_or(u"2xx"_s).toLower();
     }
+    const bool isGood = !patterns.isEmpty()
+        && std::all_of(patterns.cbegin(), patterns.cend(),
+            [](const QString &one) { return form.match(one).hasMatch(); });
+    if (!isGood)
+        section.fault(key, u"is not an HTTP status"_s, u"write 2xx, 204 or [200, 404]"_s);
+    return patterns;
 }
 
 void verifyWebRequest(const WebRequest &request, const QStringList &placeholders,
-    const QString &purpose, const Section &own, const Section &above)
+    const QString &purpose, const Section &own, const Section &above, const Placeholders &known)
 {
     const auto fault = [&](const QString &key, const QString &what, const QString &remedy) {
         (own.has(key) ? own : above).fault(key, what, remedy);
@@ -107,7 +113,7 @@ void verifyWebRequest(const WebRequest &request, const QStringList &placeholders
     }
     Placeholders sample;
     for (const QString &name : placeholders)
-        sample.insert(name, name == u"term" ? u"7"_s : u"x"_s);
+        sample.insert(name, known.value(name, name == u"term" ? u"7"_s : u"x"_s));
     const HttpRequest filled = request.filled(sample, {});
     const QString inBrackets
         = bracketed(request.url).section(u'/', 0, 2); // The rest may be secret.
@@ -144,8 +150,13 @@ void verifyWebRequest(const WebRequest &request, const QStringList &placeholders
 
 bool WebRequest::isExpected(int status) const
 {
+    return isStatusAmong(status, expect);
+}
+
+bool isStatusAmong(int status, const QStringList &patterns)
+{
     const QString text = QString::number(status);
-    return std::any_of(expect.begin(), expect.end(), [&text](const QString &one) {
+    return std::any_of(patterns.begin(), patterns.end(), [&text](const QString &one) {
         return text.size() == one.size()
             && std::equal(one.begin(), one.end(), text.begin(),
                 [](QChar wanted, QChar digit) { return wanted == u'x' || wanted == digit; });
@@ -185,7 +196,8 @@ QString readWebSecret(const Section &section, bool isUsed)
     if (isUsed && !section.has(key))
         section.fault(
             key, u"is missing, but {secret} is used"_s, u"give the file that holds the secret"_s);
-    const QStringList places{u"url"_s, u"headers"_s, u"body"_s, u"start"_s, u"stop"_s, u"check"_s};
+    const QStringList places{
+        u"url"_s, u"headers"_s, u"body"_s, u"start"_s, u"stop"_s, u"check"_s, u"read_back"_s};
     const bool maybeUsed = std::any_of(places.begin(), places.end(),
         [&section](const QString &place) { return section.isInDoubt(place); });
     if (!isUsed && !maybeUsed && !file.isEmpty())

@@ -29,6 +29,11 @@ struct WebRequest
     friend bool operator==(const WebRequest &, const WebRequest &) = default;
 };
 
+/// Reads a status or a list of statuses such as `2xx` and `204`. Nothing if @p key is absent.
+[[nodiscard]] std::optional<QStringList> readStatuses(
+    const yaml::Section &section, const QString &key);
+[[nodiscard]] bool isStatusAmong(int status, const QStringList &patterns);
+
 /// A request's keys in the file.
 [[nodiscard]] const QStringList &webRequestKeys();
 
@@ -38,8 +43,10 @@ void readWebRequest(const yaml::Section &section, yaml::Reading &reading, WebReq
 /// Faults stand where the value does: in the request's own map, else in the one above it.
 /// @param placeholders those that it may have
 /// @param purpose for messages: "start"
+/// @param known values that the file already determines
 void verifyWebRequest(const WebRequest &request, const QStringList &placeholders,
-    const QString &purpose, const yaml::Section &own, const yaml::Section &above);
+    const QString &purpose, const yaml::Section &own, const yaml::Section &above,
+    const Placeholders &known = {});
 
 /// `secret_file:` beside a request, see SecretFile; it must be there where {secret} is used.
 [[nodiscard]] QString readWebSecret(const yaml::Section &section, bool isUsed);

@@ -89,8 +89,8 @@ void WebhookDriver::check(const Activation &activation, Done done)
 void WebhookDriver::send(NetworkTask *task, const WebRequest &request, const QString &action,
     Duration most, bool isRepeated)
 {
-    const Placeholders values = webhookValues(task->activation(), scope(), config().name, action);
-    call(*task, m_secret, {request, values, own().caFile, most, isRepeated},
+    const Placeholders values = webhookValues(task->activation(), scope(), config(), action);
+    call(*task, m_secret, {request, values, own().caFile, most, isRepeated, own().retryOn},
         [this, isCheck = action == u"check"](const QString &said) {
             if (isCheck)
                 Q_EMIT checkOutput(said);

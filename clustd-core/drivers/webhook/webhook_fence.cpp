@@ -35,7 +35,7 @@ bool addWebhookFence(guard::FencePlan &plan, const DriverConfig &driver, const W
 {
     Activation fenced = activation;
     fenced.reason = u"the daemon is dead or did not renew its lease in time"_s;
-    Placeholders values = webhookValues(fenced, scope, driver.name, u"fence"_s);
+    Placeholders values = webhookValues(fenced, scope, driver, u"fence"_s);
     values.insert(kSecretPlaceholder.toString(), QString(QChar(kGap)));
     const QByteArray config = "output = \"/dev/null\"\n"
         + curlConfig(own.stop->filled(values, own.caFile), "%{http_code}");

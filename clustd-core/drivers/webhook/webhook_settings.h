@@ -5,9 +5,21 @@
 
 #include <QString>
 
+#include <chrono>
 #include <optional>
 
 namespace clustd::drivers {
+
+/// How a webhook verifies the assignment of an address, see AssignmentDriver.
+struct ReadBack
+{
+    WebRequest request;
+    QString field; ///< See jsonField(). Its value must equal WebhookSettings::target.
+    Duration lookEvery = std::chrono::seconds(30);
+    Duration moveTimeout = std::chrono::seconds(30); ///< The longest that an assignment takes
+
+    friend bool operator==(const ReadBack &, const ReadBack &) = default;
+};
 
 /// The keys of `type: webhook`.
 struct WebhookSettings
@@ -15,6 +27,9 @@ struct WebhookSettings
     std::optional<WebRequest> start; ///< Nothing: no request
     std::optional<WebRequest> stop;
     std::optional<WebRequest> check;
+    std::optional<ReadBack> readBack; ///< If present, there is `start`, but no `stop` or `check`.
+    QString target; ///< This machine's value of {target}; empty if there is none
+    QStringList retryOn; ///< See WebCall
     QString secretFile; ///< See SecretFile
     QString caFile;
     bool isRequired = false; ///< The machine is active until `stop` was answered

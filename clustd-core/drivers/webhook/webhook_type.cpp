@@ -1,6 +1,7 @@
 #include "drivers/contract/builtin_types.h"
 #include "drivers/contract/secret_file.h"
 #include "drivers/network/helper_program.h"
+#include "drivers/webhook/assignment_driver.h"
 #include "drivers/webhook/webhook_driver.h"
 #include "drivers/webhook/webhook_fence.h"
 
@@ -15,7 +16,7 @@ public:
     [[nodiscard]] QString name() const override { return u"webhook"_s; }
     [[nodiscard]] QString summary() const override
     {
-        return u"notifies a web server about who is master"_s;
+        return u"notifies a web server about who is master, or moves an address at a provider"_s;
     }
 
     [[nodiscard]] QList<KeyText> keys() const override
@@ -24,10 +25,11 @@ public:
         return {
             {u"url"_s, u"`https://HOST/PATH`"_s, u"needed"_s,
                 u"the URL to call; like `headers` and `body` it may contain {term}, {node}, "
-                u"{master}, {previous_master}, {cluster}, {reason}, {action}, {driver} and {secret}"_s},
+                u"{master}, {previous_master}, {cluster}, {reason}, {action}, {driver}, {target} and {secret}"_s},
             {u"method"_s, u"`GET`, `POST`, `PUT` ..."_s, u"POST"_s, u"the method of the request"_s},
             {u"headers"_s, u"names with values"_s, u"none"_s, u"headers of the request"_s},
-            {u"body"_s, u"text, or `none`"_s, u"JSON with all of the above except {secret}"_s,
+            {u"body"_s, u"text, or `none`"_s,
+                u"JSON with all of the above except {target} and {secret}"_s,
                 u"values are escaped according to Content-Type"_s},
             {u"expect"_s, u"`2xx`, `204`, `[200, 404]`"_s, u"2xx"_s,
                 u"which status means success"_s},
@@ -37,6 +39,19 @@ public:
                 u"overrides for the request when it is no longer master"_s},
             {u"check"_s, action, u"none"_s,
                 u"request sent as a check while it is master; GET without a body by default"_s},
+            {u"target"_s, u"text"_s, u"needed by `read_back`"_s,
+                u"the value of {target}, such as this machine's server id. In a file for all "
+                u"machines, one for each id: `{web-1: ..., web-2: ...}`"_s},
+            {u"read_back"_s, u"`field`, `url`, `method`, `headers`, `body`, `expect`"_s, u"none"_s,
+                u"request that reads the assignment, GET without a body by default; `field` of its "
+                u"JSON reply must equal `target`"_s},
+            {u"look_every"_s, u"time"_s, u"30s"_s,
+                u"with `read_back`: how often the master verifies the assignment"_s},
+            {u"move_timeout"_s, u"time"_s, u"30s"_s,
+                u"with `read_back`: the longest that the provider takes to move the address; also "
+                u"the default of `timeouts.start`"_s},
+            {u"retry_on"_s, u"`423`, `[409, 423]`"_s, u"none"_s,
+                u"statuses that are retried in addition to 408, 429 and 5xx"_s},
             {u"secret_file"_s, u"path, or `credential:NAME`"_s, u"none"_s,
                 u"the value of {secret}; read at each request, never shown"_s},
             {u"ca_file"_s, u"path"_s, u"the system's"_s,
@@ -51,9 +66,11 @@ public:
     }
 
     /// A provider that is down is no reason to move the service.
-    [[nodiscard]] Advice advice(const Settings & /*own*/) const override
+    [[nodiscard]] Advice advice(const Settings &settings) const override
     {
         Advice advice;
+        if (const auto &readBack = settings.as<WebhookSettings>().readBack)
+            advice.timeouts.start = readBack->moveTimeout;
         advice.onFailure = OnFailure::Ignore;
         advice.suspends = true;
         return advice;
@@ -62,6 +79,9 @@ public:
     void check(const DriverConfig &driver, const Site & /*site*/,
         const yaml::KeyReport &report) const override
     {
+        if (driver.own.as<WebhookSettings>().readBack && driver.runOn != RunOn::Master)
+            report.fault(u"run_on"_s, u"makes several machines assign the address to themselves"_s,
+                u"remove it: the address belongs to the master"_s);
         if (driver.own.as<WebhookSettings>().isRequired)
             report.warn(u"required"_s,
                 u"only works while the server can be reached: if this machine is cut off from it "
@@ -73,7 +93,11 @@ public:
     [[nodiscard]] bool isSameService(const Settings &running, const Settings &fresh) const override
     {
         WebhookSettings own = running.as<WebhookSettings>();
-        own.check = fresh.as<WebhookSettings>().check;
+        const auto &next = fresh.as<WebhookSettings>();
+        own.check = next.check;
+        own.retryOn = next.retryOn;
+        if (own.readBack && next.readBack)
+            own.readBack = next.readBack;
         return Settings(own) == fresh;
     }
 
@@ -104,6 +128,8 @@ public:
     [[nodiscard]] std::unique_ptr<Driver> make(
         const DriverConfig &driver, const ProcessScope &scope) const override
     {
+        if (driver.own.as<WebhookSettings>().readBack)
+            return std::make_unique<AssignmentDriver>(driver, scope);
         return std::make_unique<WebhookDriver>(driver, scope);
     }
 

@@ -1,5 +1,7 @@
 #include "drivers/webhook/webhook_values.h"
 
+#include "drivers/webhook/webhook_settings.h"
+
 namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
@@ -12,12 +14,15 @@ const QStringList &webhookPlaceholders()
 }
 
 Placeholders webhookValues(const Activation &activation, const ProcessScope &scope,
-    const QString &driver, const QString &action)
+    const DriverConfig &driver, const QString &action)
 {
-    return {{u"term"_s, QString::number(activation.token.value())}, {u"node"_s, scope.node},
-        {u"master"_s, activation.master}, {u"previous_master"_s, activation.previousMaster},
-        {u"cluster"_s, scope.cluster}, {u"reason"_s, activation.reason}, {u"action"_s, action},
-        {u"driver"_s, driver}};
+    Placeholders values{{u"term"_s, QString::number(activation.token.value())},
+        {u"node"_s, scope.node}, {u"master"_s, activation.master},
+        {u"previous_master"_s, activation.previousMaster}, {u"cluster"_s, scope.cluster},
+        {u"reason"_s, activation.reason}, {u"action"_s, action}, {u"driver"_s, driver.name}};
+    if (const QString &target = driver.own.as<WebhookSettings>().target; !target.isEmpty())
+        values.insert(u"target"_s, target);
+    return values;
 }
 
 } // namespace clustd::drivers

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/contract/activation.h"
+#include "drivers/contract/driver_config.h"
 #include "drivers/contract/process_scope.h"
 #include "drivers/network/placeholders.h"
 
@@ -11,6 +12,6 @@ namespace clustd::drivers {
 
 /// The values of all but the secret. @param action "start", "stop", "check" or "fence"
 [[nodiscard]] Placeholders webhookValues(const Activation &activation, const ProcessScope &scope,
-    const QString &driver, const QString &action);
+    const DriverConfig &driver, const QString &action);
 
 } // namespace clustd::drivers
