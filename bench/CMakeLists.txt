@@ -20,3 +20,11 @@ if(BUILD_TESTING)
     target_include_directories(bench_requests PRIVATE ${CMAKE_SOURCE_DIR})
     set_target_properties(bench_requests PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 endif()
+
+# The providers' examples against their mocks, with one move for each kind of fault.
+find_package(Python3 COMPONENTS Interpreter)
+if(BUILD_TESTING AND Python3_FOUND AND NOT CLUSTD_SANITIZER)
+    add_test(NAME provider_examples COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/provider_bench.py
+        $<TARGET_FILE:clustd> --moves 4 --idle-seconds 0)
+    set_tests_properties(provider_examples PROPERTIES LABELS integration TIMEOUT 300 PROCESSORS 2)
+endif()
