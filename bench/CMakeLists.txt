@@ -26,5 +26,5 @@ find_package(Python3 COMPONENTS Interpreter)
 if(BUILD_TESTING AND Python3_FOUND AND NOT CLUSTD_SANITIZER)
     add_test(NAME provider_examples COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/provider_bench.py
         $<TARGET_FILE:clustd> --moves 4 --idle-seconds 0)
-    set_tests_properties(provider_examples PROPERTIES LABELS integration TIMEOUT 300 PROCESSORS 2)
+    set_tests_properties(provider_examples PROPERTIES LABELS integration TIMEOUT 300 RUN_SERIAL TRUE)
 endif()
