@@ -8,6 +8,7 @@
 #include "control/control_api.h"
 #include "crypto/cluster_secret.h"
 #include "output.h"
+#include "provisioning/check_choice.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/differences.h"
 #include "provisioning/invitations.h"
@@ -277,6 +278,19 @@ ExitCode resumeInit(const QString &file, FirstStart &start, const Arguments &arg
     return startFirst(loaded, start, arguments);
 }
 
+/// Adds a health check for each service to @p loaded, and prints the choices. False: the result has
+/// errors.
+bool addChecks(NewCluster &cluster, config::Loaded &loaded, const Arguments &arguments)
+{
+    const QStringList notes = addHealthChecks(cluster);
+    for (const QString &note : notes)
+        printNote(note);
+    loaded = config::parseConfig(configTextOf(cluster), loaded.file);
+    if (!loaded.config)
+        refuse(loaded, arguments);
+    return loaded.config.has_value();
+}
+
 /// Handles --if-needed where @p file exists. Nothing if it differs and --force replaces it.
 std::optional<ExitCode> compareWithExisting(
     const QString &file, FirstStart &start, const Arguments &arguments)
@@ -351,6 +365,8 @@ ExitCode executeInit(const Arguments &arguments)
             report({ErrorCode::Refused, file->path(), u"is in use by a clustd that runs here"_s,
                        u"run 'clustd%1 stop' first"_s.arg(start.instanceOption())},
                 arguments));
+    if (!arguments.isSet(u"no-check"_s) && !addChecks(*cluster, loaded, arguments))
+        return giveUp(ExitCode::Config);
     if (start.startsClustd()
         && !questions.confirm(start.changes()
             + changesFor(*cluster, *loaded.config, *isAlone, start.replacesKeepalived())))
@@ -396,6 +412,7 @@ Command initCommand()
               {u"once"_s, u"The units run on the master alone (default)."_s},
               {u"everywhere"_s,
                   u"The units run on all machines, and only the address moves: for a web server or proxy."_s},
+              {u"no-check"_s, u"Do not probe the ports of the units, and write no health check."_s},
               {u"postgresql"_s,
                   u"The PostgreSQL cluster to run, as pg_lsclusters shows it, e.g. 15/main, or its "
                   u"data "

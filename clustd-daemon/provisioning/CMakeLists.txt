@@ -9,6 +9,7 @@ configure_file(drop_ins.h.in ${CMAKE_CURRENT_BINARY_DIR}/drop_ins.h @ONLY)
 
 add_library(clustd_provisioning STATIC
     access_rules.cpp
+    check_choice.cpp
     cluster_end.cpp
     daemon_access.cpp
     deferred_signals.cpp
@@ -23,6 +24,7 @@ add_library(clustd_provisioning STATIC
     join_request.cpp
     keepalived.cpp
     keepalived_return.cpp
+    listening_ports.cpp
     local_database.cpp
     membership.cpp
     neighbours.cpp
@@ -36,5 +38,5 @@ add_library(clustd_provisioning STATIC
     web_page.cpp)
 target_include_directories(clustd_provisioning PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/.. PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(clustd_provisioning PUBLIC clustd_config clustd_control clustd_runner
-    PRIVATE clustd_crypto clustd_driver_postgresql clustd_driver_vip Qt6::Network)
+    PRIVATE clustd_crypto clustd_driver_checks clustd_driver_postgresql clustd_driver_vip Qt6::Network)
 clustd_qt_target(clustd_provisioning WITHOUT_MOC)

@@ -48,14 +48,6 @@ const QString kAddress = u"  - name: address\n"
                          "    address: %1\n"
                          "    interface: %2\n"_s;
 
-/// Only the processes of a service can be frozen. A name without a type is that of a service.
-bool isService(const QString &unit)
-{
-    static const QStringList otherTypes{
-        u"timer"_s, u"socket"_s, u"path"_s, u"mount"_s, u"automount"_s, u"target"_s, u"swap"_s};
-    return !unit.contains(u'.') || !otherTypes.contains(unit.section(u'.', -1));
-}
-
 /// A YAML text that means exactly @p value.
 QString single(const QString &value)
 {
@@ -86,6 +78,13 @@ bool isLoopback(const QUrl &uri)
 }
 
 } // namespace
+
+bool isServiceUnit(const QString &unit)
+{
+    static const QStringList otherTypes{
+        u"timer"_s, u"socket"_s, u"path"_s, u"mount"_s, u"automount"_s, u"target"_s, u"swap"_s};
+    return !unit.contains(u'.') || !otherTypes.contains(unit.section(u'.', -1));
+}
 
 Result<Member> readMember(const QString &text, int usualPort)
 {
@@ -164,9 +163,11 @@ QByteArray configTextOf(const NewCluster &cluster)
     for (const QString &unit : cluster.services) {
         names += driverNameFor(unit, names);
         text += kService.arg(names.last(), single(unit));
+        if (cluster.checks.contains(unit))
+            text += u"    check: %1\n"_s.arg(single(cluster.checks.value(unit).toString()));
         if (cluster.areServicesEverywhere)
             text += kRunsEverywhere;
-        else if (isService(unit))
+        else if (isServiceUnit(unit)) // Only processes can be frozen.
             text += kSuspends;
     }
     if (!cluster.address.isEmpty())

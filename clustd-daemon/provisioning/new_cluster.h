@@ -5,6 +5,7 @@
 
 #include <QByteArray>
 #include <QList>
+#include <QMap>
 #include <QString>
 #include <QUrl>
 
@@ -34,6 +35,7 @@ struct NewCluster
     QString interface; ///< Where it is added
     bool isOnlyAddress = false; ///< The interface has it already, and no other
     QStringList services; ///< The systemd units behind it
+    QMap<QString, QUrl> checks; ///< The health check of each unit that has one
     bool areServicesEverywhere = false; ///< Else on the master alone
     QString compose; ///< Folder of the Docker Compose project behind it; empty: none
     QStringList composeOptions; ///< With which it was brought up
@@ -43,6 +45,9 @@ struct NewCluster
     QString stateDir; ///< Empty: beside the file
     QByteArray secret;
 };
+
+/// Whether @p unit is a service, and so has processes. A name without a type is that of a service.
+[[nodiscard]] bool isServiceUnit(const QString &unit);
 
 /// Why its machines cannot form a cluster, or nothing.
 [[nodiscard]] std::optional<Error> conflictIn(const NewCluster &cluster);

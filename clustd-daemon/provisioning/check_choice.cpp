@@ -1,0 +1,179 @@
+#include "provisioning/check_choice.h"
+
+#include "drivers/checks/address_check.h"
+
+#include <QEventLoop>
+#include <QNetworkProxy>
+#include <QTcpSocket>
+
+#include <algorithm>
+#include <tuple>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr std::chrono::milliseconds kProbeTimeout{2000};
+constexpr int kGreetingWaitMs = 300;
+constexpr qsizetype kProbedPortsMax = 8;
+/// From here on, Linux assigns ports at random: such a port is another one after a restart.
+constexpr quint16 kEphemeralPortMin = 32768;
+
+/// These servers log, count or block clients that connect and leave, or start a job for each.
+bool resentsEmptyConnections(const Listener &listener)
+{
+    // FTP, SSH, Telnet, mail, BGP, printers, SQL Server, Oracle, iSCSI, MySQL, RDP, Galera, VNC
+    static const QList<int> ports{21, 22, 23, 25, 110, 143, 465, 587, 993, 995, 179, 515, 9100,
+        1433, 1521, 3260, 3306, 3307, 3389, 4444, 4567, 4568, 5900, 5901};
+    static const QStringList programs{u"mysqld"_s, u"mariadbd"_s, u"sshd"_s};
+    return ports.contains(listener.port) || programs.contains(listener.program);
+}
+
+/// These servers would take an HTTP request for data, for a protocol error or for an attack.
+bool speaksAnotherProtocol(const Listener &listener)
+{
+    // DNS, SMB, LDAP, TLS, syslog, MQTT, Graphite, NFS, ZooKeeper, PostgreSQL, AMQP, Redis, Kafka,
+    // memcached, MongoDB
+    static const QList<int> ports{53, 139, 445, 389, 636, 443, 853, 8443, 514, 601, 1883, 8883,
+        2003, 2049, 2181, 5432, 5433, 6432, 5671, 5672, 6379, 26379, 9092, 11211, 27017};
+    static const QStringList programs{u"postgres"_s, u"pgbouncer"_s, u"redis-server"_s,
+        u"valkey-server"_s, u"memcached"_s, u"mongod"_s, u"mosquitto"_s, u"rsyslogd"_s,
+        u"syslog-ng"_s};
+    return ports.contains(listener.port) || programs.contains(listener.program);
+}
+
+bool isWildcard(const QHostAddress &address)
+{
+    return address == QHostAddress::AnyIPv4 || address == QHostAddress::AnyIPv6;
+}
+
+/// Ports for clients come before those for administration, and IPv4 comes before IPv6.
+auto rankOf(const Listener &listener)
+{
+    return std::tuple(!isWildcard(listener.address), listener.port != 80, listener.port,
+        listener.address.protocol() != QAbstractSocket::IPv4Protocol);
+}
+
+QUrl loopbackUrl(const QString &scheme, const Listener &listener)
+{
+    bool isIpv4 = false;
+    const quint32 ipv4 = listener.address.toIPv4Address(&isIpv4);
+    QUrl url;
+    url.setScheme(scheme);
+    url.setHost(listener.address == QHostAddress::AnyIPv4 ? u"127.0.0.1"_s
+            : isIpv4 && ipv4 != 0                         ? QHostAddress(ipv4).toString()
+                                                          : u"::1"_s);
+    url.setPort(listener.port);
+    if (scheme == u"http")
+        url.setPath(u"/"_s);
+    return url;
+}
+
+/// Why no check may name the port of @p listener; empty if one may.
+QString obstacleOf(const Listener &listener)
+{
+    if (!isWildcard(listener.address) && !listener.address.isLoopback())
+        return u"is bound to %1 only"_s.arg(listener.address.toString());
+    if (listener.port >= kEphemeralPortMin)
+        return u"may have been assigned at random"_s;
+    if (resentsEmptyConnections(listener))
+        return u"may log or block clients that only connect"_s;
+    return {};
+}
+
+} // namespace
+
+PortProbes PortProbes::real()
+{
+    const auto connect = [](const QUrl &address) {
+        QTcpSocket socket;
+        socket.setProxy(QNetworkProxy::NoProxy);
+        socket.connectToHost(address.host(), quint16(address.port()));
+        if (!socket.waitForConnected(int(kProbeTimeout.count())))
+            return Reaction::Refuses;
+        if (socket.waitForReadyRead(kGreetingWaitMs))
+            return Reaction::Greets;
+        return socket.error() == QAbstractSocket::SocketTimeoutError ? Reaction::Waits
+                                                                     : Reaction::Refuses;
+    };
+    const auto passes = [](const QUrl &address) {
+        QEventLoop loop;
+        drivers::AddressCheck check;
+        check.start(address, kProbeTimeout,
+            [&loop](const drivers::Outcome &outcome) { loop.exit(outcome.isOk ? 0 : 1); });
+        return loop.exec() == 0;
+    };
+    return {connect, passes};
+}
+
+CheckChoice chooseCheck(QList<Listener> listeners, bool mayUseHttp, const PortProbes &probes)
+{
+    std::sort(listeners.begin(), listeners.end(),
+        [](const Listener &a, const Listener &b) { return rankOf(a) < rankOf(b); });
+    QStringList obstacles;
+    QList<quint16> probed;
+    QUrl tcp;
+    for (const Listener &listener : std::as_const(listeners)) {
+        if (probed.contains(listener.port) || probed.size() == kProbedPortsMax)
+            continue;
+        const QUrl address = loopbackUrl(u"tcp"_s, listener);
+        QString obstacle = obstacleOf(listener);
+        if (obstacle.isEmpty()) {
+            probed += listener.port;
+            const PortProbes::Reaction reaction = probes.connect(address);
+            if (reaction == PortProbes::Reaction::Greets)
+                obstacle = u"opens a session for every connection"_s;
+            else if (reaction == PortProbes::Reaction::Refuses)
+                obstacle = u"refuses connections from "_s + address.host();
+        }
+        if (!obstacle.isEmpty()) {
+            obstacles += u"port %1 %2"_s.arg(QString::number(listener.port), obstacle);
+            continue;
+        }
+        if (const QUrl http = loopbackUrl(u"http"_s, listener);
+            mayUseHttp && !speaksAnotherProtocol(listener) && probes.passes(http))
+            return {http,
+                u"'check: %1' requests this page every second. It must answer with a status below "
+                u"400 on every machine"_s.arg(http.toString())};
+        if (tcp.isEmpty() && probes.passes(address))
+            tcp = address;
+    }
+    if (!tcp.isEmpty())
+        return {tcp,
+            u"'check: %1' notices a closed port, but not a process that hangs. %2"_s.arg(
+                tcp.toString(),
+                mayUseHttp ? u"No HTTP page with a status below 400 was found"_s
+                           : u"An HTTP check might need a driver that starts later"_s)};
+    obstacles.removeDuplicates();
+    return {{},
+        u"no check is written, because %1. Add a 'check' to its driver, or a hang goes unnoticed"_s
+            .arg(obstacles.isEmpty() ? u"no listening TCP port was found"_s
+                                     : obstacles.join(u", and "_s))};
+}
+
+bool startsAfterItsBackends(const QString &unit, const NewCluster &cluster)
+{
+    const QStringList later = cluster.services.mid(cluster.services.indexOf(unit) + 1);
+    // A unit may reach the database at the virtual IP, which is added after the units.
+    return std::none_of(later.begin(), later.end(), isServiceUnit) && cluster.compose.isEmpty()
+        && cluster.postgresql.isEmpty();
+}
+
+QStringList addHealthChecks(NewCluster &cluster)
+{
+    QStringList notes;
+    for (const QString &unit : std::as_const(cluster.services)) {
+        if (!isServiceUnit(unit))
+            continue;
+        const CheckChoice choice = chooseCheck(
+            listenersOfUnit(unit), startsAfterItsBackends(unit, cluster), PortProbes::real());
+        if (!choice.check.isEmpty())
+            cluster.checks.insert(unit, choice.check);
+        notes += u"%1: %2"_s.arg(unit, choice.text);
+    }
+    return notes;
+}
+
+} // namespace clustd::provisioning

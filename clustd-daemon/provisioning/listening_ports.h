@@ -1,0 +1,22 @@
+#pragma once
+
+#include <QHostAddress>
+#include <QList>
+#include <QString>
+
+/// Finds the TCP ports on which a service listens, from /proc. It sees only the processes that this
+/// user may inspect, and only this network namespace. Thread: main; blocks.
+namespace clustd::provisioning {
+
+struct Listener
+{
+    QHostAddress address;
+    quint16 port = 0;
+    QString program = {}; ///< The name of the process, as in /proc/PID/comm
+};
+
+[[nodiscard]] QList<Listener> listenersOfProcess(qint64 pid);
+/// Covers all processes in the control group of @p unit. Empty if the unit does not run.
+[[nodiscard]] QList<Listener> listenersOfUnit(const QString &unit);
+
+} // namespace clustd::provisioning
