@@ -54,6 +54,45 @@ std::optional<ExitCode> reportIfMaster(
         {{u"from"_s, to}, {u"to"_s, to}, {u"gap_ms"_s, QJsonValue()}});
 }
 
+ExitCode reportMove(const tl::expected<Moved, wire::ResponseError> &moved,
+    const ControlSession &session, const Arguments &arguments)
+{
+    if (!moved)
+        return reportRefusal(arguments, moved.error(), session.where());
+    if (arguments.isJson()) {
+        QJsonObject object = doneJson(moved->data);
+        object.insert(u"gap_ms"_s, moved->gapMs ? QJsonValue(*moved->gapMs) : QJsonValue());
+        object.insert(u"changed"_s, true);
+        printJson(object);
+    } else {
+        printOut(doneText(moved->from, moved->to, moved->gapMs, arguments.isSet(u"dry-run"_s)));
+    }
+    return ExitCode::Done;
+}
+
+/// Another command may have asked for the same switchover a moment earlier, so this one waits until
+/// a change of master is over.
+ExitCode moveIfNeeded(ControlSession &session, const QCborMap &params,
+    std::chrono::milliseconds wait, const Arguments &arguments)
+{
+    std::optional<ExitCode> code;
+    tl::expected<Moved, wire::ResponseError> moved;
+    const auto isDecided = [&] {
+        Result<control::ClusterStatus> status = session.status();
+        if (status && status->master && !status->active)
+            status = settledStatus(session, wait);
+        code = status ? reportIfMaster(status, arguments) : report(status.error(), arguments);
+        if (code)
+            return true;
+        moved = moveMeasured(session, params, wait);
+        return moved || (moved.error().code != u"busy" && moved.error().code != u"no-master");
+    };
+    static_cast<void>(provisioning::waitUntil(isDecided, wait));
+    if (!code && !moved && moved.error().code == u"refused")
+        code = reportIfMaster(settledStatus(session, wait), arguments);
+    return code ? *code : reportMove(moved, session, arguments);
+}
+
 ExitCode executeSwitchover(const Arguments &arguments)
 {
     const bool isIfNeeded = arguments.isSet(u"if-needed"_s);
@@ -82,32 +121,9 @@ ExitCode executeSwitchover(const Arguments &arguments)
     const auto session = ControlSession::make(arguments);
     if (!session)
         return session.error();
-    if (isIfNeeded) {
-        Result<control::ClusterStatus> status = (*session)->status();
-        if (!status)
-            return report(status.error(), arguments);
-        if (status->master && !status->active)
-            status = settledStatus(**session, waits);
-        if (const std::optional<ExitCode> code = reportIfMaster(status, arguments))
-            return *code;
-    }
-    const auto moved = moveMeasured(**session, params, waits);
-    // Another command may have asked for the same switchover a moment earlier.
-    if (isIfNeeded && !moved && moved.error().code == u"refused") {
-        if (const auto code = reportIfMaster(settledStatus(**session, waits), arguments))
-            return *code;
-    }
-    if (!moved)
-        return reportRefusal(arguments, moved.error(), (*session)->where());
-    if (arguments.isJson()) {
-        QJsonObject object = doneJson(moved->data);
-        object.insert(u"gap_ms"_s, moved->gapMs ? QJsonValue(*moved->gapMs) : QJsonValue());
-        object.insert(u"changed"_s, true);
-        printJson(object);
-    } else {
-        printOut(doneText(moved->from, moved->to, moved->gapMs, isDryRun));
-    }
-    return ExitCode::Done;
+    if (isIfNeeded)
+        return moveIfNeeded(**session, params, waits, arguments);
+    return reportMove(moveMeasured(**session, params, waits), **session, arguments);
 }
 
 } // namespace

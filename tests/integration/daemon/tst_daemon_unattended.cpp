@@ -131,7 +131,11 @@ private Q_SLOTS:
             QCOMPARE(await(i, u"ok"_s).code, 0);
 
         const QStringList move{u"switchover"_s, u"--to"_s, u"cm-2"_s};
-        QCOMPARE(ifNeeded(0, move), u"changed"_s);
+        auto second = std::async(std::launch::async, [&] { return ifNeeded(1, move); });
+        auto third = std::async(std::launch::async, [&] { return ifNeeded(2, move); });
+        QStringList outcomes{ifNeeded(0, move), second.get(), third.get()};
+        outcomes.sort();
+        QCOMPARE(outcomes.join(u' '), u"changed unchanged unchanged"_s);
         QCOMPARE(ifNeeded(0, move), u"unchanged"_s);
         QCOMPARE(m_hosts->clustd(0, move).code, 1);
         verifyConflict(0, {u"switchover"_s, u"--to"_s, u"cm-9"_s}, u"cm-9"_s);
