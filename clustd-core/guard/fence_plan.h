@@ -80,7 +80,7 @@ public:
         std::uint16_t argc = 0;
         std::uint16_t envc = 0;
         std::uint16_t textSize = 0;
-        std::uint32_t textAt = 0; ///< In the text: the cgroup; interface and address; address and
+        std::uint32_t textAt = 0; ///< In the text: the cgroup; interface and addresses; address and
                                   ///< line; or name, argv and env; each ended by a NUL
         std::uint64_t number = 0; ///< Start time of the leader or process in clock ticks, the
                                   ///< timeout in nanoseconds, or the port
@@ -90,7 +90,7 @@ public:
     {
         return std::span(m_steps).first(m_stepCount);
     }
-    /// The words of @p step in their order: one for a cgroup; interface and address; address and
+    /// The words of @p step in their order: one for a cgroup; interface and addresses; address and
     /// line; name, argv, env for a command. Points into this plan.
     /// @param words at least kMaxWords + 1 long; what is not used stays untouched.
     std::size_t words(const Step &step, std::span<const char *> words) const;
