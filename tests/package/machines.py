@@ -37,7 +37,7 @@ def unpack_base(release, needs, folder):
             timeout=1800)
         os.rename(archive + ".new.tar", archive)
     os.mkdir(folder)
-    run("tar", "-C", folder, "--exclude=./dev/*", "-xf", archive)
+    run("tar", "-C", folder, "--numeric-owner", "--exclude=./dev/*", "-xf", archive)
 
 
 class Machine(lab.Sandbox):
