@@ -1,0 +1,12 @@
+# An example. roles/clustd/defaults/main.yml lists all variables.
+clustd:
+  hosts:
+    cm-1: {ansible_host: 10.0.0.1}
+    cm-2: {ansible_host: 10.0.0.2}
+    cm-3: {ansible_host: 10.0.0.3, clustd_role: witness}
+  vars:
+    clustd_deb: /srv/packages/clustd_0.1.0+debian12_amd64.deb
+    clustd_first: cm-1
+    clustd_init_options: --vip 10.0.0.100/24 --service nginx --everywhere
+    clustd_settings:
+      http: {bind: "127.0.0.1:3080"}

@@ -1,0 +1,30 @@
+# Variables of the cluster. They must be the same for all of its machines.
+
+# The inventory group that holds all machines of the cluster.
+clustd_group: clustd
+# The package, as a path on the control node. If this is empty, clustd must be installed already.
+clustd_deb: ""
+clustd_allow_downgrade: false
+# The machine that runs the service today, and the options of "clustd init" there.
+# Both take effect only while there is no cluster.
+clustd_first: ""
+clustd_init_options: ""
+# More options of "clustd join", such as --replace-data. This one may differ between machines.
+clustd_join_options: ""
+# The complete list "drivers" of the configuration. With null, the file keeps the drivers that it has.
+clustd_drivers: null
+# All other keys of the configuration, except cluster.machines.
+clustd_settings: {}
+# Seconds to wait for a healthy cluster after each step. A base backup must fit into this time.
+clustd_wait: 300
+
+# Variables of one machine.
+
+# present: a member. absent: the machine leaves. dead: it is gone for good, and is not contacted.
+clustd_state: present
+# voter or witness
+clustd_role: voter
+clustd_id: "{{ inventory_hostname }}"
+# The address at which the other machines reach this one.
+clustd_address: "{{ ansible_host | default(inventory_hostname) }}"
+clustd_port: 3001

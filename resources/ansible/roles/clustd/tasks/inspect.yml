@@ -1,0 +1,153 @@
+# Finds out what has to be done, and refuses what the role cannot do safely. Changes nothing.
+- name: Check the variables
+  ansible.builtin.assert:
+    that:
+      - clustd_state in ['present', 'absent', 'dead']
+      - clustd_role in ['voter', 'witness']
+      - clustd_settings is mapping and 'drivers' not in clustd_settings
+      - "'machines' not in clustd_settings.cluster | default({})"
+      - clustd_init_options is not search('--(machine|prefer|address|force|no-start|config|instance)')
+      - groups[clustd_group] | difference(ansible_play_batch) | length == 0
+    fail_msg: >-
+      The assertion shown here does not hold. The role needs all machines of the group {{ clustd_group }} at once,
+      without --limit or serial, and the variables that ANSIBLE.md describes.
+    quiet: true
+
+- name: Look for a configuration and for unfinished commands
+  ansible.builtin.command: ls -A {{ clustd_file | dirname }}
+  register: clustd_found
+  changed_when: false
+  failed_when: false
+  check_mode: false
+  ignore_unreachable: true
+  any_errors_fatal: false # It would end the run before the next task has explained why.
+  when: clustd_state != 'dead'
+
+- name: Refuse to work while a machine is unreachable
+  ansible.builtin.assert:
+    that: clustd_found is not unreachable
+    fail_msg: >-
+      {{ inventory_hostname }} is unreachable, so nothing was changed. Start it and repeat the run.
+      If it is gone for good, set clustd_state to dead for it.
+    quiet: true
+
+- name: Inspect the members
+  ansible.builtin.import_tasks: read.yml
+  when: clustd_is_member
+
+# This fails where clustd is not running, which the later steps correct.
+- name: Ask clustd for its status
+  ansible.builtin.command: clustd status --json --config {{ clustd_file }}
+  register: clustd_asked
+  changed_when: false
+  failed_when: false
+  check_mode: false
+  when: clustd_is_member
+
+- name: Describe this machine
+  vars:
+    status: "{{ clustd_asked.stdout | default('{}', true) | from_json }}"
+  ansible.builtin.set_fact:
+    clustd_self:
+      host: "{{ inventory_hostname }}"
+      id: "{{ clustd_id }}"
+      state: "{{ clustd_state }}"
+      entry: {uri: "ws://{{ clustd_endpoint }}", id: "{{ clustd_id }}", role: "{{ clustd_role }}"}
+      is_member: "{{ clustd_is_member }}"
+      is_running: "{{ 'nodes' in status }}"
+      is_master: "{{ status.master | default(none) == clustd_id }}"
+      hears: "{{ status.nodes | default([]) | selectattr('link', 'eq', 'up') | map(attribute='id') | list }}"
+      admission_waits: "{{ 'admission-waits' in status.alarms | default([]) | map(attribute='code') }}"
+      unfinished: >-
+        {{ clustd_found.stdout | default('') | regex_findall('(?m)^[.]config[.]yml[.]unfinished-(init|join|leave)$') }}
+
+- name: Describe the cluster
+  vars:
+    machines: "{{ groups[clustd_group] | map('extract', hostvars, 'clustd_self') | list }}"
+    present: "{{ machines | selectattr('state', 'eq', 'present') | list }}"
+    absent: "{{ machines | selectattr('state', 'eq', 'absent') | list }}"
+  ansible.builtin.set_fact:
+    clustd_machines: "{{ machines }}"
+    clustd_members: "{{ machines | selectattr('is_member') | list }}"
+    clustd_present: "{{ present }}"
+    clustd_joining: >-
+      {{ present | rejectattr('is_member') | list
+         + present | selectattr('is_member') | selectattr('unfinished', 'contains', 'init') | list
+         + present | selectattr('is_member') | selectattr('unfinished', 'contains', 'join') | list }}
+    clustd_leaving: "{{ (absent | selectattr('is_member') | list) | union(absent | selectattr('unfinished') | list) }}"
+
+- name: Refuse an inventory that leaves no machine for the service
+  ansible.builtin.assert:
+    that: clustd_present | selectattr('entry.role', 'eq', 'voter') | list | length > 0
+    fail_msg: The inventory leaves no voter. To end the cluster, run 'clustd leave --all' on the machine that is to keep the service.
+    quiet: true
+
+- name: Refuse to begin a cluster on an unknown machine
+  ansible.builtin.assert:
+    that:
+      - clustd_first in clustd_present | selectattr('entry.role', 'eq', 'voter') | map(attribute='host')
+      - clustd_machines | selectattr('state', 'eq', 'dead') | list | length == 0
+    fail_msg: >-
+      No machine is in a cluster yet. Set clustd_first to the voter that runs the service today,
+      and delete dead machines from the inventory.
+    quiet: true
+  when: clustd_members | length == 0
+
+- name: Refuse to remove a running machine as dead
+  ansible.builtin.assert:
+    that: clustd_id not in clustd_members | map(attribute='hears') | flatten
+    fail_msg: "{{ clustd_id }} is not dead: the other machines hear it. Set clustd_state to absent, so that it leaves in order."
+    quiet: true
+  when: clustd_state == 'dead'
+
+- name: Compare the configuration with the inventory
+  when: clustd_self.is_member
+  block:
+    - name: Refuse to drop or rename a machine
+      vars:
+        entries: "{{ clustd_current.cluster.machines | default([]) }}"
+        uris: "{{ entries | select('string') | list + entries | select('mapping') | map(attribute='uri') | list }}"
+        ids: "{{ entries | select('mapping') | selectattr('id', 'defined') | map(attribute='id') | map('string') | list }}"
+        unknown: >-
+          {{ ids | difference(clustd_machines | map(attribute='id') | map('string'))
+             + uris | difference(clustd_machines | map(attribute='entry.uri')) }}
+      ansible.builtin.assert:
+        that: unknown | length == 0
+        fail_msg: >-
+          The cluster has machines that the inventory lacks: {{ unknown | join(', ') }}. Correct clustd_id or clustd_address.
+          To remove a machine, keep it in the inventory for one run, with clustd_state set to absent or dead.
+        quiet: true
+
+    - name: Refuse to drop settings that were made by hand
+      vars:
+        lost: >-
+          {{ clustd_current | difference(['cluster', 'state_dir', 'drivers'] + clustd_settings | list)
+             + clustd_current.cluster | difference(['name', 'secret', 'machines'] + clustd_settings.cluster | default({}) | list)
+               | map('regex_replace', '^', 'cluster.') | list }}
+      ansible.builtin.assert:
+        that: lost | length == 0
+        fail_msg: "{{ clustd_file }} has keys that clustd_settings lacks: {{ lost | join(', ') }}. Copy them there, or delete them from the file."
+        quiet: true
+      when: not clustd_is_owned
+
+    # While the secret is rotated, some machines have the new one already.
+    - name: Refuse to merge two clusters
+      vars:
+        secrets: >-
+          {{ clustd_members | map(attribute='host') | map('extract', hostvars, ['clustd_current', 'cluster'])
+             | selectattr('secret', 'defined') | map(attribute='secret') | unique
+             | reject('eq', clustd_settings.cluster.secret | default('')) | list }}
+      ansible.builtin.assert:
+        that: secrets | length <= 1
+        fail_msg: The machines have different secrets, so they belong to different clusters. Run 'clustd leave' on those that are in the wrong one.
+        quiet: true
+
+- name: Show the machines that would join or leave
+  ansible.builtin.debug:
+    msg: "{{ inventory_hostname }} would {{ 'join' if clustd_state == 'present' else 'leave' }}"
+  changed_when: true
+  when: ansible_check_mode and clustd_self in clustd_joining + clustd_leaving
+
+- name: Skip dead machines from here on
+  ansible.builtin.meta: end_host
+  when: clustd_state == 'dead'

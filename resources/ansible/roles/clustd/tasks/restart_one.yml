@@ -1,0 +1,25 @@
+# All hosts include this file for each turn. Ansible would otherwise order the turns by host.
+- name: Restart {{ clustd_turn }}
+  when: inventory_hostname == clustd_turn
+  block:
+    # The status cannot be OK before the last machine has restarted, so "status --wait" does not apply.
+    - name: Wait until the cluster can do without {{ clustd_turn }}
+      vars:
+        status: "{{ clustd_ready.stdout | default('{}', true) | from_json }}"
+        harmless: [restart-required, timing-mismatch, single-voter, near-miss, job-skipped]
+      ansible.builtin.command: clustd status --json --config {{ clustd_file }}
+      register: clustd_ready
+      changed_when: false
+      until: >-
+        clustd_ready.rc == 0 and status.active and not status.paused
+        and (status.can_lose > 0 or clustd_present | length < 3)
+        and status.nodes | rejectattr('link', 'in', ['self', 'up']) | list | length == 0
+        and status.nodes | rejectattr('healthy') | list | length == 0
+        and status.alarms | rejectattr('code', 'in', harmless) | list | length == 0
+      retries: "{{ clustd_wait }}"
+      delay: 1
+
+    - name: Restart clustd on {{ clustd_turn }}
+      ansible.builtin.systemd:
+        name: clustd
+        state: restarted

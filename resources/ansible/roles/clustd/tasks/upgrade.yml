@@ -1,0 +1,22 @@
+# All hosts include this file for each turn. Ansible would otherwise order the turns by host.
+- name: Upgrade {{ clustd_turn }}
+  when: inventory_hostname == clustd_turn
+  vars:
+    clustd_size: "{{ clustd_members | length }}"
+  block:
+    # A machine whose clustd is down cannot be lost a second time, and the package may repair it.
+    - ansible.builtin.import_tasks: wait.yml
+      when: clustd_self.is_running
+
+    - name: Upgrade the package on {{ clustd_turn }}
+      ansible.builtin.apt:
+        deb: "{{ clustd_cached_deb }}"
+        allow_downgrade: "{{ clustd_allow_downgrade }}"
+
+    # If the new version refuses the file, the package leaves the previous one running and succeeds.
+    - name: Check that the new version accepts the configuration
+      ansible.builtin.command: clustd check --file-only {{ clustd_file }}
+      changed_when: false
+
+    - ansible.builtin.import_tasks: wait.yml
+      when: clustd_self.is_running
