@@ -165,10 +165,11 @@ def tell(story, cluster):
     return 0
 
 
-def play(story, packages, release, prepare=None, keeps_disks=False, last=None, kind=Machine):
+def play(story, packages, release, prepare=None, keeps_disks=False, last=None, kind=Machine, count=COUNT):
     """The steps of a story, one after the other, on three new machines. @param packages folder with clustd_*.deb @param release of Debian, by its name
     @param prepare changes the root below all machines, once @param keeps_disks over a reboot
     @param last makes the third machine, of the package and the network @param kind how they are installed
+    @param count of machines, if not three
     @return the exit code"""
     if why := obstacle():
         print(f"skipped: {why}")
@@ -181,7 +182,7 @@ def play(story, packages, release, prepare=None, keeps_disks=False, last=None, k
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
         signal.signal(number, end)
     folder = tempfile.mkdtemp(prefix="clustd-package-")
-    count = COUNT - (1 if last else 0)
+    count -= 1 if last else 0
     cables = network.Network(count)
     machines = []
     try:

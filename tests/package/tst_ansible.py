@@ -1,0 +1,317 @@
+#!/usr/bin/env python3
+"""Does the packaged playbook set up, change and upgrade a cluster around a live service, and what downtime does a client see?
+
+Clean machines, each with a systemd of its own. Ansible runs here and reaches them through a stand-in for ssh. As root:
+
+    tst_ansible.py --packages build/package [--only web|database]
+
+Exit codes: 0 passed, 1 failed, 77 not possible here."""
+
+import argparse
+import contextlib
+import functools
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import time
+
+from cluster import CONFIG, DROP_IN, HERE, SKIP, lab, network, play, repacked
+from machines import Machine, needs_of, run
+
+VIP = "10.99.77.100"
+CLIENT = "10.99.77.200"
+# The last two arguments of ssh are the host and the command. Exit code 255 means that the host is unreachable.
+SSH = """\
+#!/bin/bash
+read -r pid <"${0%/*}/init-of-${*: -2:1}" && [ "$pid" != 0 ] || { echo "No route to host" >&2; exit 255; }
+exec nsenter --target "$pid" --mount --pid --uts --ipc --net --cgroup --root --wd=/ \\
+    env -i -C /root HOME=/root PATH=/usr/sbin:/usr/bin sh -c "${*: -1}"
+"""
+STAMP = {"name": "stamp", "type": "exec", "run": "/programs/stamp_service /exchange/stamps"}
+
+
+class Server(Machine):
+    @staticmethod
+    def needs(package):
+        return needs_of(package) + ["nginx-light", "postgresql", "python3", "python3-apt"]
+
+
+def without(unit):
+    """Both stories share one root, which has both services."""
+    return lambda root: os.remove(os.path.join(root, "etc/systemd/system/multi-user.target.wants", unit))
+
+
+class Site:
+    """The inventory of a cluster, the playbook from its package, and a client of its virtual IP."""
+
+    def __init__(self, cluster, protocol, options):
+        self.cluster = cluster
+        self.protocol = protocol
+        self.folder = pathlib.Path(cluster.folder)
+        self.machines = {machine.name: machine for machine in cluster.machines}
+        self.hosts = {name: {} for name in list(self.machines)[:3]}
+        self.variables = {"clustd_deb": os.path.abspath(cluster.package), "clustd_first": "cm-2", "clustd_wait": 90,
+            "clustd_init_options": f"--vip {VIP}/24 {options}"}
+        self.bridge = network.Network(0).bridge
+        run("dpkg-deb", "-x", cluster.package, str(self.folder / "unpacked"))
+        (self.folder / "ssh").write_text(SSH)
+        (self.folder / "ssh").chmod(0o755)
+        run("ip", "-n", self.bridge, "address", "add", f"{CLIENT}/24", "dev", "br0")
+        self.machines["cm-2"].enter("ip", "address", "add", f"{VIP}/24", "dev", "eth0")
+
+    @contextlib.contextmanager
+    def client(self):
+        """Yields a list, which afterwards holds (time, success) of each request from the first success on."""
+        log = self.folder / "requests"
+        requests = []
+
+        def read():
+            return [(float(line.split()[0]), line.endswith("1")) for line in log.read_text().split("\n")[:-1]]
+
+        def await_answer():
+            now = time.monotonic()
+            return lab.until("the client gets an answer", lambda: next((at for at, is_good in read() if is_good and at > now), None))
+
+        with open(log, "wb") as file, subprocess.Popen(["nsenter", f"--net=/run/netns/{self.bridge}", sys.executable,
+                os.path.join(HERE, "downtime_client.py"), self.protocol, VIP], stdout=file) as process:
+            try:
+                first = await_answer()
+                yield requests
+                await_answer()
+            finally:
+                process.kill()
+        requests += [request for request in read() if request[0] >= first]
+
+    def run_playbook(self, options):
+        addresses = {name: network.Network.address(i) for i, name in enumerate(self.machines)}
+        for name, machine in self.machines.items():
+            (self.folder / f"init-of-{addresses[name]}").write_text(f"{machine.init}\n")
+        hosts = {name: {"ansible_host": addresses[name], **own} for name, own in self.hosts.items()}
+        (self.folder / "inventory.json").write_text(json.dumps({"clustd": {"hosts": hosts, "vars": self.variables}}))
+        environment = {"PATH": "/usr/sbin:/usr/bin", "LC_ALL": "C.UTF-8", "HOME": str(self.folder), "ANSIBLE_REMOTE_USER": "root",
+            "ANSIBLE_SSH_EXECUTABLE": str(self.folder / "ssh"), "ANSIBLE_SSH_TRANSFER_METHOD": "piped", "ANSIBLE_PIPELINING": "1",
+            "ANSIBLE_PYTHON_INTERPRETER": "/usr/bin/python3"}
+        return subprocess.run(["ansible-playbook", "-vvv", "--diff", "-i", self.folder / "inventory.json", *options,
+            self.folder / "unpacked/usr/share/clustd/ansible/clustd.yml"], env=environment, stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=900, check=False)
+
+    def apply(self, what, *options, fails_with=None, changes=True, downtime_max=0):
+        """Runs the playbook under the eyes of the client. @param downtime_max seconds; 0: no request may fail @return its output"""
+        begun = time.monotonic()
+        with self.client() as requests:
+            done = self.run_playbook(options)
+            output = done.stdout
+            failures = "\n".join(re.findall(r"^(?:fatal|ERROR!).*?(?=^\S*$)", output, re.M | re.S))[-6000:]
+            lab.check(f"{what}: exit code {done.returncode}: {failures}", (done.returncode != 0) == bool(fails_with))
+        lab.check(f"{what}: the failure does not say '{fails_with}': {failures}", not fails_with or fails_with in failures)
+        changed = sum(map(int, re.findall(r" changed=(\d+) +unreachable", output)))
+        lab.check(f"{what}: {changed} tasks changed something", (changed > 0) == changes)
+        self.check_secrets(what, output)
+        answers = [at for at, is_good in requests if is_good]
+        longest = max(later - earlier for earlier, later in zip(answers, answers[1:]))
+        failed = len(requests) - len(answers)
+        row = (what, f"{failed} of {len(requests)} requests failed", f"longest pause {longest * 1000:.0f} ms in {time.monotonic() - begun:.0f} s")
+        self.cluster.rows.append(row)
+        print("  " + ", ".join(row), flush=True)
+        lab.check(", ".join(row), longest < downtime_max if downtime_max else failed == 0)
+        return output
+
+    def check_secrets(self, what, output):
+        """Ansible logs the arguments of its modules to the journal of each machine."""
+        running = [machine for machine in self.machines.values() if machine.init]
+        logs = output + "".join(machine.enter("journalctl", "--no-pager", "--all").stdout for machine in running)
+        lab.check(f"{what}: a join token was logged", ":joiner:" not in logs)
+        for machine in running:
+            for secret in re.findall(r"^ +secret: '?([^'\n]+)", machine.enter("cat", CONFIG).stdout, re.M):
+                lab.check(f"{what}: the secret was logged", secret not in logs)
+
+    def status(self, name="cm-1"):
+        return json.loads(self.machines[name].clustd("status", "--json").stdout)
+
+    def files(self, *names):
+        """Inode, time of the last change, mode and checksum of the configuration of each machine."""
+        return [self.machines[name].enter("sh", "-c", f"stat -c '%i %z %a' {CONFIG}; sha256sum {CONFIG}").stdout for name in names]
+
+    def expect_members(self, *names):
+        for name in names:
+            found = sorted(node["id"] for node in self.status(name)["nodes"])
+            lab.check(f"{name} knows {found}, not {names}", found == sorted(names))
+        files = self.files(*names)
+        lab.check(f"the files differ or are writable: {files}", len({file.split(None, 4)[4] for file in files}) == 1 and " 400\n" in files[0])
+
+
+def takes_over_a_web_server(cluster):
+    """The first run fails at a machine without nginx, and the second one finishes the job."""
+    site = cluster.site = Site(cluster, "http", "--service nginx --everywhere")
+    for machine in cluster.machines:
+        machine.put("/etc/systemd/system/clustd.service.d/paths.conf", DROP_IN)
+    nginx = functools.partial(site.machines["cm-2"].systemctl, "show", "-P", "MainPID", "nginx")
+    before = nginx().stdout
+    site.machines["cm-3"].systemctl("mask", "--now", "nginx")
+    site.apply("set-up that fails on cm-3", fails_with="nginx")
+    site.machines["cm-3"].systemctl("unmask", "nginx")
+    site.apply("the same run again")
+    site.expect_members("cm-1", "cm-2", "cm-3")
+    lab.check("nginx was restarted", nginx().stdout == before)
+
+
+def changes_nothing(cluster):
+    site = cluster.site
+    before = site.files(*site.hosts), site.status()["term"]
+    site.apply("second run", changes=False)
+    lab.check("a file or the term has changed", (site.files(*site.hosts), site.status()["term"]) == before)
+
+
+def takes_drivers_and_settings(cluster):
+    site = cluster.site
+    site.variables["clustd_settings"] = {"log": {"level": "nonsense"}}
+    site.apply("invalid setting", fails_with="log.level", changes=False)
+    site.variables["clustd_settings"] = {"http": {"bind": "127.0.0.1:3080"}}
+    site.variables["clustd_drivers"] = [{"name": "nginx", "type": "systemd", "unit": "nginx", "run_on": "all"},
+        {"name": "address", "type": "vip", "address": f"{VIP}/24", "interface": "eth0"}, STAMP]
+    before = site.files(*site.hosts)
+    site.apply("--check", "--check")
+    lab.check("--check has changed a file", site.files(*site.hosts) == before)
+    site.apply("own driver and setting")
+    lab.check("the new driver does not run on the master", cluster.settled().name == "cm-2")
+    lab.check("the setting has no effect", ":3080" in site.machines["cm-1"].enter("ss", "-ltn").stdout)
+
+
+def adds_a_machine(cluster):
+    cluster.site.hosts["cm-4"] = {}
+    cluster.site.apply("add cm-4")
+    cluster.site.expect_members("cm-1", "cm-2", "cm-3", "cm-4")
+
+
+def upgrades_the_master_last(cluster):
+    site = cluster.site
+    site.variables["clustd_deb"] = repacked(cluster.package, "99.1", cluster.folder)
+    site.machines["cm-4"].done("pause")
+    site.variables["clustd_wait"] = 2
+    site.apply("upgrade of a paused cluster", fails_with="PAUSED")
+    lab.check("a machine was upgraded", not any("99.1" in machine.enter("dpkg-query", "-W", "clustd").stdout for machine in cluster.machines))
+    site.machines["cm-4"].done("resume")
+    site.variables["clustd_wait"] = 90
+    lives = len(cluster.lives())
+    output = site.apply("upgrade")
+    order = re.findall(r"^TASK \[clustd : Upgrade the package on (\S+)\]", output, re.M)
+    lab.check(f"the order was {order}", order == ["cm-1", "cm-3", "cm-4", "cm-2"])
+    lab.check("a machine was not upgraded", all("99.1" in machine.enter("dpkg-query", "-W", "clustd").stdout for machine in cluster.machines))
+    lab.check("the service was restarted", len(cluster.lives()) == lives)
+
+
+def clustd_leaves_the_files_alone(cluster):
+    """clustd would remove a machine that leaves from writable files."""
+    site = cluster.site
+    before = site.files("cm-1", "cm-2", "cm-3")
+    site.machines["cm-4"].done("leave", "--yes")
+    lab.until("all have heard of it", lambda: sum(alarm["code"] == "admission-waits" for alarm in site.status()["alarms"]) >= 3)
+    lab.check("clustd has changed a file", site.files("cm-1", "cm-2", "cm-3") == before)
+
+
+def replaces_the_master(cluster):
+    """cm-4 comes back in place of cm-2. Its join is interrupted first, after it has written the file."""
+    site = cluster.site
+    del site.hosts["cm-2"]
+    site.apply("cm-2 missing from the inventory", fails_with="the inventory lacks: cm-2", changes=False)
+    site.hosts["cm-2"] = {"clustd_state": "dead"}
+    site.apply("cm-2 wrongly declared dead", fails_with="cm-2 is not dead", changes=False)
+    site.hosts["cm-2"] = {"clustd_state": "absent"}
+    obstacle = "/etc/systemd/system/clustd.service.d/obstacle.conf"
+    site.machines["cm-4"].put(obstacle, "[Service]\nExecStartPre=/bin/false\nRestart=no\n")
+    site.machines["cm-4"].systemctl("daemon-reload")
+    site.apply("join that stays unfinished", fails_with="clustd join ended with 7")
+    site.machines["cm-4"].enter("sh", "-c", f"rm {obstacle}; systemctl daemon-reload")
+    site.apply("replace the master", downtime_max=3)
+    lab.check("the join is still unfinished", "unfinished" not in site.status("cm-4"))
+    site.expect_members("cm-1", "cm-3", "cm-4")
+
+
+def restarts_for_a_setting(cluster):
+    site = cluster.site
+    master = cluster.settled().name
+    site.variables["clustd_settings"]["cluster"] = {"failover_within": "3s"}
+    output = site.apply("setting that needs a restart", downtime_max=3)
+    order = re.findall(r"^TASK \[clustd : Restart clustd on (\S+)\]", output, re.M)
+    lab.check(f"the order was {order}", len(order) == 3 and order[-1] == master)
+    lab.check("the setting has no effect", site.status()["failover_within_ms"] == 3000)
+
+
+def removes_a_dead_machine(cluster):
+    site = cluster.site
+    master = cluster.settled().name
+    dead, other = [name for name in ("cm-1", "cm-3", "cm-4") if name != master]
+    site.machines[dead].power_off()
+    site.apply("a machine is down", fails_with=f"{dead} is unreachable", changes=False)
+    site.hosts[dead] = {"clustd_state": "dead"}
+    site.apply("remove the dead machine")
+    site.expect_members(master, other)
+
+
+def takes_over_a_database(cluster):
+    """With a witness. init restarts the database once."""
+    version = cluster.machines[0].enter("ls", "/etc/postgresql").stdout.strip()
+    site = cluster.site = Site(cluster, "postgresql", f"--postgresql {version}/main")
+    site.hosts["cm-3"] = {"clustd_role": "witness"}
+    first = site.machines["cm-2"]
+    # The machines share one root. A separate installation has a database with its own system identifier.
+    recreate = f"pg_dropcluster --stop {version} main && pg_createcluster --start {version} main"
+    done = site.machines["cm-1"].enter("env", "-C", "/", "LC_ALL=C", "sh", "-c", recreate)
+    lab.check(f"no new database on cm-1: {done.stderr}", done.returncode == 0)
+    lab.until("the database runs", lambda: sql(first, "select 1").returncode == 0)
+    for statement in ("create table kept as select 42", "alter system set listen_addresses = '*'"):
+        lab.check(f"failed: {statement}", sql(first, statement).returncode == 0)
+    first.enter("sh", "-c", f"echo host all all {CLIENT}/32 scram-sha-256 | tee -a /etc/postgresql/*/main/pg_hba.conf; systemctl restart 'postgresql@*'")
+    site.apply("set-up around a database", downtime_max=20)
+    site.expect_members("cm-1", "cm-2", "cm-3")
+    roles = {node["id"]: node["role"] for node in site.status()["nodes"]}
+    lab.check(f"the roles are {roles}", roles == {"cm-1": "voter", "cm-2": "voter", "cm-3": "witness"})
+    lab.check("the replica lacks the table", sql(site.machines["cm-1"], "table kept").stdout == "42\n")
+
+
+def keeps_manual_settings(cluster):
+    """The role takes over a file that it has not written only if no setting gets lost."""
+    site = cluster.site
+    site.machines["cm-1"].enter("sed", "-i", "1c log: {level: info}", CONFIG)
+    site.apply("setting made by hand", fails_with="clustd_settings lacks: log", changes=False)
+    site.variables["clustd_settings"] = {"log": {"level": "info"}}
+
+
+def upgrades_under_the_database(cluster):
+    cluster.site.variables["clustd_deb"] = repacked(cluster.package, "99.1", cluster.folder)
+    cluster.site.apply("upgrade")
+
+
+def sql(machine, statement):
+    return machine.enter("env", "-C", "/", "runuser", "-u", "postgres", "--", "psql", "-Atc", statement)
+
+
+STORIES = {
+    "web": ([takes_over_a_web_server, changes_nothing, takes_drivers_and_settings, adds_a_machine, upgrades_the_master_last,
+        clustd_leaves_the_files_alone, replaces_the_master, restarts_for_a_setting, removes_a_dead_machine], "postgresql.service", 4),
+    "database": ([takes_over_a_database, changes_nothing, keeps_manual_settings, upgrades_under_the_database], "nginx.service", 3),
+}
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--packages", required=True, help="directory with clustd_*.deb")
+    parser.add_argument("--release", default="bookworm", help="the release of Debian that they are for")
+    parser.add_argument("--only", choices=STORIES, help="run one of the two clusters")
+    options = parser.parse_args()
+    if not shutil.which("ansible-playbook", path="/usr/bin"):
+        print("skipped: needs ansible-core")
+        return SKIP
+    for name in [options.only] if options.only else STORIES:
+        story, unused, count = STORIES[name]
+        if code := play(story, options.packages, options.release, prepare=without(unused), kind=Server, count=count):
+            return code
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
