@@ -15,17 +15,17 @@ ServiceProbe::ServiceProbe(QObject *parent)
 }
 
 void ServiceProbe::start(
-    const ServiceCheck &check, ChildSpec spec, Duration within, Driver::Done done)
+    const ServiceCheck &check, ChildSpec spec, Duration timeout, Driver::Done done)
 {
     if (!check.address.isEmpty()) {
-        m_address.start(check.address, within, std::move(done));
+        m_address.start(check.address, timeout, std::move(done));
         return;
     }
     // One that was cut short may not have vanished yet; nobody waits for its answer any more.
     delete m_command;
     m_command = new CommandRun(this);
     spec.argv = check.command.argv;
-    m_command->start(spec, u"check"_s, {within, Duration::zero(), kKillWithin},
+    m_command->start(spec, u"check"_s, {timeout, Duration::zero(), kKillWithin},
         [this, done = std::move(done)](const Outcome &outcome) {
             std::exchange(m_command, nullptr)->deleteLater();
             done(outcome);

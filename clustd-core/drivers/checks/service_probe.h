@@ -20,7 +20,7 @@ public:
 
     /// One that is still running is forgotten, and its done with it.
     /// @param spec how a command is run; its words are those of @p check
-    void start(const ServiceCheck &check, ChildSpec spec, Duration within, Driver::Done done);
+    void start(const ServiceCheck &check, ChildSpec spec, Duration timeout, Driver::Done done);
 
     /// done comes with a failure. Without effect where none is running.
     void cutShort();

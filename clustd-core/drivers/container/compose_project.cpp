@@ -82,7 +82,7 @@ ProjectLock::ProjectLock(const ContainerSettings &own, const ProcessScope &scope
 
 /// The file is in the state directory, where no other user can lock it. Without that directory, no
 /// daemon runs that could be in the way.
-bool ProjectLock::take()
+bool ProjectLock::tryLock()
 {
     if (m_file.isOpen())
         return true;

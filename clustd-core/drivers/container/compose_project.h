@@ -45,7 +45,7 @@ public:
     ProjectLock(const ContainerSettings &own, const ProcessScope &scope);
 
     /// Does not wait. Harmless again. @return false: somebody else has it
-    bool take();
+    bool tryLock();
     void release() { m_file.reset(); }
 
 private:

@@ -32,12 +32,12 @@ Containers servicesOf(Containers containers)
     return containers;
 }
 
-Containers strandedOf(const Containers &containers)
+Containers withStaleNamespaces(const Containers &containers)
 {
     Containers stranded = runningOf(containers);
     stranded.removeIf([&containers](const Container &one) {
         return std::none_of(containers.begin(), containers.end(), [&one](const Container &host) {
-            return host.isRunning() && one.livesIn.contains(host.id)
+            return host.isRunning() && one.namespaceOwners.contains(host.id)
                 && host.startedAt > one.startedAt;
         });
     });

@@ -26,7 +26,7 @@ struct Container
     QString health; ///< "starting", "healthy", "unhealthy"; empty: not known
     QString healthOutput; ///< The last line of that
     QString restartPolicy; ///< "no", "always", "unless-stopped", "on-failure"
-    bool isRemovedAtEnd = false; ///< `--rm`
+    bool isAutoRemoved = false; ///< `--rm`
     bool isOneOff = false; ///< Of `docker compose run`, or a `pre_start` hook
     QDateTime created;
     QString project = {}; ///< The project's name, if Compose has made it
@@ -35,9 +35,10 @@ struct Container
     QString environmentFiles = {}; ///< `--env-file`
     QString service = {}; ///< The service's name there
     bool isDeclared = true; ///< Those files still have it, be it in another profile
-    std::optional<Duration> stopWithin = {}; ///< `stop_grace_period`, where somebody has set one
+    std::optional<Duration> stopGracePeriod
+        = {}; ///< `stop_grace_period`, where somebody has set one
     int stopSignal = SIGTERM;
-    QStringList livesIn = {}; ///< Ids of those whose network, or the like, it shares
+    QStringList namespaceOwners = {}; ///< Ids of those whose network, or the like, it shares
 
     [[nodiscard]] bool isRunning() const { return pid > 0; }
 };
@@ -49,6 +50,6 @@ using Containers = QList<Container>;
 /// Without those of `docker compose run`.
 [[nodiscard]] Containers servicesOf(Containers containers);
 /// Those that run and live in what another one had before that was restarted.
-[[nodiscard]] Containers strandedOf(const Containers &containers);
+[[nodiscard]] Containers withStaleNamespaces(const Containers &containers);
 
 } // namespace clustd::drivers

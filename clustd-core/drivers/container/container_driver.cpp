@@ -21,12 +21,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kEngineWithin = 5s; ///< Until an engine that is being restarted is back
-constexpr Duration kMadeWithin = 20s; ///< Until an examination has made what was missing
-constexpr std::chrono::milliseconds kAskServiceAfter = 50ms;
-constexpr std::chrono::milliseconds kLookEach = 1s;
+constexpr Duration kEngineRestartTimeout = 5s; ///< Until an engine that is being restarted is back
+constexpr Duration kProjectLockTimeout = 20s; ///< Until an examination has made what was missing
+constexpr std::chrono::milliseconds kStartPollInterval = 50ms;
+constexpr std::chrono::milliseconds kProcessPollInterval = 1s;
 /// From a `docker stop` until `docker compose up` has replaced what it has stopped.
-constexpr Duration kByHandWithin = 10s;
+constexpr Duration kManualChangeTimeout = 10s;
 
 } // namespace
 
@@ -37,70 +37,70 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
     , m_policies(this->scope(), this->config().name)
     , m_lock(own(), this->scope())
     , m_action(this)
-    , m_asked(this)
+    , m_pendingReplies(this)
     , m_check(this)
     , m_probe(this)
     , m_bus(false, this)
-    , m_pulse(this)
+    , m_pollTimer(this)
 {
-    connect(&m_pulse, &QTimer::timeout, this, &ContainerDriver::onPulse);
+    connect(&m_pollTimer, &QTimer::timeout, this, &ContainerDriver::pollProcesses);
     connect(&m_probe, &ServiceProbe::output, this, &Driver::checkOutput);
-    connect(&m_docker, &Docker::unsure, this, &ContainerDriver::look);
-    connect(&m_events, &DockerEvents::changed, this, &ContainerDriver::look);
-    connect(&m_events, &DockerEvents::begun, this, [this] { m_hasBegun = true; });
-    connect(&m_events, &DockerEvents::lost, this, [this] {
-        m_byHandUntil = {}; // It was the engine.
-        look();
+    connect(&m_docker, &Docker::listRetryDue, this, &ContainerDriver::refreshContainers);
+    connect(&m_events, &DockerEvents::changed, this, &ContainerDriver::refreshContainers);
+    connect(&m_events, &DockerEvents::createdOrStarted, this, [this] { m_hasNewContainer = true; });
+    connect(&m_events, &DockerEvents::disconnected, this, [this] {
+        m_manualChangeUntil = {}; // It was the engine.
+        refreshContainers();
     });
     connect(&m_events, &DockerEvents::signalled, this, [this](const QString &id, int signal) {
-        const bool isEnd = std::any_of(
+        const bool isStopSignal = std::any_of(
             m_containers.begin(), m_containers.end(), [&id, signal](const Container &one) {
                 return one.id == id && (signal == SIGKILL || signal == one.stopSignal);
             });
-        if (isEnd && isServing() && !m_restarting.contains(id))
-            m_byHandUntil = clusterNow() + kByHandWithin;
+        if (isStopSignal && isServing() && !m_restartingIds.contains(id))
+            m_manualChangeUntil = clusterNow() + kManualChangeTimeout;
     });
-    connect(&m_bus, &SystemdBus::ready, this, &ContainerDriver::stopAfterUs);
+    connect(&m_bus, &SystemdBus::ready, this, &ContainerDriver::orderDockerShutdown);
 }
 
 ContainerDriver::~ContainerDriver()
 {
-    if (!m_isLeft)
+    if (!m_isLeftRunning)
         m_processes.kill();
 }
 
 void ContainerDriver::begin(Step step, Done done)
 {
-    forgetAnswers();
+    dropPendingReplies();
     m_docker.cancel();
     m_step = step;
     m_action.begin(std::move(done));
 }
 
-void ContainerDriver::forgetAnswers()
+void ContainerDriver::dropPendingReplies()
 {
-    m_asked.forget();
-    dropCheck();
-    m_isLooking = m_looksAgain = false;
+    m_pendingReplies.forget();
+    abortCheck();
+    m_isRefreshing = m_needsAnotherRefresh = false;
     m_isStartUnderWay = isStartUnderWay();
-    m_restarting.clear();
+    m_restartingIds.clear();
 }
 
 void ContainerDriver::finish(const Outcome &outcome)
 {
     const bool wasStop = m_step == Step::Stopping;
     if (wasStop || !outcome.isOk)
-        forgetAnswers();
-    m_pulse.start(kLookEach);
+        dropPendingReplies();
+    m_pollTimer.start(kProcessPollInterval);
     if (outcome.isOk)
         m_step = wasStop ? Step::Down : Step::Up;
     else
-        m_step = std::exchange(m_isIntruder, false) ? Step::Down : Step::Unknown;
-    m_isIntruder = false;
+        m_step = std::exchange(m_isStoppingUnauthorized, false) ? Step::Down : Step::Unknown;
+    m_isStoppingUnauthorized = false;
     m_action.answer(outcome);
 }
 
-void ContainerDriver::limitAction(Duration within)
+void ContainerDriver::setActionTimeout(Duration within)
 {
     m_action.limit(within, [this] { onTimeout(); });
 }
@@ -108,22 +108,22 @@ void ContainerDriver::limitAction(Duration within)
 void ContainerDriver::onTimeout()
 {
     if (m_step != Step::Stopping) {
-        const QString what = m_step == Step::Probing ? m_trouble
-            : m_step == Step::Announcing ? u"the guard does not take the plan for stopping it"_s
-                                         : u"Docker is still at work"_s;
+        const QString what = m_step == Step::Probing ? m_checkFailure
+            : m_step == Step::AwaitingGuard ? u"the guard does not take the plan for stopping it"_s
+                                            : u"Docker is still at work"_s;
         finish(Outcome::failed(
             u"start took longer than %1: %2"_s.arg(spanText(config().timeouts.start), what),
-            m_output));
+            m_checkOutput));
         return;
     }
     if (!std::exchange(m_isKilling, true)) {
-        if (m_processes.isAnyLeft())
+        if (m_processes.isAnyAlive())
             Q_EMIT output(u"%1 not stopped yet -> SIGKILL"_s.arg(namesOf(runningOf(m_containers))));
         m_processes.kill();
-        limitAction(m_killWithin);
+        setActionTimeout(m_killTimeout);
         return;
     }
-    finish(Outcome::failed(m_processes.isAnyLeft()
+    finish(Outcome::failed(m_processes.isAnyAlive()
             ? u"processes of its containers survived SIGKILL"_s
             : u"Docker does not respond, and may still start a container"_s));
 }
@@ -132,32 +132,33 @@ void ContainerDriver::onTimeout()
 
 void ContainerDriver::start(const Activation &activation, Done done)
 {
-    m_isEndingIntruder = std::exchange(m_isIntruder, false);
+    m_mustStopBeforeStart = std::exchange(m_isStoppingUnauthorized, false);
     begin(Step::Preparing, std::move(done));
     m_activation = activation;
-    m_isCreated = m_areNetworksChecked = false;
-    m_tries.clear();
-    m_takenOver.clear();
-    m_byHandUntil = {};
-    m_trouble.clear();
-    m_output.clear();
+    m_hasTriedCreate = m_areNetworksChecked = false;
+    m_restartCounts.clear();
+    m_adoptedIds.clear();
+    m_manualChangeUntil = {};
+    m_checkFailure.clear();
+    m_checkOutput.clear();
     m_startedAt = QDateTime::currentDateTimeUtc();
-    m_startUntil = clusterNow() + config().timeouts.start;
-    limitAction(config().timeouts.start);
+    m_startDeadline = clusterNow() + config().timeouts.start;
+    setActionTimeout(config().timeouts.start);
     m_events.open();
     // systemd gives one to each of its services.
     if (qEnvironmentVariableIsSet("INVOCATION_ID"))
         m_bus.open();
     // An examination has usually asked already. If Compose does not work, the start reports that.
     if (m_docker.needsComposeVersion())
-        m_docker.askComposeVersion(m_asked.whileOn([this](const Result<void> &) { prepare(); }));
+        m_docker.askComposeVersion(
+            m_pendingReplies.whileOn([this](const Result<void> &) { prepareStart(); }));
     else
-        prepare();
+        prepareStart();
 }
 
 /// When the machine goes down, Docker has to wait until clustd has stopped. An After= in the unit
 /// would do that too, but then an engine that hangs at boot kept this machine from voting.
-void ContainerDriver::stopAfterUs()
+void ContainerDriver::orderDockerShutdown()
 {
     findShutdownOrder(m_bus, orderingSlice(u"%1-%2"_s.arg(scope().cluster, config().name)),
         {u"docker.service"_s}, [this](const QStringList &command) {
@@ -165,29 +166,31 @@ void ContainerDriver::stopAfterUs()
             ChildSpec spec;
             spec.argv = command;
             spec.environment = inheritedEnvironment();
-            run->start(spec, u"start"_s, {kEngineWithin, Duration::zero(), kKillWithin},
+            run->start(spec, u"start"_s, {kEngineRestartTimeout, Duration::zero(), kKillWithin},
                 [run](const Outcome &) { run->deleteLater(); });
         });
 }
 
-void ContainerDriver::list(const Docker::Listed &then)
+void ContainerDriver::list(const Docker::ListCallback &then)
 {
     m_docker.setTimeout(config().timeouts.check);
-    m_docker.list(m_policies.ids(), m_asked.whileOn(then));
+    m_docker.list(m_policies.ids(), m_pendingReplies.whileOn(then));
 }
 
-void ContainerDriver::prepare()
+void ContainerDriver::prepareStart()
 {
-    const Instant since = m_startUntil - config().timeouts.start;
-    if (!m_lock.take()
-        && clusterNow() < since + std::min(kMadeWithin, config().timeouts.start / 2)) {
-        QTimer::singleShot(kAskServiceAfter, this, m_asked.whileOn([this] { prepare(); }));
+    const Instant since = m_startDeadline - config().timeouts.start;
+    if (!m_lock.tryLock()
+        && clusterNow() < since + std::min(kProjectLockTimeout, config().timeouts.start / 2)) {
+        QTimer::singleShot(
+            kStartPollInterval, this, m_pendingReplies.whileOn([this] { prepareStart(); }));
         return;
     }
     list([this, since](const Result<Containers> &found) {
         if (!found) {
-            if (clusterNow() < since + kEngineWithin)
-                QTimer::singleShot(kAskAgainAfter, this, m_asked.whileOn([this] { prepare(); }));
+            if (clusterNow() < since + kEngineRestartTimeout)
+                QTimer::singleShot(kDockerRetryInterval, this,
+                    m_pendingReplies.whileOn([this] { prepareStart(); }));
             else
                 finish(Outcome::failed(
                     u"start: Docker does not respond; remedy: 'systemctl start docker'"_s,
@@ -195,22 +198,22 @@ void ContainerDriver::prepare()
             return;
         }
         m_containers = *found;
-        if (std::exchange(m_isEndingIntruder, false) && !runningOf(*found).isEmpty()) {
+        if (std::exchange(m_mustStopBeforeStart, false) && !runningOf(*found).isEmpty()) {
             // Docker goes on with it, although nobody waits for that any more.
-            m_docker.stop(runningOf(*found), m_startUntil - clusterNow(),
-                m_asked.whileOn([this](const Result<void> &) { prepare(); }));
+            m_docker.stop(runningOf(*found), m_startDeadline - clusterNow(),
+                m_pendingReplies.whileOn([this](const Result<void> &) { prepareStart(); }));
             return;
         }
         const bool isProject = own().isProject();
-        m_takenOver += idsOf(runningOf(*found));
-        const bool isAnyLacking = isProject && m_takenOver.isEmpty()
-            && (found->isEmpty() || isProjectNewer(own().folder, *found));
-        if (isAnyLacking && !std::exchange(m_isCreated, true)) {
+        m_adoptedIds += idsOf(runningOf(*found));
+        const bool needsCreate = isProject && m_adoptedIds.isEmpty()
+            && (found->isEmpty() || areProjectFilesNewer(own().folder, *found));
+        if (needsCreate && !std::exchange(m_hasTriedCreate, true)) {
             create();
             return;
         }
         const Containers services = servicesOf(m_containers);
-        if (services.isEmpty() || (!isProject && services.first().isRemovedAtEnd)) {
+        if (services.isEmpty() || (!isProject && services.first().isAutoRemoved)) {
             finish(Outcome::failed(isProject
                     ? u"start: the project in %1 has no service; remedy: if they belong to "
                       u"profiles, name those in its .env: COMPOSE_PROFILES=..."_s.arg(own().folder)
@@ -218,10 +221,10 @@ void ContainerDriver::prepare()
                       u"'docker create --name %1 ...'"_s.arg(own().container)));
             return;
         }
-        takePoliciesOff(m_containers, [this] {
-            m_step = Step::Announcing;
+        disableRestartPolicies(m_containers, [this] {
+            m_step = Step::AwaitingGuard;
             m_lock.release();
-            const bool isPlanned = std::exchange(m_planned, {}) == idsOf(m_containers);
+            const bool isPlanned = std::exchange(m_plannedIds, {}) == idsOf(m_containers);
             // One that is tried by hand has no guard.
             if (!isPlanned && isSignalConnected(QMetaMethod::fromSignal(&Driver::runningChanged)))
                 Q_EMIT runningChanged();
@@ -234,45 +237,47 @@ void ContainerDriver::prepare()
 void ContainerDriver::create()
 {
     const Duration within = config().timeouts.start;
-    const auto rejoin = m_asked.whileOn([this, within](const Result<void> &made) {
-        if (made)
-            m_docker.rejoin(
-                servicesOf(m_containers), within, m_asked.whileOn([this] { prepare(); }));
-        else
-            finish(Outcome::failed(
-                u"start: Compose refuses %1"_s.arg(own().folder), made.error().text()));
-    });
+    const auto reconnectNetworks
+        = m_pendingReplies.whileOn([this, within](const Result<void> &created) {
+              if (created)
+                  m_docker.reconnectNetworks(servicesOf(m_containers), within,
+                      m_pendingReplies.whileOn([this] { prepareStart(); }));
+              else
+                  finish(Outcome::failed(
+                      u"start: Compose refuses %1"_s.arg(own().folder), created.error().text()));
+          });
     if (own().isProject())
-        m_docker.create(Docker::Images::Fetched, within, rejoin);
+        m_docker.create(Docker::ImagePolicy::PullOrBuild, within, reconnectNetworks);
     else
-        rejoin(Result<void>());
+        reconnectNetworks(Result<void>());
 }
 
-void ContainerDriver::takePoliciesOff(
+void ContainerDriver::disableRestartPolicies(
     const Containers &containers, const std::function<void()> &then)
 {
-    m_policies.note(containers);
-    Containers those = containers;
-    those.removeIf([](const Container &one) { return one.restartPolicy == u"no"; });
-    if (those.isEmpty()) {
+    m_policies.record(containers);
+    Containers affected = containers;
+    affected.removeIf([](const Container &one) { return one.restartPolicy == u"no"; });
+    if (affected.isEmpty()) {
         then();
         return;
     }
-    m_docker.takePolicyOff(those, m_asked.whileOn([this, those, then](const Result<void> &taken) {
-        if (taken)
-            Q_EMIT output(
-                u"restart policy of %1 taken off -> clustd restarts them"_s.arg(namesOf(those)));
-        else if (m_step == Step::Preparing)
-            return finish(Outcome::failed(
-                u"the restart policy of %1 cannot be taken off"_s.arg(namesOf(those)),
-                taken.error().text()));
-        then();
-    }));
+    m_docker.disableRestartPolicy(
+        affected, m_pendingReplies.whileOn([this, affected, then](const Result<void> &disabled) {
+            if (disabled)
+                Q_EMIT output(u"restart policy of %1 taken off -> clustd restarts them"_s.arg(
+                    namesOf(affected)));
+            else if (m_step == Step::Preparing)
+                return finish(Outcome::failed(
+                    u"the restart policy of %1 cannot be taken off"_s.arg(namesOf(affected)),
+                    disabled.error().text()));
+            then();
+        }));
 }
 
 void ContainerDriver::onPlanHeld()
 {
-    if (m_step == Step::Announcing)
+    if (m_step == Step::AwaitingGuard)
         startAll();
 }
 
@@ -280,11 +285,11 @@ void ContainerDriver::startAll()
 {
     m_step = Step::Starting;
     m_isStartUnderWay = true;
-    const Duration left = m_startUntil - clusterNow();
+    const Duration left = m_startDeadline - clusterNow();
     if (own().isProject() && !std::exchange(m_areNetworksChecked, true)
         && mayHaveServiceNetworks(own().folder)) {
-        m_docker.joinServiceNetworks(
-            servicesOf(m_containers), left, m_asked.whileOn([this](const Result<bool> &changed) {
+        m_docker.joinServiceNetworks(servicesOf(m_containers), left,
+            m_pendingReplies.whileOn([this](const Result<bool> &changed) {
                 if (!changed)
                     return finish(Outcome::failed(
                         u"start: Compose refuses %1"_s.arg(own().folder), changed.error().text()));
@@ -292,28 +297,28 @@ void ContainerDriver::startAll()
                     return startAll();
                 // The guard must learn of the new containers before they start.
                 m_step = Step::Preparing;
-                prepare();
+                prepareStart();
             }));
         return;
     }
-    m_docker.start(
-        servicesOf(m_containers), left, m_asked.whileOn([this](const Result<void> &started) {
+    m_docker.start(servicesOf(m_containers), left,
+        m_pendingReplies.whileOn([this](const Result<void> &started) {
             list([this, started](const Result<Containers> &found) {
-                startOthers(started, found ? *found : m_containers);
+                startRemainingContainers(started, found ? *found : m_containers);
             });
         }));
 }
 
 /// Those that somebody has brought up with another profile or file. Docker would start them by
 /// itself, had clustd not taken that over.
-void ContainerDriver::startOthers(const Result<void> &started, const Containers &found)
+void ContainerDriver::startRemainingContainers(const Result<void> &started, const Containers &found)
 {
     Containers left = servicesOf(found);
     left.removeIf([this](const Container &one) {
         return one.isRunning() || !one.isDeclared || hasBeenStarted(one);
     });
     Containers others = left;
-    others.removeIf([this](const Container &one) { return !m_policies.isRestarted(one); });
+    others.removeIf([this](const Container &one) { return !m_policies.wouldRestart(one); });
     // Where all belong to profiles, those that are there are meant.
     if (others.isEmpty() && std::none_of(found.begin(), found.end(), [this](const Container &one) {
             return hasBeenStarted(one);
@@ -324,10 +329,11 @@ void ContainerDriver::startOthers(const Result<void> &started, const Containers 
         return;
     }
     // Compose 1 calls it a failure if it has nothing to start itself.
-    const bool areAll = others.size() == left.size();
-    m_docker.startAlso(others, m_startUntil - clusterNow(),
-        m_asked.whileOn([this, started, areAll](const Result<void> &also) {
-            list([this, all = also && !areAll ? started : also](
+    const bool areAllSelected = others.size() == left.size();
+    m_docker.startExplicitly(others, m_startDeadline - clusterNow(),
+        m_pendingReplies.whileOn([this, started, areAllSelected](
+                                     const Result<void> &explicitStart) {
+            list([this, all = explicitStart && !areAllSelected ? started : explicitStart](
                      const Result<Containers> &now) { onStarted(all, now ? *now : m_containers); });
         }));
 }
@@ -337,12 +343,12 @@ void ContainerDriver::onStarted(const Result<void> &started, const Containers &f
     if (started) {
         m_step = Step::Probing;
         m_isStartUnderWay = false;
-        m_processes.take(found);
+        m_processes.update(found);
         Q_EMIT runningChanged();
-        onLooked(found);
+        handleContainerList(found);
         if (m_step == Step::Probing)
             probe();
-    } else if (!std::exchange(m_isCreated, true)) {
+    } else if (!std::exchange(m_hasTriedCreate, true)) {
         m_step = Step::Preparing;
         create(); // Somebody may have cleaned away its network.
     } else {
@@ -357,60 +363,64 @@ void ContainerDriver::probe()
         return;
     }
     const Duration within = config().timeouts.check;
-    m_probe.start(own().check, checkSpec(), within, m_asked.whileOn([this](const Outcome &outcome) {
-        if (outcome.isOk) {
-            finish(Outcome::ok());
-            return;
-        }
-        m_trouble = outcome.why;
-        m_output = outcome.output;
-        QTimer::singleShot(kAskServiceAfter, this, m_asked.whileOn([this] { probe(); }));
-    }));
+    m_probe.start(
+        own().check, checkSpec(), within, m_pendingReplies.whileOn([this](const Outcome &outcome) {
+            if (outcome.isOk) {
+                finish(Outcome::ok());
+                return;
+            }
+            m_checkFailure = outcome.why;
+            m_checkOutput = outcome.output;
+            QTimer::singleShot(
+                kStartPollInterval, this, m_pendingReplies.whileOn([this] { probe(); }));
+        }));
 }
 
 // ---- at any time
 
-void ContainerDriver::onPulse()
+void ContainerDriver::pollProcesses()
 {
     if (m_step == Step::Stopping) {
-        if (m_isStartUnderWay || m_isAsking || m_isLooking || m_processes.isAnyLeft())
+        if (m_isStartUnderWay || m_isStopListPending || m_isRefreshing || m_processes.isAnyAlive())
             return;
-        if (std::exchange(m_hasBegun, false))
-            stopWhatHasBegun();
+        if (std::exchange(m_hasNewContainer, false))
+            stopNewlyStarted();
         else
             finish(Outcome::ok());
         return;
     }
     if (isPaused())
-        m_lock.take();
+        m_lock.tryLock();
     else if (m_step != Step::Preparing)
         m_lock.release();
     const bool wasPaused = std::exchange(m_wasPaused, isPaused());
-    const bool hasEnded = std::any_of(m_containers.begin(), m_containers.end(),
-        [this](const Container &one) { return one.isRunning() && !m_processes.isLeft(one.id); });
+    const bool hasEnded
+        = std::any_of(m_containers.begin(), m_containers.end(), [this](const Container &one) {
+              return one.isRunning() && !m_processes.isContainerAlive(one.id);
+          });
     if ((isServing() && hasEnded) || (wasPaused && !isPaused()))
-        look();
+        refreshContainers();
 }
 
-void ContainerDriver::dropCheck()
+void ContainerDriver::abortCheck()
 {
     m_check.answerLater(Outcome::failed(u"check was interrupted"_s));
 }
 
 void ContainerDriver::cutShort()
 {
-    dropCheck();
+    abortCheck();
     m_probe.cutShort();
-    if (!m_action.isOn() || m_isIntruder)
+    if (!m_action.isOn() || m_isStoppingUnauthorized)
         return;
     m_docker.cancel();
     const QString what = m_step == Step::Stopping ? u"stop"_s : u"start"_s;
-    m_asked.later([this, what] { finish(Outcome::failed(what + u" was interrupted"_s)); });
+    m_pendingReplies.later([this, what] { finish(Outcome::failed(what + u" was interrupted"_s)); });
 }
 
 Result<QList<QByteArray>> ContainerDriver::cgroupsToFreeze() const
 {
-    if (m_step != Step::Up || isStartUnderWay() || clusterNow() < m_byHandUntil)
+    if (m_step != Step::Up || isStartUnderWay() || clusterNow() < m_manualChangeUntil)
         return fail(ErrorCode::System, {}, u"a container is starting or stopping"_s);
     const QList<QByteArray> groups = m_processes.cgroups();
     if (groups.contains(QByteArray()))
@@ -423,9 +433,9 @@ bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*acti
     if (!m_processes.addFence(plan))
         return false;
     // Whoever asks before the driver is awaited makes the plan with which the role begins.
-    m_planned = m_step == Step::Down && !isAwaited() ? idsOf(m_containers) : QStringList();
+    m_plannedIds = m_step == Step::Down && !isAwaited() ? idsOf(m_containers) : QStringList();
     // Docker finishes a start that it has accepted, whoever dies meanwhile.
-    if (m_planned.isEmpty() && m_step != Step::Announcing && !isStartUnderWay())
+    if (m_plannedIds.isEmpty() && m_step != Step::AwaitingGuard && !isStartUnderWay())
         return true;
     std::vector<std::string> argv{"docker", "stop", "-t", "0"};
     for (const Container &one : m_containers)

@@ -48,18 +48,18 @@ public:
     void cutShort() override;
     void killNow() override { m_processes.kill(); }
     [[nodiscard]] Result<QList<QByteArray>> cgroupsToFreeze() const override;
-    void leaveRunning() override { m_isLeft = true; }
+    void leaveRunning() override { m_isLeftRunning = true; }
     [[nodiscard]] bool addFence(
         guard::FencePlan &plan, const Activation &activation) const override;
     void onPlanHeld() override;
 
 private:
-    static constexpr std::chrono::milliseconds kAskAgainAfter{200};
+    static constexpr std::chrono::milliseconds kDockerRetryInterval{200};
 
     enum class Step {
         Unknown, ///< Nobody has asked for anything yet, or what was asked for has failed
         Preparing, ///< Before its start
-        Announcing, ///< The guard is told how to stop it
+        AwaitingGuard, ///< The guard is told how to stop it
         Starting,
         Probing, ///< The container runs; its check has not succeeded yet
         Up,
@@ -73,51 +73,51 @@ private:
         return config().own.as<ContainerSettings>();
     }
     void begin(Step step, Done done);
-    void forgetAnswers();
+    void dropPendingReplies();
     void finish(const Outcome &outcome);
-    void limitAction(Duration within);
+    void setActionTimeout(Duration within);
     void onTimeout();
 
     /// @param then not called once another action has begun
-    void list(const Docker::Listed &then);
-    void prepare();
+    void list(const Docker::ListCallback &then);
+    void prepareStart();
     void create();
-    void takePoliciesOff(const Containers &containers, const std::function<void()> &then);
+    void disableRestartPolicies(const Containers &containers, const std::function<void()> &then);
     void startAll();
     [[nodiscard]] bool hasBeenStarted(const Container &one) const
     {
-        return one.startedAt >= m_startedAt || m_takenOver.contains(one.id);
+        return one.startedAt >= m_startedAt || m_adoptedIds.contains(one.id);
     }
-    void startOthers(const Result<void> &started, const Containers &found);
+    void startRemainingContainers(const Result<void> &started, const Containers &found);
     void onStarted(const Result<void> &started, const Containers &found);
     void probe();
 
-    [[nodiscard]] Duration stopWithin() const;
+    [[nodiscard]] Duration stopTimeout() const;
 
     void beginStop(Duration killAfter, Duration killWithin, Done done);
-    void stopThose(const Containers &containers);
-    void askWhatRuns();
-    void stopWhatHasBegun();
-    void onPulse();
+    void stopContainers(const Containers &containers);
+    void listAndStopRunning();
+    void stopNewlyStarted();
+    void pollProcesses();
 
-    void look();
-    void onLooked(const Containers &containers);
-    [[nodiscard]] Containers endedOnes() const;
-    [[nodiscard]] bool isAnyMissing() const;
-    void mend();
+    void refreshContainers();
+    void handleContainerList(const Containers &containers);
+    [[nodiscard]] Containers exitedContainers() const;
+    [[nodiscard]] bool hasUnexpectedExit() const;
+    void applyRestartPolicies();
     bool restart(const Container &container, const QString &what);
-    void restartStranded(const Containers &stranded);
+    void restartWithStaleNamespaces(const Containers &stale);
     void onRestarted(const QStringList &ids);
-    void sayEnded(const QString &why);
-    void stopIntruder(const Containers &running);
+    void reportEnded(const QString &why);
+    void stopUnauthorized(const Containers &running);
     [[nodiscard]] bool isStartUnderWay() const
     {
-        return m_isStartUnderWay || !m_restarting.isEmpty();
+        return m_isStartUnderWay || !m_restartingIds.isEmpty();
     }
     [[nodiscard]] bool isServing() const { return m_step == Step::Probing || m_step == Step::Up; }
-    void stopAfterUs();
+    void orderDockerShutdown();
     [[nodiscard]] ChildSpec checkSpec() const;
-    void dropCheck();
+    void abortCheck();
 
     Docker m_docker;
     DockerEvents m_events;
@@ -125,41 +125,41 @@ private:
     ProjectLock m_lock; ///< Before a start, and in a pause: no examination makes containers then
     ContainerProcesses m_processes;
     Containers m_containers; ///< As Docker described them last
-    mutable QStringList m_planned; ///< Ids that the guard was told when the role came
+    mutable QStringList m_plannedIds; ///< Ids that the guard was told when the role came
 
     Step m_step = Step::Unknown;
     PendingAction m_action; ///< The start or stop
-    PendingAction m_asked; ///< Answers that count: those of a start outlast it
+    PendingAction m_pendingReplies; ///< Answers that count: those of a start outlast it
     Activation m_activation;
     bool m_isStartUnderWay = false; ///< Docker may still start what it was told to
     QDateTime m_startedAt; ///< What was started before that is not ours: of another profile, say
-    QStringList m_takenOver; ///< Ids of those that ran by then, and are ours all the same
-    Instant m_startUntil{}; ///< So long containers may wait for each other by failing
-    bool m_isCreated = false; ///< What the project lacked, by this start
+    QStringList m_adoptedIds; ///< Ids of those that ran by then, and are ours all the same
+    Instant m_startDeadline{}; ///< So long containers may wait for each other by failing
+    bool m_hasTriedCreate = false; ///< What the project lacked, by this start
     bool m_areNetworksChecked = false; ///< By this start; see Docker::joinServiceNetworks()
-    QString m_trouble; ///< Of the last check
-    QString m_output;
-    Duration m_killWithin{}; ///< From SIGKILL until the stop has failed
+    QString m_checkFailure; ///< Of the last check
+    QString m_checkOutput;
+    Duration m_killTimeout{}; ///< From SIGKILL until the stop has failed
     bool m_isKilling = false;
     bool m_isForced = false; ///< The stop that is under way, by fence() or sweep()
-    bool m_isAsking = false; ///< Docker is to say what else there is to stop
-    bool m_hasBegun = false; ///< During a stop, a container was made or started
-    bool m_isIntruder = false; ///< What is being stopped was started by somebody else
-    bool m_isEndingIntruder = false; ///< That was not over when the role came
-    bool m_isLeft = false;
+    bool m_isStopListPending = false; ///< Docker is to say what else there is to stop
+    bool m_hasNewContainer = false; ///< During a stop, a container was made or started
+    bool m_isStoppingUnauthorized = false; ///< What is being stopped was started by somebody else
+    bool m_mustStopBeforeStart = false; ///< That was not over when the role came
+    bool m_isLeftRunning = false;
     bool m_wasPaused = false; ///< What was started by hand then is looked at afterwards
 
-    Instant m_byHandUntil{}; ///< Somebody is at work with Docker's commands
-    QList<Instant> m_restartedAt; ///< Within restarts.within
-    QHash<QString, int> m_tries; ///< Restarts since the start, by id
-    QSet<QString> m_restarting; ///< Ids; until it is known what runs then
-    bool m_isLooking = false;
-    bool m_looksAgain = false;
+    Instant m_manualChangeUntil{}; ///< Somebody is at work with Docker's commands
+    QList<Instant> m_restartTimes; ///< Within restarts.within
+    QHash<QString, int> m_restartCounts; ///< Restarts since the start, by id
+    QSet<QString> m_restartingIds; ///< Ids; until it is known what runs then
+    bool m_isRefreshing = false;
+    bool m_needsAnotherRefresh = false;
 
     PendingAction m_check;
     ServiceProbe m_probe;
     SystemdBus m_bus; ///< For the order in which the machine stops its services
-    QTimer m_pulse; ///< Asks the kernel
+    QTimer m_pollTimer; ///< Asks the kernel
 };
 
 } // namespace clustd::drivers

@@ -26,10 +26,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kProjectWithin = 20s;
+constexpr Duration kProjectCommandTimeout = 20s;
 
 /// Waits until @p ask has called what it is given, from the event loop.
-template <typename Answer, typename Ask> Answer awaited(const Ask &ask)
+template <typename Answer, typename Ask> Answer waitForReply(const Ask &ask)
 {
     Answer answer;
     QEventLoop loop;
@@ -41,11 +41,11 @@ template <typename Answer, typename Ask> Answer awaited(const Ask &ask)
     return answer;
 }
 
-Result<QStringList> answerOf(const ChildSpec &command, Duration within)
+Result<QStringList> runAndWait(const ChildSpec &command, Duration timeout)
 {
     ToolRun tool;
-    return awaited<Result<QStringList>>(
-        [&](const auto &then) { tool.start(command, u"docker"_s, within, then); });
+    return waitForReply<Result<QStringList>>(
+        [&](const auto &then) { tool.start(command, u"docker"_s, timeout, then); });
 }
 
 bool isInstalled(const QString &program)
@@ -63,16 +63,16 @@ bool isMissing(const QString &path)
 }
 
 /// One look at one driver. Each step adds what it finds, and says whether the next one can follow.
-class Examination
+class ContainerPreflight
 {
 public:
-    Examination(const DriverConfig &driver, const ProcessScope &scope)
-        : m_name(driver.name)
-        , m_own(driver.own.as<ContainerSettings>())
-        , m_docker(m_own)
+    ContainerPreflight(const DriverConfig &driver, const ProcessScope &scope)
+        : m_driverName(driver.name)
+        , m_settings(driver.own.as<ContainerSettings>())
+        , m_docker(m_settings)
         , m_policies(scope, driver.name)
-        , m_lock(m_own, scope)
-        , m_ownPort(scope.port)
+        , m_lock(m_settings, scope)
+        , m_clustdPort(scope.port)
         , m_isReadOnly(scope.isReadOnly)
     {
         m_docker.setTimeout(driver.timeouts.check);
@@ -80,124 +80,129 @@ public:
 
     QList<Finding> run()
     {
-        if (!hasEngine() || (m_own.isProject() && !hasFolder()) || !list()
-            || !(m_own.isProject() ? readProject() : hasContainer()))
-            return m_found;
+        if (!checkEngine() || (m_settings.isProject() && !checkFolder()) || !list()
+            || !(m_settings.isProject() ? readProject() : checkContainer()))
+            return m_findings;
         // What runs has all it needs, its ports among that, and is not to be disturbed.
         if (runningOf(m_containers).isEmpty()
-            && (!m_own.isProject() || (complete() && areUpToDate())))
-            examineNeeds();
-        if (std::none_of(m_found.cbegin(), m_found.cend(),
+            && (!m_settings.isProject() || (createMissingContainers() && areContainersUpToDate())))
+            checkRequirements();
+        if (std::none_of(m_findings.cbegin(), m_findings.cend(),
                 [](const Finding &one) { return one.health == Health::Fault; }))
-            m_found.prepend({u"driver"_s, Health::Ok, m_name + u": Docker can start it"_s, {}});
-        return m_found;
+            m_findings.prepend(
+                {u"driver"_s, Health::Ok, m_driverName + u": Docker can start it"_s, {}});
+        return m_findings;
     }
 
 private:
-    Finding &fault(const QString &what, const QString &remedy)
+    Finding &addFault(const QString &what, const QString &remedy)
     {
-        m_found += Finding{u"driver"_s, Health::Fault, m_name + u": "_s + what, remedy};
-        return m_found.last();
+        m_findings += Finding{u"driver"_s, Health::Fault, m_driverName + u": "_s + what, remedy};
+        return m_findings.last();
     }
 
-    bool noteSilence(const Error &error)
+    bool recordNoResponse(const Error &error)
     {
-        Finding &silent = fault(u"Docker does not respond"_s, u"run 'systemctl start docker'"_s);
+        Finding &silent = addFault(u"Docker does not respond"_s, u"run 'systemctl start docker'"_s);
         silent.isSilence = true;
         silent.output = error.text();
         return false;
     }
 
     /// As a person types it here.
-    [[nodiscard]] QString typed(const QString &command) const
+    [[nodiscard]] QString composeCommandLine(const QString &command) const
     {
         const QStringList compose{hasComposePlugin() ? u"docker compose"_s : u"docker-compose"_s};
-        return (compose + m_own.options + QStringList{command}).join(u' ');
+        return (compose + m_settings.options + QStringList{command}).join(u' ');
     }
 
     /// What Compose says stays out of the fault: it repeats what it cannot read, such as a password
     /// with a $ in it.
-    bool noteRefusal(const QString &what, const QString &command, const Error &error, Instant since)
+    bool recordComposeFailure(
+        const QString &what, const QString &command, const Error &error, Instant since)
     {
-        Finding &refused = fault(what, u"see what '%1' says there"_s.arg(typed(command)));
+        Finding &refused
+            = addFault(what, u"see what '%1' says there"_s.arg(composeCommandLine(command)));
         refused.output = error.text();
         refused.isOfFile = true;
-        refused.isSilence = clusterNow() - since >= kProjectWithin;
+        refused.isSilence = clusterNow() - since >= kProjectCommandTimeout;
         return false;
     }
 
-    bool hasEngine()
+    bool checkEngine()
     {
         if (!isInstalled(u"docker"_s)) {
-            fault(u"Docker is not installed"_s,
+            addFault(u"Docker is not installed"_s,
                 u"install it, such as with apt-get install docker.io"_s);
             return false;
         }
-        const Result<QStringList> said
-            = answerOf(dockerScript(u"docker --version; docker info --format '{{.SecurityOptions}} "
-                                    u"{{.Swarm.LocalNodeState}}' "
-                                    u"|| true"_s,
-                           {}),
-                m_docker.timeout());
-        if (!said)
-            return noteSilence(said.error());
+        const Result<QStringList> versionOutput = runAndWait(
+            dockerScript(u"docker --version; docker info --format '{{.SecurityOptions}} "
+                         u"{{.Swarm.LocalNodeState}}' "
+                         u"|| true"_s,
+                {}),
+            m_docker.timeout());
+        if (!versionOutput)
+            return recordNoResponse(versionOutput.error());
         // Some releases of `docker info` succeed without an engine: list() finds that out.
-        const QString text = said->join(u'\n');
+        const QString text = versionOutput->join(u'\n');
         m_isInSwarm = text.contains(u"] active"_s);
         if (text.contains(u"podman"_s, Qt::CaseInsensitive))
-            fault(u"'docker' is Podman here"_s,
+            addFault(u"'docker' is Podman here"_s,
                 u"use 'type: systemd' with a Quadlet unit, see /usr/share/doc/clustd/drivers/container.md"_s);
         else if (text.contains(u"name=rootless"_s))
-            fault(u"Docker runs as an ordinary user here"_s,
+            addFault(u"Docker runs as an ordinary user here"_s,
                 u"clustd needs the system's (docker.service)"_s);
-        return m_found.isEmpty();
+        return m_findings.isEmpty();
     }
 
-    bool hasFolder()
+    bool checkFolder()
     {
-        const QFileInfo there(m_own.folder);
+        const QFileInfo folderInfo(m_settings.folder);
         if (!hasComposePlugin() && !isInstalled(u"docker-compose"_s))
-            fault(u"Compose is not installed for the user of clustd"_s,
+            addFault(u"Compose is not installed for the user of clustd"_s,
                 u"install it, such as with apt-get install docker-compose"_s);
-        else if (!there.isDir() || !there.isReadable())
-            fault(u"clustd cannot read the folder %1"_s.arg(m_own.folder),
+        else if (!folderInfo.isDir() || !folderInfo.isReadable())
+            addFault(u"clustd cannot read the folder %1"_s.arg(m_settings.folder),
                 u"copy it to this machine; if it is there, add container.conf to clustd's unit "
                 u"(/usr/share/doc/clustd/SYSTEMD.md)"_s)
                 .isOfFile
                 = true;
-        return m_found.isEmpty();
+        return m_findings.isEmpty();
     }
 
     bool list()
     {
         // If Compose does not work, readProject() reports that.
         if (m_docker.needsComposeVersion())
-            std::ignore = awaited<Result<void>>(
+            std::ignore = waitForReply<Result<void>>(
                 [this](const auto &then) { m_docker.askComposeVersion(then); });
-        const auto found
-            = awaited<Result<Containers>>([this](const auto &then) { m_docker.list({}, then); });
+        const auto found = waitForReply<Result<Containers>>(
+            [this](const auto &then) { m_docker.list({}, then); });
         if (!found)
-            return noteSilence(found.error());
+            return recordNoResponse(found.error());
         m_containers = servicesOf(*found);
         return true;
     }
 
-    bool hasContainer()
+    bool checkContainer()
     {
-        if (m_containers.isEmpty() || m_containers.constFirst().isRemovedAtEnd)
-            fault(u"there is no container %1 that can be started again"_s.arg(m_own.container),
-                u"make it with 'docker create --name %1 ...', without --rm"_s.arg(m_own.container));
-        return m_found.isEmpty();
+        if (m_containers.isEmpty() || m_containers.constFirst().isAutoRemoved)
+            addFault(
+                u"there is no container %1 that can be started again"_s.arg(m_settings.container),
+                u"make it with 'docker create --name %1 ...', without --rm"_s.arg(
+                    m_settings.container));
+        return m_findings.isEmpty();
     }
 
     bool readProject()
     {
         const Instant since = clusterNow();
         const Result<QStringList> config
-            = answerOf(m_docker.compose({u"config"_s}), kProjectWithin);
+            = runAndWait(m_docker.compose({u"config"_s}), kProjectCommandTimeout);
         if (!config)
-            return noteRefusal(
-                u"Compose refuses %1"_s.arg(m_own.folder), u"config"_s, config.error(), since);
+            return recordComposeFailure(
+                u"Compose refuses %1"_s.arg(m_settings.folder), u"config"_s, config.error(), since);
         m_project = ComposeProject::read(*config);
         // Compose 1 prints those of all profiles.
         m_hasProfiles = !hasCompose2()
@@ -205,56 +210,57 @@ private:
         return true;
     }
 
-    [[nodiscard]] bool isMade(const ComposeProject::Service &service) const
+    [[nodiscard]] bool isCreated(const ComposeProject::Service &service) const
     {
         return std::any_of(m_containers.begin(), m_containers.end(),
             [&service](const Container &one) { return one.service == service.name; });
     }
 
     /// Makes the containers that the project lacks.
-    bool complete()
+    bool createMissingContainers()
     {
         const QList<ComposeProject::Service> &services = m_project.services;
         if (!m_containers.isEmpty()
-            && std::all_of(
-                services.begin(), services.end(), [this](const auto &one) { return isMade(one); }))
+            && std::all_of(services.begin(), services.end(),
+                [this](const auto &one) { return isCreated(one); }))
             return true;
-        if (!hasImages())
+        if (!checkImages())
             return false;
-        const bool mayMake = !m_isReadOnly && !m_project.mayShareVolumes && m_lock.take();
+        const bool mayCreate = !m_isReadOnly && !m_project.mayShareVolumes && m_lock.tryLock();
         const Instant since = clusterNow();
-        Result<void> made;
-        if (mayMake)
-            made = awaited<Result<void>>([this](const auto &then) {
-                m_docker.create(Docker::Images::AsTheyAre, kProjectWithin, then);
+        Result<void> created;
+        if (mayCreate)
+            created = waitForReply<Result<void>>([this](const auto &then) {
+                m_docker.create(Docker::ImagePolicy::LocalOnly, kProjectCommandTimeout, then);
             });
-        if ((!mayMake || !made) && !(areImagesBuilt() && hasExternals()))
+        if ((!mayCreate || !created) && !(checkBuiltImages() && checkExternals()))
             return false;
-        if (!made)
-            return noteRefusal(u"Compose cannot make the containers of %1"_s.arg(m_own.folder),
-                u"up --no-start"_s, made.error(), since);
-        if (mayMake && !list())
+        if (!created)
+            return recordComposeFailure(
+                u"Compose cannot make the containers of %1"_s.arg(m_settings.folder),
+                u"up --no-start"_s, created.error(), since);
+        if (mayCreate && !list())
             return false;
-        if (m_containers.isEmpty() && services.isEmpty() && (mayMake || !m_hasProfiles))
-            fault(u"the project in %1 has no service"_s.arg(m_own.folder),
+        if (m_containers.isEmpty() && services.isEmpty() && (mayCreate || !m_hasProfiles))
+            addFault(u"the project in %1 has no service"_s.arg(m_settings.folder),
                 u"if they belong to profiles, name those in its .env: COMPOSE_PROFILES=..."_s);
-        return m_found.isEmpty();
+        return m_findings.isEmpty();
     }
 
     /// Compose keeps a hash of each service's configuration in a label. The hash alone could also
     /// differ for a variable that was set only in somebody's shell, so the files must be newer too.
-    bool areUpToDate()
+    bool areContainersUpToDate()
     {
-        if (m_containers.isEmpty() || !isProjectNewer(m_own.folder, m_containers))
+        if (m_containers.isEmpty() || !areProjectFilesNewer(m_settings.folder, m_containers))
             return true;
         const Result<QStringList> wanted
-            = answerOf(m_docker.compose({u"config"_s, u"--hash=*"_s}), kProjectWithin);
+            = runAndWait(m_docker.compose({u"config"_s, u"--hash=*"_s}), kProjectCommandTimeout);
         const QString format = u"{{index .Config.Labels \"com.docker.compose.service\"}} "
                                u"{{index .Config.Labels \"com.docker.compose.config-hash\"}}"_s;
         const QStringList inspect{u"container"_s, u"inspect"_s, u"--format"_s, format};
-        const QStringList present
-            = answerOf(dockerCommand(inspect + idsOf(servicesOf(m_containers))), m_docker.timeout())
-                  .value_or(QStringList());
+        const QStringList present = runAndWait(
+            dockerCommand(inspect + idsOf(servicesOf(m_containers))), m_docker.timeout())
+                                        .value_or(QStringList());
         QStringList outdated;
         for (const QString &line : wanted.value_or(QStringList())) {
             const QString service = line.section(u' ', 0, 0);
@@ -265,33 +271,33 @@ private:
                 outdated += service;
         }
         if (!outdated.isEmpty())
-            fault(u"the containers of %1 are older than the files in %2"_s.arg(
-                      outdated.join(u", "_s), m_own.folder),
-                u"run '%1' there"_s.arg(typed(u"up --no-start --force-recreate"_s)))
+            addFault(u"the containers of %1 are older than the files in %2"_s.arg(
+                         outdated.join(u", "_s), m_settings.folder),
+                u"run '%1' there"_s.arg(composeCommandLine(u"up --no-start --force-recreate"_s)))
                 .isOfFile
                 = true;
         return outdated.isEmpty();
     }
 
-    [[nodiscard]] bool isThere(const QString &kind, const QString &name) const
+    [[nodiscard]] bool dockerObjectExists(const QString &kind, const QString &name) const
     {
-        return answerOf(dockerCommand({kind, u"inspect"_s, u"--format"_s, u"there"_s, name}),
+        return runAndWait(dockerCommand({kind, u"inspect"_s, u"--format"_s, u"there"_s, name}),
             m_docker.timeout())
             .has_value();
     }
 
-    [[nodiscard]] QString howToGetImages() const
+    [[nodiscard]] QString missingImageRemedy() const
     {
         return u"run '%1' in %2, or bring it with 'docker save'"_s.arg(
-            typed(u"up --no-start"_s), m_own.folder);
+            composeCommandLine(u"up --no-start"_s), m_settings.folder);
     }
 
     /// Compose 1 cannot be told to fetch none.
-    bool hasImages()
+    bool checkImages()
     {
         for (const ComposeProject::Service &one : std::as_const(m_project.services)) {
-            if (!one.image.isEmpty() && !isThere(u"image"_s, one.image)) {
-                fault(u"image %1 is missing"_s.arg(one.image), howToGetImages());
+            if (!one.image.isEmpty() && !dockerObjectExists(u"image"_s, one.image)) {
+                addFault(u"image %1 is missing"_s.arg(one.image), missingImageRemedy());
                 return false;
             }
         }
@@ -299,93 +305,95 @@ private:
     }
 
     /// Compose calls them project_service or project-service.
-    bool areImagesBuilt()
+    bool checkBuiltImages()
     {
         for (const ComposeProject::Service &one : std::as_const(m_project.services)) {
-            if (!one.isBuilt || !one.image.isEmpty() || isMade(one))
+            if (!one.isBuilt || !one.image.isEmpty() || isCreated(one))
                 continue;
-            const Result<QStringList> ids
-                = answerOf(dockerCommand({u"images"_s, u"-q"_s, u"*[_\\-]"_s + one.name.toLower()}),
-                    m_docker.timeout());
+            const Result<QStringList> ids = runAndWait(
+                dockerCommand({u"images"_s, u"-q"_s, u"*[_\\-]"_s + one.name.toLower()}),
+                m_docker.timeout());
             if (ids && ids->isEmpty()) {
-                fault(u"the image of %1 has not been built"_s.arg(one.name), howToGetImages());
+                addFault(
+                    u"the image of %1 has not been built"_s.arg(one.name), missingImageRemedy());
                 return false;
             }
         }
         return true;
     }
 
-    bool hasExternals()
+    bool checkExternals()
     {
         for (const ComposeProject::External &one : std::as_const(m_project.externals)) {
-            if (!isThere(one.kind, one.name))
-                noteMissing(one.kind, one.name);
+            if (!dockerObjectExists(one.kind, one.name))
+                recordMissing(one.kind, one.name);
         }
-        return m_found.isEmpty();
+        return m_findings.isEmpty();
     }
 
-    void noteMissing(const QString &kind, const QString &name)
+    void recordMissing(const QString &kind, const QString &name)
     {
         // A machine of a swarm hears of a network when it needs it.
-        fault(u"%1 %2 is missing"_s.arg(kind, name),
+        addFault(u"%1 %2 is missing"_s.arg(kind, name),
             u"make it as on the other machines: 'docker %1 create %2 ...'"_s.arg(kind, name))
             .isGuess
             = m_isInSwarm && kind == u"network";
     }
 
     /// Those that a start is about: see ContainerDriver::startOthers().
-    [[nodiscard]] Containers toBeStarted() const
+    [[nodiscard]] Containers containersToStart() const
     {
         Containers declared = m_containers;
         declared.removeIf([](const Container &one) { return !one.isDeclared; });
-        Containers meant = declared;
-        meant.removeIf([this](const Container &one) {
-            return !m_policies.isRestarted(one)
+        Containers selected = declared;
+        selected.removeIf([this](const Container &one) {
+            return !m_policies.wouldRestart(one)
                 && std::none_of(m_project.services.begin(), m_project.services.end(),
                     [&one](const auto &service) { return service.name == one.service; });
         });
-        return meant.isEmpty() ? declared : meant;
+        return selected.isEmpty() ? declared : selected;
     }
 
-    void examineNeeds()
+    void checkRequirements()
     {
-        const Containers containers = toBeStarted();
+        const Containers containers = containersToStart();
         const auto describe = [&] {
-            return awaited<Result<QList<ContainerNeeds>>>(
+            return waitForReply<Result<QList<ContainerRequirements>>>(
                 [&](const auto &then) { m_docker.describe(containers, m_docker.timeout(), then); });
         };
-        Result<QList<ContainerNeeds>> all = describe();
+        Result<QList<ContainerRequirements>> all = describe();
         const bool isAnyLost = all
             && std::any_of(all->cbegin(), all->cend(),
-                [](const ContainerNeeds &one) { return !one.lostNetworks.isEmpty(); });
-        const bool isMended = isAnyLost && !m_isReadOnly && m_lock.take();
-        if (isMended) {
+                [](const ContainerRequirements &one) { return !one.lostNetworks.isEmpty(); });
+        const bool isReconnecting = isAnyLost && !m_isReadOnly && m_lock.tryLock();
+        if (isReconnecting) {
             QEventLoop loop;
-            m_docker.rejoin(containers, kProjectWithin, [&loop] { loop.quit(); });
+            m_docker.reconnectNetworks(
+                containers, kProjectCommandTimeout, [&loop] { loop.quit(); });
             loop.exec();
             all = describe();
         }
         if (!all) {
-            noteSilence(all.error());
+            recordNoResponse(all.error());
             return;
         }
-        for (const ContainerNeeds &one : std::as_const(*all)) {
-            for (const ContainerNeeds::LostNetwork &network : one.lostNetworks) {
-                if (isMended && !network.isBack)
-                    noteMissing(u"network"_s, network.name);
+        for (const ContainerRequirements &one : std::as_const(*all)) {
+            for (const ContainerRequirements::LostNetwork &network : one.lostNetworks) {
+                if (isReconnecting && !network.isRecreated)
+                    recordMissing(u"network"_s, network.name);
             }
-            examineNeeds(one);
+            checkRequirements(one);
         }
     }
 
-    void examineNeeds(const ContainerNeeds &needs)
+    void checkRequirements(const ContainerRequirements &needs)
     {
-        for (const ContainerNeeds::Port &port : needs.ports) {
-            if (port.protocol == u"tcp" && port.number == m_ownPort)
-                fault(u"port %1/tcp is that of clustd itself"_s.arg(port.number),
+        for (const ContainerRequirements::Port &port : needs.ports) {
+            if (port.protocol == u"tcp" && port.number == m_clustdPort)
+                addFault(u"port %1/tcp is that of clustd itself"_s.arg(port.number),
                     u"publish another one, or change the port in cluster.machines"_s);
             else if (port.isInUse())
-                fault(u"port %1/%2 is already in use"_s.arg(port.number).arg(port.protocol),
+                addFault(u"port %1/%2 is already in use"_s.arg(port.number).arg(port.protocol),
                     u"stop what 'ss -lp --%1 sport = %2' shows"_s.arg(port.protocol)
                         .arg(port.number))
                     .isInUse
@@ -393,35 +401,35 @@ private:
         }
         for (const QString &file : needs.files) {
             if (isMissing(file))
-                fault(u"%1 is missing"_s.arg(file), u"a container has it as a device or mount"_s)
+                addFault(u"%1 is missing"_s.arg(file), u"a container has it as a device or mount"_s)
                     .isOfFile
                     = true;
         }
         for (const QString &folder : needs.folders) {
             if (isMissing(folder))
-                fault(u"%1 is missing, so Docker will mount an empty folder"_s.arg(folder),
+                addFault(u"%1 is missing, so Docker will mount an empty folder"_s.arg(folder),
                     u"copy it to this machine"_s)
                     .health
                     = Health::Warning;
         }
         if (needs.needsNvidia && !isInstalled(u"nvidia-container-runtime-hook"_s)
             && !isInstalled(u"nvidia-cdi-hook"_s))
-            fault(u"Docker cannot give a container a GPU here"_s,
+            addFault(u"Docker cannot give a container a GPU here"_s,
                 u"install nvidia-container-toolkit"_s);
     }
 
-    const QString m_name;
-    const ContainerSettings m_own;
+    const QString m_driverName;
+    const ContainerSettings m_settings;
     Docker m_docker;
     const RestartPolicies m_policies;
     ProjectLock m_lock;
-    const quint16 m_ownPort;
+    const quint16 m_clustdPort;
     const bool m_isReadOnly;
     bool m_isInSwarm = false;
     ComposeProject m_project; ///< Without services that are not known to be started
     bool m_hasProfiles = false; ///< Some were left out, whose profile may be on
     Containers m_containers;
-    QList<Finding> m_found;
+    QList<Finding> m_findings;
 };
 
 } // namespace
@@ -431,14 +439,14 @@ QStringList composeOptionsIn(const QString &folder)
     ContainerSettings settings;
     settings.folder = QDir::cleanPath(folder);
     Docker docker(settings);
-    return awaited<QStringList>([&docker](const auto &then) { docker.findOptions(then); });
+    return waitForReply<QStringList>([&docker](const auto &then) { docker.findOptions(then); });
 }
 
 QList<Finding> examineContainers(const DriverConfig &driver, const ProcessScope &scope)
 {
     QList<Finding> found;
     // Several containers may lack the same.
-    for (const Finding &one : Examination(driver, scope).run()) {
+    for (const Finding &one : ContainerPreflight(driver, scope).run()) {
         if (std::none_of(found.cbegin(), found.cend(),
                 [&one](const Finding &other) { return other.what == one.what; }))
             found += one;

@@ -27,12 +27,12 @@ QHostAddress readAddress(const QByteArray &hex)
                            : QHostAddress(reinterpret_cast<const quint8 *>(words.data()));
 }
 
-bool isAny(const QHostAddress &address)
+bool isWildcardAddress(const QHostAddress &address)
 {
     return address.isNull() || address == QHostAddress::AnyIPv4 || address == QHostAddress::AnyIPv6;
 }
 
-QStringList optionsOf(const QJsonValue &endpoint)
+QStringList connectOptionsOf(const QJsonValue &endpoint)
 {
     QStringList options;
     const auto addEach = [&options](const QString &option, const QJsonArray &values) {
@@ -51,49 +51,53 @@ QStringList optionsOf(const QJsonValue &endpoint)
 }
 
 /// @param there ids by name
-QList<ContainerNeeds::LostNetwork> lostOf(
-    const QJsonObject &networks, const QHash<QString, QString> &there)
+QList<ContainerRequirements::LostNetwork> lostNetworksOf(
+    const QJsonObject &networks, const QHash<QString, QString> &existing)
 {
-    QList<ContainerNeeds::LostNetwork> lost;
+    QList<ContainerRequirements::LostNetwork> lost;
     for (auto one = networks.begin(); one != networks.end(); ++one) {
         const QString name = one.key();
         const QJsonValue endpoint = one.value();
         const QString id = endpoint[u"NetworkID"].toString(); // Empty until its first start
-        const bool isDockers = name == u"bridge" || name == u"host" || name == u"none";
-        const bool isThere = std::any_of(there.begin(), there.end(), [&](const QString &other) {
-            return other == id || (name.size() >= 12 && other.startsWith(name));
-        }) || (there.contains(name) && (id.isEmpty() || id == name));
-        if (!isDockers && !isThere)
-            lost += ContainerNeeds::LostNetwork{name, there.contains(name), optionsOf(endpoint)};
+        const bool isBuiltIn = name == u"bridge" || name == u"host" || name == u"none";
+        const bool exists
+            = std::any_of(existing.begin(), existing.end(),
+                  [&](const QString &other) {
+                      return other == id || (name.size() >= 12 && other.startsWith(name));
+                  })
+            || (existing.contains(name) && (id.isEmpty() || id == name));
+        if (!isBuiltIn && !exists)
+            lost += ContainerRequirements::LostNetwork{
+                name, existing.contains(name), connectOptionsOf(endpoint)};
     }
     return lost;
 }
 
-QList<ContainerNeeds::Port> portsOf(const QJsonObject &bindings)
+QList<ContainerRequirements::Port> portsOf(const QJsonObject &bindings)
 {
-    QList<ContainerNeeds::Port> ports;
+    QList<ContainerRequirements::Port> ports;
     for (auto inner = bindings.begin(); inner != bindings.end(); ++inner) {
         const QJsonArray outer = inner.value().toArray();
         for (const QJsonValue one : outer) {
             // Of a range, or of none, Docker takes a free one.
             if (const quint16 number = one[u"HostPort"].toString().toUShort(); number > 0)
-                ports += ContainerNeeds::Port{
+                ports += ContainerRequirements::Port{
                     inner.key().section(u'/', 1), one[u"HostIp"].toString(), number};
         }
     }
     return ports;
 }
 
-void readFiles(const QJsonValue &host, ContainerNeeds &needs)
+void readHostPaths(const QJsonValue &host, ContainerRequirements &needs)
 {
     const QJsonArray devices = host[u"Devices"].toArray();
     for (const QJsonValue one : devices)
         needs.files += one[u"PathOnHost"].toString();
     const QJsonArray mounts = host[u"Mounts"].toArray();
     for (const QJsonValue one : mounts) {
-        const bool isMade = one[u"BindOptions"][u"CreateMountpoint"].toBool();
+        const bool isAutoCreated = one[u"BindOptions"][u"CreateMountpoint"].toBool();
         if (one[u"Type"].toString() == u"bind")
-            (isMade ? needs.folders : needs.files) += one[u"Source"].toString();
+            (isAutoCreated ? needs.folders : needs.files) += one[u"Source"].toString();
     }
     const QJsonArray binds = host[u"Binds"].toArray();
     for (const QJsonValue one : binds) {
@@ -108,7 +112,7 @@ void readFiles(const QJsonValue &host, ContainerNeeds &needs)
 } // namespace
 
 /// The kernel is asked, since to try the port could take it from a start, and needs privileges.
-bool ContainerNeeds::Port::isInUse() const
+bool ContainerRequirements::Port::isInUse() const
 {
     const QByteArray listening = protocol == u"tcp" ? "0A" : "07";
     const QHostAddress wanted(address);
@@ -123,29 +127,30 @@ bool ContainerNeeds::Port::isInUse() const
             if (fields.value(3) != listening || local.value(1).toUShort(nullptr, 16) != number)
                 continue;
             const QHostAddress held = readAddress(local.first());
-            if (isAny(wanted) || isAny(held) || wanted.isEqual(held))
+            if (isWildcardAddress(wanted) || isWildcardAddress(held) || wanted.isEqual(held))
                 return true;
         }
     }
     return false;
 }
 
-QList<ContainerNeeds> ContainerNeeds::read(const QStringList &lines)
+QList<ContainerRequirements> ContainerRequirements::read(const QStringList &lines)
 {
     QHash<QString, QString> networks;
-    QList<ContainerNeeds> all;
+    QList<ContainerRequirements> all;
     for (const QString &line : lines) {
         if (line.startsWith("network "_L1))
             networks.insert(line.section(u' ', 1, -2), line.section(u' ', -1));
         const QJsonDocument one = QJsonDocument::fromJson(line.toUtf8());
         if (!one.isObject())
             continue;
-        ContainerNeeds needs;
+        ContainerRequirements needs;
         needs.id = one[u"Id"].toString();
         needs.service = one[u"Config"][u"Labels"][u"com.docker.compose.service"].toString();
-        needs.lostNetworks = lostOf(one[u"NetworkSettings"][u"Networks"].toObject(), networks);
+        needs.lostNetworks
+            = lostNetworksOf(one[u"NetworkSettings"][u"Networks"].toObject(), networks);
         needs.ports = portsOf(one[u"HostConfig"][u"PortBindings"].toObject());
-        readFiles(one[u"HostConfig"], needs);
+        readHostPaths(one[u"HostConfig"], needs);
         all += needs;
     }
     return all;

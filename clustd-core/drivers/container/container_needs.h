@@ -6,13 +6,13 @@
 namespace clustd::drivers {
 
 /// What a container needs of the machine, and Docker looks for only when it starts it.
-struct ContainerNeeds
+struct ContainerRequirements
 {
     /// A network that was removed since the container was made, or since it last ran.
     struct LostNetwork
     {
         QString name;
-        bool isBack = false; ///< Under another id, while the container knows the old one
+        bool isRecreated = false; ///< Under another id, while the container knows the old one
         QStringList options; ///< By which `docker network connect` joins it as before
     };
     struct Port
@@ -34,7 +34,7 @@ struct ContainerNeeds
     bool needsNvidia = false;
 
     /// @param lines "network NAME ID" of each network, then each container as JSON
-    [[nodiscard]] static QList<ContainerNeeds> read(const QStringList &lines);
+    [[nodiscard]] static QList<ContainerRequirements> read(const QStringList &lines);
 };
 
 } // namespace clustd::drivers

@@ -16,90 +16,91 @@ void ContainerProcesses::add(const QString &id, pid_t pid, int stopSignal)
     const QByteArray group = controlGroupOf(pid);
     // A number that was given away again leads elsewhere.
     const bool isOurs = group.contains(id.toLatin1());
-    m_all += First{id, pid, process->startTicks,
+    m_initProcesses += InitProcess{id, pid, process->startTicks,
         isOurs ? controlGroupDirectory(QString::fromUtf8(group)) : QByteArray(), stopSignal};
 }
 
-bool ContainerProcesses::take(const Containers &containers)
+bool ContainerProcesses::update(const Containers &containers)
 {
-    const QList<First> before = std::exchange(m_all, {});
+    const QList<InitProcess> before = std::exchange(m_initProcesses, {});
     for (const Container &one : containers) {
         if (one.isRunning())
             add(one.id, one.pid, one.stopSignal);
     }
-    return m_all != before;
+    return m_initProcesses != before;
 }
 
-void ContainerProcesses::find(const QStringList &ids)
+void ContainerProcesses::findInProc(const QStringList &ids)
 {
-    m_all.clear();
+    m_initProcesses.clear();
     const Processes all = readAllProcesses();
     for (const Process &process : all) {
         const QByteArray group = controlGroupOf(process.pid);
         for (const QString &id : ids) {
-            if (group.contains(id.toLatin1()) && !isLeft(id))
+            if (group.contains(id.toLatin1()) && !isContainerAlive(id))
                 add(id, process.pid);
         }
     }
 }
 
-bool ContainerProcesses::isAlive(const First &first)
+bool ContainerProcesses::isAlive(const InitProcess &init)
 {
-    const std::optional<Process> now = readProcess(first.pid);
-    return (now && now->startTicks == first.startTicks && !now->isDead())
-        || isControlGroupUsed(first.group);
+    const std::optional<Process> now = readProcess(init.pid);
+    return (now && now->startTicks == init.startTicks && !now->isDead())
+        || isControlGroupUsed(init.group);
 }
 
-bool ContainerProcesses::isAnyLeft() const
+bool ContainerProcesses::isAnyAlive() const
 {
-    return std::any_of(m_all.begin(), m_all.end(), isAlive);
+    return std::any_of(m_initProcesses.begin(), m_initProcesses.end(), isAlive);
 }
 
-bool ContainerProcesses::isLeft(const QString &id) const
+bool ContainerProcesses::isContainerAlive(const QString &id) const
 {
-    return std::any_of(m_all.begin(), m_all.end(),
-        [&id](const First &first) { return first.id == id && isAlive(first); });
+    return std::any_of(m_initProcesses.begin(), m_initProcesses.end(),
+        [&id](const InitProcess &init) { return init.id == id && isAlive(init); });
 }
 
-void ContainerProcesses::signal(const First &first, int signal)
+void ContainerProcesses::signal(const InitProcess &init, int signal)
 {
-    const std::optional<Process> now = readProcess(first.pid);
-    if (now && now->startTicks == first.startTicks)
-        ::kill(first.pid, signal);
+    const std::optional<Process> now = readProcess(init.pid);
+    if (now && now->startTicks == init.startTicks)
+        ::kill(init.pid, signal);
 }
 
-void ContainerProcesses::askToEnd() const
+void ContainerProcesses::sendStopSignal() const
 {
-    for (const First &first : m_all)
-        signal(first, first.stopSignal);
+    for (const InitProcess &init : m_initProcesses)
+        signal(init, init.stopSignal);
 }
 
 void ContainerProcesses::kill() const
 {
-    for (const First &first : m_all)
-        signal(first, SIGKILL);
-    for (const First &first : m_all) {
-        if (!first.group.isEmpty())
-            killControlGroup(first.group);
+    for (const InitProcess &init : m_initProcesses)
+        signal(init, SIGKILL);
+    for (const InitProcess &init : m_initProcesses) {
+        if (!init.group.isEmpty())
+            killControlGroup(init.group);
     }
 }
 
 QList<QByteArray> ContainerProcesses::cgroups() const
 {
     QList<QByteArray> groups;
-    for (const First &first : m_all) {
-        if (isAlive(first))
-            groups += first.group;
+    for (const InitProcess &init : m_initProcesses) {
+        if (isAlive(init))
+            groups += init.group;
     }
     return groups;
 }
 
 bool ContainerProcesses::addFence(guard::FencePlan &plan) const
 {
-    return std::all_of(m_all.begin(), m_all.end(), [&plan](const First &first) {
-        return (first.group.isEmpty() || plan.killCgroup(first.group.toStdString()))
-            && plan.killProcess(first.pid, first.startTicks);
-    });
+    return std::all_of(
+        m_initProcesses.begin(), m_initProcesses.end(), [&plan](const InitProcess &init) {
+            return (init.group.isEmpty() || plan.killCgroup(init.group.toStdString()))
+                && plan.killProcess(init.pid, init.startTicks);
+        });
 }
 
 } // namespace clustd::drivers

@@ -16,14 +16,14 @@ class ContainerProcesses
 {
 public:
     /// Those of @p containers that run. @return whether they are others than before
-    bool take(const Containers &containers);
+    bool update(const Containers &containers);
     /// Looks for those of the containers @p ids in /proc.
-    void find(const QStringList &ids);
+    void findInProc(const QStringList &ids);
 
-    [[nodiscard]] bool isAnyLeft() const;
-    [[nodiscard]] bool isLeft(const QString &id) const;
+    [[nodiscard]] bool isAnyAlive() const;
+    [[nodiscard]] bool isContainerAlive(const QString &id) const;
     /// Asks each first one to end, by the signal that it knows.
-    void askToEnd() const;
+    void sendStopSignal() const;
     /// SIGKILL to all. Does not wait.
     void kill() const;
     /// The cgroups of those that run. An entry is empty where the kernel names none.
@@ -32,7 +32,7 @@ public:
     [[nodiscard]] bool addFence(guard::FencePlan &plan) const;
 
 private:
-    struct First
+    struct InitProcess
     {
         QString id; ///< Of the container
         pid_t pid = 0;
@@ -40,13 +40,13 @@ private:
         QByteArray group; ///< Directory; empty: the kernel does not say
         int stopSignal = SIGTERM;
 
-        friend bool operator==(const First &, const First &) = default;
+        friend bool operator==(const InitProcess &, const InitProcess &) = default;
     };
     void add(const QString &id, pid_t pid, int stopSignal = SIGTERM);
-    static void signal(const First &first, int signal);
-    [[nodiscard]] static bool isAlive(const First &first);
+    static void signal(const InitProcess &init, int signal);
+    [[nodiscard]] static bool isAlive(const InitProcess &init);
 
-    QList<First> m_all;
+    QList<InitProcess> m_initProcesses;
 };
 
 } // namespace clustd::drivers

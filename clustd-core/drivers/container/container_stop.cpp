@@ -13,32 +13,32 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kTermMost = 2s;
-constexpr std::chrono::milliseconds kLookInStop = 10ms;
+constexpr Duration kStopSignalGraceMax = 2s;
+constexpr std::chrono::milliseconds kStopPollInterval = 10ms;
 
 } // namespace
 
 void ContainerDriver::stop(const Activation &activation, Done done)
 {
     m_activation = activation;
-    m_isIntruder = false;
-    const bool isKnown = m_step != Step::Unknown && !isStartUnderWay() && !m_isLooking
-        && clusterNow() >= m_byHandUntil;
-    beginStop(stopWithin(), kKillWithin, std::move(done));
+    m_isStoppingUnauthorized = false;
+    const bool isKnown = m_step != Step::Unknown && !isStartUnderWay() && !m_isRefreshing
+        && clusterNow() >= m_manualChangeUntil;
+    beginStop(stopTimeout(), kKillWithin, std::move(done));
     if (!isKnown)
-        askWhatRuns();
-    else if (m_processes.isAnyLeft())
-        stopThose(runningOf(m_containers));
+        listAndStopRunning();
+    else if (m_processes.isAnyAlive())
+        stopContainers(runningOf(m_containers));
 }
 
 /// What their own files allow them comes on top where ours says nothing. Nobody waits so long for
 /// what hangs.
-Duration ContainerDriver::stopWithin() const
+Duration ContainerDriver::stopTimeout() const
 {
     Duration within = config().timeouts.stop;
     for (const Container &one : m_containers) {
         if (!own().isStopTimeGiven && one.isRunning() && one.health != u"unhealthy")
-            within += one.stopWithin.value_or(Duration::zero());
+            within += one.stopGracePeriod.value_or(Duration::zero());
     }
     return within;
 }
@@ -47,91 +47,93 @@ void ContainerDriver::fence(
     const Activation &activation, Duration within, Duration killWithin, Done done)
 {
     m_activation = activation;
-    m_isIntruder = false;
-    const bool isByHand = clusterNow() < m_byHandUntil;
-    const Duration killAfter = std::min(within / 2, kTermMost);
+    m_isStoppingUnauthorized = false;
+    const bool isManualChange = clusterNow() < m_manualChangeUntil;
+    const Duration killAfter = std::min(within / 2, kStopSignalGraceMax);
     beginStop(killAfter, within - killAfter + killWithin, std::move(done));
     m_isForced = true;
-    m_processes.askToEnd();
-    if (m_isStartUnderWay || isByHand)
-        askWhatRuns();
+    m_processes.sendStopSignal();
+    if (m_isStartUnderWay || isManualChange)
+        listAndStopRunning();
 }
 
 void ContainerDriver::sweep(Duration killWithin, Done done)
 {
-    m_isIntruder = false;
+    m_isStoppingUnauthorized = false;
     m_events.open();
-    beginStop(std::min(killWithin / 2, kTermMost), killWithin, std::move(done));
+    beginStop(std::min(killWithin / 2, kStopSignalGraceMax), killWithin, std::move(done));
     m_isForced = true;
-    askWhatRuns();
+    listAndStopRunning();
 }
 
 void ContainerDriver::beginStop(Duration killAfter, Duration killWithin, Done done)
 {
     begin(Step::Stopping, std::move(done));
-    m_killWithin = killWithin;
+    m_killTimeout = killWithin;
     m_isKilling = false;
     m_isForced = false;
-    m_isAsking = false;
-    m_hasBegun = false;
-    limitAction(killAfter);
-    m_pulse.start(kLookInStop);
+    m_isStopListPending = false;
+    m_hasNewContainer = false;
+    setActionTimeout(killAfter);
+    m_pollTimer.start(kStopPollInterval);
 }
 
 /// For a stop that does not know it all.
-void ContainerDriver::askWhatRuns()
+void ContainerDriver::listAndStopRunning()
 {
-    m_isAsking = true;
+    m_isStopListPending = true;
     list([this](const Result<Containers> &found) {
         if (found) {
             m_containers = *found;
-            m_processes.take(*found);
+            m_processes.update(*found);
             if (!m_isForced && !m_isKilling)
-                limitAction(stopWithin());
-            takePoliciesOff(*found, [this] {
+                setActionTimeout(stopTimeout());
+            disableRestartPolicies(*found, [this] {
                 if (m_isKilling)
                     m_processes.kill();
                 // Of one that is being started Docker says only after that that it has stopped.
-                const Containers those = m_isStartUnderWay ? m_containers : runningOf(m_containers);
-                m_isAsking = !those.isEmpty();
-                if (m_isAsking)
-                    stopThose(those);
+                const Containers affected
+                    = m_isStartUnderWay ? m_containers : runningOf(m_containers);
+                m_isStopListPending = !affected.isEmpty();
+                if (m_isStopListPending)
+                    stopContainers(affected);
             });
         } else if (m_isStartUnderWay) {
-            QTimer::singleShot(kAskAgainAfter, this, m_asked.whileOn([this] { askWhatRuns(); }));
+            QTimer::singleShot(kDockerRetryInterval, this,
+                m_pendingReplies.whileOn([this] { listAndStopRunning(); }));
         } else {
             // Without an engine nothing is started, and what runs is known from before.
-            m_processes.find(m_policies.ids());
-            m_processes.askToEnd();
-            m_isAsking = false;
+            m_processes.findInProc(m_policies.ids());
+            m_processes.sendStopSignal();
+            m_isStopListPending = false;
         }
     });
 }
 
-void ContainerDriver::stopThose(const Containers &containers)
+void ContainerDriver::stopContainers(const Containers &containers)
 {
-    m_docker.stop(containers, stopWithin() + kKillWithin,
-        m_asked.whileOn([this](const Result<void> &stopped) {
+    m_docker.stop(containers, stopTimeout() + kKillWithin,
+        m_pendingReplies.whileOn([this](const Result<void> &stopped) {
             if (stopped)
-                m_isStartUnderWay = m_isAsking = false;
+                m_isStartUnderWay = m_isStopListPending = false;
             else
-                QTimer::singleShot(
-                    kAskAgainAfter, this, m_asked.whileOn([this] { askWhatRuns(); }));
+                QTimer::singleShot(kDockerRetryInterval, this,
+                    m_pendingReplies.whileOn([this] { listAndStopRunning(); }));
         }));
 }
 
 /// Somebody is at work with Docker's commands, for example to replace a container.
-void ContainerDriver::stopWhatHasBegun()
+void ContainerDriver::stopNewlyStarted()
 {
-    m_isLooking = true;
+    m_isRefreshing = true;
     list([this](const Result<Containers> &found) {
-        m_isLooking = false;
+        m_isRefreshing = false;
         if (!found)
             return;
         m_containers = *found;
-        m_processes.take(*found);
+        m_processes.update(*found);
         if (const Containers running = runningOf(*found); !running.isEmpty())
-            takePoliciesOff(*found, [this, running] { stopThose(running); });
+            disableRestartPolicies(*found, [this, running] { stopContainers(running); });
     });
 }
 

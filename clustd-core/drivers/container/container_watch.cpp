@@ -17,97 +17,99 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kFirstRestartPause = 100ms; ///< As Docker does it
-constexpr int kDoublingsMost = 7;
-constexpr qint64 kWellAfter = 10; ///< Seconds. After such a run, the pauses begin anew
+constexpr std::chrono::milliseconds kFirstRestartDelay = 100ms; ///< As Docker does it
+constexpr int kRestartDoublingsMax = 7;
+constexpr qint64 kBackOffResetSeconds = 10; ///< Seconds. After such a run, the pauses begin anew
 
 } // namespace
 
-void ContainerDriver::look()
+void ContainerDriver::refreshContainers()
 {
-    if (m_isLooking) {
-        m_looksAgain = true;
+    if (m_isRefreshing) {
+        m_needsAnotherRefresh = true;
         return;
     }
     if (!isServing() && m_step != Step::Down && m_step != Step::Ended)
         return;
-    m_isLooking = true;
+    m_isRefreshing = true;
     list([this](const Result<Containers> &found) {
-        m_isLooking = false;
+        m_isRefreshing = false;
         if (found)
-            onLooked(*found);
-        else if (isServing() && !m_processes.isAnyLeft())
-            sayEnded(u"its containers have ended, and Docker does not respond"_s);
-        if (std::exchange(m_looksAgain, false))
-            look();
+            handleContainerList(*found);
+        else if (isServing() && !m_processes.isAnyAlive())
+            reportEnded(u"its containers have ended, and Docker does not respond"_s);
+        if (std::exchange(m_needsAnotherRefresh, false))
+            refreshContainers();
     });
 }
 
-void ContainerDriver::onLooked(const Containers &containers)
+void ContainerDriver::handleContainerList(const Containers &containers)
 {
     m_containers = containers;
-    const bool isNews = m_processes.take(containers);
+    const bool haveProcessesChanged = m_processes.update(containers);
     const Containers running = runningOf(containers);
     if (isServing()) {
-        if (isNews)
+        if (haveProcessesChanged)
             Q_EMIT runningChanged();
-        takePoliciesOff(containers, [this] { mend(); }); // Of those that somebody has replaced.
-    } else if (m_step == Step::Ended && !running.isEmpty() && !isAnyMissing()) {
+        disableRestartPolicies(
+            containers, [this] { applyRestartPolicies(); }); // Of those that somebody has replaced.
+    } else if (m_step == Step::Ended && !running.isEmpty() && !hasUnexpectedExit()) {
         m_step = Step::Up;
         Q_EMIT runningChanged();
         Q_EMIT revived();
-        takePoliciesOff(containers, [] {});
+        disableRestartPolicies(containers, [] {});
     } else if (m_step == Step::Down && !isPaused()) {
-        takePoliciesOff(containers, [this, running] {
+        disableRestartPolicies(containers, [this, running] {
             if (!running.isEmpty())
-                stopIntruder(running);
+                stopUnauthorized(running);
         });
     }
 }
 
-Containers ContainerDriver::endedOnes() const
+Containers ContainerDriver::exitedContainers() const
 {
     Containers ended = servicesOf(m_containers);
     ended.removeIf([this](const Container &one) {
-        return one.isRunning() || !hasBeenStarted(one) || m_restarting.contains(one.id);
+        return one.isRunning() || !hasBeenStarted(one) || m_restartingIds.contains(one.id);
     });
     return ended;
 }
 
 /// Of those that have ended, one has not done its work.
-bool ContainerDriver::isAnyMissing() const
+bool ContainerDriver::hasUnexpectedExit() const
 {
-    const Containers ended = endedOnes();
+    const Containers ended = exitedContainers();
     return std::any_of(ended.begin(), ended.end(),
-        [this](const Container &one) { return one.exitCode != 0 || m_policies.isRestarted(one); });
+        [this](const Container &one) { return one.exitCode != 0 || m_policies.wouldRestart(one); });
 }
 
 /// Does for each container that has ended what its `restart:` says, but in a pause nothing.
-void ContainerDriver::mend()
+void ContainerDriver::applyRestartPolicies()
 {
-    const Containers ended = endedOnes();
+    const Containers ended = exitedContainers();
     const bool isAnyRunning = !runningOf(m_containers).isEmpty();
-    const Duration byHand = m_byHandUntil - clusterNow();
-    if (byHand > Duration::zero() && (!ended.isEmpty() || !isAnyRunning)) {
-        QTimer::singleShot(timerSpan(byHand), this, m_asked.whileOn([this] { look(); }));
+    const Duration manualChangeLeft = m_manualChangeUntil - clusterNow();
+    if (manualChangeLeft > Duration::zero() && (!ended.isEmpty() || !isAnyRunning)) {
+        QTimer::singleShot(timerSpan(manualChangeLeft), this,
+            m_pendingReplies.whileOn([this] { refreshContainers(); }));
         return;
     }
     for (const Container &one : ended) {
         const QString what = u"%1 ended with exit code %2"_s.arg(one.name).arg(one.exitCode);
-        if (m_policies.isRestarted(one) && !isPaused()) {
+        if (m_policies.wouldRestart(one) && !isPaused()) {
             if (!restart(one, what))
                 return;
         } else if (one.exitCode != 0) {
-            sayEnded(what);
+            reportEnded(what);
             return;
         }
     }
-    Containers stranded = strandedOf(m_containers);
-    stranded.removeIf([this](const Container &one) { return m_restarting.contains(one.id); });
-    if (!stranded.isEmpty() && !isPaused())
-        restartStranded(stranded);
-    if (!isAnyRunning && m_restarting.isEmpty())
-        sayEnded(
+    Containers stale = withStaleNamespaces(m_containers);
+    stale.removeIf([this](const Container &one) { return m_restartingIds.contains(one.id); });
+    if (!stale.isEmpty() && !isPaused())
+        restartWithStaleNamespaces(stale);
+    if (!isAnyRunning && m_restartingIds.isEmpty())
+        reportEnded(
             ended.isEmpty() ? u"its containers are gone"_s : u"%1 ended"_s.arg(namesOf(ended)));
 }
 
@@ -119,33 +121,33 @@ bool ContainerDriver::restart(const Container &container, const QString &what)
     const RestartLimit &limit = config().restarts;
     const Instant now = clusterNow();
     QString count;
-    if (now >= m_startUntil) {
-        m_restartedAt.removeIf([&](Instant at) { return now - at >= limit.within; });
-        if (m_restartedAt.size() >= limit.count) {
-            sayEnded(u"%1, more than %2 times within %3"_s.arg(what)
-                         .arg(limit.count)
-                         .arg(spanText(limit.within)));
+    if (now >= m_startDeadline) {
+        m_restartTimes.removeIf([&](Instant at) { return now - at >= limit.within; });
+        if (m_restartTimes.size() >= limit.count) {
+            reportEnded(u"%1, more than %2 times within %3"_s.arg(what)
+                            .arg(limit.count)
+                            .arg(spanText(limit.within)));
             return false;
         }
-        m_restartedAt += now;
-        count = u" (%1 of %2 within %3)"_s.arg(m_restartedAt.size())
+        m_restartTimes += now;
+        count = u" (%1 of %2 within %3)"_s.arg(m_restartTimes.size())
                     .arg(limit.count)
                     .arg(spanText(limit.within));
     }
     Q_EMIT output(u"%1 -> started again%2"_s.arg(what, count));
-    if (container.startedAt.secsTo(QDateTime::currentDateTimeUtc()) >= kWellAfter)
-        m_tries.remove(container.id);
-    int &tries = m_tries[container.id];
+    if (container.startedAt.secsTo(QDateTime::currentDateTimeUtc()) >= kBackOffResetSeconds)
+        m_restartCounts.remove(container.id);
+    int &tries = m_restartCounts[container.id];
     const std::chrono::milliseconds pause
-        = kFirstRestartPause * (1 << std::min(tries++, kDoublingsMost));
-    m_restarting += container.id;
+        = kFirstRestartDelay * (1 << std::min(tries++, kRestartDoublingsMax));
+    m_restartingIds += container.id;
     Q_EMIT runningChanged(); // Before the pause is over, the guard knows of the start.
-    QTimer::singleShot(pause, this, m_asked.whileOn([this, container] {
+    QTimer::singleShot(pause, this, m_pendingReplies.whileOn([this, container] {
         // After a suspension the container is killed without a lease, and before its stop begins.
         if (!m_activation.isLeaseHeld(clusterNow()))
             return onRestarted({container.id});
-        m_docker.startAgain(container, config().timeouts.start,
-            m_asked.whileOn(
+        m_docker.startExited(container, config().timeouts.start,
+            m_pendingReplies.whileOn(
                 [this, id = container.id](const Result<void> &) { onRestarted({id}); }));
     }));
     return true;
@@ -153,33 +155,33 @@ bool ContainerDriver::restart(const Container &container, const QString &what)
 
 /// They share the network of another one, and still have that of its former run, which leads
 /// nowhere.
-void ContainerDriver::restartStranded(const Containers &stranded)
+void ContainerDriver::restartWithStaleNamespaces(const Containers &stale)
 {
     Q_EMIT output(
         u"%1 shares the network of another container, which was started again -> restarted, too"_s
-            .arg(namesOf(stranded)));
-    const QStringList ids = idsOf(stranded);
-    m_restarting += QSet<QString>(ids.begin(), ids.end());
+            .arg(namesOf(stale)));
+    const QStringList ids = idsOf(stale);
+    m_restartingIds += QSet<QString>(ids.begin(), ids.end());
     Q_EMIT runningChanged();
-    m_docker.restart(stranded, stopWithin() + config().timeouts.start,
-        m_asked.whileOn([this, ids](const Result<void> &) { onRestarted(ids); }));
+    m_docker.restart(stale, stopTimeout() + config().timeouts.start,
+        m_pendingReplies.whileOn([this, ids](const Result<void> &) { onRestarted(ids); }));
 }
 
 void ContainerDriver::onRestarted(const QStringList &ids)
 {
     list([this, ids](const Result<Containers> &found) {
         if (found)
-            m_processes.take(*found);
-        m_restarting -= QSet<QString>(ids.begin(), ids.end());
+            m_processes.update(*found);
+        m_restartingIds -= QSet<QString>(ids.begin(), ids.end());
         Q_EMIT runningChanged();
         if (found)
-            onLooked(*found);
+            handleContainerList(*found);
         else
-            look();
+            refreshContainers();
     });
 }
 
-void ContainerDriver::sayEnded(const QString &why)
+void ContainerDriver::reportEnded(const QString &why)
 {
     if (m_action.isOn()) {
         finish(Outcome::failed(u"start: "_s + why));
@@ -189,16 +191,16 @@ void ContainerDriver::sayEnded(const QString &why)
     Q_EMIT ended(why);
 }
 
-void ContainerDriver::stopIntruder(const Containers &running)
+void ContainerDriver::stopUnauthorized(const Containers &running)
 {
     const QString what
         = u"%1 was started here by somebody else, although it must not run"_s.arg(namesOf(running));
-    beginStop(stopWithin(), kKillWithin, [this, what](const Outcome &outcome) {
+    beginStop(stopTimeout(), kKillWithin, [this, what](const Outcome &outcome) {
         Q_EMIT intruderStopped(outcome.isOk ? what + u" -> stopped"_s
                                             : what + u"; it does not stop: "_s + outcome.why);
     });
-    m_isIntruder = true;
-    stopThose(running);
+    m_isStoppingUnauthorized = true;
+    stopContainers(running);
 }
 
 // ---- check

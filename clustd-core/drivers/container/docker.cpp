@@ -16,11 +16,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kComposeWithin = 20s;
-constexpr std::chrono::milliseconds kUnsureFor = 10s;
+constexpr Duration kComposeListTimeout = 20s;
+constexpr std::chrono::milliseconds kListRetryDelay = 10s;
 
 /// Fields of a line, in the order of Container. `with` and `range` bear what is not there.
-const QString kFormat
+const QString kInspectFormat
     = QStringList{u"{{.ID}}"_s, u"{{.Name}}"_s, u"{{.State.Pid}}"_s, u"{{.State.ExitCode}}"_s,
         u"{{.State.StartedAt}}"_s, u"{{with .State.Health}}{{.Status}}{{end}}"_s,
         u"{{$said := \"\"}}{{with .State.Health}}{{range .Log}}{{$said = .Output}}{{end}}{{end}}"
@@ -35,7 +35,7 @@ const QString kFormat
         u"{{with .HostConfig}}{{.NetworkMode}} {{.IpcMode}} {{.PidMode}}{{end}}"_s,
         u"{{index .Config.Labels \"com.docker.compose.project.environment_file\"}}"_s}
           .join(u'\t');
-constexpr qsizetype kFields = 19;
+constexpr qsizetype kInspectFieldCount = 19;
 
 /// Of a text as `%q` writes it.
 QString lastLine(QString quoted)
@@ -76,7 +76,7 @@ Container readContainer(const QStringList &fields)
     one.health = fields[5];
     one.healthOutput = lastLine(fields[6]);
     one.restartPolicy = fields[7].isEmpty() ? u"no"_s : fields[7];
-    one.isRemovedAtEnd = fields[8] == u"true";
+    one.isAutoRemoved = fields[8] == u"true";
     one.isOneOff = fields[9].compare(u"true", Qt::CaseInsensitive) == 0;
     one.created = readTime(fields[10]);
     one.project = fields[11];
@@ -85,27 +85,28 @@ Container readContainer(const QStringList &fields)
     one.service = fields[13];
     one.files = fields[14];
     if (const int seconds = fields[15].toInt(); !fields[15].isEmpty() && seconds >= 0)
-        one.stopWithin = std::chrono::seconds(seconds);
+        one.stopGracePeriod = std::chrono::seconds(seconds);
     one.stopSignal = readSignal(fields[16]);
     const QStringList modes = fields[17].split(u' ');
     for (const QString &mode : modes) {
         if (mode.startsWith("container:"_L1))
-            one.livesIn += mode.section(u':', 1);
+            one.namespaceOwners += mode.section(u':', 1);
     }
     return one;
 }
 
 bool isSameFolder(const QString &one, const QString &other)
 {
-    const QString there = QFileInfo(one).canonicalFilePath();
-    return one == other || (!there.isEmpty() && there == QFileInfo(other).canonicalFilePath());
+    const QString canonical = QFileInfo(one).canonicalFilePath();
+    return one == other
+        || (!canonical.isEmpty() && canonical == QFileInfo(other).canonicalFilePath());
 }
 
 Containers readContainers(const QStringList &lines)
 {
     Containers all;
     for (const QString &line : lines) {
-        if (const QStringList fields = line.split(u'\t'); fields.size() == kFields)
+        if (const QStringList fields = line.split(u'\t'); fields.size() == kInspectFieldCount)
             all += readContainer(fields);
     }
     std::stable_sort(all.begin(), all.end(),
@@ -118,7 +119,7 @@ ChildSpec listCommand()
 {
     return dockerScript(u"ids=$(docker ps -aq --no-trunc) || exit\n"
                         u"[ -z \"$ids\" ] || docker inspect --format \"$1\" $ids || docker ps -q"_s,
-        {kFormat});
+        {kInspectFormat});
 }
 
 /// @param named as a label of @p one has them. Their folder may have been moved since.
@@ -133,7 +134,7 @@ QStringList filesOf(const Container &one, const QString &named)
 }
 
 /// How Compose is told the files of @p one once more.
-QStringList sameFiles(const Container &one)
+QStringList composeOptionsOf(const Container &one)
 {
     QStringList options{u"-p"_s, one.project};
     for (const QString &file : filesOf(one, one.files))
@@ -145,7 +146,7 @@ QStringList sameFiles(const Container &one)
 
 /// Whoever made @p one named files that Compose does not look for by itself, and they are still
 /// there.
-bool hasFurtherFiles(const Container &one, const QString &folder)
+bool usesNonDefaultFiles(const Container &one, const QString &folder)
 {
     static const QRegularExpression usual(
         u"^(\\./)?((docker-)?compose(\\.override)?\\.ya?ml|\\.env)$"_s);
@@ -160,12 +161,12 @@ bool hasFurtherFiles(const Container &one, const QString &folder)
 Docker::Docker(const ContainerSettings &settings, QObject *parent)
     : QObject(parent)
     , m_settings(settings)
-    , m_unsure(this)
+    , m_listRetryTimer(this)
     , m_calls(this)
 {
     m_calls.forget();
-    m_unsure.setSingleShot(true);
-    connect(&m_unsure, &QTimer::timeout, this, &Docker::unsure);
+    m_listRetryTimer.setSingleShot(true);
+    connect(&m_listRetryTimer, &QTimer::timeout, this, &Docker::listRetryDue);
 }
 
 void Docker::cancel()
@@ -176,40 +177,41 @@ void Docker::cancel()
 }
 
 void Docker::run(
-    ChildSpec spec, Duration within, const std::function<void(const Result<QStringList> &)> &then)
+    ChildSpec spec, Duration timeout, const std::function<void(const Result<QStringList> &)> &then)
 {
     auto *tool = new ToolRun(this);
-    tool->start(std::move(spec), u"docker"_s, within,
+    tool->start(std::move(spec), u"docker"_s, timeout,
         [tool, then = m_calls.whileOn(then)](const Result<QStringList> &lines) {
             tool->deleteLater();
             then(lines);
         });
 }
 
-void Docker::order(ChildSpec spec, Duration within, const Then &then)
+void Docker::runWithoutOutput(ChildSpec spec, Duration timeout, const ResultCallback &then)
 {
-    run(std::move(spec), within, [then](const Result<QStringList> &lines) {
+    run(std::move(spec), timeout, [then](const Result<QStringList> &lines) {
         then(lines ? Result<void>() : fail(lines.error()));
     });
 }
 
 /// To a single one, Compose 2 may add files, secrets and hooks of its own; 1 only takes its time.
-bool Docker::isForCompose(const Containers &containers) const
+bool Docker::shouldUseCompose(const Containers &containers) const
 {
     return m_settings.isProject() && (containers.size() > 1 || hasCompose2());
 }
 
-bool Docker::isOurs(const Container &one, const QStringList &known) const
+bool Docker::belongsToDriver(const Container &one, const QStringList &known) const
 {
     return (one.isRunning() && known.contains(one.id))
-        || (m_settings.isProject() ? m_declared.contains(one.id) || isUndeclared(one) || isHook(one)
-                                   : one.name == m_settings.container);
+        || (m_settings.isProject()
+                ? m_declaredIds.contains(one.id) || isUndeclared(one) || isHook(one)
+                : one.name == m_settings.container);
 }
 
 /// Of the project, although the files that Compose finds by itself do not have it.
 bool Docker::isUndeclared(const Container &one) const
 {
-    return !m_project.isEmpty() && one.project == m_project && !m_declared.contains(one.id)
+    return !m_project.isEmpty() && one.project == m_project && !m_declaredIds.contains(one.id)
         && isSameFolder(one.folder, m_settings.folder);
 }
 
@@ -217,7 +219,7 @@ bool Docker::isUndeclared(const Container &one) const
 /// of its project and service, but none for the directory.
 bool Docker::isHook(const Container &one) const
 {
-    return !m_project.isEmpty() && one.project == m_project && !m_declared.contains(one.id)
+    return !m_project.isEmpty() && one.project == m_project && !m_declaredIds.contains(one.id)
         && one.folder.isEmpty() && m_services.contains(one.service);
 }
 
@@ -226,9 +228,9 @@ bool Docker::needsComposeVersion() const
     return m_settings.isProject() && !isComposeVersionKnown();
 }
 
-void Docker::askComposeVersion(const Then &then)
+void Docker::askComposeVersion(const ResultCallback &then)
 {
-    run(composeCommand(m_settings.folder, {u"version"_s, u"--short"_s}), m_answerWithin,
+    run(composeCommand(m_settings.folder, {u"version"_s, u"--short"_s}), m_replyTimeout,
         [then](const Result<QStringList> &lines) {
             if (lines)
                 recordComposeVersion(*lines);
@@ -238,20 +240,21 @@ void Docker::askComposeVersion(const Then &then)
 
 void Docker::findOptions(const std::function<void(const QStringList &)> &then)
 {
-    run(listCommand(), m_answerWithin, [this, then](const Result<QStringList> &lines) {
+    run(listCommand(), m_replyTimeout, [this, then](const Result<QStringList> &lines) {
         Containers here = servicesOf(readContainers(lines.value_or(QStringList())));
         here.removeIf(
             [this](const Container &one) { return !isSameFolder(one.folder, m_settings.folder); });
         if (const Containers running = runningOf(here); !running.isEmpty())
             here = running;
-        const bool hasAny = !here.isEmpty() && hasFurtherFiles(here.constLast(), m_settings.folder);
-        then(hasAny ? sameFiles(here.constLast()) : QStringList());
+        const bool hasAny
+            = !here.isEmpty() && usesNonDefaultFiles(here.constLast(), m_settings.folder);
+        then(hasAny ? composeOptionsOf(here.constLast()) : QStringList());
     });
 }
 
-void Docker::list(const QStringList &known, const Listed &then)
+void Docker::list(const QStringList &known, const ListCallback &then)
 {
-    run(listCommand(), m_answerWithin, [this, known, then](const Result<QStringList> &lines) {
+    run(listCommand(), m_replyTimeout, [this, known, then](const Result<QStringList> &lines) {
         if (!lines) {
             then(fail(lines.error()));
             return;
@@ -259,22 +262,22 @@ void Docker::list(const QStringList &known, const Listed &then)
         const Containers all = readContainers(*lines);
         const auto answer = [this, known, then, all] {
             Containers ours = all;
-            ours.removeIf([&](const Container &one) { return !isOurs(one, known); });
+            ours.removeIf([&](const Container &one) { return !belongsToDriver(one, known); });
             m_options.clear();
             for (Container &one : ours) {
                 one.isOneOff = one.isOneOff || isHook(one);
-                one.isDeclared = !m_settings.isProject() || m_declared.contains(one.id);
-                if (m_declared.contains(one.id) && !one.isOneOff) // The newest counts.
-                    m_options
-                        = hasFurtherFiles(one, m_settings.folder) ? sameFiles(one) : QStringList();
+                one.isDeclared = !m_settings.isProject() || m_declaredIds.contains(one.id);
+                if (m_declaredIds.contains(one.id) && !one.isOneOff) // The newest counts.
+                    m_options = usesNonDefaultFiles(one, m_settings.folder) ? composeOptionsOf(one)
+                                                                            : QStringList();
             }
             then(ours);
         };
         const bool isAnyNew = std::any_of(all.begin(), all.end(), [this](const Container &one) {
-            return !one.project.isEmpty() && !m_judged.contains(one.id);
+            return !one.project.isEmpty() && !m_classifiedIds.contains(one.id);
         });
         if (m_settings.isProject() && isAnyNew)
-            askCompose(all, answer);
+            queryProjectContainers(all, answer);
         else
             answer();
     });
@@ -282,33 +285,33 @@ void Docker::list(const QStringList &known, const Listed &then)
 
 /// A project is its name, and that may come from the folder, from its files or from `.env`: only
 /// Compose can tell. Another folder may have a project of the same name, with other services.
-void Docker::askCompose(const Containers &all, const std::function<void()> &then)
+void Docker::queryProjectContainers(const Containers &all, const std::function<void()> &then)
 {
-    run(composeList(m_settings.folder, m_settings.options), kComposeWithin,
+    run(composeListCommand(m_settings.folder, m_settings.options), kComposeListTimeout,
         [this, all, then](const Result<QStringList> &ids) {
             if (!ids) {
-                m_unsure.start(kUnsureFor);
+                m_listRetryTimer.start(kListRetryDelay);
                 then();
                 return;
             }
-            m_declared = QSet<QString>(ids->begin(), ids->end());
-            m_judged.clear();
+            m_declaredIds = QSet<QString>(ids->begin(), ids->end());
+            m_classifiedIds.clear();
             m_project.clear();
             m_services.clear();
             for (const Container &one : all) {
-                m_judged += one.id;
-                if (m_declared.contains(one.id)) {
+                m_classifiedIds += one.id;
+                if (m_declaredIds.contains(one.id)) {
                     m_project = one.project;
                     m_services += one.service;
                 }
             }
-            askForFurther(all, then);
+            queryExtraFileContainers(all, then);
         });
 }
 
 /// Somebody may have named further files to Compose. Services that are gone from those, too, are
 /// still the project's, but must not be started any more.
-void Docker::askForFurther(const Containers &all, const std::function<void()> &then)
+void Docker::queryExtraFileContainers(const Containers &all, const std::function<void()> &then)
 {
     const auto last = std::find_if(
         all.rbegin(), all.rend(), [this](const Container &one) { return isUndeclared(one); });
@@ -316,10 +319,10 @@ void Docker::askForFurther(const Containers &all, const std::function<void()> &t
         then();
         return;
     }
-    run(composeList(m_settings.folder, sameFiles(*last)), kComposeWithin,
+    run(composeListCommand(m_settings.folder, composeOptionsOf(*last)), kComposeListTimeout,
         [this, then](const Result<QStringList> &ids) {
             if (ids)
-                m_declared += QSet<QString>(ids->begin(), ids->end());
+                m_declaredIds += QSet<QString>(ids->begin(), ids->end());
             then();
         });
 }
@@ -330,58 +333,61 @@ ChildSpec Docker::compose(const QStringList &arguments) const
     return composeCommand(m_settings.folder, options + arguments);
 }
 
-void Docker::start(const Containers &containers, Duration within, const Then &then)
+void Docker::start(const Containers &containers, Duration timeout, const ResultCallback &then)
 {
     // Compose knows who waits for whose health, and which services are meant: not those of other
     // profiles.
-    order(isForCompose(containers) ? compose({u"start"_s})
-                                   : dockerCommand(QStringList(u"start"_s) + idsOf(containers)),
-        within, then);
+    runWithoutOutput(shouldUseCompose(containers)
+            ? compose({u"start"_s})
+            : dockerCommand(QStringList(u"start"_s) + idsOf(containers)),
+        timeout, then);
 }
 
-void Docker::startAlso(const Containers &containers, Duration within, const Then &then)
+void Docker::startExplicitly(
+    const Containers &containers, Duration timeout, const ResultCallback &then)
 {
     QStringList services;
     for (const Container &one : containers)
         services += one.service;
-    const auto startThem = [this, containers, within, then](const Result<void> &started) {
+    const auto startThem = [this, containers, timeout, then](const Result<void> &started) {
         if (started)
             then(started);
         else // Their files are not those that Compose finds by itself.
-            order(dockerCommand(QStringList(u"start"_s) + idsOf(containers)), within, then);
+            runWithoutOutput(
+                dockerCommand(QStringList(u"start"_s) + idsOf(containers)), timeout, then);
     };
-    order(compose(QStringList(u"start"_s) + services), within, startThem);
+    runWithoutOutput(compose(QStringList(u"start"_s) + services), timeout, startThem);
 }
 
-void Docker::startAgain(const Container &container, Duration within, const Then &then)
+void Docker::startExited(const Container &container, Duration timeout, const ResultCallback &then)
 {
-    order(dockerCommand({u"start"_s, container.id}), within, then);
+    runWithoutOutput(dockerCommand({u"start"_s, container.id}), timeout, then);
 }
 
-void Docker::restart(const Containers &containers, Duration within, const Then &then)
+void Docker::restart(const Containers &containers, Duration timeout, const ResultCallback &then)
 {
-    order(dockerCommand(QStringList(u"restart"_s) + idsOf(containers)), within, then);
+    runWithoutOutput(dockerCommand(QStringList(u"restart"_s) + idsOf(containers)), timeout, then);
 }
 
-void Docker::stop(const Containers &containers, Duration within, const Then &then)
+void Docker::stop(const Containers &containers, Duration timeout, const ResultCallback &then)
 {
-    const auto stopAll = [this, containers, within, then](const Result<void> &) {
-        order(dockerCommand(QStringList(u"stop"_s) + idsOf(containers)), within, then);
+    const auto stopAll = [this, containers, timeout, then](const Result<void> &) {
+        runWithoutOutput(dockerCommand(QStringList(u"stop"_s) + idsOf(containers)), timeout, then);
     };
     // In their order. What Compose passes over, or all where its file is broken, comes after that.
-    if (isForCompose(containers))
-        order(compose({u"stop"_s}), within, stopAll);
+    if (shouldUseCompose(containers))
+        runWithoutOutput(compose({u"stop"_s}), timeout, stopAll);
     else
         stopAll({});
 }
 
-void Docker::takePolicyOff(const Containers &containers, const Then &then)
+void Docker::disableRestartPolicy(const Containers &containers, const ResultCallback &then)
 {
-    order(dockerCommand(QStringList{u"update"_s, u"--restart=no"_s} + idsOf(containers)),
-        m_answerWithin, then);
+    runWithoutOutput(dockerCommand(QStringList{u"update"_s, u"--restart=no"_s} + idsOf(containers)),
+        m_replyTimeout, then);
 }
 
-bool isProjectNewer(const QString &folder, const Containers &containers)
+bool areProjectFilesNewer(const QString &folder, const Containers &containers)
 {
     const QFileInfoList files = QDir(folder).entryInfoList(
         {u"compose*.y*ml"_s, u"docker-compose*.y*ml"_s, u".env"_s}, QDir::Files | QDir::Hidden);

@@ -32,18 +32,19 @@ QString homeFolder()
 
 /// The engine is systemd's, and has run since the boot. Until then it may be meant to start with
 /// the first command.
-bool mayBeStopped(const QByteArray &host)
+bool mayEngineBeStopped(const QByteArray &host)
 {
     return (host == "unix:///var/run/docker.sock" || host == "unix:///run/docker.sock")
         && QFileInfo::exists(u"/run/systemd/system"_s) && QFileInfo::exists(u"/run/docker"_s);
 }
 
-ChildSpec commandOf(const QStringList &argv)
+ChildSpec localEngineCommand(const QStringList &argv)
 {
-    const QByteArray told = qgetenv("DOCKER_HOST");
-    const QByteArray host = told.startsWith("unix:") ? told : "unix:///var/run/docker.sock";
+    const QByteArray configuredHost = qgetenv("DOCKER_HOST");
+    const QByteArray host
+        = configuredHost.startsWith("unix:") ? configuredHost : "unix:///var/run/docker.sock";
     ChildSpec spec;
-    if (mayBeStopped(host))
+    if (mayEngineBeStopped(host))
         spec.argv = QStringList{u"/bin/sh"_s, u"-c"_s,
             u"case $(timeout 1 systemctl is-active docker.socket docker.service 2>&-) in\n"
             u"active?inactive | active?deactivating) echo docker.service was stopped; exit 1 ;;\n"
@@ -111,35 +112,35 @@ bool hasCompose2()
 
 bool hasComposePlugin()
 {
-    const std::array places{u"/usr/local/lib/docker/cli-plugins"_s,
+    const std::array directories{u"/usr/local/lib/docker/cli-plugins"_s,
         u"/usr/local/libexec/docker/cli-plugins"_s, u"/usr/lib/docker/cli-plugins"_s,
         u"/usr/libexec/docker/cli-plugins"_s, homeFolder() + u"/.docker/cli-plugins"_s};
-    return std::any_of(places.begin(), places.end(), [](const QString &place) {
-        return QFileInfo(place + u"/docker-compose"_s).isExecutable();
+    return std::any_of(directories.begin(), directories.end(), [](const QString &directory) {
+        return QFileInfo(directory + u"/docker-compose"_s).isExecutable();
     });
 }
 
 ChildSpec dockerCommand(const QStringList &arguments)
 {
-    return commandOf(QStringList(u"docker"_s) + arguments);
+    return localEngineCommand(QStringList(u"docker"_s) + arguments);
 }
 
 ChildSpec dockerScript(const QString &script, const QStringList &arguments)
 {
-    return commandOf(QStringList{u"/bin/sh"_s, u"-c"_s, script, u"sh"_s} + arguments);
+    return localEngineCommand(QStringList{u"/bin/sh"_s, u"-c"_s, script, u"sh"_s} + arguments);
 }
 
 ChildSpec composeCommand(const QString &folder, const QStringList &arguments)
 {
     const QStringList compose = hasComposePlugin() ? QStringList{u"docker"_s, u"compose"_s}
                                                    : QStringList{u"docker-compose"_s};
-    ChildSpec spec = commandOf(compose + arguments);
+    ChildSpec spec = localEngineCommand(compose + arguments);
     spec.folder = QFile::encodeName(folder);
     return spec;
 }
 
 /// Compose 1 lists just these, and 2 has the options since 2.21.
-ChildSpec composeList(const QString &folder, const QStringList &options)
+ChildSpec composeListCommand(const QString &folder, const QStringList &options)
 {
     if (!hasCompose2())
         return composeCommand(folder, options + QStringList{u"ps"_s, u"-aq"_s});

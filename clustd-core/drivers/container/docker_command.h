@@ -14,7 +14,7 @@ namespace clustd::drivers {
 [[nodiscard]] ChildSpec composeCommand(const QString &folder, const QStringList &arguments);
 /// Lists the ids of a project's containers: of every profile, but only of services that its files
 /// have.
-[[nodiscard]] ChildSpec composeList(const QString &folder, const QStringList &options);
+[[nodiscard]] ChildSpec composeListCommand(const QString &folder, const QStringList &options);
 /// Compose 2 or later is installed as a plugin of Docker.
 [[nodiscard]] bool hasComposePlugin();
 

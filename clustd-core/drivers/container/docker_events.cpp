@@ -9,22 +9,22 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kForLong = 24h; ///< Then it is begun anew
-constexpr std::chrono::milliseconds kAgainAfter = 1s;
+constexpr Duration kEventStreamTimeout = 24h; ///< Then it is begun anew
+constexpr std::chrono::milliseconds kReconnectInterval = 1s;
 
 } // namespace
 
 DockerEvents::DockerEvents(QObject *parent)
     : QObject(parent)
-    , m_again(this)
+    , m_reconnectTimer(this)
 {
-    m_again.setSingleShot(true);
-    connect(&m_again, &QTimer::timeout, this, &DockerEvents::listen);
+    m_reconnectTimer.setSingleShot(true);
+    connect(&m_reconnectTimer, &QTimer::timeout, this, &DockerEvents::listen);
 }
 
 void DockerEvents::open()
 {
-    if (!m_command && !m_again.isActive())
+    if (!m_command && !m_reconnectTimer.isActive())
         listen();
 }
 
@@ -37,12 +37,12 @@ void DockerEvents::listen()
         arguments += {u"--filter"_s, one};
     m_command = new CommandRun(this);
     m_command->start(dockerCommand(arguments), u"events"_s,
-        {kForLong, Duration::zero(), kKillWithin}, [this](const Outcome &) {
+        {kEventStreamTimeout, Duration::zero(), kKillWithin}, [this](const Outcome &) {
             m_command->deleteLater();
             m_command = nullptr;
             m_since = QDateTime::currentSecsSinceEpoch();
-            m_again.start(kAgainAfter);
-            Q_EMIT lost();
+            m_reconnectTimer.start(kReconnectInterval);
+            Q_EMIT disconnected();
         });
     if (const OutputReader *reader = m_command->output())
         connect(reader, &OutputReader::line, this, [this](const QString &line) {
@@ -51,7 +51,7 @@ void DockerEvents::listen()
                 return;
             }
             if (!line.startsWith("die "_L1))
-                Q_EMIT begun();
+                Q_EMIT createdOrStarted();
             Q_EMIT changed();
         });
 }

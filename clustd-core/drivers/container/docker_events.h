@@ -25,9 +25,9 @@ public:
 Q_SIGNALS:
     void changed();
     /// The same, of one that is made or started.
-    void begun();
+    void createdOrStarted();
     /// The engine has ended, and may have ended its containers.
-    void lost();
+    void disconnected();
     /// Somebody sends this one a signal by a command of Docker, perhaps to end it.
     void signalled(const QString &id, int signal);
 
@@ -36,7 +36,7 @@ private:
 
     QPointer<CommandRun> m_command;
     qint64 m_since = QDateTime::currentSecsSinceEpoch(); ///< What came before is known
-    QTimer m_again;
+    QTimer m_reconnectTimer;
 };
 
 } // namespace clustd::drivers

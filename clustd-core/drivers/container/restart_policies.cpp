@@ -13,7 +13,7 @@ RestartPolicies::RestartPolicies(const ProcessScope &scope, const QString &drive
         m_policies[line.section(u' ', 0, 0)] = line.section(u' ', 1);
 }
 
-void RestartPolicies::note(const Containers &containers)
+void RestartPolicies::record(const Containers &containers)
 {
     QHash<QString, QString> fresh;
     QByteArray text;
@@ -27,7 +27,7 @@ void RestartPolicies::note(const Containers &containers)
         m_file.write(text);
 }
 
-bool RestartPolicies::isRestarted(const Container &container) const
+bool RestartPolicies::wouldRestart(const Container &container) const
 {
     const QString policy = m_policies.value(container.id, container.restartPolicy);
     return policy == u"always" || policy == u"unless-stopped"

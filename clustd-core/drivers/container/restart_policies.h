@@ -15,9 +15,9 @@ public:
     RestartPolicies(const ProcessScope &scope, const QString &driver);
 
     /// All that there are now: others are forgotten. On disk when this returns.
-    void note(const Containers &containers);
+    void record(const Containers &containers);
     /// Whether Docker would start @p container again, which has ended by itself.
-    [[nodiscard]] bool isRestarted(const Container &container) const;
+    [[nodiscard]] bool wouldRestart(const Container &container) const;
     [[nodiscard]] QStringList ids() const { return m_policies.keys(); }
 
 private:

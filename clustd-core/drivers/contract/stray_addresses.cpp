@@ -15,18 +15,18 @@ using namespace std::chrono_literals;
 namespace {
 
 /// Another program may add it again as soon as it is gone.
-constexpr std::chrono::milliseconds kRemoveEvery = 1s;
-constexpr std::chrono::milliseconds kRetryEvery = 10s;
+constexpr std::chrono::milliseconds kRemoveIntervalMin = 1s;
+constexpr std::chrono::milliseconds kRetryInterval = 10s;
 
 } // namespace
 
 StrayAddresses::StrayAddresses(Driver &driver)
     : QObject(&driver)
     , m_driver(driver)
-    , m_next(this)
+    , m_checkTimer(this)
 {
-    m_next.setSingleShot(true);
-    connect(&m_next, &QTimer::timeout, this, &StrayAddresses::look);
+    m_checkTimer.setSingleShot(true);
+    connect(&m_checkTimer, &QTimer::timeout, this, &StrayAddresses::checkAddresses);
 }
 
 void StrayAddresses::begin(const std::vector<InterfaceAddress> &addresses, const Remove &remove)
@@ -39,37 +39,38 @@ void StrayAddresses::begin(const std::vector<InterfaceAddress> &addresses, const
     for (const InterfaceAddress &one : addresses)
         m_prefixes.push_back(parseIpPrefix(one.address.toStdString()).value_or(IpPrefix()));
     m_remove = remove;
-    if (!m_news) {
-        m_news = std::make_unique<RouteSocket>(RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
-        if (m_news->descriptor() >= 0) {
-            m_newsComes
-                = std::make_unique<QSocketNotifier>(m_news->descriptor(), QSocketNotifier::Read);
-            connect(m_newsComes.get(), &QSocketNotifier::activated, this, &StrayAddresses::onNews);
+    if (!m_netlink) {
+        m_netlink = std::make_unique<RouteSocket>(RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
+        if (m_netlink->descriptor() >= 0) {
+            m_netlinkNotifier
+                = std::make_unique<QSocketNotifier>(m_netlink->descriptor(), QSocketNotifier::Read);
+            connect(m_netlinkNotifier.get(), &QSocketNotifier::activated, this,
+                &StrayAddresses::handleNetlinkMessages);
         }
     }
-    m_next.start(0);
+    m_checkTimer.start(0);
 }
 
 void StrayAddresses::end()
 {
-    m_next.stop();
-    m_newsComes.reset();
-    m_news.reset();
-    tell({});
+    m_checkTimer.stop();
+    m_netlinkNotifier.reset();
+    m_netlink.reset();
+    setAlarm({});
 }
 
-void StrayAddresses::onNews()
+void StrayAddresses::handleNetlinkMessages()
 {
     bool isOurs = false;
-    while (const std::optional<RouteReply> news = m_news->next()) {
-        const std::optional<AddressEntry> entry = addressIn(*news);
-        isOurs = isOurs || (entry && watched(*entry) != nullptr);
+    while (const std::optional<RouteReply> message = m_netlink->next()) {
+        const std::optional<AddressEntry> entry = addressIn(*message);
+        isOurs = isOurs || (entry && findWatched(*entry) != nullptr);
     }
-    if (isOurs || m_news->error() == ENOBUFS)
-        look();
+    if (isOurs || m_netlink->error() == ENOBUFS)
+        checkAddresses();
 }
 
-const InterfaceAddress *StrayAddresses::watched(const AddressEntry &entry) const
+const InterfaceAddress *StrayAddresses::findWatched(const AddressEntry &entry) const
 {
     for (std::size_t i = 0; i < m_prefixes.size(); ++i) {
         if (entry.isSameHost(m_prefixes[i]))
@@ -78,16 +79,16 @@ const InterfaceAddress *StrayAddresses::watched(const AddressEntry &entry) const
     return nullptr;
 }
 
-StrayAddresses::Found StrayAddresses::find() const
+StrayAddresses::FoundAddresses StrayAddresses::find() const
 {
-    Found found;
+    FoundAddresses found;
     RouteSocket routes;
     std::vector<NetworkInterface> interfaces;
     eachInterface(routes, [&](const NetworkInterface &one) { interfaces.push_back(one); });
     eachAddress(routes, [&](const AddressEntry &entry) {
         const auto on = std::find_if(interfaces.begin(), interfaces.end(),
             [&entry](const auto &one) { return one.index == entry.interface; });
-        const InterfaceAddress *address = watched(entry);
+        const InterfaceAddress *address = findWatched(entry);
         if (on == interfaces.end() || address == nullptr)
             return;
         const QString name = QString::fromLocal8Bit(on->name.data());
@@ -95,45 +96,45 @@ StrayAddresses::Found StrayAddresses::find() const
                                  .arg(entry.prefix.length)
                                  .arg(name);
         if (name == address->interface)
-            found.here += text;
+            found.onConfiguredInterface += text;
         else if (on->mac) // Nobody is asked for it on a loopback, as behind a load balancer.
-            found.elsewhere += text;
+            found.onOtherInterfaces += text;
     });
     return found;
 }
 
-void StrayAddresses::look()
+void StrayAddresses::checkAddresses()
 {
-    const Found found = find();
-    const bool isAny = !found.here.isEmpty() || !found.elsewhere.isEmpty();
+    const FoundAddresses found = find();
+    const bool isAny = !found.onConfiguredInterface.isEmpty() || !found.onOtherInterfaces.isEmpty();
     const Instant now = clusterNow();
-    const bool isLeft = m_driver.isPaused() || m_driver.isAwaited();
-    if (isAny && (isLeft || now - m_removedAt < Duration(kRemoveEvery))) {
-        m_next.start(kRemoveEvery);
+    const bool isTolerated = m_driver.isPaused() || m_driver.isAwaited();
+    if (isAny && (isTolerated || now - m_removedAt < Duration(kRemoveIntervalMin))) {
+        m_checkTimer.start(kRemoveIntervalMin);
         return;
     }
-    QStringList troubles;
-    if (!found.here.isEmpty()) {
+    QStringList problems;
+    if (!found.onConfiguredInterface.isEmpty()) {
         m_removedAt = now;
-        const QString stuck = m_remove();
-        if (stuck.isEmpty())
+        const QString removalError = m_remove();
+        if (removalError.isEmpty())
             Q_EMIT m_driver.intruderStopped(
                 u"somebody added %1 here, although only the master may have it -> removed"_s.arg(
-                    joinFirstFew(found.here, u", "_s)));
+                    joinFirstFew(found.onConfiguredInterface, u", "_s)));
         else
-            troubles += stuck;
+            problems += removalError;
     }
-    for (const QString &one : found.elsewhere)
-        troubles += u"this machine is not master and has %1, so some clients reach it: run 'ip "
+    for (const QString &one : found.onOtherInterfaces)
+        problems += u"this machine is not master and has %1, so some clients reach it: run 'ip "
                     u"address del %1'"_s.arg(one);
-    tell(joinFirstFew(troubles, u"; "_s));
-    if (!troubles.isEmpty())
-        m_next.start(kRetryEvery);
+    setAlarm(joinFirstFew(problems, u"; "_s));
+    if (!problems.isEmpty())
+        m_checkTimer.start(kRetryInterval);
 }
 
-void StrayAddresses::tell(const QString &what)
+void StrayAddresses::setAlarm(const QString &what)
 {
-    if (what != std::exchange(m_told, what))
+    if (what != std::exchange(m_alarmText, what))
         Q_EMIT m_driver.alarmed(u"address-conflict"_s, what);
 }
 

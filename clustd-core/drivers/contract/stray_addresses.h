@@ -36,30 +36,30 @@ public:
     /// this one's network (ProcessScope::sharesNetwork): they may be theirs.
     void begin(const std::vector<InterfaceAddress> &addresses, const Remove &remove);
     void end();
-    [[nodiscard]] bool isWatching() const { return m_news != nullptr; }
+    [[nodiscard]] bool isWatching() const { return m_netlink != nullptr; }
 
 private:
-    struct Found
+    struct FoundAddresses
     {
-        QStringList here; ///< Where the file has them
-        QStringList elsewhere; ///< "10.0.0.100/24 dev eth1"
+        QStringList onConfiguredInterface; ///< Where the file has them
+        QStringList onOtherInterfaces; ///< "10.0.0.100/24 dev eth1"
     };
 
-    void onNews();
-    void look();
-    [[nodiscard]] Found find() const;
-    [[nodiscard]] const InterfaceAddress *watched(const AddressEntry &entry) const;
-    void tell(const QString &what);
+    void handleNetlinkMessages();
+    void checkAddresses();
+    [[nodiscard]] FoundAddresses find() const;
+    [[nodiscard]] const InterfaceAddress *findWatched(const AddressEntry &entry) const;
+    void setAlarm(const QString &what);
 
     Driver &m_driver;
     std::vector<InterfaceAddress> m_addresses;
     std::vector<IpPrefix> m_prefixes; ///< m_addresses, parsed
     Remove m_remove;
-    std::unique_ptr<RouteSocket> m_news;
-    std::unique_ptr<QSocketNotifier> m_newsComes;
+    std::unique_ptr<RouteSocket> m_netlink;
+    std::unique_ptr<QSocketNotifier> m_netlinkNotifier;
     Instant m_removedAt{};
-    QString m_told; ///< The alarm
-    QTimer m_next;
+    QString m_alarmText; ///< The alarm
+    QTimer m_checkTimer;
 };
 
 } // namespace clustd::drivers

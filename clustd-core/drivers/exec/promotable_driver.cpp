@@ -17,13 +17,13 @@ constexpr int kRunningPromoted = 8;
 
 PromotableDriver::PromotableDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : ExecDriver(std::move(config), std::move(scope), parent)
-    , m_levels(anyLevel())
+    , m_levels(unknownLevels())
 {
     connect(this, &Driver::inDoubt, this, [this] { m_levels.least = Level::Stopped; });
     connect(this, &Driver::ended, this, [this] { m_levels = {Level::Stopped, Level::Stopped}; });
 }
 
-Levels PromotableDriver::anyLevel() const
+Levels PromotableDriver::unknownLevels() const
 {
     return {Level::Stopped, isPromotable() ? Level::Promoted : Level::Started};
 }
@@ -35,23 +35,25 @@ void PromotableDriver::start(const Activation &activation, Done done)
     if (!isPromotable())
         m_levels.least = Level::Stopped; // Nothing but `start` says that it runs.
     const bool isMaster = isPromotable() && activation.isOfMaster();
-    begin({{.goal = isMaster ? RoleGoal::Promoted : RoleGoal::Started, .canLook = saysLevel()},
+    begin({{.goal = isMaster ? RoleGoal::Promoted : RoleGoal::Started,
+               .canQueryLevel = saysLevel()},
         activation, {config().timeouts.start, kTerminateGrace, kKillWithin}, std::move(done), {}});
 }
 
 void PromotableDriver::stop(const Activation &activation, Done done)
 {
-    const bool isToGoOn = isPromotable() && activation.isOfMaster() && activation.isRoleEnding;
-    begin({{.goal = isToGoOn ? RoleGoal::Demoted : RoleGoal::Stopped, .canLook = saysLevel()},
+    const bool keepsRunning = isPromotable() && activation.isOfMaster() && activation.isRoleEnding;
+    begin({{.goal = keepsRunning ? RoleGoal::Demoted : RoleGoal::Stopped,
+               .canQueryLevel = saysLevel()},
         activation, {config().timeouts.stop, kTerminateGrace, kKillWithin}, std::move(done), {}});
 }
 
 void PromotableDriver::fence(
     const Activation &activation, Duration within, Duration killWithin, Done done)
 {
-    const bool isToGoOn = isPromotable() && activation.isOfMaster() && activation.isRoleEnding;
-    begin({{.goal = isToGoOn ? RoleGoal::Demoted : RoleGoal::Stopped, .isForced = true}, activation,
-        {within, Duration::zero(), killWithin}, std::move(done), {}});
+    const bool keepsRunning = isPromotable() && activation.isOfMaster() && activation.isRoleEnding;
+    begin({{.goal = keepsRunning ? RoleGoal::Demoted : RoleGoal::Stopped, .isForced = true},
+        activation, {within, Duration::zero(), killWithin}, std::move(done), {}});
 }
 
 void PromotableDriver::sweep(Duration killWithin, Done done)
@@ -68,7 +70,7 @@ void PromotableDriver::killNow()
 
 void PromotableDriver::cutShort()
 {
-    m_isCut = true;
+    m_isAborted = true;
     ExecDriver::cutShort();
 }
 
@@ -77,24 +79,24 @@ void PromotableDriver::cutShort()
 void PromotableDriver::begin(Action action)
 {
     m_action = std::move(action);
-    m_isCut = false;
-    m_isWaiting = m_isBusy;
-    if (m_isWaiting)
+    m_isAborted = false;
+    m_isActionWaiting = m_isBusyOutsideAction;
+    if (m_isActionWaiting)
         ExecDriver::cutShort();
     else
-        goOn();
+        runNextStep();
 }
 
-void PromotableDriver::goOn()
+void PromotableDriver::runNextStep()
 {
-    if (m_isCut)
+    if (m_isAborted)
         return end(Outcome::failed(u"was cut short"_s));
-    const RoleStep step = nextStep(m_action.walk, m_levels);
+    const RoleStep step = nextStep(m_action.transition, m_levels);
     if (step == RoleStep::GiveUp)
         return end(m_action.failure);
-    const bool isWayUp
-        = m_action.walk.goal == RoleGoal::Promoted || m_action.walk.goal == RoleGoal::Started;
-    if (isWayUp && step != RoleStep::Look)
+    const bool isStarting = m_action.transition.goal == RoleGoal::Promoted
+        || m_action.transition.goal == RoleGoal::Started;
+    if (isStarting && step != RoleStep::QueryLevel)
         m_isStarted = true;
     if (step == RoleStep::Done) {
         // From the event loop: there may have been nothing to do.
@@ -102,17 +104,17 @@ void PromotableDriver::goOn()
             this, [this] { end(Outcome::ok()); }, Qt::QueuedConnection);
         return;
     }
-    m_levels = during(step, m_levels);
-    carryOut(step);
+    m_levels = levelsDuring(step, m_levels);
+    runStep(step);
 }
 
-void PromotableDriver::carryOut(RoleStep step)
+void PromotableDriver::runStep(RoleStep step)
 {
     const Done then = [this, step](const Outcome &outcome) { onStepEnded(step, outcome); };
     const Activation &activation = m_action.activation;
     CommandLimits &limits = m_action.limits;
     switch (step) {
-    case RoleStep::Look:
+    case RoleStep::QueryLevel:
         ExecDriver::check(activation, then);
         return;
     case RoleStep::Start:
@@ -122,13 +124,13 @@ void PromotableDriver::carryOut(RoleStep step)
         runCommand(roleCommand(u"promote"_s), "promote", activation, limits, then);
         return;
     case RoleStep::Demote:
-        if (m_action.walk.isForced)
+        if (m_action.transition.isForced)
             limits.within /= 2; // The other half is for a stop.
         runCommand(roleCommand(u"demote"_s), "demote", activation, limits, then);
         return;
     case RoleStep::Stop:
         m_isStarted = false;
-        if (m_action.walk.isForced)
+        if (m_action.transition.isForced)
             ExecDriver::fence(activation, limits.within, limits.killWithin, then);
         else
             ExecDriver::stop(activation, then);
@@ -141,20 +143,20 @@ void PromotableDriver::carryOut(RoleStep step)
 
 void PromotableDriver::onStepEnded(RoleStep step, const Outcome &outcome)
 {
-    RoleWalk &walk = m_action.walk;
-    if (step == RoleStep::Look) {
-        walk.canLook = false;
-        learn(checkCode());
+    RoleTransition &transition = m_action.transition;
+    if (step == RoleStep::QueryLevel) {
+        transition.canQueryLevel = false;
+        updateLevels(checkCode());
     } else if (outcome.isOk) {
-        m_levels = after(step, m_levels);
-        walk.hasStopped = step == RoleStep::Stop;
+        m_levels = levelsAfter(step, m_levels);
+        transition.hasStopped = step == RoleStep::Stop;
     } else if (step == RoleStep::Demote) {
-        walk.hasDemoteFailed = true;
+        transition.hasDemoteFailed = true;
         m_action.failure = outcome;
     } else {
         return end(outcome);
     }
-    goOn();
+    runNextStep();
 }
 
 void PromotableDriver::end(const Outcome &outcome)
@@ -167,47 +169,47 @@ void PromotableDriver::end(const Outcome &outcome)
 
 void PromotableDriver::check(const Activation &activation, Done done)
 {
-    m_isBusy = true;
+    m_isBusyOutsideAction = true;
     ExecDriver::check(activation,
         [this, isOfMaster = activation.isOfMaster(), done = std::move(done)](
             const Outcome &outcome) {
-            m_isBusy = false;
+            m_isBusyOutsideAction = false;
             const int code = checkCode();
             if (saysLevel())
-                learn(code);
+                updateLevels(code);
             if (saysLevel() && code == (isOfMaster ? kRunningPromoted : kRunning))
                 done(Outcome::ok());
             else if (saysLevel() && outcome.isOk)
                 done(Outcome::failed(u"check exited with code 0 (running, not promoted)"_s));
             else
                 done(outcome);
-            endAside();
+            startWaitingAction();
         });
 }
 
-void PromotableDriver::demoteAside(const Activation &activation, const Done &done)
+void PromotableDriver::demoteOutsideAction(const Activation &activation, const Done &done)
 {
-    m_isBusy = true;
-    m_levels = during(RoleStep::Demote, m_levels);
+    m_isBusyOutsideAction = true;
+    m_levels = levelsDuring(RoleStep::Demote, m_levels);
     runCommand(roleCommand(u"demote"_s), "demote", activation,
         {config().timeouts.start, kTerminateGrace, kKillWithin},
         [this, done](const Outcome &outcome) {
             if (outcome.isOk)
-                m_levels = after(RoleStep::Demote, m_levels);
-            m_isBusy = false;
+                m_levels = levelsAfter(RoleStep::Demote, m_levels);
+            m_isBusyOutsideAction = false;
             done(outcome);
-            endAside();
+            startWaitingAction();
         });
 }
 
 /// The action that has waited for it begins.
-void PromotableDriver::endAside()
+void PromotableDriver::startWaitingAction()
 {
-    if (std::exchange(m_isWaiting, false))
-        goOn();
+    if (std::exchange(m_isActionWaiting, false))
+        runNextStep();
 }
 
-void PromotableDriver::learn(int monitorCode)
+void PromotableDriver::updateLevels(int monitorCode)
 {
     if (monitorCode < 0)
         return; // It was cut short, or took too long: no news.
@@ -218,7 +220,7 @@ void PromotableDriver::learn(int monitorCode)
     else if (monitorCode == kNotRunning)
         m_levels = {Level::Stopped, Level::Stopped};
     else
-        m_levels = anyLevel();
+        m_levels = unknownLevels();
 }
 
 Command PromotableDriver::roleCommand(const QString &action) const

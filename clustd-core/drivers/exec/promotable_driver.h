@@ -38,16 +38,16 @@ protected:
     /// @param action "promote" or "demote"
     [[nodiscard]] virtual Command roleCommand(const QString &action) const;
     /// Outside of any action, which it gives way to like a check.
-    void demoteAside(const Activation &activation, const Done &done);
+    void demoteOutsideAction(const Activation &activation, const Done &done);
     /// A command or a check is under way that is part of no action.
-    [[nodiscard]] bool isBusy() const { return m_isBusy; }
+    [[nodiscard]] bool isBusy() const { return m_isBusyOutsideAction; }
     /// From now on a check is asked again and again.
     [[nodiscard]] bool isStarted() const { return m_isStarted; }
 
 private:
     struct Action
     {
-        RoleWalk walk;
+        RoleTransition transition;
         Activation activation;
         CommandLimits limits;
         Done done;
@@ -55,19 +55,19 @@ private:
     };
 
     void begin(Action action);
-    void goOn();
-    void carryOut(RoleStep step);
+    void runNextStep();
+    void runStep(RoleStep step);
     void onStepEnded(RoleStep step, const Outcome &outcome);
     void end(const Outcome &outcome);
-    void endAside();
-    void learn(int monitorCode);
-    [[nodiscard]] Levels anyLevel() const;
+    void startWaitingAction();
+    void updateLevels(int monitorCode);
+    [[nodiscard]] Levels unknownLevels() const;
 
     Levels m_levels; ///< Nothing is known of what a previous run has left.
     Action m_action; ///< The last
-    bool m_isCut = false; ///< The action under way
-    bool m_isWaiting = false; ///< The order begins when what is busy has ended
-    bool m_isBusy = false;
+    bool m_isAborted = false; ///< The action under way
+    bool m_isActionWaiting = false; ///< The order begins when what is busy has ended
+    bool m_isBusyOutsideAction = false;
     bool m_isStarted = false;
 };
 

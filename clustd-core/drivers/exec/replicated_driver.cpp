@@ -12,23 +12,23 @@ using namespace std::chrono_literals;
 
 ReplicatedDriver::ReplicatedDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : PromotableDriver(std::move(config), std::move(scope), parent)
-    , m_retry(this)
-    , m_tokenNote(this->scope(), this->config().name, u"followed"_s)
-    , m_token(m_tokenNote.text().toULongLong())
+    , m_retryTimer(this)
+    , m_tokenFile(this->scope(), this->config().name, u"followed"_s)
+    , m_token(m_tokenFile.text().toULongLong())
 {
-    m_retry.setSingleShot(true);
-    connect(&m_retry, &QTimer::timeout, this, &ReplicatedDriver::follow);
+    m_retryTimer.setSingleShot(true);
+    connect(&m_retryTimer, &QTimer::timeout, this, &ReplicatedDriver::follow);
 }
 
 void ReplicatedDriver::start(const Activation &activation, Done done)
 {
     m_activation = activation;
-    m_isActing = true;
-    m_followed.clear();
+    m_isActionRunning = true;
+    m_followedHost.clear();
     PromotableDriver::start(activation, [this, activation, done](const Outcome &outcome) {
-        m_isActing = false;
+        m_isActionRunning = false;
         if (outcome.isOk && activation.isOfMaster())
-            noteToken(activation.token);
+            recordToken(activation.token);
         done(outcome);
         follow();
     });
@@ -36,9 +36,9 @@ void ReplicatedDriver::start(const Activation &activation, Done done)
 
 void ReplicatedDriver::stop(const Activation &activation, Done done)
 {
-    m_isActing = true;
+    m_isActionRunning = true;
     PromotableDriver::stop(activation, [this, done](const Outcome &outcome) {
-        m_isActing = false;
+        m_isActionRunning = false;
         done(outcome);
     });
 }
@@ -46,9 +46,9 @@ void ReplicatedDriver::stop(const Activation &activation, Done done)
 void ReplicatedDriver::fence(
     const Activation &activation, Duration within, Duration killWithin, Done done)
 {
-    m_isActing = true;
+    m_isActionRunning = true;
     PromotableDriver::fence(activation, within, killWithin, [this, done](const Outcome &outcome) {
-        m_isActing = false;
+        m_isActionRunning = false;
         done(outcome);
     });
 }
@@ -70,58 +70,59 @@ void ReplicatedDriver::follow()
 {
     const bool isReplica = isStarted() && !m_activation.isOfMaster()
         && m_topology.master != scope().node && !m_topology.host.isEmpty();
-    if (!isReplica || m_isActing)
+    if (!isReplica || m_isActionRunning)
         return;
-    if (m_followed == m_topology.host) {
-        noteToken(m_topology.token); // It goes on with what the same master writes from now on.
+    if (m_followedHost == m_topology.host) {
+        recordToken(m_topology.token); // It goes on with what the same master writes from now on.
         return;
     }
     if (isBusy()) {
-        m_retry.start(50ms); // A check is under way.
+        m_retryTimer.start(50ms); // A check is under way.
         return;
     }
-    demoteAside(m_activation, [this, to = m_topology](const Outcome &outcome) {
+    demoteOutsideAction(m_activation, [this, to = m_topology](const Outcome &outcome) {
         if (outcome.isOk) {
-            m_followed = to.host;
-            noteToken(to.token);
+            m_followedHost = to.host;
+            recordToken(to.token);
             qCInfo(lcDrivers).noquote()
                 << u"%1: replicates from %2"_s.arg(config().name, to.master);
         } else {
             qCWarning(lcDrivers).noquote()
                 << u"%1: cannot replicate from %2: %3"_s.arg(config().name, to.master, outcome.why);
         }
-        m_retry.start(outcome.isOk ? 0ms : 1s);
+        m_retryTimer.start(outcome.isOk ? 0ms : 1s);
     });
 }
 
-void ReplicatedDriver::noteToken(Term token)
+void ReplicatedDriver::recordToken(Term token)
 {
     if (token == Term{} || token == m_token)
         return;
     m_token = token;
-    m_tokenNote.write(QByteArray::number(token.value()));
+    m_tokenFile.write(QByteArray::number(token.value()));
 }
 
 void ReplicatedDriver::readData(const DataRead &then)
 {
-    if (own().position.isEmpty() || m_reading)
+    if (own().position.isEmpty() || m_positionCommand)
         return;
-    m_said.clear();
-    m_reading = new CommandRun(this);
-    m_reading->start(spec(own().position, "position", m_activation, config().timeouts.check),
-        u"position"_s, {config().timeouts.check, Duration::zero(), kKillWithin},
+    m_positionOutput.clear();
+    m_positionCommand = new CommandRun(this);
+    m_positionCommand->start(
+        spec(own().position, "position", m_activation, config().timeouts.check), u"position"_s,
+        {config().timeouts.check, Duration::zero(), kKillWithin},
         [this, then](const Outcome &outcome) {
-            std::exchange(m_reading, nullptr)->deleteLater();
+            std::exchange(m_positionCommand, nullptr)->deleteLater();
             bool isNumber = false;
-            const quint64 offset = m_said.trimmed().toULongLong(&isNumber);
+            const quint64 offset = m_positionOutput.trimmed().toULongLong(&isNumber);
             if (outcome.isOk && isNumber) {
                 m_lastRead = DataCopy{m_token, offset, true};
-                m_lastRead->isReplicating = m_activation.isOfMaster() || !m_followed.isEmpty();
+                m_lastRead->isReplicating = m_activation.isOfMaster() || !m_followedHost.isEmpty();
                 then(*m_lastRead);
                 return;
             }
-            qCWarning(lcDrivers).noquote() << u"%1: position: %2"_s.arg(
-                config().name, outcome.isOk ? u"'%1' is not a number"_s.arg(m_said) : outcome.why);
+            qCWarning(lcDrivers).noquote() << u"%1: position: %2"_s.arg(config().name,
+                outcome.isOk ? u"'%1' is not a number"_s.arg(m_positionOutput) : outcome.why);
             // D8: before it first works, nobody knows whether there is anything.
             if (!m_lastRead && m_token == Term{})
                 return;
@@ -130,8 +131,9 @@ void ReplicatedDriver::readData(const DataRead &then)
             last.isWhole = false;
             then(last);
         });
-    if (OutputReader *output = m_reading->output())
-        connect(output, &OutputReader::line, this, [this](const QString &line) { m_said = line; });
+    if (OutputReader *output = m_positionCommand->output())
+        connect(output, &OutputReader::line, this,
+            [this](const QString &line) { m_positionOutput = line; });
 }
 
 void ReplicatedDriver::complete(ChildSpec &spec, const char * /*action*/, Duration /*within*/) const

@@ -30,18 +30,18 @@ protected:
 
 private:
     void follow();
-    void noteToken(Term token);
+    void recordToken(Term token);
 
     Activation m_activation; ///< Of the last start
     Topology m_topology;
-    QString m_followed; ///< The host that it was last made a replica of
-    bool m_isActing = false;
-    QTimer m_retry;
-    const DriverNote m_tokenNote;
+    QString m_followedHost; ///< The host that it was last made a replica of
+    bool m_isActionRunning = false;
+    QTimer m_retryTimer;
+    const DriverNote m_tokenFile;
     Term m_token; ///< Of the master whose writes are here
     std::optional<DataCopy> m_lastRead;
-    QString m_said; ///< By `position`
-    CommandRun *m_reading = nullptr;
+    QString m_positionOutput; ///< By `position`
+    CommandRun *m_positionCommand = nullptr;
 };
 
 } // namespace clustd::drivers

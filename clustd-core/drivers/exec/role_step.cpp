@@ -4,34 +4,36 @@
 
 namespace clustd::drivers {
 
-RoleStep nextStep(const RoleWalk &walk, const Levels &possible)
+RoleStep nextStep(const RoleTransition &transition, const Levels &possible)
 {
     const bool mayBePromoted = possible.most == Level::Promoted;
-    if (walk.goal == RoleGoal::Promoted || walk.goal == RoleGoal::Started) {
+    if (transition.goal == RoleGoal::Promoted || transition.goal == RoleGoal::Started) {
         if (possible.least == Level::Stopped) // To start what runs already need not be harmless.
-            return walk.canLook && possible.most != Level::Stopped ? RoleStep::Look
-                                                                   : RoleStep::Start;
-        if (walk.goal == RoleGoal::Promoted)
+            return transition.canQueryLevel && possible.most != Level::Stopped
+                ? RoleStep::QueryLevel
+                : RoleStep::Start;
+        if (transition.goal == RoleGoal::Promoted)
             return possible.least == Level::Promoted ? RoleStep::Done : RoleStep::Promote;
         if (!mayBePromoted)
             return RoleStep::Done;
-        return walk.hasDemoteFailed ? RoleStep::GiveUp : RoleStep::Demote;
+        return transition.hasDemoteFailed ? RoleStep::GiveUp : RoleStep::Demote;
     }
-    if (mayBePromoted && !walk.hasDemoteFailed) {
+    if (mayBePromoted && !transition.hasDemoteFailed) {
         const bool isSure = possible.least == Level::Promoted;
-        return walk.canLook && !walk.isForced && !isSure ? RoleStep::Look : RoleStep::Demote;
+        return transition.canQueryLevel && !transition.isForced && !isSure ? RoleStep::QueryLevel
+                                                                           : RoleStep::Demote;
     }
-    if (walk.goal == RoleGoal::Demoted && !walk.hasStopped) {
+    if (transition.goal == RoleGoal::Demoted && !transition.hasStopped) {
         if (!mayBePromoted)
             return RoleStep::Done;
-        if (!walk.isForced)
+        if (!transition.isForced)
             return RoleStep::GiveUp;
     }
     // Also of what is known to be stopped: only `stop` makes sure that nothing is left.
-    return walk.hasStopped ? RoleStep::Done : RoleStep::Stop;
+    return transition.hasStopped ? RoleStep::Done : RoleStep::Stop;
 }
 
-Levels during(RoleStep step, Levels before)
+Levels levelsDuring(RoleStep step, Levels before)
 {
     switch (step) {
     case RoleStep::Start:
@@ -41,7 +43,7 @@ Levels during(RoleStep step, Levels before)
     case RoleStep::Demote:
     case RoleStep::Stop:
         return {Level::Stopped, before.most};
-    case RoleStep::Look:
+    case RoleStep::QueryLevel:
     case RoleStep::Done:
     case RoleStep::GiveUp:
         break;
@@ -49,7 +51,7 @@ Levels during(RoleStep step, Levels before)
     return before;
 }
 
-Levels after(RoleStep step, Levels before)
+Levels levelsAfter(RoleStep step, Levels before)
 {
     switch (step) {
     case RoleStep::Start:
@@ -60,7 +62,7 @@ Levels after(RoleStep step, Levels before)
         return {Level::Started, Level::Started};
     case RoleStep::Stop:
         return {Level::Stopped, Level::Stopped};
-    case RoleStep::Look:
+    case RoleStep::QueryLevel:
     case RoleStep::Done:
     case RoleStep::GiveUp:
         break;

@@ -25,7 +25,7 @@ enum class RoleGoal : std::uint8_t {
 };
 
 enum class RoleStep : std::uint8_t {
-    Look, ///< Ask the service at which level it is
+    QueryLevel, ///< Ask the service at which level it is
     Start,
     Promote,
     Demote,
@@ -35,21 +35,21 @@ enum class RoleStep : std::uint8_t {
 };
 
 /// One way to a goal, and what it has come to so far.
-struct RoleWalk
+struct RoleTransition
 {
     RoleGoal goal = RoleGoal::Stopped;
     bool isForced
         = false; ///< A fence: no time for questions, and what cannot be demoted is stopped
-    bool canLook = false; ///< The service can say its level, and was not asked yet
+    bool canQueryLevel = false; ///< The service can say its level, and was not asked yet
     bool hasDemoteFailed = false;
     bool hasStopped = false;
 };
 
-[[nodiscard]] RoleStep nextStep(const RoleWalk &walk, const Levels &possible);
+[[nodiscard]] RoleStep nextStep(const RoleTransition &transition, const Levels &possible);
 
 /// What is known while @p step is under way, and if it fails.
-[[nodiscard]] Levels during(RoleStep step, Levels before);
+[[nodiscard]] Levels levelsDuring(RoleStep step, Levels before);
 /// What is known once it has succeeded.
-[[nodiscard]] Levels after(RoleStep step, Levels before);
+[[nodiscard]] Levels levelsAfter(RoleStep step, Levels before);
 
 } // namespace clustd::drivers

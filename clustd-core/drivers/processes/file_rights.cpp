@@ -16,33 +16,33 @@ FileRights::FileRights(const std::optional<Account> &user)
 {
     if (!user)
         return;
-    m_isTaken = true;
-    m_groups.groups.resize(std::size_t(std::max(0, ::getgroups(0, nullptr))));
-    if (::getgroups(int(m_groups.groups.size()), m_groups.groups.data()) < 0)
-        m_groups.groups.clear();
+    m_hasSwitchedUser = true;
+    m_previousGroups.groups.resize(std::size_t(std::max(0, ::getgroups(0, nullptr))));
+    if (::getgroups(int(m_previousGroups.groups.size()), m_previousGroups.groups.data()) < 0)
+        m_previousGroups.groups.clear();
     // A change of the user ends it: clustd could not look into its own processes any more.
     static const int isDumpable = ::prctl(PR_GET_DUMPABLE);
     (void)takeGroups(*user); // Of this thread alone, like the others
-    m_group = gid_t(::setfsgid(user->gid));
-    m_user = uid_t(::setfsuid(user->uid));
+    m_previousGid = gid_t(::setfsgid(user->gid));
+    m_previousUid = uid_t(::setfsuid(user->uid));
     ::prctl(PR_SET_DUMPABLE, isDumpable);
 }
 
 FileRights::~FileRights()
 {
-    if (!m_isTaken)
+    if (!m_hasSwitchedUser)
         return;
     const int isDumpable = ::prctl(PR_GET_DUMPABLE);
-    ::setfsuid(m_user);
-    ::setfsgid(m_group);
-    (void)takeGroups(m_groups);
+    ::setfsuid(m_previousUid);
+    ::setfsgid(m_previousGid);
+    (void)takeGroups(m_previousGroups);
     ::prctl(PR_SET_DUMPABLE, isDumpable);
 }
 
 std::optional<Account> keeperOf(const QString &folder, const std::optional<Account> &owner)
 {
-    const bool isRoots = owner && TrustedFolder::open(QFile::encodeName(folder).toStdString());
-    return isRoots ? std::nullopt : owner;
+    const bool isTrusted = owner && TrustedFolder::open(QFile::encodeName(folder).toStdString());
+    return isTrusted ? std::nullopt : owner;
 }
 
 } // namespace clustd::drivers

@@ -23,10 +23,10 @@ public:
     Q_DISABLE_COPY_MOVE(FileRights)
 
 private:
-    bool m_isTaken = false;
-    uid_t m_user = 0;
-    gid_t m_group = 0;
-    Account m_groups; ///< As before
+    bool m_hasSwitchedUser = false;
+    uid_t m_previousUid = 0;
+    gid_t m_previousGid = 0;
+    Account m_previousGroups; ///< As before
 };
 
 /// With whose rights names in @p folder are changed, which lies around what is @p owner's: nothing,

@@ -21,7 +21,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr qint64 kBeginning = 4096;
+constexpr qint64 kHeaderBytes = 4096;
 constexpr int kInterpretersMax = 4; ///< An interpreter may be a script, too (execve(2)).
 
 /// What loads the dynamically linked program that begins with @p bytes; empty: it needs none.
@@ -53,12 +53,13 @@ QString faultOf(const QString &path, int depth)
         return (info.permissions() & (QFile::ExeOwner | QFile::ExeGroup | QFile::ExeOther))
             ? QString()
             : u"is not executable (chmod +x)"_s;
-    struct statvfs place = {};
-    if (::statvfs(QFile::encodeName(path).constData(), &place) == 0
-        && (place.f_flag & ST_NOEXEC) != 0)
+    struct statvfs fileSystem = {};
+    if (::statvfs(QFile::encodeName(path).constData(), &fileSystem) == 0
+        && (fileSystem.f_flag & ST_NOEXEC) != 0)
         return u"is on a file system that is mounted with noexec"_s;
     QFile file(path);
-    const QByteArray begin = file.open(QIODevice::ReadOnly) ? file.read(kBeginning) : QByteArray();
+    const QByteArray begin
+        = file.open(QIODevice::ReadOnly) ? file.read(kHeaderBytes) : QByteArray();
     if (begin.startsWith(ELFMAG)) {
         const QString loader = begin.size() > EI_CLASS && begin[EI_CLASS] == ELFCLASS32
             ? loaderOf<Elf32_Ehdr, Elf32_Phdr>(begin)

@@ -11,11 +11,11 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr qsizetype kOutputMost = 1 << 20;
+constexpr qsizetype kOutputBytesMax = 1 << 20;
 
 } // namespace
 
-QString reasonIn(const QStringList &said, const QString &otherwise)
+QString reasonIn(const QStringList &printed, const QString &otherwise)
 {
     // "pg_rewind: error: ...", "ERROR: ...", "Error response from daemon: ..."
     static const QRegularExpression form(
@@ -23,7 +23,7 @@ QString reasonIn(const QStringList &said, const QString &otherwise)
     // "WARNING: Error loading config file: ...", before whatever Docker has to say
     static const QRegularExpression warning(
         u"^\\W*warn|\\blevel=warn"_s, QRegularExpression::CaseInsensitiveOption);
-    QStringList lines = said;
+    QStringList lines = printed;
     lines.removeIf([](const QString &line) { return warning.match(line).hasMatch(); });
     const auto reason = std::find_if(lines.cbegin(), lines.cend(),
         [](const QString &line) { return form.match(line).hasMatch(); });
@@ -31,23 +31,23 @@ QString reasonIn(const QStringList &said, const QString &otherwise)
 }
 
 void ToolRun::start(
-    ChildSpec spec, const QString &what, Duration within, Then then, const QByteArray &input)
+    ChildSpec spec, const QString &what, Duration timeout, Then then, const QByteArray &input)
 {
-    Result<MemoryFile> output = MemoryFile::room(kOutputMost);
-    Result<MemoryFile> told = MemoryFile::of(input);
-    if (!output || !told) {
+    Result<MemoryFile> output = MemoryFile::room(kOutputBytesMax);
+    Result<MemoryFile> inputFile = MemoryFile::of(input);
+    if (!output || !inputFile) {
         QMetaObject::invokeMethod(
-            this, [then, why = output ? told.error() : output.error()] { then(fail(why)); },
+            this, [then, why = output ? inputFile.error() : output.error()] { then(fail(why)); },
             Qt::QueuedConnection);
         return;
     }
     m_output.emplace(std::move(*output));
-    m_input.emplace(std::move(*told));
+    m_input.emplace(std::move(*inputFile));
     spec.output = m_output->descriptor();
     spec.input = m_input->descriptor();
     auto *run = new CommandRun(this);
     m_run = run;
-    run->start(spec, what, {within, Duration::zero(), kKillWithin},
+    run->start(spec, what, {timeout, Duration::zero(), kKillWithin},
         [this, run, then = std::move(then)](const Outcome &outcome) {
             run->deleteLater();
             if (run != m_run) { // It was cancelled, and the next one has begun.

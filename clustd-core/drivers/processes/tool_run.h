@@ -14,7 +14,7 @@ namespace clustd::drivers {
 
 /// The line with the reason in what a tool has printed: what comes after it tells
 /// how the tool cleans up. @param otherwise where it has printed nothing
-[[nodiscard]] QString reasonIn(const QStringList &said, const QString &otherwise);
+[[nodiscard]] QString reasonIn(const QStringList &printed, const QString &otherwise);
 
 /// One short command, what it is told, and all that it prints. One at a time.
 ///
@@ -28,7 +28,7 @@ public:
 
     using Then = std::function<void(const Result<QStringList> &lines)>;
     /// @param what names it in the error; @param input what it reads, empty: nothing
-    void start(ChildSpec spec, const QString &what, Duration within, Then then,
+    void start(ChildSpec spec, const QString &what, Duration timeout, Then then,
         const QByteArray &input = {});
     /// The tool's answer, a failure, comes once it is gone.
     void cancel()

@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kOrderedWithin = 5s;
+constexpr Duration kOrderingCallTimeout = 5s;
 
 } // namespace
 
@@ -21,7 +21,7 @@ void findShutdownOrder(SystemdBus &bus, const QString &slice, const QStringList 
     // systemd gives one to each of its services, but no shell passes it on to another place.
     if (!qEnvironmentVariableIsSet("INVOCATION_ID"))
         return;
-    bus.callManager(u"GetUnitByPID"_s, {static_cast<uint>(::getpid())}, kOrderedWithin,
+    bus.callManager(u"GetUnitByPID"_s, {static_cast<uint>(::getpid())}, kOrderingCallTimeout,
         [slice, units, then](const QDBusMessage &reply) {
             const QString path = reply.arguments().value(0).value<QDBusObjectPath>().path();
             const QString own = QString::fromUtf8(
@@ -40,7 +40,7 @@ void findShutdownOrder(SystemdBus &bus, const QString &slice, const QStringList 
 
 void releaseShutdownOrder(SystemdBus &bus, const QString &slice)
 {
-    bus.callManager(u"StopUnit"_s, {slice, u"ignore-dependencies"_s}, kOrderedWithin);
+    bus.callManager(u"StopUnit"_s, {slice, u"ignore-dependencies"_s}, kOrderingCallTimeout);
 }
 
 } // namespace clustd::drivers

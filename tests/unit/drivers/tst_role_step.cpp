@@ -100,8 +100,9 @@ private Q_SLOTS:
             for (int most = least; most < 3; ++most) {
                 for (int real = least; real <= most; ++real) {
                     for (const Goal &goal : kGoals) {
-                        for (const bool canLook : {true, false}) {
-                            walk(goal, {Level(least), Level(most)}, Level(real), canLook);
+                        for (const bool canQueryLevel : {true, false}) {
+                            transition(
+                                goal, {Level(least), Level(most)}, Level(real), canQueryLevel);
                             ++ways;
                         }
                     }
@@ -112,14 +113,14 @@ private Q_SLOTS:
     }
 
 private:
-    static void walk(const Goal &goal, Levels known, Level real, bool canLook)
+    static void transition(const Goal &goal, Levels known, Level real, bool canQueryLevel)
     {
-        RoleWalk walk{goal.goal, goal.isForced, canLook, false, false};
+        RoleTransition transition{goal.goal, goal.isForced, canQueryLevel, false, false};
         const bool isUp = goal.goal == RoleGoal::Promoted || goal.goal == RoleGoal::Started;
         for (int count = 0; count < 5; ++count) {
-            const RoleStep step = nextStep(walk, known);
+            const RoleStep step = nextStep(transition, known);
             if (step == RoleStep::GiveUp) { // Only where nothing could be asked.
-                QVERIFY(!canLook && real == Level::Stopped);
+                QVERIFY(!canQueryLevel && real == Level::Stopped);
                 return;
             }
             if (step == RoleStep::Done) {
@@ -130,16 +131,16 @@ private:
                 return;
             }
             QVERIFY(isUp || (step != RoleStep::Start && step != RoleStep::Promote));
-            if (step == RoleStep::Look) {
+            if (step == RoleStep::QueryLevel) {
                 known = {real, real};
-                walk.canLook = false;
+                transition.canQueryLevel = false;
                 continue;
             }
             const bool isOk = carryOut(step, real);
-            known = isOk ? after(step, known) : during(step, known);
+            known = isOk ? levelsAfter(step, known) : levelsDuring(step, known);
             QVERIFY(known.least <= real && real <= known.most);
-            walk.hasStopped = walk.hasStopped || step == RoleStep::Stop;
-            walk.hasDemoteFailed = !isOk;
+            transition.hasStopped = transition.hasStopped || step == RoleStep::Stop;
+            transition.hasDemoteFailed = !isOk;
         }
         QFAIL("it has no end");
     }

@@ -236,7 +236,7 @@ private Q_SLOTS:
         m_hand->driver->setPaused(true);
         QTRY_VERIFY(
             !ProjectLock(m_hand->config.own.as<ContainerSettings>(), m_hand->driver->scope())
-                 .take());
+                 .tryLock());
         QCOMPARE(lacking(), QString());
         QVERIFY(!QFile::exists(path(u"all/web-app-1"_s)));
     }
