@@ -21,7 +21,7 @@ void ServiceProbe::start(
         m_address.start(check.address, timeout, std::move(done));
         return;
     }
-    // One that was cut short may not have vanished yet; nobody waits for its answer any more.
+    // An aborted command may still be running. Its result is no longer needed.
     delete m_command;
     m_command = new CommandRun(this);
     spec.argv = check.command.argv;

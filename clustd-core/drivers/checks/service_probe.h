@@ -8,25 +8,26 @@
 
 namespace clustd::drivers {
 
-/// Asks a ServiceCheck once whether the service works.
+/// Runs a ServiceCheck once, to find out whether the service works.
 ///
-/// Thread: the chain's. Owner: QObject parent.
-/// Errors: every way to fail is in the Outcome; done comes exactly once, from the event loop.
+/// Thread: the driver chain's thread. Owner: QObject parent.
+/// Errors: the Outcome reports every failure. The callback is called exactly once, from the event
+/// loop.
 class ServiceProbe : public QObject
 {
     Q_OBJECT
 public:
     explicit ServiceProbe(QObject *parent = nullptr);
 
-    /// One that is still running is forgotten, and its done with it.
-    /// @param spec how a command is run; its words are those of @p check
+    /// Starts the check. A check that is still running is dropped, and its callback is not called.
+    /// @param spec how to run a check command; its arguments are taken from @p check
     void start(const ServiceCheck &check, ChildSpec spec, Duration timeout, Driver::Done done);
 
-    /// done comes with a failure. Without effect where none is running.
+    /// Aborts the running check, if any. Its callback receives a failure.
     void cutShort();
 
 Q_SIGNALS:
-    /// What a command prints.
+    /// Emitted for each line that the check command prints.
     void output(const QString &line);
 
 private:

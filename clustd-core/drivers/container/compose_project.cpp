@@ -19,8 +19,8 @@ namespace {
 
 using Keys = QMap<QString, QString>;
 
-/// The entries of one section, with their keys. What Compose prints has one form: two spaces before
-/// an entry, four before its keys.
+/// Returns the entries of one top-level section, with their keys. Compose always indents an entry
+/// by two spaces and its keys by four.
 QMap<QString, Keys> entriesOf(const QString &section, const QStringList &lines)
 {
     static const QRegularExpression form(u"^( *)[\"']?([\\w.-]+)[\"']?:(?: [\"']?(.*?)[\"']?)?$"_s);
@@ -80,8 +80,8 @@ ProjectLock::ProjectLock(const ContainerSettings &own, const ProcessScope &scope
         m_path = QFile::encodeName(scope.place) + "/compose-" + hash.toHex().left(16) + ".lock";
 }
 
-/// The file is in the state directory, where no other user can lock it. Without that directory, no
-/// daemon runs that could be in the way.
+/// The lock file is in the state directory, where no other user can lock it. If that directory does
+/// not exist, no daemon is running, so locking counts as successful.
 bool ProjectLock::tryLock()
 {
     if (m_file.isOpen())

@@ -9,42 +9,44 @@
 
 namespace clustd::drivers {
 
-/// What Compose makes of a project's files, as `docker compose config` prints it.
+/// A Compose project's resolved configuration, as `docker compose config` prints it.
 struct ComposeProject
 {
     struct Service
     {
         QString name;
-        QString image; ///< Empty: it is built, and Compose names it
+        QString image; ///< Empty if Compose builds the image and chooses its name.
         bool isBuilt = false;
-        bool hasProfiles = false; ///< Compose 2 prints only those whose profile is on
-        QString networkOf = {}; ///< X of `network_mode: service:X`
+        /// True if the service has `profiles`. Compose 2 prints only services of active profiles.
+        bool hasProfiles = false;
+        QString networkOf = {}; ///< The service X in `network_mode: service:X`.
     };
-    /// A network or volume that Compose expects, and does not make.
+    /// A network or volume that Compose expects to exist and does not create.
     struct External
     {
-        QString kind; ///< As Docker's commands call it: "network", "volume"
+        QString kind; ///< The Docker subcommand: "network" or "volume".
         QString name;
     };
 
     QList<Service> services;
     QList<External> externals;
-    /// One of its volumes may be a disk that the master uses. To make a container, Docker mounts
-    /// its volumes.
+    /// True if one of the volumes may be a disk that the master is using. This matters because
+    /// Docker mounts the volumes when it creates a container.
     bool mayShareVolumes = false;
 
-    /// @param lines Compose's warnings may be among them
+    /// @param lines the output of `docker compose config`, which may include warnings
     [[nodiscard]] static ComposeProject read(const QStringList &lines);
 };
 
-/// Only one at a time makes the containers of a project, of all threads and processes of this
-/// machine: Compose fails where two do. Ends with its process.
+/// A machine-wide file lock that lets only one thread or process at a time create a project's
+/// containers. Compose fails if two do so at once. The lock is released when its process exits.
 class ProjectLock
 {
 public:
     ProjectLock(const ContainerSettings &own, const ProcessScope &scope);
 
-    /// Does not wait. Harmless again. @return false: somebody else has it
+    /// Takes the lock without blocking. May be called again while the lock is held.
+    /// @return false if another thread or process holds the lock
     bool tryLock();
     void release() { m_file.reset(); }
 

@@ -12,7 +12,7 @@
 #include <csignal>
 #include <utility>
 
-// Starting, and what all actions share.
+// The start of ContainerDriver, and the code that all its actions share.
 
 namespace clustd::drivers {
 
@@ -21,11 +21,14 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kEngineRestartTimeout = 5s; ///< Until an engine that is being restarted is back
-constexpr Duration kProjectLockTimeout = 20s; ///< Until an examination has made what was missing
+/// How long to wait for a Docker engine that is being restarted.
+constexpr Duration kEngineRestartTimeout = 5s;
+/// How long to wait for a preflight check that is creating missing containers.
+constexpr Duration kProjectLockTimeout = 20s;
 constexpr std::chrono::milliseconds kStartPollInterval = 50ms;
 constexpr std::chrono::milliseconds kProcessPollInterval = 1s;
-/// From a `docker stop` until `docker compose up` has replaced what it has stopped.
+/// The time allowed from a manual `docker stop` until `docker compose up` has replaced the stopped
+/// container.
 constexpr Duration kManualChangeTimeout = 10s;
 
 } // namespace
@@ -49,7 +52,7 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
     connect(&m_events, &DockerEvents::changed, this, &ContainerDriver::refreshContainers);
     connect(&m_events, &DockerEvents::createdOrStarted, this, [this] { m_hasNewContainer = true; });
     connect(&m_events, &DockerEvents::disconnected, this, [this] {
-        m_manualChangeUntil = {}; // It was the engine.
+        m_manualChangeUntil = {}; // The engine, not an operator, stopped the containers.
         refreshContainers();
     });
     connect(&m_events, &DockerEvents::signalled, this, [this](const QString &id, int signal) {
@@ -145,10 +148,11 @@ void ContainerDriver::start(const Activation &activation, Done done)
     m_startDeadline = clusterNow() + config().timeouts.start;
     setActionTimeout(config().timeouts.start);
     m_events.open();
-    // systemd gives one to each of its services.
+    // INVOCATION_ID is set if clustd runs as a systemd service.
     if (qEnvironmentVariableIsSet("INVOCATION_ID"))
         m_bus.open();
-    // An examination has usually asked already. If Compose does not work, the start reports that.
+    // A preflight check has usually read the Compose version already. If Compose does not work, the
+    // start reports that.
     if (m_docker.needsComposeVersion())
         m_docker.askComposeVersion(
             m_pendingReplies.whileOn([this](const Result<void> &) { prepareStart(); }));
@@ -156,8 +160,8 @@ void ContainerDriver::start(const Activation &activation, Done done)
         prepareStart();
 }
 
-/// When the machine goes down, Docker has to wait until clustd has stopped. An After= in the unit
-/// would do that too, but then an engine that hangs at boot kept this machine from voting.
+/// Makes systemd stop Docker only after clustd at shutdown. After= in clustd's unit would do that
+/// too, but then an engine that hangs at boot would keep this machine from voting.
 void ContainerDriver::orderDockerShutdown()
 {
     findShutdownOrder(m_bus, orderingSlice(u"%1-%2"_s.arg(scope().cluster, config().name)),
@@ -199,7 +203,8 @@ void ContainerDriver::prepareStart()
         }
         m_containers = *found;
         if (std::exchange(m_mustStopBeforeStart, false) && !runningOf(*found).isEmpty()) {
-            // Docker goes on with it, although nobody waits for that any more.
+            // Docker is still stopping containers that were started without clustd. Wait for that
+            // stop before starting them again.
             m_docker.stop(runningOf(*found), m_startDeadline - clusterNow(),
                 m_pendingReplies.whileOn([this](const Result<void> &) { prepareStart(); }));
             return;
@@ -225,7 +230,7 @@ void ContainerDriver::prepareStart()
             m_step = Step::AwaitingGuard;
             m_lock.release();
             const bool isPlanned = std::exchange(m_plannedIds, {}) == idsOf(m_containers);
-            // One that is tried by hand has no guard.
+            // A driver under `clustd driver test` has no guard to wait for.
             if (!isPlanned && isSignalConnected(QMetaMethod::fromSignal(&Driver::runningChanged)))
                 Q_EMIT runningChanged();
             else
@@ -309,8 +314,8 @@ void ContainerDriver::startAll()
         }));
 }
 
-/// Those that somebody has brought up with another profile or file. Docker would start them by
-/// itself, had clustd not taken that over.
+/// Starts the containers that an operator brought up with another profile or Compose file. Docker
+/// would start them itself if clustd had not disabled their restart policies.
 void ContainerDriver::startRemainingContainers(const Result<void> &started, const Containers &found)
 {
     Containers left = servicesOf(found);
@@ -319,7 +324,7 @@ void ContainerDriver::startRemainingContainers(const Result<void> &started, cons
     });
     Containers others = left;
     others.removeIf([this](const Container &one) { return !m_policies.wouldRestart(one); });
-    // Where all belong to profiles, those that are there are meant.
+    // If all services belong to profiles, start the containers that exist.
     if (others.isEmpty() && std::none_of(found.begin(), found.end(), [this](const Container &one) {
             return hasBeenStarted(one);
         }))
@@ -328,7 +333,8 @@ void ContainerDriver::startRemainingContainers(const Result<void> &started, cons
         onStarted(started, found);
         return;
     }
-    // Compose 1 calls it a failure if it has nothing to start itself.
+    // Compose 1 reports a failure if it has nothing to start, so its result is ignored in that
+    // case.
     const bool areAllSelected = others.size() == left.size();
     m_docker.startExplicitly(others, m_startDeadline - clusterNow(),
         m_pendingReplies.whileOn([this, started, areAllSelected](
@@ -350,7 +356,7 @@ void ContainerDriver::onStarted(const Result<void> &started, const Containers &f
             probe();
     } else if (!std::exchange(m_hasTriedCreate, true)) {
         m_step = Step::Preparing;
-        create(); // Somebody may have cleaned away its network.
+        create(); // The project's network may have been pruned.
     } else {
         finish(Outcome::failed(u"start: Docker cannot start it"_s, started.error().text()));
     }
@@ -376,7 +382,7 @@ void ContainerDriver::probe()
         }));
 }
 
-// ---- at any time
+// ---- polling, aborting and fencing
 
 void ContainerDriver::pollProcesses()
 {
@@ -432,9 +438,10 @@ bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*acti
 {
     if (!m_processes.addFence(plan))
         return false;
-    // Whoever asks before the driver is awaited makes the plan with which the role begins.
+    // A call before the driver is queued to start builds the first fence plan of the tenure.
     m_plannedIds = m_step == Step::Down && !isAwaited() ? idsOf(m_containers) : QStringList();
-    // Docker finishes a start that it has accepted, whoever dies meanwhile.
+    // Docker completes an accepted start even if clustd dies, so the plan also needs `docker stop`
+    // while a start is possible.
     if (m_plannedIds.isEmpty() && m_step != Step::AwaitingGuard && !isStartUnderWay())
         return true;
     std::vector<std::string> argv{"docker", "stop", "-t", "0"};

@@ -16,25 +16,25 @@
 
 namespace clustd::drivers {
 
-/// The containers of a Compose project, or one container, that run on the master alone.
+/// Runs a Compose project, or a single container, on the master only.
 ///
-/// Docker starts and stops them; whether they live the kernel tells, and it ends them where Docker
-/// does not answer. Their restart policies are taken off before they start, so that neither a kill
-/// nor a reboot nor a new engine brings one back; what they said is done here instead, on the
-/// master alone. The guard hears of the containers before Docker starts them, mostly with its first
-/// plan, and of their processes once they run.
+/// Docker starts and stops the containers. The driver asks the kernel whether they are alive, and
+/// kills them directly if Docker does not respond. Before a start it disables their restart
+/// policies, so that no kill, reboot or engine restart brings a container back. The driver applies
+/// those policies itself, on the master only. The guard learns the container IDs before Docker
+/// starts them, usually with its first fence plan, and their processes once they run.
 ///
-/// Started: all run that have not done their work, and where there is a check, that has succeeded
-/// once. Whoever starts one where it must not run sees it stopped, and that is intruderStopped().
-/// What somebody stops by a command of Docker on the master may be back after a moment, as
-/// `docker compose up` replaces a container.
+/// The start is complete when every container runs or has finished its work, and the check, if
+/// there is one, has succeeded once. A container that is started where it must not run is stopped,
+/// which intruderStopped() reports. A container that an operator stops with a Docker command on the
+/// master gets a moment to come back, because `docker compose up` replaces containers that way.
 class ContainerDriver final : public Driver
 {
     Q_OBJECT
 public:
-    /// @param config its `own` holds ContainerSettings
+    /// @param config its `own` member must hold ContainerSettings
     ContainerDriver(DriverConfig config, ProcessScope scope, QObject *parent = nullptr);
-    /// Kills what is left, unless leaveRunning() was said.
+    /// Kills the remaining container processes, unless leaveRunning() was called.
     ~ContainerDriver() override;
 
     void start(const Activation &activation, Done done) override;
@@ -57,13 +57,13 @@ private:
     static constexpr std::chrono::milliseconds kDockerRetryInterval{200};
 
     enum class Step {
-        Unknown, ///< Nobody has asked for anything yet, or what was asked for has failed
-        Preparing, ///< Before its start
-        AwaitingGuard, ///< The guard is told how to stop it
+        Unknown, ///< No action has been requested yet, or the last one failed.
+        Preparing, ///< The containers are being listed and created for a start.
+        AwaitingGuard, ///< The guard has yet to confirm the fence plan.
         Starting,
-        Probing, ///< The container runs; its check has not succeeded yet
+        Probing, ///< The containers run, but the check has not succeeded yet.
         Up,
-        Ended, ///< That was said; somebody may start it by hand
+        Ended, ///< ended() was emitted. An operator may start the containers again.
         Stopping,
         Down
     };
@@ -78,7 +78,7 @@ private:
     void setActionTimeout(Duration within);
     void onTimeout();
 
-    /// @param then not called once another action has begun
+    /// Lists the driver's containers. @p then is not called if another action has begun meanwhile.
     void list(const Docker::ListCallback &then);
     void prepareStart();
     void create();
@@ -122,44 +122,62 @@ private:
     Docker m_docker;
     DockerEvents m_events;
     RestartPolicies m_policies;
-    ProjectLock m_lock; ///< Before a start, and in a pause: no examination makes containers then
+    /// Held before a start and during a pause, so that no preflight check creates containers then.
+    ProjectLock m_lock;
     ContainerProcesses m_processes;
-    Containers m_containers; ///< As Docker described them last
-    mutable QStringList m_plannedIds; ///< Ids that the guard was told when the role came
+    Containers m_containers; ///< The containers as Docker last described them.
+    /// IDs of the containers in the first fence plan of the tenure.
+    mutable QStringList m_plannedIds;
 
     Step m_step = Step::Unknown;
-    PendingAction m_action; ///< The start or stop
-    PendingAction m_pendingReplies; ///< Answers that count: those of a start outlast it
+    PendingAction m_action; ///< The start or stop in progress.
+    /// Guards callbacks from Docker and timers, which the next action drops. The callbacks of a
+    /// successful start remain valid after it.
+    PendingAction m_pendingReplies;
     Activation m_activation;
-    bool m_isStartUnderWay = false; ///< Docker may still start what it was told to
-    QDateTime m_startedAt; ///< What was started before that is not ours: of another profile, say
-    QStringList m_adoptedIds; ///< Ids of those that ran by then, and are ours all the same
-    Instant m_startDeadline{}; ///< So long containers may wait for each other by failing
-    bool m_hasTriedCreate = false; ///< What the project lacked, by this start
-    bool m_areNetworksChecked = false; ///< By this start; see Docker::joinServiceNetworks()
-    QString m_checkFailure; ///< Of the last check
+    bool m_isStartUnderWay = false; ///< True while Docker may still carry out a start command.
+    /// When the start began. A container that last started before then, for example in another
+    /// profile, is not supervised.
+    QDateTime m_startedAt;
+    /// IDs of the containers that already ran at the start. They are supervised too.
+    QStringList m_adoptedIds;
+    /// Until this time restarts do not count towards the limit, because containers may wait for
+    /// each other by failing.
+    Instant m_startDeadline{};
+    bool m_hasTriedCreate = false; ///< True once this start has tried to create missing containers.
+    /// True once this start has considered Docker::joinServiceNetworks().
+    bool m_areNetworksChecked = false;
+    QString m_checkFailure; ///< Why the last check during the start failed.
     QString m_checkOutput;
-    Duration m_killTimeout{}; ///< From SIGKILL until the stop has failed
+    Duration m_killTimeout{}; ///< Time from SIGKILL until the stop counts as failed.
     bool m_isKilling = false;
-    bool m_isForced = false; ///< The stop that is under way, by fence() or sweep()
-    bool m_isStopListPending = false; ///< Docker is to say what else there is to stop
-    bool m_hasNewContainer = false; ///< During a stop, a container was made or started
-    bool m_isStoppingUnauthorized = false; ///< What is being stopped was started by somebody else
-    bool m_mustStopBeforeStart = false; ///< That was not over when the role came
+    bool m_isForced = false; ///< True if fence() or sweep() began the current stop.
+    /// True while the stop waits for Docker to list or stop further containers.
+    bool m_isStopListPending = false;
+    bool m_hasNewContainer = false; ///< True if a container was created or started during the stop.
+    /// True while stopping containers that clustd did not start.
+    bool m_isStoppingUnauthorized = false;
+    /// True if a stop of unauthorized containers was still in progress when the start began.
+    bool m_mustStopBeforeStart = false;
     bool m_isLeftRunning = false;
-    bool m_wasPaused = false; ///< What was started by hand then is looked at afterwards
+    /// The pause state at the last poll. Containers started during a pause are dealt with when it
+    /// ends.
+    bool m_wasPaused = false;
 
-    Instant m_manualChangeUntil{}; ///< Somebody is at work with Docker's commands
-    QList<Instant> m_restartTimes; ///< Within restarts.within
-    QHash<QString, int> m_restartCounts; ///< Restarts since the start, by id
-    QSet<QString> m_restartingIds; ///< Ids; until it is known what runs then
+    /// Until this time, an operator is assumed to be changing containers with Docker commands.
+    Instant m_manualChangeUntil{};
+    QList<Instant> m_restartTimes; ///< Times of the restarts within the window `restarts.within`.
+    /// Number of restarts by container ID, for the exponential back-off.
+    QHash<QString, int> m_restartCounts;
+    /// IDs of the containers being restarted, until Docker has listed them again.
+    QSet<QString> m_restartingIds;
     bool m_isRefreshing = false;
     bool m_needsAnotherRefresh = false;
 
     PendingAction m_check;
     ServiceProbe m_probe;
-    SystemdBus m_bus; ///< For the order in which the machine stops its services
-    QTimer m_pollTimer; ///< Asks the kernel
+    SystemdBus m_bus; ///< Used to order Docker's shutdown after clustd's.
+    QTimer m_pollTimer; ///< Triggers pollProcesses().
 };
 
 } // namespace clustd::drivers

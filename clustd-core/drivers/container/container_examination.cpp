@@ -28,7 +28,7 @@ namespace {
 
 constexpr Duration kProjectCommandTimeout = 20s;
 
-/// Waits until @p ask has called what it is given, from the event loop.
+/// Calls @p ask with a callback, and runs an event loop until that callback delivers the reply.
 template <typename Answer, typename Ask> Answer waitForReply(const Ask &ask)
 {
     Answer answer;
@@ -53,8 +53,8 @@ bool isInstalled(const QString &program)
     return !QStandardPaths::findExecutable(program).isEmpty();
 }
 
-/// As far as clustd can tell: its unit has temporary folders of its own, and may not look
-/// everywhere.
+/// True if @p path certainly does not exist. clustd's unit has private temporary directories and
+/// may lack access to others, so such paths never count as missing.
 bool isMissing(const QString &path)
 {
     return !path.startsWith("/var/tmp/"_L1)
@@ -62,7 +62,8 @@ bool isMissing(const QString &path)
         && ::access(QFile::encodeName(path).constData(), F_OK) != 0 && errno == ENOENT;
 }
 
-/// One look at one driver. Each step adds what it finds, and says whether the next one can follow.
+/// One preflight check of one container driver. Each step records its findings and returns whether
+/// the next step can run.
 class ContainerPreflight
 {
 public:
@@ -83,7 +84,8 @@ public:
         if (!checkEngine() || (m_settings.isProject() && !checkFolder()) || !list()
             || !(m_settings.isProject() ? readProject() : checkContainer()))
             return m_findings;
-        // What runs has all it needs, its ports among that, and is not to be disturbed.
+        // Running containers already have what they need, including their ports, and must not be
+        // disturbed.
         if (runningOf(m_containers).isEmpty()
             && (!m_settings.isProject() || (createMissingContainers() && areContainersUpToDate())))
             checkRequirements();
@@ -109,15 +111,15 @@ private:
         return false;
     }
 
-    /// As a person types it here.
+    /// Returns the Compose command line as an operator would type it on this machine.
     [[nodiscard]] QString composeCommandLine(const QString &command) const
     {
         const QStringList compose{hasComposePlugin() ? u"docker compose"_s : u"docker-compose"_s};
         return (compose + m_settings.options + QStringList{command}).join(u' ');
     }
 
-    /// What Compose says stays out of the fault: it repeats what it cannot read, such as a password
-    /// with a $ in it.
+    /// Compose's output is kept out of the fault text, because Compose quotes input that it cannot
+    /// parse, such as a password that contains a $.
     bool recordComposeFailure(
         const QString &what, const QString &command, const Error &error, Instant since)
     {
@@ -144,7 +146,7 @@ private:
             m_docker.timeout());
         if (!versionOutput)
             return recordNoResponse(versionOutput.error());
-        // Some releases of `docker info` succeed without an engine: list() finds that out.
+        // Some releases of `docker info` succeed without an engine. list() detects that case.
         const QString text = versionOutput->join(u'\n');
         m_isInSwarm = text.contains(u"] active"_s);
         if (text.contains(u"podman"_s, Qt::CaseInsensitive))
@@ -204,7 +206,7 @@ private:
             return recordComposeFailure(
                 u"Compose refuses %1"_s.arg(m_settings.folder), u"config"_s, config.error(), since);
         m_project = ComposeProject::read(*config);
-        // Compose 1 prints those of all profiles.
+        // Compose 1 prints the services of all profiles, whether active or not.
         m_hasProfiles = !hasCompose2()
             && m_project.services.removeIf([](const auto &one) { return one.hasProfiles; }) > 0;
         return true;
@@ -216,7 +218,7 @@ private:
             [&service](const Container &one) { return one.service == service.name; });
     }
 
-    /// Makes the containers that the project lacks.
+    /// Creates the project's missing containers.
     bool createMissingContainers()
     {
         const QList<ComposeProject::Service> &services = m_project.services;
@@ -247,8 +249,9 @@ private:
         return m_findings.isEmpty();
     }
 
-    /// Compose keeps a hash of each service's configuration in a label. The hash alone could also
-    /// differ for a variable that was set only in somebody's shell, so the files must be newer too.
+    /// Compose keeps a hash of each service's configuration in a label. The hash can also differ
+    /// because of a variable that was set only in an operator's shell, so the files must be newer
+    /// too.
     bool areContainersUpToDate()
     {
         if (m_containers.isEmpty() || !areProjectFilesNewer(m_settings.folder, m_containers))
@@ -292,7 +295,8 @@ private:
             composeCommandLine(u"up --no-start"_s), m_settings.folder);
     }
 
-    /// Compose 1 cannot be told to fetch none.
+    /// Checks that the images exist locally, because Compose 1 has no option to forbid pulling
+    /// them.
     bool checkImages()
     {
         for (const ComposeProject::Service &one : std::as_const(m_project.services)) {
@@ -304,7 +308,7 @@ private:
         return true;
     }
 
-    /// Compose calls them project_service or project-service.
+    /// Compose names a built image project_service or project-service.
     bool checkBuiltImages()
     {
         for (const ComposeProject::Service &one : std::as_const(m_project.services)) {
@@ -333,14 +337,14 @@ private:
 
     void recordMissing(const QString &kind, const QString &name)
     {
-        // A machine of a swarm hears of a network when it needs it.
+        // A swarm node learns of a network only when it needs it, so the fault is uncertain there.
         addFault(u"%1 %2 is missing"_s.arg(kind, name),
             u"make it as on the other machines: 'docker %1 create %2 ...'"_s.arg(kind, name))
             .isGuess
             = m_isInSwarm && kind == u"network";
     }
 
-    /// Those that a start is about: see ContainerDriver::startOthers().
+    /// The containers that a start would start; see ContainerDriver::startRemainingContainers().
     [[nodiscard]] Containers containersToStart() const
     {
         Containers declared = m_containers;
@@ -426,8 +430,9 @@ private:
     const quint16 m_clustdPort;
     const bool m_isReadOnly;
     bool m_isInSwarm = false;
-    ComposeProject m_project; ///< Without services that are not known to be started
-    bool m_hasProfiles = false; ///< Some were left out, whose profile may be on
+    ComposeProject m_project; ///< The project, without the services that may be inactive.
+    /// True if services were omitted from m_project whose profile may be active.
+    bool m_hasProfiles = false;
     Containers m_containers;
     QList<Finding> m_findings;
 };
@@ -445,7 +450,7 @@ QStringList composeOptionsIn(const QString &folder)
 QList<Finding> examineContainers(const DriverConfig &driver, const ProcessScope &scope)
 {
     QList<Finding> found;
-    // Several containers may lack the same.
+    // Several containers may produce the same finding; report it once.
     for (const Finding &one : ContainerPreflight(driver, scope).run()) {
         if (std::none_of(found.cbegin(), found.cend(),
                 [&one](const Finding &other) { return other.what == one.what; }))

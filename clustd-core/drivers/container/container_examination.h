@@ -8,14 +8,14 @@
 
 namespace clustd::drivers {
 
-/// Whether Docker could start the containers of @p driver now, without fetching or building
-/// anything. Containers and networks that are missing are made: only that shows whether they can
-/// be. Waits for the answers: with Compose 1 some seconds.
+/// Checks whether Docker could start the containers of @p driver now, without pulling or building
+/// an image. Creates missing containers and networks, since only that shows whether they can be
+/// created. Blocks, for several seconds with Compose 1.
 [[nodiscard]] QList<Finding> examineContainers(
     const DriverConfig &driver, const ProcessScope &scope);
 
-/// The `options` with which the project in @p folder was brought up, as far as its containers tell.
-/// Blocks.
+/// Returns the Compose `options` with which the project in @p folder was brought up, as far as the
+/// labels of its containers show them. Blocks.
 [[nodiscard]] QStringList composeOptionsIn(const QString &folder);
 
 } // namespace clustd::drivers

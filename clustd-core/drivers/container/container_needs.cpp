@@ -17,7 +17,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// As /proc/net/tcp writes one: words of four bytes, each in the machine's order.
+/// Parses an address from /proc/net/tcp: 32-bit words in hexadecimal, each in host byte order.
 QHostAddress readAddress(const QByteArray &hex)
 {
     std::array<quint32, 4> words{};
@@ -50,7 +50,7 @@ QStringList connectOptionsOf(const QJsonValue &endpoint)
     return options;
 }
 
-/// @param there ids by name
+/// @param existing the IDs of the existing networks, by name
 QList<ContainerRequirements::LostNetwork> lostNetworksOf(
     const QJsonObject &networks, const QHash<QString, QString> &existing)
 {
@@ -58,7 +58,8 @@ QList<ContainerRequirements::LostNetwork> lostNetworksOf(
     for (auto one = networks.begin(); one != networks.end(); ++one) {
         const QString name = one.key();
         const QJsonValue endpoint = one.value();
-        const QString id = endpoint[u"NetworkID"].toString(); // Empty until its first start
+        // Empty until the container first starts.
+        const QString id = endpoint[u"NetworkID"].toString();
         const bool isBuiltIn = name == u"bridge" || name == u"host" || name == u"none";
         const bool exists
             = std::any_of(existing.begin(), existing.end(),
@@ -79,7 +80,7 @@ QList<ContainerRequirements::Port> portsOf(const QJsonObject &bindings)
     for (auto inner = bindings.begin(); inner != bindings.end(); ++inner) {
         const QJsonArray outer = inner.value().toArray();
         for (const QJsonValue one : outer) {
-            // Of a range, or of none, Docker takes a free one.
+            // For a port range or no port, Docker picks a free port, so there is nothing to check.
             if (const quint16 number = one[u"HostPort"].toString().toUShort(); number > 0)
                 ports += ContainerRequirements::Port{
                     inner.key().section(u'/', 1), one[u"HostIp"].toString(), number};
@@ -111,7 +112,8 @@ void readHostPaths(const QJsonValue &host, ContainerRequirements &needs)
 
 } // namespace
 
-/// The kernel is asked, since to try the port could take it from a start, and needs privileges.
+/// Reads /proc/net instead of binding the port. Binding may need privileges, and could make a
+/// concurrent start fail.
 bool ContainerRequirements::Port::isInUse() const
 {
     const QByteArray listening = protocol == u"tcp" ? "0A" : "07";
@@ -121,7 +123,7 @@ bool ContainerRequirements::Port::isInUse() const
         const QByteArrayList lines
             = file.open(QIODevice::ReadOnly) ? file.readAll().split('\n') : QByteArrayList();
         for (const QByteArray &line : lines) {
-            // "0: 0100007F:1F90 00000000:0000 0A ..."
+            // A line looks like "0: 0100007F:1F90 00000000:0000 0A ...".
             const QByteArrayList fields = line.simplified().split(' ');
             const QByteArrayList local = fields.value(1).split(':');
             if (fields.value(3) != listening || local.value(1).toUShort(nullptr, 16) != number)

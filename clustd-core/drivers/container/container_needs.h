@@ -5,23 +5,26 @@
 
 namespace clustd::drivers {
 
-/// What a container needs of the machine, and Docker looks for only when it starts it.
+/// The host resources that a container needs and that Docker checks only when it starts the
+/// container.
 struct ContainerRequirements
 {
-    /// A network that was removed since the container was made, or since it last ran.
+    /// A network that was removed after the container was created or last ran.
     struct LostNetwork
     {
         QString name;
-        bool isRecreated = false; ///< Under another id, while the container knows the old one
-        QStringList options; ///< By which `docker network connect` joins it as before
+        /// True if the network exists again, with an ID that the container does not know.
+        bool isRecreated = false;
+        /// Options for `docker network connect` that restore the previous settings.
+        QStringList options;
     };
     struct Port
     {
-        QString protocol; ///< "tcp", "udp"
-        QString address; ///< Empty: all
+        QString protocol; ///< "tcp" or "udp".
+        QString address; ///< The host address to bind; empty for all addresses.
         quint16 number = 0;
 
-        /// Something on this machine listens there.
+        /// True if a process on this machine listens on the port.
         [[nodiscard]] bool isInUse() const;
     };
 
@@ -29,11 +32,12 @@ struct ContainerRequirements
     QString service;
     QList<LostNetwork> lostNetworks;
     QList<Port> ports;
-    QStringList files; ///< Devices and mounts without which it does not start
-    QStringList folders; ///< Mounts in whose place Docker would make an empty folder
+    QStringList files; ///< Devices and mount sources without which the container cannot start.
+    /// Mount sources that Docker creates as empty directories if they are missing.
+    QStringList folders;
     bool needsNvidia = false;
 
-    /// @param lines "network NAME ID" of each network, then each container as JSON
+    /// @param lines one line "network NAME ID" per network, then one line of JSON per container
     [[nodiscard]] static QList<ContainerRequirements> read(const QStringList &lines);
 };
 

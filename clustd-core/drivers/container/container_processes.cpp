@@ -14,7 +14,7 @@ void ContainerProcesses::add(const QString &id, pid_t pid, int stopSignal)
     if (!process || process->isDead())
         return;
     const QByteArray group = controlGroupOf(pid);
-    // A number that was given away again leads elsewhere.
+    // If the PID has been reused, its cgroup is not the container's and must not be killed.
     const bool isOurs = group.contains(id.toLatin1());
     m_initProcesses += InitProcess{id, pid, process->startTicks,
         isOurs ? controlGroupDirectory(QString::fromUtf8(group)) : QByteArray(), stopSignal};

@@ -9,35 +9,36 @@
 
 namespace clustd::drivers {
 
-/// The processes of containers, as the kernel knows them: whether Docker answers or not. When the
-/// first one of a container ends, the kernel ends the others, unless it shares its process numbers
-/// with the host; those are in its control group.
+/// Tracks the processes of containers through the kernel, so it works even if Docker does not
+/// respond. When a container's init process exits, the kernel kills its other processes, unless the
+/// container shares the host's PID namespace. In that case they are found through its cgroup.
 class ContainerProcesses
 {
 public:
-    /// Those of @p containers that run. @return whether they are others than before
+    /// Tracks the running containers among @p containers, and no others.
+    /// @return true if the set of processes has changed
     bool update(const Containers &containers);
-    /// Looks for those of the containers @p ids in /proc.
+    /// Searches /proc for the processes of the containers @p ids, and tracks those.
     void findInProc(const QStringList &ids);
 
     [[nodiscard]] bool isAnyAlive() const;
     [[nodiscard]] bool isContainerAlive(const QString &id) const;
-    /// Asks each first one to end, by the signal that it knows.
+    /// Sends each container's stop signal to its init process.
     void sendStopSignal() const;
-    /// SIGKILL to all. Does not wait.
+    /// Sends SIGKILL to all processes of the containers. Does not wait for them to exit.
     void kill() const;
-    /// The cgroups of those that run. An entry is empty where the kernel names none.
+    /// The cgroups of the running containers. An entry is empty if the cgroup is unknown.
     [[nodiscard]] QList<QByteArray> cgroups() const;
-    /// False if it does not fit.
+    /// Adds steps that kill the containers to @p plan. Returns false if the plan is full.
     [[nodiscard]] bool addFence(guard::FencePlan &plan) const;
 
 private:
     struct InitProcess
     {
-        QString id; ///< Of the container
+        QString id; ///< The container's ID.
         pid_t pid = 0;
         quint64 startTicks = 0;
-        QByteArray group; ///< Directory; empty: the kernel does not say
+        QByteArray group; ///< The cgroup's directory; empty if unknown.
         int stopSignal = SIGTERM;
 
         friend bool operator==(const InitProcess &, const InitProcess &) = default;

@@ -6,15 +6,18 @@
 
 namespace clustd::drivers {
 
-/// The keys of `type: container`; one of the first two is set.
+/// The settings of `type: container`. Exactly one of `folder` and `container` is set.
 struct ContainerSettings
 {
-    QString folder; ///< Of a Compose project, absolute
-    QStringList options; ///< For each command of Compose; empty: those of the newest container
-    QString container; ///< The name of a single one
+    QString folder; ///< Absolute path of the Compose project's directory.
+    /// Options for every Compose command. If empty, they are taken from the newest container's
+    /// labels.
+    QStringList options;
+    QString container; ///< The name of a single container.
     ServiceCheck check;
-    bool isStopTimeGiven
-        = false; ///< `timeouts.stop`; else that of the containers' own files counts
+    /// True if `timeouts.stop` is configured. Otherwise the containers' own grace periods are added
+    /// to the default.
+    bool isStopTimeGiven = false;
 
     [[nodiscard]] bool isProject() const { return !folder.isEmpty(); }
     friend bool operator==(const ContainerSettings &, const ContainerSettings &) = default;

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-// Stopping, by the ordinary path and by force.
+// The orderly and the forced stop of ContainerDriver.
 
 namespace clustd::drivers {
 
@@ -31,8 +31,8 @@ void ContainerDriver::stop(const Activation &activation, Done done)
         stopContainers(runningOf(m_containers));
 }
 
-/// What their own files allow them comes on top where ours says nothing. Nobody waits so long for
-/// what hangs.
+/// Unless `timeouts.stop` is configured, each running container's `stop_grace_period` is added to
+/// the default. An unhealthy container may hang, so it gets no extra time.
 Duration ContainerDriver::stopTimeout() const
 {
     Duration within = config().timeouts.stop;
@@ -78,7 +78,7 @@ void ContainerDriver::beginStop(Duration killAfter, Duration killWithin, Done do
     m_pollTimer.start(kStopPollInterval);
 }
 
-/// For a stop that does not know it all.
+/// Used by a stop that may not know all running containers.
 void ContainerDriver::listAndStopRunning()
 {
     m_isStopListPending = true;
@@ -91,7 +91,8 @@ void ContainerDriver::listAndStopRunning()
             disableRestartPolicies(*found, [this] {
                 if (m_isKilling)
                     m_processes.kill();
-                // Of one that is being started Docker says only after that that it has stopped.
+                // Also stop containers that are still starting. Docker answers that stop only after
+                // the start has finished.
                 const Containers affected
                     = m_isStartUnderWay ? m_containers : runningOf(m_containers);
                 m_isStopListPending = !affected.isEmpty();
@@ -102,7 +103,8 @@ void ContainerDriver::listAndStopRunning()
             QTimer::singleShot(kDockerRetryInterval, this,
                 m_pendingReplies.whileOn([this] { listAndStopRunning(); }));
         } else {
-            // Without an engine nothing is started, and what runs is known from before.
+            // Nothing can start without an engine, and the recorded IDs identify the containers
+            // that still run.
             m_processes.findInProc(m_policies.ids());
             m_processes.sendStopSignal();
             m_isStopListPending = false;
@@ -122,7 +124,8 @@ void ContainerDriver::stopContainers(const Containers &containers)
         }));
 }
 
-/// Somebody is at work with Docker's commands, for example to replace a container.
+/// Stops containers that appeared during the stop, for example because an operator is replacing
+/// one.
 void ContainerDriver::stopNewlyStarted()
 {
     m_isRefreshing = true;

@@ -60,7 +60,7 @@ public:
         return Settings(own);
     }
 
-    /// Compose may wait for containers to become healthy.
+    /// The start timeout is long because Compose may wait for containers to become healthy.
     [[nodiscard]] Advice advice(const Settings & /*own*/) const override
     {
         Advice advice;
@@ -106,7 +106,8 @@ public:
         return std::make_unique<ContainerDriver>(driver, scope);
     }
 
-    /// Only its driver knows the containers, and says them before Docker starts one.
+    /// Adds nothing. Only the running driver knows the containers, and it adds them to the plan
+    /// before Docker starts any.
     [[nodiscard]] bool addFence(guard::FencePlan & /*plan*/, const DriverConfig & /*driver*/,
         const ProcessScope & /*scope*/, const Activation & /*activation*/) const override
     {

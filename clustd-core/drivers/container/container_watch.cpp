@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <utility>
 
-// What becomes of the containers.
+// The supervision of containers by ContainerDriver: exits, restarts and checks.
 
 namespace clustd::drivers {
 
@@ -17,9 +17,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kFirstRestartDelay = 100ms; ///< As Docker does it
+constexpr std::chrono::milliseconds kFirstRestartDelay = 100ms; ///< The same delay as Docker's.
 constexpr int kRestartDoublingsMax = 7;
-constexpr qint64 kBackOffResetSeconds = 10; ///< Seconds. After such a run, the pauses begin anew
+/// A container that ran this long restarts with the shortest delay again.
+constexpr qint64 kBackOffResetSeconds = 10;
 
 } // namespace
 
@@ -51,8 +52,8 @@ void ContainerDriver::handleContainerList(const Containers &containers)
     if (isServing()) {
         if (haveProcessesChanged)
             Q_EMIT runningChanged();
-        disableRestartPolicies(
-            containers, [this] { applyRestartPolicies(); }); // Of those that somebody has replaced.
+        // A replaced container has its restart policy again.
+        disableRestartPolicies(containers, [this] { applyRestartPolicies(); });
     } else if (m_step == Step::Ended && !running.isEmpty() && !hasUnexpectedExit()) {
         m_step = Step::Up;
         Q_EMIT runningChanged();
@@ -75,7 +76,8 @@ Containers ContainerDriver::exitedContainers() const
     return ended;
 }
 
-/// Of those that have ended, one has not done its work.
+/// True if a container has exited with an error, or has exited although its restart policy wants it
+/// running.
 bool ContainerDriver::hasUnexpectedExit() const
 {
     const Containers ended = exitedContainers();
@@ -83,7 +85,8 @@ bool ContainerDriver::hasUnexpectedExit() const
         [this](const Container &one) { return one.exitCode != 0 || m_policies.wouldRestart(one); });
 }
 
-/// Does for each container that has ended what its `restart:` says, but in a pause nothing.
+/// Applies the `restart:` policy of each exited container. Nothing is restarted while the cluster
+/// is paused.
 void ContainerDriver::applyRestartPolicies()
 {
     const Containers ended = exitedContainers();
@@ -113,9 +116,9 @@ void ContainerDriver::applyRestartPolicies()
             ended.isEmpty() ? u"its containers are gone"_s : u"%1 ended"_s.arg(namesOf(ended)));
 }
 
-/// While a project starts, its containers may wait for each other by failing: then they are not
-/// counted.
-/// @return false: it has failed too often
+/// Restarts @p container after a back-off delay. Restarts within the start timeout do not count
+/// towards the limit, because containers may wait for each other by failing.
+/// @return false if the restart limit is exceeded
 bool ContainerDriver::restart(const Container &container, const QString &what)
 {
     const RestartLimit &limit = config().restarts;
@@ -141,9 +144,10 @@ bool ContainerDriver::restart(const Container &container, const QString &what)
     const std::chrono::milliseconds pause
         = kFirstRestartDelay * (1 << std::min(tries++, kRestartDoublingsMax));
     m_restartingIds += container.id;
-    Q_EMIT runningChanged(); // Before the pause is over, the guard knows of the start.
+    Q_EMIT runningChanged(); // The guard learns of the start before the delay ends.
     QTimer::singleShot(pause, this, m_pendingReplies.whileOn([this, container] {
-        // After a suspension the container is killed without a lease, and before its stop begins.
+        // After a suspension the lease may be gone and the container killed before its stop begins.
+        // It must not be restarted then.
         if (!m_activation.isLeaseHeld(clusterNow()))
             return onRestarted({container.id});
         m_docker.startExited(container, config().timeouts.start,
@@ -153,8 +157,8 @@ bool ContainerDriver::restart(const Container &container, const QString &what)
     return true;
 }
 
-/// They share the network of another one, and still have that of its former run, which leads
-/// nowhere.
+/// Restarts containers that share the network of a restarted container. They still use the network
+/// namespace of its previous run, which is disconnected.
 void ContainerDriver::restartWithStaleNamespaces(const Containers &stale)
 {
     Q_EMIT output(
@@ -210,7 +214,8 @@ void ContainerDriver::check(const Activation &activation, Done done)
     m_activation = activation;
     m_check.begin(std::move(done));
     list([this](const Result<Containers> &found) {
-        // Whether they live the kernel tells.
+        // If Docker does not respond, use the last known state. pollProcesses() detects exits
+        // without Docker.
         const Containers known = found ? *found : m_containers;
         const auto unhealthy = std::find_if(known.begin(), known.end(),
             [](const Container &one) { return one.isRunning() && one.health == u"unhealthy"; });

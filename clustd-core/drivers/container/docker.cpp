@@ -19,7 +19,8 @@ namespace {
 constexpr Duration kComposeListTimeout = 20s;
 constexpr std::chrono::milliseconds kListRetryDelay = 10s;
 
-/// Fields of a line, in the order of Container. `with` and `range` bear what is not there.
+/// The `docker inspect` template for the fields that readContainer() parses. `with` and `range`
+/// tolerate missing values.
 const QString kInspectFormat
     = QStringList{u"{{.ID}}"_s, u"{{.Name}}"_s, u"{{.State.Pid}}"_s, u"{{.State.ExitCode}}"_s,
         u"{{.State.StartedAt}}"_s, u"{{with .State.Health}}{{.Status}}{{end}}"_s,
@@ -37,7 +38,7 @@ const QString kInspectFormat
           .join(u'\t');
 constexpr qsizetype kInspectFieldCount = 19;
 
-/// Of a text as `%q` writes it.
+/// Returns the last line of a text that Go's `%q` has quoted.
 QString lastLine(QString quoted)
 {
     quoted = quoted.mid(1, quoted.size() - 2);
@@ -46,13 +47,14 @@ QString lastLine(QString quoted)
     return lines.isEmpty() ? QString() : lines.last().trimmed();
 }
 
-/// To the millisecond: Docker leaves out zeros at the end.
+/// Parses a timestamp to the millisecond. Docker omits trailing zeros of the fraction.
 QDateTime readTime(const QString &text)
 {
     return QDateTime::fromString(text.left(23).remove(u'Z') + u'Z', Qt::ISODateWithMs);
 }
 
-/// "SIGQUIT", "QUIT", "3", "RTMIN+3". Empty, or one that nobody uses for this: SIGTERM.
+/// Parses a stop signal such as "SIGQUIT", "QUIT", "3" or "RTMIN+3". Returns SIGTERM for an empty
+/// or unknown name.
 int readSignal(const QString &text)
 {
     static const QHash<QString, int> names{{u"HUP"_s, SIGHUP}, {u"INT"_s, SIGINT},
@@ -114,7 +116,8 @@ Containers readContainers(const QStringList &lines)
     return all;
 }
 
-/// One that is removed meanwhile is no fault, but an engine that does not answer is.
+/// The command tolerates a container that is removed while it runs, but fails if the engine does
+/// not respond.
 ChildSpec listCommand()
 {
     return dockerScript(u"ids=$(docker ps -aq --no-trunc) || exit\n"
@@ -122,7 +125,8 @@ ChildSpec listCommand()
         {kInspectFormat});
 }
 
-/// @param named as a label of @p one has them. Their folder may have been moved since.
+/// Splits a label of @p one into file names. They are made relative to the project's directory,
+/// which may have been moved since.
 QStringList filesOf(const Container &one, const QString &named)
 {
     QStringList files = named.split(u',', Qt::SkipEmptyParts);
@@ -133,7 +137,8 @@ QStringList filesOf(const Container &one, const QString &named)
     return files;
 }
 
-/// How Compose is told the files of @p one once more.
+/// Returns the options that make Compose use the project name and files with which @p one was
+/// created.
 QStringList composeOptionsOf(const Container &one)
 {
     QStringList options{u"-p"_s, one.project};
@@ -144,8 +149,8 @@ QStringList composeOptionsOf(const Container &one)
     return options;
 }
 
-/// Whoever made @p one named files that Compose does not look for by itself, and they are still
-/// there.
+/// True if @p one was created with files that Compose does not find by default, and those files
+/// still exist.
 bool usesNonDefaultFiles(const Container &one, const QString &folder)
 {
     static const QRegularExpression usual(
@@ -194,7 +199,8 @@ void Docker::runWithoutOutput(ChildSpec spec, Duration timeout, const ResultCall
     });
 }
 
-/// To a single one, Compose 2 may add files, secrets and hooks of its own; 1 only takes its time.
+/// Compose 2 may add files, secrets and hooks even to a single container. For a single container,
+/// Compose 1 is only slower than Docker.
 bool Docker::shouldUseCompose(const Containers &containers) const
 {
     return m_settings.isProject() && (containers.size() > 1 || hasCompose2());
@@ -208,7 +214,7 @@ bool Docker::belongsToDriver(const Container &one, const QStringList &known) con
                 : one.name == m_settings.container);
 }
 
-/// Of the project, although the files that Compose finds by itself do not have it.
+/// True if @p one belongs to the project, but the default Compose files do not declare its service.
 bool Docker::isUndeclared(const Container &one) const
 {
     return !m_project.isEmpty() && one.project == m_project && !m_declaredIds.contains(one.id)
@@ -267,7 +273,8 @@ void Docker::list(const QStringList &known, const ListCallback &then)
             for (Container &one : ours) {
                 one.isOneOff = one.isOneOff || isHook(one);
                 one.isDeclared = !m_settings.isProject() || m_declaredIds.contains(one.id);
-                if (m_declaredIds.contains(one.id) && !one.isOneOff) // The newest counts.
+                // The newest container decides.
+                if (m_declaredIds.contains(one.id) && !one.isOneOff)
                     m_options = usesNonDefaultFiles(one, m_settings.folder) ? composeOptionsOf(one)
                                                                             : QStringList();
             }
@@ -283,8 +290,9 @@ void Docker::list(const QStringList &known, const ListCallback &then)
     });
 }
 
-/// A project is its name, and that may come from the folder, from its files or from `.env`: only
-/// Compose can tell. Another folder may have a project of the same name, with other services.
+/// Asks Compose which containers belong to the project. Only Compose knows the project's name,
+/// which may come from the directory, the files or `.env`. Another directory may hold a project of
+/// the same name with other services.
 void Docker::queryProjectContainers(const Containers &all, const std::function<void()> &then)
 {
     run(composeListCommand(m_settings.folder, m_settings.options), kComposeListTimeout,
@@ -309,8 +317,9 @@ void Docker::queryProjectContainers(const Containers &all, const std::function<v
         });
 }
 
-/// Somebody may have named further files to Compose. Services that are gone from those, too, are
-/// still the project's, but must not be started any more.
+/// The project may have been brought up with additional Compose files, so this asks again with
+/// those. A container that they do not declare either still belongs to the project, but must not be
+/// started.
 void Docker::queryExtraFileContainers(const Containers &all, const std::function<void()> &then)
 {
     const auto last = std::find_if(
@@ -335,8 +344,7 @@ ChildSpec Docker::compose(const QStringList &arguments) const
 
 void Docker::start(const Containers &containers, Duration timeout, const ResultCallback &then)
 {
-    // Compose knows who waits for whose health, and which services are meant: not those of other
-    // profiles.
+    // Compose waits for the health of dependencies, and skips the services of inactive profiles.
     runWithoutOutput(shouldUseCompose(containers)
             ? compose({u"start"_s})
             : dockerCommand(QStringList(u"start"_s) + idsOf(containers)),
@@ -352,7 +360,7 @@ void Docker::startExplicitly(
     const auto startThem = [this, containers, timeout, then](const Result<void> &started) {
         if (started)
             then(started);
-        else // Their files are not those that Compose finds by itself.
+        else // The default Compose files do not declare these services.
             runWithoutOutput(
                 dockerCommand(QStringList(u"start"_s) + idsOf(containers)), timeout, then);
     };
@@ -374,7 +382,8 @@ void Docker::stop(const Containers &containers, Duration timeout, const ResultCa
     const auto stopAll = [this, containers, timeout, then](const Result<void> &) {
         runWithoutOutput(dockerCommand(QStringList(u"stop"_s) + idsOf(containers)), timeout, then);
     };
-    // In their order. What Compose passes over, or all where its file is broken, comes after that.
+    // Compose stops the containers in dependency order. `docker stop` then stops any that Compose
+    // skipped, or all of them if the Compose file is broken.
     if (shouldUseCompose(containers))
         runWithoutOutput(compose({u"stop"_s}), timeout, stopAll);
     else

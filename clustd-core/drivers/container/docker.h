@@ -17,11 +17,11 @@
 
 namespace clustd::drivers {
 
-/// The containers of one driver, by the commands of Docker and Compose.
+/// Manages the containers of one driver by running Docker and Compose commands.
 ///
-/// Thread: the chain's. Owner: QObject parent.
-/// Errors: System, with the line of a command's output that says why; each answer comes once, from
-/// the event loop, and not at all after cancel().
+/// Thread: the driver chain's thread. Owner: QObject parent.
+/// Errors: ErrorCode::System, with the output line that gives the reason. Each callback is called
+/// once, from the event loop, and never after cancel().
 class Docker : public QObject
 {
     Q_OBJECT
@@ -30,13 +30,13 @@ public:
     using ListCallback = std::function<void(const Result<Containers> &)>;
     using DescribeCallback = std::function<void(const Result<QList<ContainerRequirements>> &)>;
     enum class ImagePolicy {
-        PullOrBuild, ///< Or built, where they are missing
+        PullOrBuild, ///< Missing images are pulled or built.
         LocalOnly
     };
 
     explicit Docker(const ContainerSettings &settings, QObject *parent = nullptr);
 
-    /// How long the engine may take for a question: `timeouts.check`, and at least 5 s.
+    /// Sets how long the engine may take to answer a query: `timeouts.check`, but at least 5 s.
     void setTimeout(Duration check) { m_replyTimeout = std::max(check, kReplyTimeoutMin); }
     [[nodiscard]] Duration timeout() const { return m_replyTimeout; }
 
@@ -45,47 +45,50 @@ public:
     /// Asks a stand-alone `docker-compose` for its version; see hasCompose2().
     void askComposeVersion(const ResultCallback &then);
 
-    /// Those that run and those that do not, in the order in which they were made: that of their
-    /// `depends_on`. @param known ids of an earlier list: while one of them runs it is still ours,
-    /// whatever its name or that of its project is by now
+    /// Lists the driver's containers, running or not, in order of creation, which follows
+    /// `depends_on`.
+    /// @param known IDs from an earlier list. Such a container belongs to the driver while it runs,
+    /// even if it or its project was renamed.
     void list(const QStringList &known, const ListCallback &then);
-    /// How Compose was told the files of what is there of the project; empty: it finds them itself.
+    /// Finds the Compose options with which the project's existing containers were created. The
+    /// result is empty if the default files suffice.
     void findOptions(const std::function<void(const QStringList &)> &then);
-    /// Makes those that a project lacks. Leaves the others as they are.
+    /// Creates the project's missing containers, and leaves existing ones unchanged.
     void create(ImagePolicy images, Duration timeout, const ResultCallback &then);
     void describe(const Containers &containers, Duration timeout, const DescribeCallback &then);
-    /// Gives those that do not run the networks back that were removed, as far as that can be done.
+    /// Reconnects stopped containers to networks that were removed, creating the networks again
+    /// where possible.
     void reconnectNetworks(
         const Containers &containers, Duration timeout, const std::function<void()> &then);
     /// Compose 1 creates a container with `network_mode: service:X` on the default network unless X
-    /// runs. This starts X and creates such containers again. @p then is told whether there were
-    /// any.
+    /// runs. This function starts X and recreates such containers. @p then receives whether there
+    /// were any.
     void joinServiceNetworks(const Containers &containers, Duration timeout,
         const std::function<void(const Result<bool> &)> &then);
-    /// Starts those that do not run, in their order; of a project those that `docker compose start`
-    /// would.
+    /// Starts the stopped containers in dependency order. For a project, starts only the services
+    /// that `docker compose start` selects.
     void start(const Containers &containers, Duration timeout, const ResultCallback &then);
-    /// Those of a project that it would not.
+    /// Starts containers of a project that `docker compose start` would skip.
     void startExplicitly(
         const Containers &containers, Duration timeout, const ResultCallback &then);
-    /// One that has ended.
+    /// Starts one container that has exited.
     void startExited(const Container &container, Duration timeout, const ResultCallback &then);
-    /// Those that run.
+    /// Restarts running containers.
     void restart(const Containers &containers, Duration timeout, const ResultCallback &then);
-    /// Stops all, in the reverse order, and gives each the time that its file allows.
+    /// Stops @p containers in reverse dependency order, giving each its own grace period.
     void stop(const Containers &containers, Duration timeout, const ResultCallback &then);
-    /// Docker starts none of them by itself any more.
+    /// Sets the restart policy to "no", so that Docker never starts these containers by itself.
     void disableRestartPolicy(const Containers &containers, const ResultCallback &then);
 
-    /// A command of Compose, with `options`, or else the files of the containers of the last
-    /// list().
+    /// Builds a Compose command with the configured `options`, or else with the options that the
+    /// last list() derived from the containers.
     [[nodiscard]] ChildSpec compose(const QStringList &arguments) const;
 
-    /// Drops all calls that are under way. What Docker has accepted it finishes all the same.
+    /// Drops all calls in progress. Docker still completes the requests that it has accepted.
     void cancel();
 
 Q_SIGNALS:
-    /// Compose could not say which containers are the project's. It may by now.
+    /// Emitted a while after Compose failed to list the project's containers. Call list() again.
     void listRetryDue();
 
 private:
@@ -106,20 +109,23 @@ private:
 
     const ContainerSettings m_settings;
     Duration m_replyTimeout = kReplyTimeoutMin;
-    QSet<QString> m_classifiedIds; ///< Ids of which Compose has said whether they are the project's
-    QSet<QString> m_declaredIds; ///< Those of the services that its files have
-    QSet<QString> m_services; ///< The names of those services
-    QString m_project; ///< The name; empty: not known, or it has no container
-    QStringList m_options; ///< For compose(); empty: Compose finds the files by itself
+    /// IDs of the containers for which Compose has said whether they belong to the project.
+    QSet<QString> m_classifiedIds;
+    /// IDs of the containers whose services the Compose files declare.
+    QSet<QString> m_declaredIds;
+    QSet<QString> m_services; ///< Names of the declared services that have containers.
+    /// The project's name; empty if it is unknown or the project has no container.
+    QString m_project;
+    QStringList m_options; ///< Options for compose(); empty if the default files suffice.
     QTimer m_listRetryTimer;
-    PendingAction m_calls; ///< Since the last cancel()
+    PendingAction m_calls; ///< Guards the callbacks of the calls made since the last cancel().
 };
 
 /// Whether Docker::joinServiceNetworks() may have work to do; far quicker than asking Compose.
 [[nodiscard]] bool mayHaveServiceNetworks(const QString &folder);
 
-/// Whether the files of the project in @p folder have changed since the last one of @p containers
-/// was made.
+/// Whether the project's files in @p folder have changed since the last of @p containers was
+/// created.
 [[nodiscard]] bool areProjectFilesNewer(const QString &folder, const Containers &containers);
 
 } // namespace clustd::drivers

@@ -21,7 +21,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// systemd tells its services none, but plugins, passwords and `~` in the files depend on it.
+/// systemd does not set HOME for its services, but Docker needs it for plugins, credentials and `~`
+/// in Compose files.
 QString homeFolder()
 {
     if (const QString home = qEnvironmentVariable("HOME"); !home.isEmpty())
@@ -30,8 +31,8 @@ QString homeFolder()
     return user ? QFile::decodeName(user->pw_dir) : u"/"_s;
 }
 
-/// The engine is systemd's, and has run since the boot. Until then it may be meant to start with
-/// the first command.
+/// True if systemd manages the engine at @p host and the engine has run since boot. An engine that
+/// has not run yet may be meant to start by socket activation.
 bool mayEngineBeStopped(const QByteArray &host)
 {
     return (host == "unix:///var/run/docker.sock" || host == "unix:///run/docker.sock")
@@ -61,7 +62,7 @@ ChildSpec localEngineCommand(const QStringList &argv)
 struct ComposeVersion
 {
     QMutex mutex;
-    QString program; ///< As standaloneCompose() names it
+    QString program; ///< The result of standaloneCompose() when the version was recorded.
     std::optional<int> major;
 };
 
@@ -139,7 +140,8 @@ ChildSpec composeCommand(const QString &folder, const QStringList &arguments)
     return spec;
 }
 
-/// Compose 1 lists just these, and 2 has the options since 2.21.
+/// Compose 1 lists exactly these containers by default. Compose 2 needs options that exist since
+/// 2.21, so the script falls back to a plain `ps`.
 ChildSpec composeListCommand(const QString &folder, const QStringList &options)
 {
     if (!hasCompose2())

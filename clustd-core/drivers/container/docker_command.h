@@ -4,18 +4,18 @@
 
 namespace clustd::drivers {
 
-/// How the commands of this machine's engine are run, never those of another one: what runs
-/// elsewhere could not be killed here. Where somebody has stopped the engine they fail, since each
-/// would start it again through its socket.
+/// Builds a `docker` command for the local engine. A remote engine is never used, because its
+/// containers could not be killed from here. If an operator has stopped the engine, the command
+/// fails instead of starting it again by socket activation.
 [[nodiscard]] ChildSpec dockerCommand(const QStringList &arguments);
-/// The same of a shell script that runs several.
+/// Like dockerCommand(), for a shell script that runs several Docker commands.
 [[nodiscard]] ChildSpec dockerScript(const QString &script, const QStringList &arguments);
-/// A command of the Compose plugin, or of `docker-compose` where there is no plugin.
+/// Builds a command for the Compose plugin, or for `docker-compose` if there is no plugin.
 [[nodiscard]] ChildSpec composeCommand(const QString &folder, const QStringList &arguments);
-/// Lists the ids of a project's containers: of every profile, but only of services that its files
-/// have.
+/// Builds a command that lists the IDs of a project's containers in all profiles, but only for
+/// services that the Compose files declare.
 [[nodiscard]] ChildSpec composeListCommand(const QString &folder, const QStringList &options);
-/// Compose 2 or later is installed as a plugin of Docker.
+/// Whether Compose 2 or later is installed as a Docker plugin.
 [[nodiscard]] bool hasComposePlugin();
 
 // The version of a stand-alone `docker-compose` is remembered for the whole process, until its

@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kEventStreamTimeout = 24h; ///< Then it is begun anew
+constexpr Duration kEventStreamTimeout = 24h; ///< After this time, `docker events` is restarted.
 constexpr std::chrono::milliseconds kReconnectInterval = 1s;
 
 } // namespace

@@ -9,33 +9,34 @@
 
 namespace clustd::drivers {
 
-/// Hears from this machine's engine when a container is made, starts or ends. They are hints that
-/// something may have changed: whoever gets one asks for the state.
+/// Follows `docker events` on the local engine, and signals when a container is created, starts or
+/// exits. The signals are only hints: the receiver must query the current state.
 ///
-/// Thread: the one that calls open(), with an event loop. Owner: QObject parent.
+/// Thread: the thread that calls open(); it needs an event loop. Owner: QObject parent.
 class DockerEvents : public QObject
 {
     Q_OBJECT
 public:
     explicit DockerEvents(QObject *parent = nullptr);
 
-    /// Harmless again. An engine that is gone is asked again until it is back.
+    /// Starts listening, unless already listening. Reconnects until the engine is available.
     void open();
 
 Q_SIGNALS:
     void changed();
-    /// The same, of one that is made or started.
+    /// Emitted before changed() if a container was created or started.
     void createdOrStarted();
-    /// The engine has ended, and may have ended its containers.
+    /// Emitted when the event stream ends. The engine may have stopped, and its containers with it.
     void disconnected();
-    /// Somebody sends this one a signal by a command of Docker, perhaps to end it.
+    /// Emitted when a Docker command sends @p signal to the container @p id, possibly to stop it.
     void signalled(const QString &id, int signal);
 
 private:
     void listen();
 
     QPointer<CommandRun> m_command;
-    qint64 m_since = QDateTime::currentSecsSinceEpoch(); ///< What came before is known
+    /// Unix time from which events are requested.
+    qint64 m_since = QDateTime::currentSecsSinceEpoch();
     QTimer m_reconnectTimer;
 };
 

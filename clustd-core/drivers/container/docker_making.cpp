@@ -4,7 +4,7 @@
 #include <QDir>
 #include <QRegularExpression>
 
-// What is made before a start: containers, and the networks that they have lost.
+// The part of class Docker that creates containers and restores their networks before a start.
 
 namespace clustd::drivers {
 
@@ -24,15 +24,15 @@ ChildSpec Docker::createCommand(ImagePolicy images, const QStringList &services)
 
 void Docker::create(ImagePolicy images, Duration timeout, const ResultCallback &then)
 {
-    m_classifiedIds.clear(); // The project may have got another name.
+    m_classifiedIds.clear(); // The project's name may have changed.
     runWithoutOutput(
         createCommand(images, {}), timeout, [this, timeout, then](const Result<void> &created) {
             if (created) {
                 then(created);
                 return;
             }
-            // Where all services belong to profiles, Compose 2 calls it a failure to have nothing
-            // to do.
+            // If all services belong to inactive profiles, Compose 2 fails because it has nothing
+            // to do. That is not an error here.
             run(compose({u"config"_s}), timeout,
                 [created, then](const Result<QStringList> &config) {
                     const bool isIdle = config && ComposeProject::read(*config).services.isEmpty();
@@ -54,8 +54,9 @@ void Docker::describe(const Containers &containers, Duration timeout, const Desc
         });
 }
 
-/// Compose makes a network anew, but leaves the containers with the id of the old one. To make
-/// those anew too would lose what was only in the shell of whoever brought them up.
+/// Compose recreates a missing network, but the containers keep the old network's ID. They are
+/// reconnected instead of recreated, which would lose variables that were set only in the
+/// operator's shell.
 void Docker::reconnectNetworks(
     const Containers &containers, Duration timeout, const std::function<void()> &then)
 {

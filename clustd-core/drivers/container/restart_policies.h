@@ -7,22 +7,23 @@
 
 namespace clustd::drivers {
 
-/// What `restart:` said of each container before clustd took it over from Docker. Kept over
-/// restarts of this machine.
+/// Remembers each container's `restart:` policy from before clustd disabled it in Docker. The
+/// record survives a reboot.
 class RestartPolicies
 {
 public:
     RestartPolicies(const ProcessScope &scope, const QString &driver);
 
-    /// All that there are now: others are forgotten. On disk when this returns.
+    /// Records the policies of @p containers and forgets all other containers. The record is on
+    /// disk when this returns.
     void record(const Containers &containers);
-    /// Whether Docker would start @p container again, which has ended by itself.
+    /// Whether the original policy would make Docker restart @p container after it has exited.
     [[nodiscard]] bool wouldRestart(const Container &container) const;
     [[nodiscard]] QStringList ids() const { return m_policies.keys(); }
 
 private:
     DriverNote m_file;
-    QHash<QString, QString> m_policies; ///< By id
+    QHash<QString, QString> m_policies; ///< The original policy by container ID.
 };
 
 } // namespace clustd::drivers

@@ -2,28 +2,28 @@
 
 #include "drivers/contract/driver_type.h"
 
-/// The types of drivers that clustd has, each defined in `<type>/<type>_type.cpp`.
+/// The built-in driver types. Each is defined in `<type>/<type>_type.cpp`.
 namespace clustd::drivers {
 
 /// `type: exec`: commands, or one long-running program. See ExecDriver.
 [[nodiscard]] const DriverType *execType();
 /// `type: app`: a program that is told whether it is master. See AppDriver.
 [[nodiscard]] const DriverType *appType();
-/// `type: vip`: addresses that move with the master.
+/// `type: vip`: virtual IPs that move with the master.
 [[nodiscard]] const DriverType *vipType();
-/// `type: systemd`: a unit of systemd. See SystemdDriver.
+/// `type: systemd`: a systemd unit. See SystemdDriver.
 [[nodiscard]] const DriverType *systemdType();
-/// `type: container`: a project of Docker Compose. See ContainerDriver.
+/// `type: container`: a Docker Compose project or a single container. See ContainerDriver.
 [[nodiscard]] const DriverType *containerType();
-/// `type: postgresql`: a server that is the primary on the master, and a replica of it elsewhere.
+/// `type: postgresql`: a PostgreSQL primary on the master, and replicas on the other machines.
 [[nodiscard]] const DriverType *postgresqlType();
-/// `type: pgbouncer`: holds clients while the role moves. See PgbouncerDriver.
+/// `type: pgbouncer`: makes clients wait while the master changes. See PgbouncerDriver.
 [[nodiscard]] const DriverType *pgbouncerType();
-/// `type: ocf`: an agent made for Pacemaker. See OcfDriver.
+/// `type: ocf`: an OCF resource agent, as used by Pacemaker. See OcfDriver.
 [[nodiscard]] const DriverType *ocfType();
-/// `type: webhook`: requests to a web server. See WebhookDriver.
+/// `type: webhook`: HTTP requests to a web server. See WebhookDriver.
 [[nodiscard]] const DriverType *webhookType();
-/// `type: dns`: a name that points to the master. See DnsDriver.
+/// `type: dns`: a DNS record that points to the master. See DnsDriver.
 [[nodiscard]] const DriverType *dnsType();
 
 } // namespace clustd::drivers

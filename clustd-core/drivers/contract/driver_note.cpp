@@ -37,7 +37,7 @@ void DriverNote::write(const QByteArray &text) const
     QSaveFile file(m_path);
     if (!file.open(QIODevice::WriteOnly) || file.write(text) != text.size() || !file.commit())
         qCWarning(lcDrivers).noquote() << m_path + u": "_s + file.errorString();
-    // The name, too.
+    // Sync the directory too, so that the file's name survives a crash.
     const Descriptor folder(::open(QFile::encodeName(QFileInfo(m_path).path()).constData(),
         O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (folder.isOpen())
@@ -53,7 +53,8 @@ void DriverNote::moveAll(const ProcessScope &scope, const QString &from, const Q
 {
     if (scope.place.isEmpty())
         return;
-    // The state folder has other files too, and a driver may be called as they begin.
+    // The state directory also holds files of clustd itself, whose base name may equal the driver's
+    // name. Those are not renamed.
     static const QStringList others{u"json"_s, u"jsonl"_s, u"foreign"_s};
     QDir folder(scope.place);
     for (const QString &name : folder.entryList({from + u".*"_s}, QDir::Files)) {

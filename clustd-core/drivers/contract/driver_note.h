@@ -7,23 +7,24 @@
 
 namespace clustd::drivers {
 
-/// What a driver must still know after a restart of this machine: a small file in the state folder.
-/// Where ProcessScope::place is empty, nothing is kept. Errors: a write that fails is a warning in
-/// the log.
+/// A small file in the state directory, for driver state that must survive a reboot. Nothing is
+/// stored if ProcessScope::place is empty.
+///
+/// Errors: a failed write is logged as a warning.
 class DriverNote
 {
 public:
-    /// @param what ends the file's name: "touched"
+    /// @param what the suffix of the file's name, for example "touched"
     DriverNote(const ProcessScope &scope, const QString &driver, const QString &what);
 
     [[nodiscard]] bool isThere() const;
-    /// Empty where it is not there.
+    /// The file's content; empty if the file does not exist.
     [[nodiscard]] QByteArray text() const;
-    /// On disk when this returns.
+    /// Replaces the file's content. The data is on disk when this returns.
     void write(const QByteArray &text = {}) const;
     void remove() const;
 
-    /// The driver @p from is called @p to from now on.
+    /// Renames all files of the driver @p from, because that driver is now called @p to.
     static void moveAll(const ProcessScope &scope, const QString &from, const QString &to);
 
 private:

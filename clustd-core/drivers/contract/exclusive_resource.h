@@ -5,19 +5,20 @@
 
 namespace clustd::drivers {
 
-/// Something that has one owner: where two services have it, they undo each other's work.
+/// A resource that only one service may own. Two services that share it would undo each other's
+/// work.
 struct ExclusiveResource
 {
     enum class Kind {
-        Address, ///< An IP address, without a prefix length; of the whole network
-        Unit, ///< "nginx.service", as systemd itself calls it
-        Path, ///< Of data, a device or a socket
-        Port, ///< TCP
-        Record ///< A name in the DNS
+        Address, ///< An IP address without prefix length; exclusive across the network.
+        Unit, ///< A unit by its full systemd name, such as "nginx.service".
+        Path, ///< The path of a data directory, device or socket.
+        Port, ///< A TCP port.
+        Record ///< A DNS name.
     };
     Kind kind = Kind::Path;
-    QString name; ///< One spelling for all that mean the same
-    QString key; ///< Below its driver's: "address"
+    QString name; ///< Canonical form, so that equal resources have equal names.
+    QString key; ///< The driver's configuration key that names the resource, such as "address".
 
     [[nodiscard]] bool isSame(const ExclusiveResource &other) const
     {
@@ -25,9 +26,10 @@ struct ExclusiveResource
     }
 };
 
-/// "10.0.0.100/24" as other files may write it.
+/// Returns the resource for an address such as "10.0.0.100/24", in canonical form and without the
+/// prefix length.
 [[nodiscard]] ExclusiveResource ownedAddress(const QString &address, const QString &key);
-/// Links are followed, as far as they are there.
+/// Returns the resource for @p path. Symbolic links are resolved if the path exists.
 [[nodiscard]] ExclusiveResource ownedPath(const QString &path, const QString &key);
 
 } // namespace clustd::drivers

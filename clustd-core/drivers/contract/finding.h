@@ -6,24 +6,28 @@ namespace clustd::drivers {
 
 enum class Health { Ok, Warning, Fault };
 
-/// One line of what `clustd doctor` finds out.
+/// The result of one check, shown as one line by `clustd doctor`.
 struct Finding
 {
-    QString subject; ///< "clock", "driver"
+    QString subject; ///< The area checked, such as "clock" or "driver".
     Health health = Health::Ok;
-    QString what; ///< The fact; of a fault, everybody reads it
-    QString remedy; ///< Empty where all is well
-    /// A start may succeed despite this fault, as only a shell knows what it will run.
+    QString what; ///< The observed fact. A fault's text is public, so it must hold no secret.
+    QString remedy; ///< What the operator can do; empty if nothing is wrong.
+    /// True if the fault is uncertain and a start may still succeed, for example because only the
+    /// shell knows what a command will run.
     bool isGuess = false;
-    /// The fault is a missing file, which a mount may bring.
+    /// True if the fault is a missing file, which a later mount may provide.
     bool isOfFile = false;
-    /// The fault is that somebody gave no answer in time, and may only be busy.
+    /// True if the fault is a timeout of a program that may only be busy.
     bool isSilence = false;
-    bool isForLastResort = false; ///< No matter where that resets the machine
-    QString enabledUnit = {}; ///< The fault is that systemd starts this one at boot
-    /// The fault is that something has what it needs, perhaps a driver that stops before it starts.
+    bool isForLastResort = false; ///< True if `last_resort: reset` makes the finding irrelevant.
+    /// If the fault is that systemd starts a unit at boot, the name of that unit.
+    QString enabledUnit = {};
+    /// True if the fault is that a needed resource is in use, possibly by a driver that stops
+    /// before this one starts.
     bool isInUse = false;
-    QString output = {}; ///< What a program printed; may hold a password, so only `doctor` shows it
+    /// A program's output. It may contain a password, so only `clustd doctor` shows it.
+    QString output = {};
 };
 
 } // namespace clustd::drivers

@@ -11,12 +11,12 @@
 #include <variant>
 #include <vector>
 
-/// What drivers say, each as one value: chain, runner and daemon pass it on as it is, and who
-/// receives it decides what it means.
+/// The reports that drivers send. The driver chain, the runner and the daemon forward each report
+/// unchanged, and the final receiver interprets it.
 namespace clustd::drivers {
 
-/// An event of the journal: `driver-started`, `driver-stopped` or `driver-failed`. @p detail has
-/// `driver`, `type`, `action`, `duration_ms` and, of a failure, `why` and `output`.
+/// An event for the journal: `driver-started`, `driver-stopped` or `driver-failed`. @p detail has
+/// `driver`, `type`, `action` and `duration_ms`, and for a failure also `why` and `output`.
 struct DriverEvent
 {
     QString name;
@@ -24,31 +24,33 @@ struct DriverEvent
     [[nodiscard]] auto fields() { return std::tie(name, detail); }
 };
 
-/// What `status` shows of each driver, whenever that changes.
+/// The drivers' rows in `clustd status`. Sent whenever one of them changes.
 struct Rows
 {
     std::vector<control::DriverRow> rows;
     [[nodiscard]] auto fields() { return std::tie(rows); }
 };
 
-/// Answer to PrepareStop.
+/// The reply to the command PrepareStop.
 struct ReadyToStop
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
 
-/// What this machine lacks for the drivers of a new file; empty: nothing.
+/// The result of the preflight check for the drivers of a new configuration file. `lacks` describes
+/// what this machine is missing, and is empty if the check passed.
 struct FreshExamined
 {
     QString lacks;
     [[nodiscard]] auto fields() { return std::tie(lacks); }
 };
 
-/// An alarm of the process that runs the drivers. Their own alarms are in their rows.
+/// Raises or clears an alarm of the process that runs the drivers. A driver's own alarms are in its
+/// status row.
 struct AlarmChanged
 {
     QString code;
-    QString what; ///< With the remedy; empty: it is over
+    QString what; ///< The alarm's text and remedy; empty if the alarm is cleared.
     [[nodiscard]] auto fields() { return std::tie(code, what); }
 };
 
@@ -61,7 +63,7 @@ template <typename T, typename... All>
 inline constexpr bool kIsOneOf<T, std::variant<All...>> = (std::is_same_v<T, All> || ...);
 } // namespace detail
 
-/// @p news if it is a T, else null.
+/// Returns the T that @p news holds, directly or inside a ServiceReport, or null.
 template <typename T> [[nodiscard]] const T *newsOf(const News &news)
 {
     if constexpr (detail::kIsOneOf<T, News>) {

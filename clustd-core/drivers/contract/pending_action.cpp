@@ -29,7 +29,7 @@ void PendingAction::limit(Duration within, std::function<void()> onLate)
 
 void PendingAction::answer(const Outcome &outcome)
 {
-    // It may begin the next one, or delete whoever acts.
+    // Reset the state first: the callback may begin the next action or delete this object's owner.
     const Driver::Done done = std::exchange(m_done, {});
     m_timer.stop();
     m_life.reset();

@@ -9,35 +9,37 @@
 
 namespace clustd::drivers {
 
-/// One action that is answered later: once, within its time, and never after the next one has
-/// begun.
+/// Tracks one asynchronous action. Its callback is called at most once, and never after the next
+/// action has begun. The action can have a timeout.
 ///
-/// Thread: its owner's. Owner: whoever acts, as plain member: what is still to come when that goes
-/// does nothing.
+/// Thread: the owner's thread. Owner: the object that performs the action, as a plain member.
+/// Callbacks that arrive after its destruction do nothing.
 class PendingAction
 {
 public:
     explicit PendingAction(QObject *owner);
 
-    /// The one before is forgotten, and its @p done with it.
+    /// Begins a new action. The previous action is dropped, and its callback is not called.
     void begin(Driver::Done done);
-    /// Calls @p onLate after @p within, unless it is over by then. The last word counts.
+    /// Calls @p onLate after @p within, unless the action has ended by then. A later call replaces
+    /// the timeout.
     void limit(Duration within, std::function<void()> onLate);
-    /// The action goes on without a limit.
+    /// Removes the timeout. The action continues.
     void lift() { m_timer.stop(); }
 
-    /// Nobody has had an answer yet.
+    /// True while the action's callback has yet to be called.
     [[nodiscard]] bool isOn() const { return bool(m_done); }
     void answer(const Outcome &outcome);
-    /// For whoever carries it out: answers this one, or nothing if it is over by then.
+    /// Returns a callback that completes the current action, and does nothing if that action has
+    /// already ended.
     [[nodiscard]] Driver::Done answerer();
-    /// From the event loop, as whoever asks expects it.
+    /// Completes the action from the event loop, for callers that expect an asynchronous reply.
     void answerLater(const Outcome &outcome);
     void forget() { begin({}); }
 
-    /// Expires once this one is over.
+    /// Returns a weak pointer that expires when the current action ends.
     [[nodiscard]] std::weak_ptr<int> life() const { return m_life; }
-    /// @return @p then, which does nothing once this one is over
+    /// Wraps @p then so that it does nothing once the current action has ended.
     template <typename Then> [[nodiscard]] auto whileOn(Then then) const
     {
         return [then, life = life()](const auto &...values) {
@@ -55,8 +57,8 @@ public:
 
 private:
     Driver::Done m_done;
-    std::shared_ptr<int> m_life; ///< Ends with each action
-    QTimer m_timer; ///< A child, so that it goes to another thread with it
+    std::shared_ptr<int> m_life; ///< Replaced for each action; see life().
+    QTimer m_timer; ///< A child of the owner, so that it follows the owner to another thread.
 };
 
 } // namespace clustd::drivers

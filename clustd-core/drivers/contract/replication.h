@@ -10,25 +10,30 @@
 #include <optional>
 #include <tuple>
 
-/// What drivers of services that replicate their data are told, and tell. See D1 to D8 in
+/// Data exchanged with the drivers of services that replicate their data. See rules D1 to D8 in
 /// docs/RULES.md.
 namespace clustd::drivers {
 
-/// Who replicates from whom.
+/// The replication topology: the current master and the machines that replicate from it.
 struct Topology
 {
-    QString master; ///< Empty: none is known
-    QString host; ///< Where the others reach it
-    Term token; ///< Of its mastership; 0: not known yet
-    QStringList machines; ///< All that keep data, in order
-    /// D4: the number of the last CopiesSeen if the master may confirm writes alone; 0: it may not.
+    QString master; ///< The master's name; empty if no master is known.
+    QString host; ///< The address at which replicas reach the master.
+    Term token; ///< The master's fencing token; 0 if not known yet.
+    QStringList machines; ///< All machines that keep data, in order.
+    /// If the master may commit without a replica (rule D4), the number of the last CopiesSeen
+    /// report. Otherwise 0.
     quint64 aloneSince = 0;
-    QByteArray password; ///< By which their servers know each other; letters and digits
-    qint64 written = 0; ///< control::DriverRow::writtenBytes of the master, as heard last
-    /// D8: a person has chosen the master's database, knowing of the one on this machine.
+    /// The password with which the database servers authenticate to each other; letters and digits
+    /// only.
+    QByteArray password;
+    qint64 written = 0; ///< The master's control::DriverRow::writtenBytes, as last received.
+    /// True if an operator has chosen the master's database over the one on this machine (rule D8,
+    /// first start).
     bool isChosen = false;
 
-    /// Without the password, which is known where drivers run.
+    /// The serialized fields. The password is omitted, because the process that runs the drivers
+    /// already has it.
     [[nodiscard]] auto fields()
     {
         return std::tie(master, host, token, machines, aloneSince, written, isChosen);
@@ -36,26 +41,29 @@ struct Topology
     friend bool operator==(const Topology &, const Topology &) = default;
 };
 
-/// The replicas that a commit waits for while this machine is master. The election derives it from
-/// the voter set (J1); the driver's own `synchronous` key is only a request. See
-/// election::CommitRule.
+/// The replicas that a commit waits for while this machine is master. The election derives the rule
+/// from the voter set (J1: committed state decides); the driver's own `synchronous` key is only a
+/// request. See election::CommitRule.
 struct CommitRule
 {
     QStringList members;
-    quint32 acks = 0; ///< 0: replication is asynchronous.
+    quint32 acks = 0; ///< Acknowledgements that a commit needs; 0 if replication is asynchronous.
 
     [[nodiscard]] bool isSynchronous() const { return acks > 0; }
     [[nodiscard]] auto fields() { return std::tie(members, acks); }
     friend bool operator==(const CommitRule &, const CommitRule &) = default;
 };
 
-/// How far the copy on this machine reaches.
+/// The position and state of the replicated data on this machine.
 struct DataCopy
 {
-    Term token; ///< Of the master that wrote the newest
+    Term token; ///< Term of the master that wrote the most recent record.
     quint64 offset = 0;
-    bool isWhole = true; ///< False: it is being mended, and this is how far it reached before
-    /// Which database it is, the same in all copies; 0: it holds nothing yet, or nobody can tell
+    /// False while the replica is being repaired. The position is then the one from before the
+    /// repair.
+    bool isWhole = true;
+    /// Identifies the database, and is equal on all its replicas. 0 if the database is empty or its
+    /// identity is unknown.
     quint64 origin = 0;
     bool isReplicating = true; ///< See election::DataRead.
 
@@ -63,23 +71,24 @@ struct DataCopy
 };
 using DataRead = std::function<void(const DataCopy &)>;
 
-/// D4: a master's word on who has every write that it has ever confirmed.
+/// The master's report of which machines have every committed write (rule D4, committing alone).
 struct CopiesSeen
 {
-    quint64 number = 0; ///< From 1 on
-    QStringList whole; ///< Machines
+    quint64 number = 0; ///< Sequence number of the report, starting at 1.
+    QStringList whole; ///< The machines that have every committed write.
     CommitRule rule = {}; ///< The rule that every commit obeys from now on.
 
     friend bool operator==(const CopiesSeen &, const CopiesSeen &) = default;
 };
 
-/// What a type of driver says of the data that it keeps.
+/// Describes how a driver type replicates its data.
 struct DataKept
 {
     bool isSynchronous = false;
-    quint64 maxLag = 0; ///< Bytes
-    bool saysLag = false; ///< `lag_bytes` is there wherever a replica can be read
-    bool canRebuild = false; ///< It heeds the order RebuildCopy
+    quint64 maxLag = 0; ///< The permitted replication lag in bytes.
+    /// True if the driver reports `lag_bytes` whenever a replica is readable.
+    bool saysLag = false;
+    bool canRebuild = false; ///< True if the driver supports the command RebuildCopy.
 
     friend bool operator==(const DataKept &, const DataKept &) = default;
 };

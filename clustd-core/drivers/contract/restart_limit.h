@@ -6,7 +6,8 @@
 
 namespace clustd::drivers {
 
-/// How often a driver that worked is restarted where it is before the role moves.
+/// How often a driver that had started is restarted on the same machine before the service fails
+/// over.
 struct RestartLimit
 {
     int count = 3;

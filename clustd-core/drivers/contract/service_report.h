@@ -11,22 +11,25 @@
 #include <variant>
 #include <vector>
 
-/// What becomes of the service on this machine. It goes as it is from who finds out to the policy
-/// of the role (mastership/policy_events.h), so there is no Qt in it.
+/// Reports on the state of the service on this machine. They travel unchanged from their source to
+/// the master's policy (mastership/policy_events.h), so they use no Qt types.
 namespace clustd::drivers {
 
-/// A driver does not work: its start failed, its process ended, or its check failed too often.
+/// A driver has failed: its start failed, its process exited, or its check failed too often.
 struct DriverFailed
 {
     std::string driver;
     std::string why;
-    bool hadStarted = false; ///< The driver came up and failed later
-    bool movesRole = true; ///< False: `on_failure: ignore`
+    bool hadStarted = false; ///< True if the driver started successfully and failed later.
+    bool movesRole = true; ///< False if the driver has `on_failure: ignore`.
     RestartLimit restarts;
-    bool isOutsideRole = false; ///< The driver runs here whoever is master: `run_on`
-    /// What it last took here from the order to start until the whole service worked; 0: not known.
+    /// True if `run_on` makes the driver run here regardless of which machine is master.
+    bool isOutsideRole = false;
+    /// How long the last start on this machine took, from the command until the whole service
+    /// worked; 0 if unknown.
     Duration startTook{};
-    bool isRestarting = false; ///< That was ordered already, by the daemon before this one
+    /// True if the previous daemon process has already ordered the restart.
+    bool isRestarting = false;
     [[nodiscard]] auto fields()
     {
         return std::tie(driver, why, hadStarted, movesRole, restarts.count, restarts.within,
@@ -40,72 +43,75 @@ struct DriverRecovered
     [[nodiscard]] auto fields() { return std::tie(driver); }
 };
 
-/// Every driver is up, and each that has a check has passed it since it was started.
+/// Every driver is up, and each driver that has a check has passed it since its start.
 struct ServiceChecked
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
 
-/// Every driver of the mandate was started.
+/// All drivers of the tenure with this token have started.
 struct ServiceStarted
 {
     Term token;
     [[nodiscard]] auto fields() { return std::tie(token); }
 };
 
-/// Everything of the mandate has stopped.
+/// All drivers of the tenure with this token have stopped.
 struct ServiceEnded
 {
     Term token;
     [[nodiscard]] auto fields() { return std::tie(token); }
 };
 
-/// Even force did not stop it (M5).
+/// Even a forced stop did not stop the service (rule M5, handover).
 struct ServiceNotStopped
 {
     Term token;
     [[nodiscard]] auto fields() { return std::tie(token); }
 };
 
-/// Answer to ServiceOrder::CleanUp.
+/// The reply to ServiceOrder::CleanUp.
 struct CleanUpEnded
 {
     bool isClean = false;
-    /// Why it is not certain that nothing runs here; where it is: which stop commands fail all the
-    /// same.
+    /// If `isClean` is false, why the service may still be running here. Otherwise, the stop
+    /// commands that failed nevertheless.
     std::string why;
     [[nodiscard]] auto fields() { return std::tie(isClean, why); }
 };
 
-/// M2: the guard does not take the fence plan, or not in time, so nothing starts.
+/// The guard did not confirm the fence plan in time, or refused it. No driver starts without that
+/// confirmation (rule M2).
 struct PlanRefused
 {
     std::string why;
     [[nodiscard]] auto fields() { return std::tie(why); }
 };
 
-/// The guard lives but does not answer, so it would not act in time either; or it does again.
+/// The guard process has stopped responding, so it might not fence in time, or it is responding
+/// again.
 struct GuardSilenceChanged
 {
     bool isSilent = false;
     [[nodiscard]] auto fields() { return std::tie(isSilent); }
 };
 
-/// G4: the guard is gone: stop everything at once and end.
+/// The guard process has exited. The daemon must stop all drivers at once and exit (rule G4).
 struct GuardLost
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
 
-/// Whether this machine has what its drivers need, as far as can be seen without starting them: at
-/// the start, and when it changes.
+/// The result of the preflight check: whether this machine has what its drivers need, as far as
+/// that shows without starting them. Sent at startup and whenever the result changes.
 struct MachineExamined
 {
-    std::string lacks; ///< With the remedy; empty: nothing
+    std::string lacks; ///< What is missing, with the remedy; empty if the check passed.
     [[nodiscard]] auto fields() { return std::tie(lacks); }
 };
 
-/// D2: how far the data reach here. The election's alone.
+/// The position of the data on this machine, read for a vote (rule D2). Only the election uses this
+/// report.
 struct DataReported
 {
     election::DataRead read;
@@ -116,7 +122,8 @@ struct DataReported
     }
 };
 
-/// D4: see election::ReplicationSeen. The election's alone.
+/// Reports which machines have every committed write (rule D4); see election::ReplicationSeen. Only
+/// the election uses this report.
 struct CopiesReported
 {
     std::uint64_t number = 0;
@@ -126,7 +133,7 @@ struct CopiesReported
     [[nodiscard]] auto fields() { return std::tie(number, whole, ruleMembers, ruleAcks); }
 };
 
-/// U1: whether the service that runs here could be suspended at this moment.
+/// Whether the service on this machine could now be suspended instead of fenced (rule U1).
 struct SuspendableChanged
 {
     bool isSuspendable = false;

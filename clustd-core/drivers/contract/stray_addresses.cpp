@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Another program may add it again as soon as it is gone.
+/// Limits the rate of removals, because another program may add the address again at once.
 constexpr std::chrono::milliseconds kRemoveIntervalMin = 1s;
 constexpr std::chrono::milliseconds kRetryInterval = 10s;
 
@@ -97,7 +97,7 @@ StrayAddresses::FoundAddresses StrayAddresses::find() const
                                  .arg(name);
         if (name == address->interface)
             found.onConfiguredInterface += text;
-        else if (on->mac) // Nobody is asked for it on a loopback, as behind a load balancer.
+        else if (on->mac) // On a loopback interface, as behind a load balancer, it does no harm.
             found.onOtherInterfaces += text;
     });
     return found;

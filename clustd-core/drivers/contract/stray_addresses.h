@@ -17,23 +17,24 @@ namespace clustd::drivers {
 
 class Driver;
 
-/// Addresses that only the master may have, on a machine that is not: whoever adds one there, by
-/// hand or by an old network configuration, sees it removed, and that is intruderStopped(). What
-/// cannot be removed, or is on another interface where the neighbours find it too, is the alarm
-/// `address-conflict`. While the driver is paused they stay: somebody works there by hand.
+/// Keeps the master's addresses off a machine that is not master. If such an address is added, by
+/// hand or by an old network configuration, this class removes it and emits
+/// Driver::intruderStopped(). It raises the alarm `address-conflict` if the address cannot be
+/// removed, or is on another interface that neighbours can reach. While the driver is paused,
+/// addresses are left alone, because an operator may be working on the machine.
 ///
-/// Thread: the driver's. Owner: the driver, as QObject parent.
+/// Thread: the driver's thread. Owner: the driver, as QObject parent.
 class StrayAddresses : public QObject
 {
     Q_OBJECT
 public:
-    /// @return why they stay; empty: they are gone
+    /// Removes the addresses. Returns why that failed, or an empty string on success.
     using Remove = std::function<QString()>;
 
     explicit StrayAddresses(Driver &driver);
 
-    /// From now on @p addresses must not be here. Not where other machines of the cluster share
-    /// this one's network (ProcessScope::sharesNetwork): they may be theirs.
+    /// Starts watching for @p addresses. Does nothing if other cluster members share this machine's
+    /// network stack (ProcessScope::sharesNetwork), because the addresses may then be theirs.
     void begin(const std::vector<InterfaceAddress> &addresses, const Remove &remove);
     void end();
     [[nodiscard]] bool isWatching() const { return m_netlink != nullptr; }
@@ -41,8 +42,9 @@ public:
 private:
     struct FoundAddresses
     {
-        QStringList onConfiguredInterface; ///< Where the file has them
-        QStringList onOtherInterfaces; ///< "10.0.0.100/24 dev eth1"
+        /// Addresses on the interface that the configuration names.
+        QStringList onConfiguredInterface;
+        QStringList onOtherInterfaces; ///< Entries such as "10.0.0.100/24 dev eth1".
     };
 
     void handleNetlinkMessages();
@@ -53,12 +55,12 @@ private:
 
     Driver &m_driver;
     std::vector<InterfaceAddress> m_addresses;
-    std::vector<IpPrefix> m_prefixes; ///< m_addresses, parsed
+    std::vector<IpPrefix> m_prefixes; ///< The parsed form of m_addresses.
     Remove m_remove;
     std::unique_ptr<RouteSocket> m_netlink;
     std::unique_ptr<QSocketNotifier> m_netlinkNotifier;
     Instant m_removedAt{};
-    QString m_alarmText; ///< The alarm
+    QString m_alarmText; ///< The text of the raised alarm; empty if there is none.
     QTimer m_checkTimer;
 };
 

@@ -33,7 +33,8 @@ Levels PromotableDriver::unknownLevels() const
 void PromotableDriver::start(const Activation &activation, Done done)
 {
     if (!isPromotable())
-        m_levels.least = Level::Stopped; // Nothing but `start` says that it runs.
+        // Always run `start`: only its success shows that the service runs.
+        m_levels.least = Level::Stopped;
     const bool isMaster = isPromotable() && activation.isOfMaster();
     begin({{.goal = isMaster ? RoleGoal::Promoted : RoleGoal::Started,
                .canQueryLevel = saysLevel()},
@@ -74,7 +75,7 @@ void PromotableDriver::cutShort()
     ExecDriver::cutShort();
 }
 
-// ---- step by step
+// ---- the steps of an action
 
 void PromotableDriver::begin(Action action)
 {
@@ -99,7 +100,7 @@ void PromotableDriver::runNextStep()
     if (isStarting && step != RoleStep::QueryLevel)
         m_isStarted = true;
     if (step == RoleStep::Done) {
-        // From the event loop: there may have been nothing to do.
+        // Reply from the event loop, because no asynchronous step may have run.
         QMetaObject::invokeMethod(
             this, [this] { end(Outcome::ok()); }, Qt::QueuedConnection);
         return;
@@ -125,7 +126,7 @@ void PromotableDriver::runStep(RoleStep step)
         return;
     case RoleStep::Demote:
         if (m_action.transition.isForced)
-            limits.within /= 2; // The other half is for a stop.
+            limits.within /= 2; // Keep half of the time for a stop, in case demotion fails.
         runCommand(roleCommand(u"demote"_s), "demote", activation, limits, then);
         return;
     case RoleStep::Stop:
@@ -165,7 +166,7 @@ void PromotableDriver::end(const Outcome &outcome)
         done(outcome);
 }
 
-// ---- beside an action
+// ---- commands outside an action
 
 void PromotableDriver::check(const Activation &activation, Done done)
 {
@@ -202,7 +203,7 @@ void PromotableDriver::demoteOutsideAction(const Activation &activation, const D
         });
 }
 
-/// The action that has waited for it begins.
+/// Begins the action that was waiting for a check or demotion to end, if there is one.
 void PromotableDriver::startWaitingAction()
 {
     if (std::exchange(m_isActionWaiting, false))
@@ -212,7 +213,7 @@ void PromotableDriver::startWaitingAction()
 void PromotableDriver::updateLevels(int monitorCode)
 {
     if (monitorCode < 0)
-        return; // It was cut short, or took too long: no news.
+        return; // The check was aborted or timed out, so the level is unchanged.
     if (monitorCode == kRunning)
         m_levels = {Level::Started, Level::Started};
     else if (monitorCode == kRunningPromoted)

@@ -5,16 +5,16 @@
 
 namespace clustd::drivers {
 
-/// A service that runs on every machine, and is promoted on the master (RunOn::Promotable).
+/// Drives a service that runs on every machine and is promoted on the master (RunOn::Promotable).
 ///
-/// For the master (Activation::isOfMaster()) start() starts it where it does not run yet, and
-/// promotes it; where the role ends, stop() and fence() demote it and leave it running, for the
-/// next start(), which finds it so. If a fence cannot demote it, it is stopped and what is left of
-/// it killed. On other machines it must not be promoted: start() demotes it. Any other stop() ends
-/// it everywhere. Which command comes next nextStep() says.
+/// On the master (Activation::isOfMaster()), start() starts the service if necessary and promotes
+/// it. When the tenure ends, stop() and fence() demote the service and leave it running for the
+/// next start(). If fence() cannot demote the service, it stops it and kills any remaining
+/// processes. On other machines, start() demotes the service if it may be promoted. Any other
+/// stop() stops the service. nextStep() decides which command runs next.
 ///
-/// With another `run_on` it is an ExecDriver. In any case it never runs two commands at once, which
-/// not every service bears: a check that is under way is ended before an action begins.
+/// With any other `run_on`, this class behaves like ExecDriver. It never runs two commands at once,
+/// because some services cannot handle that: a running check is aborted before an action begins.
 class PromotableDriver : public ExecDriver
 {
     Q_OBJECT
@@ -32,16 +32,16 @@ public:
 
 protected:
     [[nodiscard]] bool isPromotable() const { return config().runOn == RunOn::Promotable; }
-    /// The service's check tells whether it is promoted, by the exit codes of OCF: one that should
-    /// not be, or should, fails it.
+    /// True if the check reports through OCF exit codes whether the service is promoted. The check
+    /// then fails if the service has the wrong role.
     [[nodiscard]] virtual bool saysLevel() const { return false; }
     /// @param action "promote" or "demote"
     [[nodiscard]] virtual Command roleCommand(const QString &action) const;
-    /// Outside of any action, which it gives way to like a check.
+    /// Runs `demote` outside a start or stop. Like a check, it is aborted when an action begins.
     void demoteOutsideAction(const Activation &activation, const Done &done);
-    /// A command or a check is under way that is part of no action.
+    /// True while a check or demoteOutsideAction() is running.
     [[nodiscard]] bool isBusy() const { return m_isBusyOutsideAction; }
-    /// From now on a check is asked again and again.
+    /// True from the start of the service until its stop. Checks run periodically during that time.
     [[nodiscard]] bool isStarted() const { return m_isStarted; }
 
 private:
@@ -51,7 +51,7 @@ private:
         Activation activation;
         CommandLimits limits;
         Done done;
-        Outcome failure; ///< Why it could not be demoted
+        Outcome failure; ///< Why the demotion failed.
     };
 
     void begin(Action action);
@@ -63,10 +63,12 @@ private:
     void updateLevels(int monitorCode);
     [[nodiscard]] Levels unknownLevels() const;
 
-    Levels m_levels; ///< Nothing is known of what a previous run has left.
-    Action m_action; ///< The last
-    bool m_isAborted = false; ///< The action under way
-    bool m_isActionWaiting = false; ///< The order begins when what is busy has ended
+    /// The levels that the service may be at. Initially all, since a previous daemon may have left
+    /// it in any state.
+    Levels m_levels;
+    Action m_action; ///< The current or most recent action.
+    bool m_isAborted = false; ///< True if the current action was aborted.
+    bool m_isActionWaiting = false; ///< True if m_action waits for a check or demotion to end.
     bool m_isBusyOutsideAction = false;
     bool m_isStarted = false;
 };

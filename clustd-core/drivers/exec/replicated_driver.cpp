@@ -65,7 +65,8 @@ void ReplicatedDriver::setTopology(const Topology &topology)
     follow();
 }
 
-/// Nothing happens where it leads, is not up, or follows already.
+/// Makes the service a replica of the current master. Does nothing if this machine is master, the
+/// service is not up, or it already follows that master.
 void ReplicatedDriver::follow()
 {
     const bool isReplica = isStarted() && !m_activation.isOfMaster()
@@ -73,11 +74,11 @@ void ReplicatedDriver::follow()
     if (!isReplica || m_isActionRunning)
         return;
     if (m_followedHost == m_topology.host) {
-        recordToken(m_topology.token); // It goes on with what the same master writes from now on.
+        recordToken(m_topology.token); // The same master may have begun a new term.
         return;
     }
     if (isBusy()) {
-        m_retryTimer.start(50ms); // A check is under way.
+        m_retryTimer.start(50ms); // A check is running.
         return;
     }
     demoteOutsideAction(m_activation, [this, to = m_topology](const Outcome &outcome) {
@@ -123,10 +124,12 @@ void ReplicatedDriver::readData(const DataRead &then)
             }
             qCWarning(lcDrivers).noquote() << u"%1: position: %2"_s.arg(config().name,
                 outcome.isOk ? u"'%1' is not a number"_s.arg(m_positionOutput) : outcome.why);
-            // D8: before it first works, nobody knows whether there is anything.
+            // Before the first successful read, it is unknown whether this machine has data, so
+            // report nothing (rule D8, first start).
             if (!m_lastRead && m_token == Term{})
                 return;
-            // It does not stand, and votes with what is known of it.
+            // Report the last known position as inconsistent. This machine then votes with it, but
+            // does not become a candidate.
             DataCopy last = m_lastRead.value_or(DataCopy{});
             last.isWhole = false;
             then(last);

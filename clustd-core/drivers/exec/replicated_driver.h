@@ -7,10 +7,10 @@
 
 namespace clustd::drivers {
 
-/// `type: exec` with `promote` and `demote`: a service that replicates its data by itself. `demote`
-/// makes it a replica of the master, and runs again for each new one. With `position`, the election
-/// learns how far the data reach here: what that prints counts under the mastership that this
-/// machine last led or followed.
+/// `type: exec` with `promote` and `demote`: a service that replicates its own data. `demote` makes
+/// it a replica of the master, and runs again for each new master. The optional `position` command
+/// tells the election how far the local data reach. Its output is paired with the term of the
+/// master that this machine last was or followed.
 class ReplicatedDriver final : public PromotableDriver
 {
     Q_OBJECT
@@ -32,15 +32,15 @@ private:
     void follow();
     void recordToken(Term token);
 
-    Activation m_activation; ///< Of the last start
+    Activation m_activation; ///< The activation passed to the last start().
     Topology m_topology;
-    QString m_followedHost; ///< The host that it was last made a replica of
+    QString m_followedHost; ///< The host that the service was last told to replicate from.
     bool m_isActionRunning = false;
     QTimer m_retryTimer;
     const DriverNote m_tokenFile;
-    Term m_token; ///< Of the master whose writes are here
+    Term m_token; ///< Term of the master whose writes this machine holds.
     std::optional<DataCopy> m_lastRead;
-    QString m_positionOutput; ///< By `position`
+    QString m_positionOutput; ///< The last line that the `position` command printed.
     CommandRun *m_positionCommand = nullptr;
 };
 

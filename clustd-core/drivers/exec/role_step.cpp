@@ -8,7 +8,8 @@ RoleStep nextStep(const RoleTransition &transition, const Levels &possible)
 {
     const bool mayBePromoted = possible.most == Level::Promoted;
     if (transition.goal == RoleGoal::Promoted || transition.goal == RoleGoal::Started) {
-        if (possible.least == Level::Stopped) // To start what runs already need not be harmless.
+        // Starting a running service may do harm, so query first.
+        if (possible.least == Level::Stopped)
             return transition.canQueryLevel && possible.most != Level::Stopped
                 ? RoleStep::QueryLevel
                 : RoleStep::Start;
@@ -29,7 +30,8 @@ RoleStep nextStep(const RoleTransition &transition, const Levels &possible)
         if (!transition.isForced)
             return RoleStep::GiveUp;
     }
-    // Also of what is known to be stopped: only `stop` makes sure that nothing is left.
+    // Run `stop` even if the service is known to be stopped: only that ensures that no process is
+    // left.
     return transition.hasStopped ? RoleStep::Done : RoleStep::Stop;
 }
 

@@ -2,13 +2,13 @@
 
 #include <cstdint>
 
-/// What a service that can be promoted needs next, decided apart from doing it and waiting for it.
-/// tests/unit/drivers/tst_role_step.cpp has all states in one table.
+/// Pure functions that decide the next command for a promotable service.
+/// tests/unit/drivers/tst_role_step.cpp lists all states in one table.
 namespace clustd::drivers {
 
 enum class Level : std::uint8_t { Stopped, Started, Promoted };
 
-/// What is known of the service: it is at one of the levels from `least` to `most`.
+/// The range of levels, from `least` to `most`, that the service may currently be at.
 struct Levels
 {
     Level least = Level::Stopped;
@@ -18,38 +18,40 @@ struct Levels
 };
 
 enum class RoleGoal : std::uint8_t {
-    Promoted, ///< The master's
-    Started, ///< A replica, which must not be promoted
-    Demoted, ///< The role ends: it goes on where it runs
+    Promoted, ///< Running and promoted, as on the master.
+    Started, ///< Running as a replica, and not promoted.
+    Demoted, ///< Not promoted, and left running if it runs. Used when a tenure ends.
     Stopped
 };
 
 enum class RoleStep : std::uint8_t {
-    QueryLevel, ///< Ask the service at which level it is
+    QueryLevel, ///< Ask the service for its current level.
     Start,
     Promote,
     Demote,
     Stop,
     Done,
-    GiveUp ///< The service could not be demoted
+    GiveUp ///< The service could not be demoted.
 };
 
-/// One way to a goal, and what it has come to so far.
+/// The goal of a start, stop or fence, and the progress made towards it.
 struct RoleTransition
 {
     RoleGoal goal = RoleGoal::Stopped;
-    bool isForced
-        = false; ///< A fence: no time for questions, and what cannot be demoted is stopped
-    bool canQueryLevel = false; ///< The service can say its level, and was not asked yet
+    /// True when fencing: the level is not queried, and a service that cannot be demoted is
+    /// stopped.
+    bool isForced = false;
+    /// True if the service can report its level and has not been asked yet.
+    bool canQueryLevel = false;
     bool hasDemoteFailed = false;
     bool hasStopped = false;
 };
 
 [[nodiscard]] RoleStep nextStep(const RoleTransition &transition, const Levels &possible);
 
-/// What is known while @p step is under way, and if it fails.
+/// Returns the possible levels while @p step runs, or after it has failed.
 [[nodiscard]] Levels levelsDuring(RoleStep step, Levels before);
-/// What is known once it has succeeded.
+/// Returns the possible levels after @p step has succeeded.
 [[nodiscard]] Levels levelsAfter(RoleStep step, Levels before);
 
 } // namespace clustd::drivers

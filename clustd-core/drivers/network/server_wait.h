@@ -6,15 +6,15 @@
 
 namespace clustd::drivers {
 
-/// A server has asked to be left alone for a while: whoever asks it earlier may be shut out for
-/// longer.
+/// A server's request to send nothing until a given time. A client that ignores it may be blocked
+/// for longer.
 struct ServerWait
 {
     Instant until{};
-    QString why; ///< What it answered
+    QString why; ///< The server's reply.
 
     [[nodiscard]] bool isOver() const { return clusterNow() >= until; }
-    /// Why it is not asked now.
+    /// A message that explains why no request is sent now.
     [[nodiscard]] QString text() const;
 };
 

@@ -20,9 +20,10 @@ FileRights::FileRights(const std::optional<Account> &user)
     m_previousGroups.groups.resize(std::size_t(std::max(0, ::getgroups(0, nullptr))));
     if (::getgroups(int(m_previousGroups.groups.size()), m_previousGroups.groups.data()) < 0)
         m_previousGroups.groups.clear();
-    // A change of the user ends it: clustd could not look into its own processes any more.
+    // Changing the file system UID clears the dumpable flag, which denies clustd access to its own
+    // entries in /proc. The flag is restored below.
     static const int isDumpable = ::prctl(PR_GET_DUMPABLE);
-    (void)takeGroups(*user); // Of this thread alone, like the others
+    (void)takeGroups(*user); // Affects only this thread, as do the next two calls.
     m_previousGid = gid_t(::setfsgid(user->gid));
     m_previousUid = uid_t(::setfsuid(user->uid));
     ::prctl(PR_SET_DUMPABLE, isDumpable);

@@ -11,13 +11,15 @@
 
 namespace clustd::drivers {
 
-/// For as long as it lives, this thread reaches files with the rights of one user. What root does
-/// so in a folder of his, he could have done himself: the kernel judges it, whatever links he lays
-/// there meanwhile. Thread: the one that makes it, which starts no process meanwhile.
+/// While this object exists, the current thread accesses files with the privileges of the given
+/// user. The kernel then allows only what that user could do, so symbolic links that the user
+/// plants cannot misdirect root.
+///
+/// Thread: the creating thread, which must not start a process while the object exists.
 class FileRights
 {
 public:
-    /// @param user nothing: those of this process
+    /// @param user the account to use; if empty, the privileges of this process are kept
     explicit FileRights(const std::optional<Account> &user);
     ~FileRights();
     Q_DISABLE_COPY_MOVE(FileRights)
@@ -26,11 +28,12 @@ private:
     bool m_hasSwitchedUser = false;
     uid_t m_previousUid = 0;
     gid_t m_previousGid = 0;
-    Account m_previousGroups; ///< As before
+    Account m_previousGroups; ///< Holds the supplementary groups to restore.
 };
 
-/// With whose rights names in @p folder are changed, which lies around what is @p owner's: nothing,
-/// so as root, where nobody else could have laid a link on the way.
+/// Returns the account with which to change entries in @p folder, the parent of a directory that
+/// belongs to @p owner. Returns nothing, meaning root, if no other user could have planted a
+/// symbolic link in its path. Otherwise returns @p owner.
 [[nodiscard]] std::optional<Account> keeperOf(
     const QString &folder, const std::optional<Account> &owner);
 

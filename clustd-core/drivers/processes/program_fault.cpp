@@ -24,7 +24,8 @@ namespace {
 constexpr qint64 kHeaderBytes = 4096;
 constexpr int kInterpretersMax = 4; ///< An interpreter may be a script, too (execve(2)).
 
-/// What loads the dynamically linked program that begins with @p bytes; empty: it needs none.
+/// Returns the dynamic loader of the ELF program that begins with @p bytes, or an empty string if
+/// it needs none.
 template <typename Header, typename Segment> QString loaderOf(const QByteArray &bytes)
 {
     Header header{};
@@ -49,7 +50,7 @@ QString faultOf(const QString &path, int depth)
     const QFileInfo info(path);
     if (!info.isFile())
         return {};
-    if (!info.isExecutable()) // As the daemon's user, whoever runs it later
+    if (!info.isExecutable()) // Tests the daemon's user; another user may run the program.
         return (info.permissions() & (QFile::ExeOwner | QFile::ExeGroup | QFile::ExeOther))
             ? QString()
             : u"is not executable (chmod +x)"_s;

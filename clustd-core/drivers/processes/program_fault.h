@@ -10,22 +10,25 @@ namespace clustd::drivers {
 
 struct Command;
 
-/// Why the system refuses to execute the file @p program, where its own text misleads: of a script
-/// whose interpreter is missing it says that the script is. Empty: nothing of that kind.
-/// Thread: any; reads the file's beginning.
-/// @param folder where a relative path starts
+/// Explains why the kernel refuses to execute @p program, in cases where the system's message
+/// misleads. For example, a missing interpreter is reported as a missing script. Returns an empty
+/// string if no such cause is found.
+///
+/// Thread: any. Reads the beginning of the file.
+/// @param folder the base directory for a relative path
 [[nodiscard]] QString programFault(const QString &program, const QString &folder);
 
-/// The fault of the first program that @p command runs and for which there is a reason; with its
-/// name.
+/// Returns the name and programFault() of the first program in @p command that has a fault, or an
+/// empty string.
 [[nodiscard]] QString programFaultIn(const Command &command, const QString &folder);
 
-/// Warnings where others than root and this user may change one of @p files: what they write there
-/// runs with the rights of this process. @param name of what runs them
+/// Returns a warning for each of @p files that a user other than root or the current user can
+/// modify. Such a user could run code with the privileges of this process.
+/// @param name the name of the driver or setting that runs the files
 [[nodiscard]] QList<Finding> changeableByOthers(
     const QString &subject, const QString &name, const QStringList &files);
 
-/// The programs of @p command as files, as far as they are there.
+/// Returns the paths of the programs that @p command runs, omitting those that do not exist.
 [[nodiscard]] QStringList programFiles(const Command &command, const QString &folder);
 
 } // namespace clustd::drivers

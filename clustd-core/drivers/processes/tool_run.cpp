@@ -17,10 +17,11 @@ constexpr qsizetype kOutputBytesMax = 1 << 20;
 
 QString reasonIn(const QStringList &printed, const QString &otherwise)
 {
-    // "pg_rewind: error: ...", "ERROR: ...", "Error response from daemon: ..."
+    // Matches "pg_rewind: error: ...", "ERROR: ..." and "Error response from daemon: ...".
     static const QRegularExpression form(
         u"\\b(error|fatal)( \\w+){0,3}: "_s, QRegularExpression::CaseInsensitiveOption);
-    // "WARNING: Error loading config file: ...", before whatever Docker has to say
+    // Matches warnings such as Docker's "WARNING: Error loading config file: ...", which precede
+    // the real error.
     static const QRegularExpression warning(
         u"^\\W*warn|\\blevel=warn"_s, QRegularExpression::CaseInsensitiveOption);
     QStringList lines = printed;
@@ -50,7 +51,7 @@ void ToolRun::start(
     run->start(spec, what, {timeout, Duration::zero(), kKillWithin},
         [this, run, then = std::move(then)](const Outcome &outcome) {
             run->deleteLater();
-            if (run != m_run) { // It was cancelled, and the next one has begun.
+            if (run != m_run) { // This run was cancelled, and the next run has begun.
                 then(fail(ErrorCode::System, {}, outcome.why));
                 return;
             }

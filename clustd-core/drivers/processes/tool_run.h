@@ -12,13 +12,15 @@
 
 namespace clustd::drivers {
 
-/// The line with the reason in what a tool has printed: what comes after it tells
-/// how the tool cleans up. @param otherwise where it has printed nothing
+/// Returns the line of a tool's output that explains its failure: the first error line, since later
+/// lines describe the clean-up, or else the last line.
+/// @param otherwise the result if the tool printed nothing but warnings
 [[nodiscard]] QString reasonIn(const QStringList &printed, const QString &otherwise);
 
-/// One short command, what it is told, and all that it prints. One at a time.
+/// Runs one short command at a time, supplies its standard input and collects its output.
 ///
-/// Thread: the chain's. Owner: QObject parent. Errors: System, with the last line of what it said.
+/// Thread: the driver chain's thread. Owner: QObject parent.
+/// Errors: ErrorCode::System, with the output line that reasonIn() selects.
 class ToolRun : public QObject
 {
     Q_OBJECT
@@ -27,10 +29,11 @@ public:
     ~ToolRun() override { delete m_run; }
 
     using Then = std::function<void(const Result<QStringList> &lines)>;
-    /// @param what names it in the error; @param input what it reads, empty: nothing
+    /// @param what the command's name in error messages
+    /// @param input the command's standard input; may be empty
     void start(ChildSpec spec, const QString &what, Duration timeout, Then then,
         const QByteArray &input = {});
-    /// The tool's answer, a failure, comes once it is gone.
+    /// Aborts the command. The callback receives a failure once the process has exited.
     void cancel()
     {
         if (m_run)
@@ -39,7 +42,7 @@ public:
     [[nodiscard]] bool isRunning() const { return m_run != nullptr; }
 
 Q_SIGNALS:
-    /// All that it has printed, before its answer.
+    /// Emitted with the command's complete output, before the callback is called.
     void said(const QStringList &lines);
 
 private:

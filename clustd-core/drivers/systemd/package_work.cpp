@@ -10,7 +10,8 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-/// apt holds this lock from the first package to the last one, dpkg(1) alone for its own.
+/// apt holds dpkg's frontend lock for its whole run. When dpkg(1) is run directly, it holds the
+/// lock itself.
 bool arePackagesChanging()
 {
     const QString folder = qEnvironmentVariable("DPKG_ADMINDIR", u"/var/lib/dpkg"_s);

@@ -2,8 +2,8 @@
 
 namespace clustd::drivers {
 
-/// Whether dpkg is installing, upgrading or removing packages now. Such a package may stop a unit
-/// before its files change, and leaves it stopped where it is disabled. Waits for nothing.
+/// Whether dpkg is currently installing, upgrading or removing packages. A package may stop a unit
+/// before replacing its files, and does not start it again if the unit is disabled. Does not block.
 [[nodiscard]] bool arePackagesChanging();
 
 } // namespace clustd::drivers

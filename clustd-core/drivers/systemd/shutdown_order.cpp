@@ -18,7 +18,7 @@ constexpr Duration kOrderingCallTimeout = 5s;
 void findShutdownOrder(SystemdBus &bus, const QString &slice, const QStringList &units,
     const std::function<void(const QStringList &)> &then)
 {
-    // systemd gives one to each of its services, but no shell passes it on to another place.
+    // INVOCATION_ID is set if clustd runs as a systemd service.
     if (!qEnvironmentVariableIsSet("INVOCATION_ID"))
         return;
     bus.callManager(u"GetUnitByPID"_s, {static_cast<uint>(::getpid())}, kOrderingCallTimeout,

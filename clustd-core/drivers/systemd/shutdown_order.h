@@ -7,18 +7,20 @@
 
 #include <functional>
 
-/// When the machine goes down, systemd stops all units at once that no order holds back: a driven
-/// one too, while clustd still hands over. So each has an order while it is up: a slice without
-/// processes that is stopped after clustd, and before the unit. clustd takes it away before it
-/// stops the unit, which would otherwise wait for clustd. (Pacemaker writes a drop-in with Before=
-/// for that, at the price of a daemon-reload at each start and stop.)
+/// At shutdown, systemd stops all units in parallel unless they are ordered. It would stop a unit
+/// that clustd manages while clustd is still handing over. So while such a unit runs, clustd keeps
+/// an empty slice that systemd stops after clustd and before the unit. clustd removes the slice
+/// before it stops the unit itself, since that stop would otherwise wait for clustd. Pacemaker
+/// writes a drop-in with Before= for this purpose, which costs a daemon-reload at each start and
+/// stop.
 namespace clustd::drivers {
 
-/// Hands on the command that makes the slice, unless this process runs in no service of systemd.
+/// Passes the command that creates the ordering slice to @p then. Does not call @p then unless this
+/// process runs in a systemd service.
 void findShutdownOrder(SystemdBus &bus, const QString &slice, const QStringList &units,
     const std::function<void(const QStringList &)> &then);
 
-/// Takes it away. Harmless where there is none.
+/// Removes the ordering slice, if it exists.
 void releaseShutdownOrder(SystemdBus &bus, const QString &slice);
 
 } // namespace clustd::drivers

@@ -13,14 +13,14 @@
 #include <memory>
 #include <utility>
 
-// What becomes of the unit, and the commands that are run for it.
+// The supervision of the unit by SystemdDriver, and the commands that the driver runs.
 
 namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 
-// ---- what becomes of it
+// ---- supervision
 
 void SystemdDriver::look()
 {
@@ -32,7 +32,7 @@ void SystemdDriver::look()
         return;
     m_isLooking = true;
     m_lookedAt = clusterNow();
-    // What was asked before a step began says nothing about it.
+    // The reply is discarded if the driver has moved to another step since the query.
     askUnits(m_bus, m_units.units, true, kAnswerWithin,
         [this, step = m_inStep.life()](const std::optional<QList<UnitState>> &units) {
             m_isLooking = false;
@@ -156,15 +156,17 @@ void SystemdDriver::onNotUp(const UnitState &unit)
         }));
 }
 
-/// Its Restart= was quicker than anybody could see it down.
+/// Detects a restart by the unit's Restart= setting, which can be too quick for the unit to be seen
+/// as down.
 bool SystemdDriver::isRestartedBySystemd(const UnitState &unit)
 {
     const qulonglong count = unit.properties().value(u"NRestarts"_s).toULongLong();
     return count > std::exchange(m_restarts, count);
 }
 
-/// What works again is left alone, as often as clustd itself would have restarted it.
-/// @param before the one that has ended
+/// Tolerates restarts by systemd up to the driver's own restart limit, and then reports the unit as
+/// ended.
+/// @param before the unit's state in the run that has ended
 void SystemdDriver::onRestartedBySystemd(const UnitState &before)
 {
     const QString what = own().unit + u" ended by itself, and systemd restarted it (Restart=)"_s;
@@ -183,7 +185,8 @@ void SystemdDriver::onRestartedBySystemd(const UnitState &before)
                  .arg(spanText(limit.within)));
 }
 
-/// It does not run: says so with systemd's reason, or else @p inShort.
+/// Reports that the unit is not running, with systemd's reason if available and otherwise with
+/// @p inShort.
 void SystemdDriver::explain(const QString &inShort)
 {
     m_trouble = inShort;
@@ -198,7 +201,7 @@ void SystemdDriver::explain(const QString &inShort)
         m_inStep.whileOn([this](const std::optional<QList<UnitState>> &units) {
             const bool isStart = m_action.isOn();
             if (units && units->first().isUp()) {
-                // The restart of systemd was quicker (Restart= without a pause).
+                // systemd has already restarted the unit (Restart= without a delay).
                 if (isStart) {
                     m_last = units->first();
                     onUp();
@@ -213,7 +216,8 @@ void SystemdDriver::explain(const QString &inShort)
                     isStart && m_jobResult.isEmpty() ? u"failed"_s
                         : isStart                    ? m_jobResult
                                                      : QString());
-                m_output = units->first().text(u"StatusText"_s); // sd_notify(3)
+                // The status text that the service set with sd_notify(3).
+                m_output = units->first().text(u"StatusText"_s);
             }
             m_isOfPackage = !isStart && units && units->first().text(u"Result"_s) == u"success"
                 && arePackagesChanging();

@@ -46,10 +46,12 @@ private:
     QString m_job; ///< The unit that the timer triggers; empty while no timer is active
     qulonglong m_jobStartedAt = 0; ///< Monotonic timestamp of the job's most recent start
     QString m_failure; ///< Why the most recent run failed; empty if it did not
-    bool m_isRefused = false; ///< That run did not start, so the unit is not in the state "failed".
+    /// True if the most recent run could not start. The unit's state is then not "failed".
+    bool m_isRefused = false;
     std::optional<Activation> m_move; ///< The tenure that is still to be checked for a skipped run
     Term m_checkedTenure;
-    ToolRun *m_calendar = nullptr; ///< systemd-analyze, while it runs; a child
+    /// The running systemd-analyze command, or null. A QObject child.
+    ToolRun *m_calendar = nullptr;
     QTimer m_skippedAlarm; ///< Active while the alarm `job-skipped` is raised
 };
 

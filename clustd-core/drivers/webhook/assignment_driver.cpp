@@ -38,7 +38,8 @@ AssignmentDriver::AssignmentDriver(DriverConfig config, ProcessScope scope, QObj
 
 void AssignmentDriver::start(const Activation &activation, Done done)
 {
-    // The chain restarts a failed driver within seconds, which would use up a small allowance.
+    // The chain restarts a failed driver within seconds. Sending a request each time could exhaust
+    // the provider's rate limit.
     if (activation.token == m_activation.token && clusterNow() < m_refusedUntil) {
         m_start.begin(std::move(done));
         m_start.answerLater(m_lastFailure);
@@ -59,7 +60,8 @@ void AssignmentDriver::start(const Activation &activation, Done done)
 
 void AssignmentDriver::handleStartTimeout()
 {
-    // Without a lease this is `clustd driver test`, where nothing continues after the start.
+    // Only `clustd driver test` starts without a lease, and it does not keep trying after the
+    // start.
     if (m_activation.lease) {
         setAlarm(true);
         m_start.answer(Outcome::ok());

@@ -23,7 +23,7 @@ class AssignmentDriver final : public NetworkDriver
 {
     Q_OBJECT
 public:
-    /// @param config its `own` holds WebhookSettings with `start` and `readBack`
+    /// @param config its `own` member must hold WebhookSettings with `start` and `readBack`
     AssignmentDriver(DriverConfig config, ProcessScope scope, QObject *parent = nullptr);
 
     void start(const Activation &activation, Done done) override;
@@ -78,13 +78,13 @@ private:
     PendingAction m_start;
     PendingAction m_round;
     QTimer m_timer; ///< Runs between two rounds.
-    Duration m_interval{}; ///< Before the next round; doubles each time.
+    Duration m_interval{}; ///< The delay before the next round; doubles each time.
     bool m_isStarted = false;
     bool m_isConfirmed = false; ///< The last successful read-back named this machine.
     bool m_isAlarmRaised = false;
-    Obstacle m_obstacle = Obstacle::Unavailable; ///< Of the current or last round.
+    Obstacle m_obstacle = Obstacle::Unavailable; ///< Why the current or last round failed.
     Outcome m_lastFailure;
-    int m_failedRounds = 0; ///< In a row, not counting Obstacle::InProgress.
+    int m_failedRounds = 0; ///< Consecutive failed rounds, not counting Obstacle::InProgress.
     Instant m_unconfirmedSince{};
     Instant m_resendAt{}; ///< An accepted assignment is not repeated before this time.
     Instant m_watchUntil{}; ///< Until then, a request of the previous master may take effect.
