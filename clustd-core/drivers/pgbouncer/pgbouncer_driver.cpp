@@ -14,46 +14,46 @@ using namespace std::chrono_literals;
 namespace {
 
 /// Longer than PgBouncer lets clients wait, unless told otherwise.
-constexpr Duration kCommandMost = 2min;
-constexpr std::chrono::milliseconds kReadSettingsEvery = 10s;
+constexpr Duration kPoolerCommandTimeout = 2min;
+constexpr std::chrono::milliseconds kSettingsPollInterval = 10s;
 
 } // namespace
 
 PgbouncerDriver::PgbouncerDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : Driver(std::move(config), std::move(scope), parent)
-    , m_reading(this)
+    , m_settingsTimer(this)
     , m_action(this)
 {
     const QStringList databases
-        = own().databases.isEmpty() ? QStringList{QString()} : own().databases;
-    for (const QString &address : own().poolers) {
+        = ownSettings().databases.isEmpty() ? QStringList{QString()} : ownSettings().databases;
+    for (const QString &address : ownSettings().poolers) {
         for (const QString &database : databases)
             m_poolers.push_back(std::make_unique<Pooler>(Pooler{address, database, {}, false, {}}));
     }
-    connect(&m_reading, &QTimer::timeout, this, &PgbouncerDriver::readSettings);
+    connect(&m_settingsTimer, &QTimer::timeout, this, &PgbouncerDriver::readSettings);
 }
 
 /// The role does not wait for what its clients have begun.
-void PgbouncerDriver::onLate()
+void PgbouncerDriver::onPauseTimeout()
 {
     for (const auto &pooler : m_poolers) {
         if (pooler->psql && pooler->psql->isRunning())
             qCInfo(lcDrivers).noquote()
                 << u"%1: transactions go on in the pooler at %2 -> not waited for"_s.arg(
-                       config().name, poolerPlace(pooler->address));
+                       config().name, poolerHostAndPort(pooler->address));
     }
     m_action.answer(Outcome::ok());
 }
 
-ChildSpec PgbouncerDriver::psqlFor(const QString &address, const QString &command) const
+ChildSpec PgbouncerDriver::psqlSpecFor(const QString &address, const QString &command) const
 {
     ChildSpec spec;
-    spec.argv = {own().psql, u"-XAtqw"_s, u"-d"_s,
+    spec.argv = {ownSettings().psql, u"-XAtqw"_s, u"-d"_s,
         address + u" dbname=pgbouncer connect_timeout=2"_s, u"-c"_s, command};
     spec.environment = forPostgresql(inheritedEnvironment());
-    if (own().account)
-        spec.environment = withEnvironment(spec.environment, own().account->environment());
-    spec.account = own().account;
+    if (ownSettings().account)
+        spec.environment = withEnvironment(spec.environment, ownSettings().account->environment());
+    spec.account = ownSettings().account;
     spec.folder = "/";
     spec.isPowerless = true;
     return spec;
@@ -62,11 +62,11 @@ ChildSpec PgbouncerDriver::psqlFor(const QString &address, const QString &comman
 /// A pooler that is restarted or reloaded has its file's settings again.
 void PgbouncerDriver::readSettings()
 {
-    for (const QString &address : own().poolers) {
+    for (const QString &address : ownSettings().poolers) {
         ToolRun &psql = *m_consoles[address].psql;
         if (psql.isRunning())
             continue;
-        psql.start(psqlFor(address, u"SHOW CONFIG"_s), u"psql"_s, kReadSettingsEvery,
+        psql.start(psqlSpecFor(address, u"SHOW CONFIG"_s), u"psql"_s, kSettingsPollInterval,
             [this, address](const Result<QStringList> &lines) {
                 if (lines)
                     onSettingsRead(address, *lines);
@@ -78,91 +78,91 @@ void PgbouncerDriver::onSettingsRead(const QString &address, const QStringList &
 {
     Console &console = m_consoles[address];
     console.config = PoolerConfig(lines, address);
-    if (console.config.retriesLate()) {
+    if (console.config.hasDefaultLoginRetry()) {
         qCInfo(lcDrivers).noquote()
             << u"%1: the pooler at %2 would refuse clients for 15 s after a crash of the server -> "
-               u"SET server_login_retry = 0.1"_s.arg(config().name, poolerPlace(address));
-        console.psql->start(psqlFor(address, u"SET server_login_retry = '0.1'"_s), u"psql"_s,
-            kReadSettingsEvery, [](const auto &) {});
+               u"SET server_login_retry = 0.1"_s.arg(config().name, poolerHostAndPort(address));
+        console.psql->start(psqlSpecFor(address, u"SET server_login_retry = '0.1'"_s), u"psql"_s,
+            kSettingsPollInterval, [](const auto &) {});
     }
     QStringList texts;
-    for (const auto &[place, one] : m_consoles) {
-        if (const QStringList advice = one.config.advice(); !advice.isEmpty())
-            texts += u"the pooler at %1 %2"_s.arg(poolerPlace(place), advice.join(u"; it "_s));
+    for (const auto &[place, otherConsole] : m_consoles) {
+        if (const QStringList advice = otherConsole.config.advice(); !advice.isEmpty())
+            texts += u"the pooler at %1 %2"_s.arg(poolerHostAndPort(place), advice.join(u"; it "_s));
     }
-    tellAdvice(texts.join(u"; "_s));
+    reportSettingsAdvice(texts.join(u"; "_s));
 }
 
-void PgbouncerDriver::tellAdvice(const QString &what)
+void PgbouncerDriver::reportSettingsAdvice(const QString &what)
 {
-    if (std::exchange(m_adviceTold, what) != what)
+    if (std::exchange(m_reportedAdvice, what) != what)
         Q_EMIT alarmed(u"pooler-settings"_s, what);
 }
 
-void PgbouncerDriver::endReading()
+void PgbouncerDriver::stopPollingSettings()
 {
-    m_reading.stop();
+    m_settingsTimer.stop();
     m_consoles.clear();
-    tellAdvice({});
+    reportSettingsAdvice({});
 }
 
-void PgbouncerDriver::tell(Pooler &pooler, const QString &command)
+void PgbouncerDriver::sendCommand(Pooler &pooler, const QString &command)
 {
-    const ChildSpec spec = psqlFor(pooler.address,
+    const ChildSpec spec = psqlSpecFor(pooler.address,
         pooler.database.isEmpty() ? command : u"%1 \"%2\""_s.arg(command, pooler.database));
-    pooler.isHeld = true; // For all that is known
+    pooler.mayBePaused = true; // For all that is known
     pooler.psql = std::make_unique<ToolRun>(); // Whatever it was told before, this counts.
-    const bool isRelease = command == u"RESUME"_s;
-    pooler.psql->start(spec, u"psql"_s, kCommandMost,
-        [this, &pooler, isRelease](const Result<QStringList> &answer) {
+    const bool isResume = command == u"RESUME"_s;
+    pooler.psql->start(spec, u"psql"_s, kPoolerCommandTimeout,
+        [this, &pooler, isResume](const Result<QStringList> &answer) {
             // One that was not held refuses to go on.
             // It knows a database of '*' only once a client has used it.
             const bool isReached = answer || answer.error().text().contains(u"paused"_s)
-                || (isRelease && answer.error().text().contains(u"no such database"_s));
-            pooler.isHeld = !isRelease || !isReached;
-            pooler.trouble = isReached ? QString() : answer.error().text();
+                || (isResume && answer.error().text().contains(u"no such database"_s));
+            pooler.mayBePaused = !isResume || !isReached;
+            pooler.error = isReached ? QString() : answer.error().text();
             if (!isReached)
                 qCWarning(lcDrivers).noquote()
                     << u"%1: the pooler at %2 cannot be told to %3: %4"_s.arg(config().name,
-                           poolerPlace(pooler.address), isRelease ? u"go on"_s : u"hold"_s,
-                           pooler.trouble);
-            onAnswer();
+                           poolerHostAndPort(pooler.address), isResume ? u"go on"_s : u"hold"_s,
+                           pooler.error);
+            finishIfAllAnswered();
         });
 }
 
 /// Of those that were asked, the last.
-void PgbouncerDriver::onAnswer()
+void PgbouncerDriver::finishIfAllAnswered()
 {
     const bool isBusy = std::any_of(m_poolers.begin(), m_poolers.end(),
         [](const auto &pooler) { return pooler->psql && pooler->psql->isRunning(); });
     if (isBusy)
         return;
-    QStringList troubles;
+    QStringList errors;
     for (const auto &pooler : m_poolers) {
-        if (!pooler->trouble.isEmpty())
-            troubles
-                += u"the pooler at %1: %2"_s.arg(poolerPlace(pooler->address), pooler->trouble);
+        if (!pooler->error.isEmpty())
+            errors
+                += u"the pooler at %1: %2"_s.arg(poolerHostAndPort(pooler->address), pooler->error);
     }
     m_action.answerLater(
-        m_isCheck && !troubles.isEmpty() ? Outcome::failed(troubles.join(u"; "_s)) : Outcome::ok());
+        m_isChecking && !errors.isEmpty() ? Outcome::failed(errors.join(u"; "_s)) : Outcome::ok());
 }
 
-void PgbouncerDriver::letGo()
+void PgbouncerDriver::resumePausedPoolers()
 {
     for (const auto &pooler : m_poolers) {
-        if (pooler->isHeld && !(pooler->psql && pooler->psql->isRunning()))
-            tell(*pooler, u"RESUME"_s);
+        if (pooler->mayBePaused && !(pooler->psql && pooler->psql->isRunning()))
+            sendCommand(*pooler, u"RESUME"_s);
     }
 }
 
 void PgbouncerDriver::start(const Activation & /*activation*/, Done done)
 {
     m_isActive = true;
-    m_isCheck = false;
-    m_isToRepeat = true;
+    m_isChecking = false;
+    m_mustRepeatResume = true;
     for (const auto &pooler : m_poolers)
-        tell(*pooler, u"RESUME"_s);
-    m_reading.start(kReadSettingsEvery);
+        sendCommand(*pooler, u"RESUME"_s);
+    m_settingsTimer.start(kSettingsPollInterval);
     readSettings();
     m_action.begin(std::move(done));
     m_action.answerLater(Outcome::ok());
@@ -171,21 +171,21 @@ void PgbouncerDriver::start(const Activation & /*activation*/, Done done)
 void PgbouncerDriver::stop(const Activation &activation, Done done)
 {
     m_action.begin(std::move(done));
-    m_isCheck = false;
+    m_isChecking = false;
     if (!std::exchange(m_isActive, false) || !activation.isRoleEnding) {
-        endReading();
+        stopPollingSettings();
         m_action.answerLater(Outcome::ok());
         return;
     }
     m_action.limit(config().timeouts.stop / 10 * 9, // So that it is no failed stop
-        [this] { onLate(); });
+        [this] { onPauseTimeout(); });
     for (const auto &pooler : m_poolers) {
         // Whichever process heard PAUSE might never hear RESUME.
-        if (!m_consoles[pooler->address].config.isOneOfSeveral())
-            tell(*pooler, u"PAUSE"_s);
+        if (!m_consoles[pooler->address].config.sharesPortWithOtherProcesses())
+            sendCommand(*pooler, u"PAUSE"_s);
     }
-    endReading();
-    onAnswer();
+    stopPollingSettings();
+    finishIfAllAnswered();
 }
 
 /// There is no time for it, and the next master lets go in any case.
@@ -193,7 +193,7 @@ void PgbouncerDriver::fence(
     const Activation & /*activation*/, Duration /*within*/, Duration /*killWithin*/, Done done)
 {
     m_isActive = false;
-    endReading();
+    stopPollingSettings();
     m_action.begin(std::move(done));
     m_action.answerLater(Outcome::ok());
 }
@@ -206,15 +206,15 @@ void PgbouncerDriver::sweep(Duration /*killWithin*/, Done done)
 
 void PgbouncerDriver::check(const Activation & /*activation*/, Done done)
 {
-    m_isCheck = true;
+    m_isChecking = true;
     m_action.begin(std::move(done));
     // What the former master told a slow pooler may have come after the word from here.
-    if (std::exchange(m_isToRepeat, false)) {
+    if (std::exchange(m_mustRepeatResume, false)) {
         for (const auto &pooler : m_poolers)
-            pooler->isHeld = true;
+            pooler->mayBePaused = true;
     }
-    letGo();
-    onAnswer();
+    resumePausedPoolers();
+    finishIfAllAnswered();
 }
 
 void PgbouncerDriver::cutShort()
@@ -224,7 +224,7 @@ void PgbouncerDriver::cutShort()
     m_action.answerLater(Outcome::failed(u"was cut short"_s));
 }
 
-QString poolerPlace(const QString &connection)
+QString poolerHostAndPort(const QString &connection)
 {
     QStringList words = connection.split(u' ', Qt::SkipEmptyParts);
     words.removeIf([](const QString &word) {

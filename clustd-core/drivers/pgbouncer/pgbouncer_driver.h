@@ -60,34 +60,34 @@ private:
         QString address;
         QString database; ///< Empty: all
         std::unique_ptr<ToolRun> psql;
-        bool isHeld = false; ///< Or may be
-        QString trouble;
+        bool mayBePaused = false; ///< Or may be
+        QString error;
     };
-    [[nodiscard]] const PgbouncerSettings &own() const
+    [[nodiscard]] const PgbouncerSettings &ownSettings() const
     {
         return config().own.as<PgbouncerSettings>();
     }
-    [[nodiscard]] ChildSpec psqlFor(const QString &address, const QString &command) const;
+    [[nodiscard]] ChildSpec psqlSpecFor(const QString &address, const QString &command) const;
     void readSettings();
     void onSettingsRead(const QString &address, const QStringList &lines);
-    void tellAdvice(const QString &what);
-    void endReading();
-    void tell(Pooler &pooler, const QString &command);
-    void letGo();
-    void onAnswer();
-    void onLate();
+    void reportSettingsAdvice(const QString &what);
+    void stopPollingSettings();
+    void sendCommand(Pooler &pooler, const QString &command);
+    void resumePausedPoolers();
+    void finishIfAllAnswered();
+    void onPauseTimeout();
 
     std::vector<std::unique_ptr<Pooler>> m_poolers;
     std::map<QString, Console> m_consoles; ///< By address, while this is the master
-    QTimer m_reading;
-    QString m_adviceTold;
+    QTimer m_settingsTimer;
+    QString m_reportedAdvice;
     bool m_isActive = false; ///< Whoever was not started here holds nobody.
     PendingAction m_action; ///< The stop, or the check
-    bool m_isCheck = false;
-    bool m_isToRepeat = false; ///< RESUME, at the first check as master
+    bool m_isChecking = false;
+    bool m_mustRepeatResume = false; ///< RESUME, at the first check as master
 };
 
 /// The host and port of a connection string, without the rest, which may hold a password.
-[[nodiscard]] QString poolerPlace(const QString &connection);
+[[nodiscard]] QString poolerHostAndPort(const QString &connection);
 
 } // namespace clustd::drivers

@@ -15,7 +15,7 @@ using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 
 /// So long transactions may go on that are under way.
-constexpr Duration kHold = 1s;
+constexpr Duration kDefaultPauseTimeout = 1s;
 
 class PgbouncerType final : public DriverType
 {
@@ -78,7 +78,7 @@ public:
     {
         Advice advice;
         advice.onFailure = OnFailure::Ignore;
-        advice.timeouts.stop = kHold;
+        advice.timeouts.stop = kDefaultPauseTimeout;
         advice.suspends = true;
         return advice;
     }
@@ -88,7 +88,7 @@ public:
 
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
-        return poolerPlace(driver.own.as<PgbouncerSettings>().poolers.value(0));
+        return poolerHostAndPort(driver.own.as<PgbouncerSettings>().poolers.value(0));
     }
 
     [[nodiscard]] QList<Finding> examine(

@@ -8,44 +8,44 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr double kUsualLoginRetry = 15; ///< Seconds
+constexpr double kDefaultLoginRetrySeconds = 15; ///< Seconds
 
 } // namespace
 
 PoolerConfig::PoolerConfig(const QStringList &lines, const QString &connection)
 {
     static const QRegularExpression network(u"(^| )host(addr)? *= *'?[^/@' ]"_s);
-    m_isByUnixSocket = !connection.contains(network);
+    m_usesUnixSocket = !connection.contains(network);
     for (const QString &line : lines) {
         bool isNumber = false;
         const double value = line.section(u'|', 1, 1).toDouble(&isNumber);
         if (isNumber)
-            m_numbers[line.section(u'|', 0, 0)] = value;
+            m_numericSettings[line.section(u'|', 0, 0)] = value;
     }
 }
 
-bool PoolerConfig::isOneOfSeveral() const
+bool PoolerConfig::sharesPortWithOtherProcesses() const
 {
-    return m_numbers.value(u"so_reuseport"_s) > 0 && !m_isByUnixSocket;
+    return m_numericSettings.value(u"so_reuseport"_s) > 0 && !m_usesUnixSocket;
 }
 
-bool PoolerConfig::retriesLate() const
+bool PoolerConfig::hasDefaultLoginRetry() const
 {
-    return qFuzzyCompare(m_numbers.value(u"server_login_retry"_s), kUsualLoginRetry);
+    return qFuzzyCompare(m_numericSettings.value(u"server_login_retry"_s), kDefaultLoginRetrySeconds);
 }
 
 QStringList PoolerConfig::advice() const
 {
     QStringList texts;
-    if (isOneOfSeveral())
+    if (sharesPortWithOtherProcesses())
         texts
             += u"has several processes on one port (so_reuseport), so clustd cannot hold its "
                u"clients -> list each process in poolers, by its Unix socket or a port of its own"_s;
-    if (m_numbers.value(u"server_login_retry"_s) > 1 && !retriesLate())
+    if (m_numericSettings.value(u"server_login_retry"_s) > 1 && !hasDefaultLoginRetry())
         texts
             += u"refuses clients for %1 s after a crash of the server -> set server_login_retry = "
-               u"0.1"_s.arg(m_numbers.value(u"server_login_retry"_s));
-    if (m_numbers.value(u"tcp_keepidle"_s, 1) <= 0)
+               u"0.1"_s.arg(m_numericSettings.value(u"server_login_retry"_s));
+    if (m_numericSettings.value(u"tcp_keepidle"_s, 1) <= 0)
         texts += u"may wait for hours for a machine that has lost power -> set tcp_keepidle = 1, "
                  u"tcp_keepintvl = 1 and tcp_keepcnt = 35"_s;
     return texts;

@@ -15,16 +15,16 @@ public:
     PoolerConfig(const QStringList &lines, const QString &connection);
 
     /// Several processes take connections there, and an order reaches any one of them.
-    [[nodiscard]] bool isOneOfSeveral() const;
+    [[nodiscard]] bool sharesPortWithOtherProcesses() const;
     /// It has the usual server_login_retry: after one refused connection, clients get errors for 15
     /// s.
-    [[nodiscard]] bool retriesLate() const;
+    [[nodiscard]] bool hasDefaultLoginRetry() const;
     /// What people should change, each with its reason; empty: nothing.
     [[nodiscard]] QStringList advice() const;
 
 private:
-    QMap<QString, double> m_numbers;
-    bool m_isByUnixSocket = false;
+    QMap<QString, double> m_numericSettings;
+    bool m_usesUnixSocket = false;
 };
 
 } // namespace clustd::drivers

@@ -11,7 +11,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-QString textOfFiles(const QStringList &paths)
+QString concatenateFiles(const QStringList &paths)
 {
     QString text;
     for (const QString &path : paths)
@@ -19,7 +19,7 @@ QString textOfFiles(const QStringList &paths)
     return text;
 }
 
-QStringList capturedIn(const QString &text, const QString &pattern)
+QStringList allCaptures(const QString &text, const QString &pattern)
 {
     QStringList found;
     const QRegularExpression form(pattern, QRegularExpression::MultilineOption);
@@ -29,9 +29,9 @@ QStringList capturedIn(const QString &text, const QString &pattern)
 }
 
 /// Its options have the same names on the command line and in its files.
-QStringList pgbackrestFolders(const QString &command, const QString &root)
+QStringList pgbackrestDirectories(const QString &command, const QString &root)
 {
-    QStringList files = capturedIn(command, u"--config[= ](/\\S+)"_s);
+    QStringList files = allCaptures(command, u"--config[= ](/\\S+)"_s);
     if (files.isEmpty())
         files = {root + u"/etc/pgbackrest/pgbackrest.conf"_s, root + u"/etc/pgbackrest.conf"_s};
     const QDir more(root + u"/etc/pgbackrest/conf.d"_s);
@@ -39,14 +39,14 @@ QStringList pgbackrestFolders(const QString &command, const QString &root)
     for (const QString &name : names)
         files += more.filePath(name);
     const QString options
-        = QString(command).replace(u" --"_s, u"\n"_s) + u'\n' + textOfFiles(files);
+        = QString(command).replace(u" --"_s, u"\n"_s) + u'\n' + concatenateFiles(files);
     const auto values = [&options](const QString &name) {
-        return capturedIn(options, u"^[ \\t]*%1[ \\t]*[= ][ \\t]*(\\S+)"_s.arg(name));
+        return allCaptures(options, u"^[ \\t]*%1[ \\t]*[= ][ \\t]*(\\S+)"_s.arg(name));
     };
     QStringList folders{values(u"log-path"_s).value(0, u"/var/log/pgbackrest"_s),
         values(u"spool-path"_s).value(0, u"/var/spool/pgbackrest"_s)};
     folders += values(u"lock-path"_s);
-    QStringList repositories = capturedIn(options, u"^[ \\t]*(repo\\d*)-path\\b"_s);
+    QStringList repositories = allCaptures(options, u"^[ \\t]*(repo\\d*)-path\\b"_s);
     repositories += u"repo1"_s;
     for (const QString &one : std::as_const(repositories)) {
         const QString type = values(one + u"-type"_s).value(0, u"posix"_s);
@@ -57,28 +57,28 @@ QStringList pgbackrestFolders(const QString &command, const QString &root)
 }
 
 /// Its setting stands in the command, in a file, or in a folder for envdir.
-QStringList walgFolders(const QString &command, const QString &home, const QString &root)
+QStringList walgDirectories(const QString &command, const QString &home, const QString &root)
 {
-    QStringList files = capturedIn(command, u"--config[= ](/\\S+)"_s);
+    QStringList files = allCaptures(command, u"--config[= ](/\\S+)"_s);
     if (files.isEmpty())
         files = {root + home + u"/.walg.json"_s, root + home + u"/.walg.yaml"_s};
-    QStringList folders = capturedIn(command + u'\n' + textOfFiles(files),
+    QStringList folders = allCaptures(command + u'\n' + concatenateFiles(files),
         u"WALG_FILE_PREFIX\"?\\s*[=:]\\s*[\"']?(/[^\\s\"',]+)"_s);
-    const QStringList envdirs = capturedIn(command, u"envdir\\s+(/\\S+)"_s);
+    const QStringList envdirs = allCaptures(command, u"envdir\\s+(/\\S+)"_s);
     for (const QString &envdir : envdirs)
-        folders += textOfFiles({envdir + u"/WALG_FILE_PREFIX"_s}).trimmed();
+        folders += concatenateFiles({envdir + u"/WALG_FILE_PREFIX"_s}).trimmed();
     return folders;
 }
 
 } // namespace
 
-QStringList backupFolders(const QString &archiveCommand, const QString &home, const QString &root)
+QStringList backupDirectories(const QString &archiveCommand, const QString &home, const QString &root)
 {
     QStringList folders;
     if (archiveCommand.contains("pgbackrest"_L1))
-        folders += pgbackrestFolders(archiveCommand, root);
+        folders += pgbackrestDirectories(archiveCommand, root);
     if (archiveCommand.contains("wal-g"_L1))
-        folders += walgFolders(archiveCommand, home, root);
+        folders += walgDirectories(archiveCommand, home, root);
     folders.removeAll(QString());
     folders.removeDuplicates();
     return folders;

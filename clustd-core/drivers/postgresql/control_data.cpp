@@ -15,26 +15,26 @@ std::optional<quint64> walPosition(const QString &text)
 
 std::optional<ControlData> ControlData::fromLines(const QStringList &lines)
 {
-    QMap<QString, QString> said;
+    QMap<QString, QString> fields;
     for (const QString &line : lines)
-        said[line.section(u':', 0, 0)] = line.section(u':', 1).trimmed();
+        fields[line.section(u':', 0, 0)] = line.section(u':', 1).trimmed();
     ControlData data;
-    data.system = said[u"Database system identifier"_s];
-    data.state = said[u"Database cluster state"_s];
-    data.timeline = said[u"Latest checkpoint's TimeLineID"_s].toUInt();
-    data.checkpoint = walPosition(said[u"Latest checkpoint location"_s]).value_or(0);
-    data.segmentSize = said[u"Bytes per WAL segment"_s].toULongLong();
-    data.pageSize = said[u"WAL block size"_s].toULongLong();
-    data.walLevel = said[u"wal_level setting"_s];
+    data.system = fields[u"Database system identifier"_s];
+    data.state = fields[u"Database cluster state"_s];
+    data.timeline = fields[u"Latest checkpoint's TimeLineID"_s].toUInt();
+    data.checkpoint = walPosition(fields[u"Latest checkpoint location"_s]).value_or(0);
+    data.segmentSize = fields[u"Bytes per WAL segment"_s].toULongLong();
+    data.pageSize = fields[u"WAL block size"_s].toULongLong();
+    data.walLevel = fields[u"wal_level setting"_s];
     for (const auto &[name, label] : {std::pair{u"max_connections"_s, u"max_connections setting"_s},
              {u"max_worker_processes"_s, u"max_worker_processes setting"_s},
              {u"max_wal_senders"_s, u"max_wal_senders setting"_s},
              {u"max_prepared_transactions"_s, u"max_prepared_xacts setting"_s},
              {u"max_locks_per_transaction"_s, u"max_locks_per_xact setting"_s}})
-        data.leastOfReplica[name] = said[label].toInt();
-    const bool isWhole = !data.system.isEmpty() && !data.state.isEmpty() && data.timeline > 0
+        data.leastOfReplica[name] = fields[label].toInt();
+    const bool isComplete = !data.system.isEmpty() && !data.state.isEmpty() && data.timeline > 0
         && data.segmentSize > 0;
-    return isWhole ? std::optional(data) : std::nullopt;
+    return isComplete ? std::optional(data) : std::nullopt;
 }
 
 } // namespace clustd::drivers

@@ -22,15 +22,15 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr auto kWal = "pg_wal"_L1;
-constexpr auto kLinks = "/pg_tblspc"_L1;
+constexpr auto kWalDirectoryName = "pg_wal"_L1;
+constexpr auto kTablespaceLinksPath = "/pg_tblspc"_L1;
 
-tl::unexpected<Error> notAt(const QString &path, const QString &why, const QString &remedy = {})
+tl::unexpected<Error> pathError(const QString &path, const QString &why, const QString &remedy = {})
 {
     return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(path, why), remedy);
 }
 
-QString lastFault()
+QString currentErrnoMessage()
 {
     return QString::fromLocal8Bit(std::strerror(errno));
 }
@@ -48,7 +48,7 @@ dev_t deviceOf(const QString &path)
 }
 
 /// The first one that is there, of @p path and those above it.
-QString existing(QString path)
+QString nearestExistingPath(QString path)
 {
     while (!QFileInfo::exists(path) && path.contains(u'/'))
         path = QFileInfo(path).path();
@@ -56,7 +56,7 @@ QString existing(QString path)
 }
 
 /// The data directories of the servers that run on this machine: each works in its own.
-QStringList servedFolders()
+QStringList runningDataDirectories()
 {
     QStringList folders;
     const QStringList processes = QDir(u"/proc"_s).entryList({u"[1-9]*"_s}, QDir::Dirs);
@@ -69,7 +69,7 @@ QStringList servedFolders()
 }
 
 /// The identifier of the database in @p dataFolder, which pg_control begins with.
-QByteArray systemIn(const QString &dataFolder)
+QByteArray systemIdentifierIn(const QString &dataFolder)
 {
     QFile control(dataFolder + u"/global/pg_control"_s);
     return control.open(QIODevice::ReadOnly) ? control.read(sizeof(quint64)) : QByteArray();
@@ -77,12 +77,12 @@ QByteArray systemIn(const QString &dataFolder)
 
 } // namespace
 
-QString CopyPlaces::freshIn(const QString &place)
+QString CopyPlaces::stagingPathIn(const QString &place)
 {
     return place + u"/clustd-new"_s;
 }
 
-QString CopyPlaces::oldIn(const QString &place)
+QString CopyPlaces::trashPathIn(const QString &place)
 {
     return place + u"/clustd-old"_s;
 }
@@ -91,7 +91,7 @@ QStringList CopyPlaces::tablespacesOf(const QString &dataFolder)
 {
     QStringList paths;
     const QFileInfoList links
-        = QDir(dataFolder + kLinks)
+        = QDir(dataFolder + kTablespaceLinksPath)
               .entryInfoList(QDir::AllEntries | QDir::System | QDir::NoDotAndDotDot);
     for (const QFileInfo &link : links) {
         if (link.isSymLink())
@@ -101,53 +101,53 @@ QStringList CopyPlaces::tablespacesOf(const QString &dataFolder)
 }
 
 Result<CopyPlaces> CopyPlaces::find(const QString &dataFolder, const std::optional<Account> &owner,
-    const QStringList &formerTablespaces, const Wanted &wanted)
+    const QStringList &previousTablespaces, const Wanted &wanted)
 {
     CopyPlaces places;
-    places.m_folderName = wanted.folderName;
+    places.m_versionDirectoryName = wanted.versionDirectoryName;
     places.m_owner = owner;
     if (!QFileInfo::exists(dataFolder)) {
-        const auto keeper = keeperOf(existing(dataFolder), owner);
-        if (const Result<void> made = places.makeFolder(dataFolder, keeper); !made)
+        const auto keeper = keeperOf(nearestExistingPath(dataFolder), owner);
+        if (const Result<void> made = places.createDirectory(dataFolder, keeper); !made)
             return fail(made.error());
     }
-    places.m_data = QFileInfo(dataFolder).canonicalFilePath();
-    const QFileInfo wal(places.m_data + u'/' + kWal);
+    places.m_dataDirectory = QFileInfo(dataFolder).canonicalFilePath();
+    const QFileInfo wal(places.m_dataDirectory + u'/' + kWalDirectoryName);
     if (wal.isDir() && (wal.isSymLink() || isMountPoint(wal.filePath())))
-        places.m_wal = wal.canonicalFilePath();
+        places.m_walDirectory = wal.canonicalFilePath();
 
-    places.m_oldTablespaces = tablespacesOf(places.m_data);
-    for (const QString &path : formerTablespaces) {
+    places.m_oldTablespaces = tablespacesOf(places.m_dataDirectory);
+    for (const QString &path : previousTablespaces) {
         if (!places.m_oldTablespaces.contains(path) && QFileInfo::exists(path))
             places.m_oldTablespaces += path;
     }
     for (const Tablespace &one : wanted.tablespaces) {
         if (one.path.isEmpty())
-            places.m_size += one.size;
+            places.m_dataSizeBytes += one.size;
         else
             places.m_tablespaces += one;
     }
-    for (const QString &other : servedFolders()) {
-        if (other == places.m_data)
+    for (const QString &other : runningDataDirectories()) {
+        if (other == places.m_dataDirectory)
             continue;
         for (const QString &path : tablespacesOf(other)) {
             if (places.m_oldTablespaces.contains(path))
-                return notAt(path, u"is used by the server in "_s + other);
+                return pathError(path, u"is used by the server in "_s + other);
         }
     }
     const FileRights rights(owner);
     for (const Tablespace &one : std::as_const(places.m_tablespaces)) {
         const QStringList there = places.contentsOf(one.path);
         if (!places.m_oldTablespaces.contains(one.path) && !there.isEmpty())
-            return notAt(one.path,
+            return pathError(one.path,
                 u"a tablespace of the master belongs here, but there is %1, which clustd does not "
                 u"know"_s.arg(there.first()),
                 u"move it away"_s);
         if (QFileInfo::exists(one.path))
             continue;
         // Root makes none where the master's server wants one.
-        if (const Result<void> made = places.makeFolder(one.path, owner); !made)
-            return notAt(one.path, u"a tablespace of the master belongs here"_s,
+        if (const Result<void> made = places.createDirectory(one.path, owner); !made)
+            return pathError(one.path, u"a tablespace of the master belongs here"_s,
                 u"make the folder: install -d -m 700 -o %1 %2"_s.arg(
                     owner ? owner->user : u"postgres"_s, one.path));
     }
@@ -157,14 +157,14 @@ Result<CopyPlaces> CopyPlaces::find(const QString &dataFolder, const std::option
 /// With what clustd keeps there left out. A tablespace may share its folder with other things.
 QStringList CopyPlaces::contentsOf(const QString &place) const
 {
-    const bool isTablespace = place != m_data && place != m_wal;
+    const bool isTablespace = place != m_dataDirectory && place != m_walDirectory;
     QStringList names
-        = QDir(place).entryList(isTablespace ? QStringList{m_folderName} : QStringList(),
+        = QDir(place).entryList(isTablespace ? QStringList{m_versionDirectoryName} : QStringList(),
             QDir::AllEntries | QDir::Hidden | QDir::System | QDir::NoDotAndDotDot);
-    for (const QString &path : {freshIn(place), oldIn(place), place + u"/lost+found"_s})
+    for (const QString &path : {stagingPathIn(place), trashPathIn(place), place + u"/lost+found"_s})
         names.removeAll(QFileInfo(path).fileName());
-    if (place == m_data && !m_wal.isEmpty())
-        names.removeAll(kWal);
+    if (place == m_dataDirectory && !m_walDirectory.isEmpty())
+        names.removeAll(kWalDirectoryName);
     return names;
 }
 
@@ -173,15 +173,15 @@ QStringList CopyPlaces::mapping() const
     const auto escaped
         = [](const QString &path) { return QString(path).replace(u"="_s, u"\\="_s); };
     QStringList options;
-    if (!m_wal.isEmpty())
-        options += u"--waldir="_s + freshIn(m_wal);
+    if (!m_walDirectory.isEmpty())
+        options += u"--waldir="_s + stagingPathIn(m_walDirectory);
     for (const Tablespace &one : m_tablespaces)
         options
-            += u"--tablespace-mapping=%1=%2"_s.arg(escaped(one.path), escaped(freshIn(one.path)));
+            += u"--tablespace-mapping=%1=%2"_s.arg(escaped(one.path), escaped(stagingPathIn(one.path)));
     return options;
 }
 
-bool CopyPlaces::fits(qint64 (QStorageInfo::*bytes)() const) const
+bool CopyPlaces::fitsOnDisks(qint64 (QStorageInfo::*bytes)() const) const
 {
     QMap<dev_t, std::pair<QString, qint64>> needed; // A disk, a path on it, bytes
     const auto add = [&needed](const QString &path, qint64 size) {
@@ -189,7 +189,7 @@ bool CopyPlaces::fits(qint64 (QStorageInfo::*bytes)() const) const
         where = path;
         sum += size;
     };
-    add(m_data, m_size);
+    add(m_dataDirectory, m_dataSizeBytes);
     for (const Tablespace &one : m_tablespaces)
         add(one.path, one.size);
     // A tenth for what is written meanwhile.
@@ -200,29 +200,29 @@ bool CopyPlaces::fits(qint64 (QStorageInfo::*bytes)() const) const
 
 bool CopyPlaces::canKeep() const
 {
-    if (!m_wal.isEmpty() || !m_oldTablespaces.isEmpty() || isMountPoint(m_data))
+    if (!m_walDirectory.isEmpty() || !m_oldTablespaces.isEmpty() || isMountPoint(m_dataDirectory))
         return false;
     // access(2) goes by the real user, whatever rights there are.
-    const FileRights rights(keeperOf(above(), m_owner));
-    const QByteArray trial = QFile::encodeName(m_data + u".clustd-trial"_s);
+    const FileRights rights(keeperOf(parentDirectory(), m_owner));
+    const QByteArray trial = QFile::encodeName(m_dataDirectory + u".clustd-trial"_s);
     (void)::rmdir(trial.constData()); // Of one that was killed
     return ::mkdir(trial.constData(), 0700) == 0 && ::rmdir(trial.constData()) == 0;
 }
 
-QString CopyPlaces::above() const
+QString CopyPlaces::parentDirectory() const
 {
-    return QFileInfo(m_data).path();
+    return QFileInfo(m_dataDirectory).path();
 }
 
-Result<void> CopyPlaces::makeFolder(const QString &path, const std::optional<Account> &keeper) const
+Result<void> CopyPlaces::createDirectory(const QString &path, const std::optional<Account> &keeper) const
 {
     const FileRights rights(keeper);
     if (!QDir().mkpath(path))
-        return notAt(path, u"cannot be created"_s);
+        return pathError(path, u"cannot be created"_s);
     (void)QFile::setPermissions(path, QFile::ReadOwner | QFile::WriteOwner | QFile::ExeOwner);
     if (m_owner && !keeper
         && ::lchown(QFile::encodeName(path).constData(), m_owner->uid, m_owner->gid) != 0)
-        return notAt(path, lastFault());
+        return pathError(path, currentErrnoMessage());
     return {};
 }
 
@@ -234,7 +234,7 @@ Result<void> CopyPlaces::moveAll(
         if (::rename(QFile::encodeName(path).constData(),
                 QFile::encodeName(to + u'/' + name).constData())
             != 0)
-            return notAt(path, u"cannot be moved to %1: %2"_s.arg(to, lastFault()));
+            return pathError(path, u"cannot be moved to %1: %2"_s.arg(to, currentErrnoMessage()));
     }
     return {};
 }
@@ -245,7 +245,7 @@ Result<void> CopyPlaces::copyFiles(
     for (const QString &name : names) {
         const QString path = to + u'/' + name;
         if (!QFile::copy(from + u'/' + name, path))
-            return notAt(path, u"cannot be written"_s);
+            return pathError(path, u"cannot be written"_s);
     }
     return {};
 }
@@ -254,16 +254,16 @@ Result<void> CopyPlaces::clear() const
 {
     const FileRights rights(m_owner);
     QStringList places = m_oldTablespaces;
-    places += m_data;
-    if (!m_wal.isEmpty())
-        places += m_wal;
+    places += m_dataDirectory;
+    if (!m_walDirectory.isEmpty())
+        places += m_walDirectory;
     for (const QString &place : std::as_const(places)) {
         const QStringList names = contentsOf(place);
         if (names.isEmpty())
             continue;
-        Result<void> done = makeFolder(oldIn(place), m_owner);
+        Result<void> done = createDirectory(trashPathIn(place), m_owner);
         if (done)
-            done = moveAll(place, oldIn(place), names);
+            done = moveAll(place, trashPathIn(place), names);
         if (!done)
             return done;
     }
@@ -273,20 +273,20 @@ Result<void> CopyPlaces::clear() const
 /// As one, so that a power cut leaves it whole, here or there.
 Result<QString> CopyPlaces::keep() const
 {
-    const QFileInfo data(m_data);
-    const std::optional<Account> keeper = keeperOf(above(), m_owner);
+    const QFileInfo data(m_dataDirectory);
+    const std::optional<Account> keeper = keeperOf(parentDirectory(), m_owner);
     const FileRights rights(keeper);
-    if (contentsOf(m_data).isEmpty())
+    if (contentsOf(m_dataDirectory).isEmpty())
         return QString();
     const QString kept = data.fileName() + u".replaced-"_s
         + QDateTime::currentDateTimeUtc().toString(u"yyyyMMdd-HHmmss"_s);
     const QString path = data.path() + u'/' + kept;
-    if (::rename(QFile::encodeName(m_data).constData(), QFile::encodeName(path).constData()) != 0)
-        return notAt(m_data, u"cannot be moved to %1: %2"_s.arg(path, lastFault()));
-    Result<void> done = makeFolder(m_data, keeper);
-    const FileRights itsOwn(m_owner);
-    if (done && QFileInfo::exists(freshIn(path)))
-        done = moveAll(path, m_data, {QFileInfo(fresh()).fileName()});
+    if (::rename(QFile::encodeName(m_dataDirectory).constData(), QFile::encodeName(path).constData()) != 0)
+        return pathError(m_dataDirectory, u"cannot be moved to %1: %2"_s.arg(path, currentErrnoMessage()));
+    Result<void> done = createDirectory(m_dataDirectory, keeper);
+    const FileRights ownerRights(m_owner);
+    if (done && QFileInfo::exists(stagingPathIn(path)))
+        done = moveAll(path, m_dataDirectory, {QFileInfo(fresh()).fileName()});
     if (!done)
         return fail(done.error());
     return path;
@@ -297,59 +297,59 @@ Result<void> CopyPlaces::install() const
     const FileRights rights(m_owner);
     const QString made = fresh();
     Result<void> done;
-    if (!m_wal.isEmpty()) {
-        const QString link = made + u'/' + kWal;
+    if (!m_walDirectory.isEmpty()) {
+        const QString link = made + u'/' + kWalDirectoryName;
         const QString wal = QFileInfo(link).canonicalFilePath();
         const QDir files(wal);
-        if (wal == freshIn(m_wal))
-            done = moveAll(wal, m_wal, files.entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
+        if (wal == stagingPathIn(m_walDirectory))
+            done = moveAll(wal, m_walDirectory, files.entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
         else // A backup has it in the data directory.
-            done = copyFiles(wal, m_wal, files.entryList(QDir::Files));
+            done = copyFiles(wal, m_walDirectory, files.entryList(QDir::Files));
         if (done && QFileInfo(link).isSymLink())
             QFile::remove(link);
     }
     for (const Tablespace &one : m_tablespaces) {
-        if (done && QFileInfo::exists(freshIn(one.path)))
-            done = moveAll(freshIn(one.path), one.path,
-                QDir(freshIn(one.path)).entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
+        if (done && QFileInfo::exists(stagingPathIn(one.path)))
+            done = moveAll(stagingPathIn(one.path), one.path,
+                QDir(stagingPathIn(one.path)).entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
     }
-    const QDir links(made + kLinks);
+    const QDir links(made + kTablespaceLinksPath);
     const QStringList spaces
         = links.entryList(QDir::AllEntries | QDir::System | QDir::NoDotAndDotDot);
     for (const QString &name : spaces) {
         const QString link = links.filePath(name);
         const QString target = QFileInfo(link).symLinkTarget();
         const QString place = QFileInfo(target).path();
-        if (done && target == freshIn(place) && (!QFile::remove(link) || !QFile::link(place, link)))
-            done = notAt(link, u"cannot be made anew"_s);
+        if (done && target == stagingPathIn(place) && (!QFile::remove(link) || !QFile::link(place, link)))
+            done = pathError(link, u"cannot be made anew"_s);
     }
     if (!done)
         return done;
     QStringList names = QDir(made).entryList(
         QDir::AllEntries | QDir::Hidden | QDir::System | QDir::NoDotAndDotDot);
-    for (const QString &left : {freshIn(made), oldIn(made)}) // Of the master's own
+    for (const QString &left : {stagingPathIn(made), trashPathIn(made)}) // Of the master's own
         names.removeAll(QFileInfo(left).fileName());
-    if (!m_wal.isEmpty())
-        names.removeAll(kWal);
+    if (!m_walDirectory.isEmpty())
+        names.removeAll(kWalDirectoryName);
     // By this file clustd knows that there is a whole database.
     names.removeAll(u"PG_VERSION"_s);
     names += u"PG_VERSION"_s;
-    return moveAll(made, m_data, names);
+    return moveAll(made, m_dataDirectory, names);
 }
 
 QStringList CopyPlaces::leftovers() const
 {
     QStringList places = m_oldTablespaces;
-    places += m_data;
-    places += m_wal.isEmpty() ? m_data : m_wal;
+    places += m_dataDirectory;
+    places += m_walDirectory.isEmpty() ? m_dataDirectory : m_walDirectory;
     for (const Tablespace &one : m_tablespaces)
         places += one.path;
     places.removeDuplicates();
     QStringList found;
-    if (QFileInfo::exists(m_data + u".clustd-new"_s)) // An earlier release made its copies there.
-        found += m_data + u".clustd-new"_s;
+    if (QFileInfo::exists(m_dataDirectory + u".clustd-new"_s)) // An earlier release made its copies there.
+        found += m_dataDirectory + u".clustd-new"_s;
     for (const QString &place : std::as_const(places)) {
-        for (const QString &path : {freshIn(place), oldIn(place)}) {
+        for (const QString &path : {stagingPathIn(place), trashPathIn(place)}) {
             if (QFileInfo::exists(path))
                 found += path;
         }
@@ -360,11 +360,11 @@ QStringList CopyPlaces::leftovers() const
 QStringList CopyPlaces::keptBefore(const QString &newest) const
 {
     QStringList found;
-    const QFileInfo data(m_data);
+    const QFileInfo data(m_dataDirectory);
     const QFileInfoList kept
         = data.dir().entryInfoList({data.fileName() + u".replaced-*"_s}, QDir::Dirs);
     for (const QFileInfo &one : kept) {
-        if (one.filePath() != newest && systemIn(one.filePath()) == systemIn(m_data))
+        if (one.filePath() != newest && systemIdentifierIn(one.filePath()) == systemIdentifierIn(m_dataDirectory))
             found += one.filePath();
     }
     return found;

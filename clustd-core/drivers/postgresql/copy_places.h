@@ -36,26 +36,26 @@ public:
         QList<Tablespace> tablespaces;
         /// In each of them, its data lie in a folder of this name: "PG_15_202209061". Others may
         /// have theirs beside it.
-        QString folderName;
+        QString versionDirectoryName;
     };
 
     /// @param dataFolder is made if it is missing
     /// @param formerTablespaces that copies on this machine have had
     [[nodiscard]] static Result<CopyPlaces> find(const QString &dataFolder,
-        const std::optional<Account> &owner, const QStringList &formerTablespaces,
+        const std::optional<Account> &owner, const QStringList &previousTablespaces,
         const Wanted &wanted);
 
     /// Those of the copy that lies here.
     [[nodiscard]] static QStringList tablespacesOf(const QString &dataFolder);
 
     /// Where the new data directory is made; it does not exist yet.
-    [[nodiscard]] QString fresh() const { return freshIn(m_data); }
+    [[nodiscard]] QString fresh() const { return stagingPathIn(m_dataDirectory); }
     /// What pg_basebackup is told of the other places.
     [[nodiscard]] QStringList mapping() const;
     /// The disks have room for the new copy beside the old one.
-    [[nodiscard]] bool hasRoom() const { return fits(&QStorageInfo::bytesAvailable); }
+    [[nodiscard]] bool hasRoom() const { return fitsOnDisks(&QStorageInfo::bytesAvailable); }
     /// They could have room if nothing else lay there.
-    [[nodiscard]] bool areLargeEnough() const { return fits(&QStorageInfo::bytesTotal); }
+    [[nodiscard]] bool areLargeEnough() const { return fitsOnDisks(&QStorageInfo::bytesTotal); }
     [[nodiscard]] bool hasTablespaces() const { return !m_tablespaces.isEmpty(); }
     /// The old copy can be moved beside the data directory as a whole.
     [[nodiscard]] bool canKeep() const;
@@ -74,26 +74,26 @@ public:
 
 private:
     CopyPlaces() = default;
-    [[nodiscard]] bool fits(qint64 (QStorageInfo::*bytes)() const) const;
-    [[nodiscard]] static QString freshIn(const QString &place);
-    [[nodiscard]] static QString oldIn(const QString &place);
+    [[nodiscard]] bool fitsOnDisks(qint64 (QStorageInfo::*bytes)() const) const;
+    [[nodiscard]] static QString stagingPathIn(const QString &place);
+    [[nodiscard]] static QString trashPathIn(const QString &place);
     [[nodiscard]] Result<void> moveAll(
         const QString &from, const QString &to, const QStringList &names) const;
     [[nodiscard]] Result<void> copyFiles(
         const QString &from, const QString &to, const QStringList &names) const;
     /// The folder in which the data directory lies
-    [[nodiscard]] QString above() const;
+    [[nodiscard]] QString parentDirectory() const;
     /// For the owner. @param keeper see keeperOf()
-    [[nodiscard]] Result<void> makeFolder(
+    [[nodiscard]] Result<void> createDirectory(
         const QString &path, const std::optional<Account> &keeper) const;
     [[nodiscard]] QStringList contentsOf(const QString &place) const;
 
-    QString m_data; ///< Without links
-    QString m_wal; ///< Empty: in the data directory
+    QString m_dataDirectory; ///< Without links
+    QString m_walDirectory; ///< Empty: in the data directory
     QList<Tablespace> m_tablespaces;
     QStringList m_oldTablespaces; ///< Of the copies that were here
-    QString m_folderName;
-    qint64 m_size = 0; ///< Of what the master has in its data directory
+    QString m_versionDirectoryName;
+    qint64 m_dataSizeBytes = 0; ///< Of what the master has in its data directory
     std::optional<Account> m_owner;
 };
 

@@ -18,9 +18,9 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr auto kHbaMark = "# clustd: the machines of this cluster replicate from each other";
+constexpr auto kHbaComment = "# clustd: the machines of this cluster replicate from each other";
 
-Result<void> failedAt(const QString &path, const QString &why)
+Result<void> fileError(const QString &path, const QString &why)
 {
     return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(path, why));
 }
@@ -74,21 +74,21 @@ Result<void> DataFolder::setStandby(bool isStandby) const
     QFile file(signalFile());
     if (!isStandby) {
         if (file.exists() && !file.remove())
-            return failedAt(file.fileName(), file.errorString());
+            return fileError(file.fileName(), file.errorString());
         return {};
     }
     // One that somebody else has made is in the way.
     if (!file.open(QIODevice::WriteOnly) && !(file.remove() && file.open(QIODevice::WriteOnly)))
-        return failedAt(file.fileName(), file.errorString());
+        return fileError(file.fileName(), file.errorString());
     return endRestore();
 }
 
 Result<void> DataFolder::endRestore() const
 {
     const FileRights rights(m_owner);
-    QFile file(restoreFile());
+    QFile file(recoverySignalFile());
     if (file.exists() && !file.remove())
-        return failedAt(file.fileName(), file.errorString());
+        return fileError(file.fileName(), file.errorString());
     return {};
 }
 
@@ -99,7 +99,7 @@ bool DataFolder::isStandby() const
 
 bool DataFolder::isRestored() const
 {
-    return QFileInfo::exists(restoreFile()) && !isStandby();
+    return QFileInfo::exists(recoverySignalFile()) && !isStandby();
 }
 
 /// "START WAL LOCATION: 0/24000028 (file 000000010000000000000024)"
@@ -129,12 +129,12 @@ int DataFolder::version() const
 /// catalog/pg_control.h: the state follows an identifier and two versions.
 bool DataFolder::isShutDown() const
 {
-    constexpr qint64 kStateAt = 16;
+    constexpr qint64 kStateOffset = 16;
     constexpr qint32 kShutDown = 1;
     const FileRights rights(m_owner);
     QFile file(m_path + u"/global/pg_control"_s);
     qint32 state = 0;
-    return file.open(QIODevice::ReadOnly) && file.seek(kStateAt)
+    return file.open(QIODevice::ReadOnly) && file.seek(kStateOffset)
         && file.read(reinterpret_cast<char *>(&state), sizeof state) == sizeof state
         && state == kShutDown;
 }
@@ -153,7 +153,7 @@ QStringList DataFolder::slotNames() const
     return QDir(m_path + u"/pg_replslot"_s).entryList(QDir::Dirs | QDir::NoDotAndDotDot);
 }
 
-QByteArray DataFolder::ownText() const
+QByteArray DataFolder::autoConfText() const
 {
     const FileRights rights(m_owner);
     QFile file(m_path + u"/postgresql.auto.conf"_s);
@@ -164,15 +164,15 @@ Result<void> DataFolder::write(const QString &path, const QByteArray &text) cons
 {
     QSaveFile file(path);
     if (!file.open(QIODevice::WriteOnly))
-        return failedAt(path, file.errorString());
+        return fileError(path, file.errorString());
     (void)file.setPermissions(QFile::ReadOwner | QFile::WriteOwner);
     file.write(text);
-    return file.commit() ? Result<void>() : failedAt(path, file.errorString());
+    return file.commit() ? Result<void>() : fileError(path, file.errorString());
 }
 
 Result<void> DataFolder::setOwn(const Own &values) const
 {
-    const QByteArray before = ownText();
+    const QByteArray before = autoConfText();
     const FileRights rights(m_owner);
     const QString path = m_path + u"/postgresql.auto.conf"_s;
     QByteArray lines;
@@ -199,8 +199,8 @@ Result<void> DataFolder::writePassword(const QByteArray &password) const
     const FileRights rights(m_owner);
     const QByteArray text = "*:*:*:clustd:" + password + '\n';
     QFile present(passwordFile());
-    const bool isThere = present.open(QIODevice::ReadOnly) && present.readAll() == text;
-    return password.isEmpty() || isThere ? Result<void>() : write(passwordFile(), text);
+    const bool isUpToDate = present.open(QIODevice::ReadOnly) && present.readAll() == text;
+    return password.isEmpty() || isUpToDate ? Result<void>() : write(passwordFile(), text);
 }
 
 void DataFolder::forgetStrangeTimelines(quint32 own) const
@@ -268,7 +268,7 @@ Result<bool> admitReplicas(
     }
     if (rules.startsWith(lines))
         return false;
-    const QByteArray added = QByteArray(kHbaMark) + '\n' + lines + '\n';
+    const QByteArray added = QByteArray(kHbaComment) + '\n' + lines + '\n';
     // In one step, and whole: a full disk must not take rules away. Owner, mode and links stay.
     const QFileInfo present(QFileInfo(hbaFile).canonicalFilePath());
     QSaveFile whole(present.filePath());

@@ -66,7 +66,7 @@ public:
     [[nodiscard]] QStringList slotNames() const;
 
     /// postgresql.auto.conf
-    [[nodiscard]] QByteArray ownText() const;
+    [[nodiscard]] QByteArray autoConfText() const;
     /// What clustd sets in postgresql.auto.conf, where ALTER SYSTEM does it too. The server is
     /// down, or reads it at the next reload. Null: it is not set there.
     using Own = QMap<QString, QString>;
@@ -87,7 +87,7 @@ public:
 private:
     /// In one step, for the owner of the data alone.
     [[nodiscard]] Result<void> write(const QString &path, const QByteArray &text) const;
-    [[nodiscard]] QString restoreFile() const
+    [[nodiscard]] QString recoverySignalFile() const
     {
         return m_path + QStringLiteral("/recovery.signal");
     }

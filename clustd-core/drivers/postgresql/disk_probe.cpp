@@ -21,8 +21,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kDiskLookEvery = 500ms;
-constexpr Duration kDiskWriteEvery = 2s;
+constexpr std::chrono::milliseconds kDiskPollInterval = 500ms;
+constexpr Duration kDiskWriteInterval = 2s;
 
 /// The file has no name, so no backup and no copy ever meets it, and no link that the data's owner
 /// lays can make root overwrite anything.
@@ -42,7 +42,7 @@ void writeBlockIn(const QString &folder)
 
 } // namespace
 
-QStringList foldersOfData(const QString &dataFolder)
+QStringList storageDirectoriesOf(const QString &dataFolder)
 {
     QStringList folders{dataFolder, dataFolder + u"/pg_wal"_s};
     const QDir tablespaces(dataFolder + u"/pg_tblspc"_s);
@@ -52,9 +52,9 @@ QStringList foldersOfData(const QString &dataFolder)
     return folders;
 }
 
-struct DiskProbe::Round
+struct DiskProbe::WriteRound
 {
-    std::atomic<bool> isOver = false;
+    std::atomic<bool> isFinished = false;
     std::mutex mutex;
     QString folder; ///< That is being written to
 
@@ -63,7 +63,7 @@ struct DiskProbe::Round
         sigset_t all;
         ::sigfillset(&all);
         ::pthread_sigmask(SIG_SETMASK, &all, nullptr);
-        const QStringList folders = foldersOfData(dataFolder);
+        const QStringList folders = storageDirectoriesOf(dataFolder);
         for (const QString &one : folders) {
             const QString place = QDir(one).canonicalPath();
             {
@@ -72,7 +72,7 @@ struct DiskProbe::Round
             }
             writeBlockIn(place);
         }
-        isOver = true;
+        isFinished = true;
     }
 };
 
@@ -81,19 +81,19 @@ DiskProbe::DiskProbe(QString dataFolder, QObject *parent)
     , m_dataFolder(std::move(dataFolder))
     , m_timer(this)
 {
-    connect(&m_timer, &QTimer::timeout, this, &DiskProbe::look);
+    connect(&m_timer, &QTimer::timeout, this, &DiskProbe::poll);
 }
 
-void DiskProbe::begin(Duration patience)
+void DiskProbe::begin(Duration hangTimeout)
 {
-    m_patience = patience;
-    m_isOn = true;
-    m_timer.start(kDiskLookEvery);
+    m_hangTimeout = hangTimeout;
+    m_isEnabled = true;
+    m_timer.start(kDiskPollInterval);
 }
 
 Duration DiskProbe::waited() const
 {
-    return m_round && !m_round->isOver ? clusterNow() - m_begunAt : Duration::zero();
+    return m_round && !m_round->isFinished ? clusterNow() - m_roundStartedAt : Duration::zero();
 }
 
 QString DiskProbe::trouble() const
@@ -104,25 +104,25 @@ QString DiskProbe::trouble() const
     return u"the disk of %1 takes no writes"_s.arg(m_round->folder);
 }
 
-void DiskProbe::look()
+void DiskProbe::poll()
 {
-    if (const bool isHanging = hangs(); std::exchange(m_isTold, isHanging) != isHanging)
+    if (const bool isHanging = hangs(); std::exchange(m_isAlarmRaised, isHanging) != isHanging)
         Q_EMIT alarmed(u"disk-hangs"_s,
             isHanging ? trouble()
                     + u" -> look at the storage, or for a backup that has frozen it; this machine "
                       u"cannot be the primary until then"_s
                       : QString());
-    if (m_round && !m_round->isOver)
+    if (m_round && !m_round->isFinished)
         return;
-    if (!m_isOn && !m_isTold)
+    if (!m_isEnabled && !m_isAlarmRaised)
         m_timer.stop();
-    if (!m_isOn || clusterNow() - m_begunAt < kDiskWriteEvery)
+    if (!m_isEnabled || clusterNow() - m_roundStartedAt < kDiskWriteInterval)
         return;
-    m_begunAt = clusterNow();
-    m_round = std::make_shared<Round>();
+    m_roundStartedAt = clusterNow();
+    m_round = std::make_shared<WriteRound>();
     m_round->folder = m_dataFolder;
     try {
-        std::thread(&Round::run, m_round, m_dataFolder).detach();
+        std::thread(&WriteRound::run, m_round, m_dataFolder).detach();
     } catch (
         const std::system_error &) { // No thread is to be had now, which says nothing of disks.
         m_round.reset();

@@ -11,7 +11,7 @@
 namespace clustd::drivers {
 
 /// The folders in which a server keeps data, WAL and tablespaces: each may be a disk of its own.
-[[nodiscard]] QStringList foldersOfData(const QString &dataFolder);
+[[nodiscard]] QStringList storageDirectoriesOf(const QString &dataFolder);
 
 /// Whether the disks of a database take writes. A server whose disk hangs answers from memory, so
 /// this writes a block to each of them every other second, in a thread that nobody waits for.
@@ -25,11 +25,11 @@ public:
     DiskProbe(QString dataFolder, QObject *parent);
 
     /// @param patience a write that takes longer hangs
-    void begin(Duration patience);
+    void begin(Duration hangTimeout);
     /// No more writes. One that is under way is watched to its end.
-    void end() { m_isOn = false; }
+    void end() { m_isEnabled = false; }
 
-    [[nodiscard]] bool hangs() const { return waited() >= m_patience; }
+    [[nodiscard]] bool hangs() const { return waited() >= m_hangTimeout; }
     /// For the write that is under way; zero: none is.
     [[nodiscard]] Duration waited() const;
     /// "the disk of /srv/db takes no writes"
@@ -40,15 +40,15 @@ Q_SIGNALS:
     void alarmed(const QString &code, const QString &what);
 
 private:
-    struct Round;
-    void look();
+    struct WriteRound;
+    void poll();
 
     const QString m_dataFolder;
-    Duration m_patience = Duration::max();
-    bool m_isOn = false;
-    bool m_isTold = false;
-    std::shared_ptr<Round> m_round; ///< Shared with its thread, which may outlive this
-    Instant m_begunAt{};
+    Duration m_hangTimeout = Duration::max();
+    bool m_isEnabled = false;
+    bool m_isAlarmRaised = false;
+    std::shared_ptr<WriteRound> m_round; ///< Shared with its thread, which may outlive this
+    Instant m_roundStartedAt{};
     QTimer m_timer;
 };
 

@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kStandbySlotsLookEvery = 500ms;
+constexpr std::chrono::milliseconds kStandbySlotsPollInterval = 500ms;
 
 } // namespace
 
@@ -18,15 +18,15 @@ FailoverSlots::FailoverSlots(PsqlSession &server, QObject *parent)
     , m_server(server)
     , m_timer(this)
 {
-    connect(&m_timer, &QTimer::timeout, this, &FailoverSlots::look);
+    connect(&m_timer, &QTimer::timeout, this, &FailoverSlots::updateStandbySlots);
 }
 
 void FailoverSlots::begin()
 {
-    m_timer.start(kStandbySlotsLookEvery);
+    m_timer.start(kStandbySlotsPollInterval);
 }
 
-void FailoverSlots::look()
+void FailoverSlots::updateStandbySlots()
 {
     m_server.ask(queries::standbySlotsChange(), 5s,
         [this](const Result<queries::StandbySlotsChange> &change) {

@@ -24,7 +24,7 @@ public:
     void end() { m_timer.stop(); }
 
 private:
-    void look();
+    void updateStandbySlots();
 
     PsqlSession &m_server;
     QTimer m_timer;

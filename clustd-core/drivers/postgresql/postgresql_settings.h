@@ -31,7 +31,7 @@ struct PostgresqlSettings
     }
 
     /// With the remedy, where Debian's cluster was not created on this machine; else empty.
-    [[nodiscard]] QString missingCluster() const
+    [[nodiscard]] QString missingClusterError() const
     {
         if (configFile.isEmpty() || QFileInfo::exists(configFile))
             return {};
@@ -47,9 +47,9 @@ struct PostgresqlSettings
     /// able to choose one that it does not own.
     [[nodiscard]] QString placeFault() const
     {
-        if (!missingCluster().isEmpty() || configFile.isEmpty() || !owner
+        if (!missingClusterError().isEmpty() || configFile.isEmpty() || !owner
             || controllerOf(configFile) == 0)
-            return missingCluster();
+            return missingClusterError();
         QFileInfo place(dataFolder);
         while (!place.exists() && !place.isRoot())
             place.setFile(place.absolutePath());

@@ -24,10 +24,10 @@ namespace {
 
 using namespace Qt::Literals::StringLiterals;
 
-constexpr quint64 kMaxLag = 16ULL << 20U;
-constexpr int kUsualPort = 5432;
+constexpr quint64 kDefaultMaxLagBytes = 16ULL << 20U;
+constexpr int kDefaultServerPort = 5432;
 /// Whoever changes these takes away what clustd promises.
-const QStringList kOwnParameters{u"synchronous_standby_names"_s, u"primary_conninfo"_s,
+const QStringList kReservedParameters{u"synchronous_standby_names"_s, u"primary_conninfo"_s,
     u"recovery_target_timeline"_s, u"lc_messages"_s, u"port"_s, u"data_directory"_s,
     u"config_file"_s};
 
@@ -115,31 +115,31 @@ public:
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override
     {
         PostgresqlSettings own;
-        readPlace(section, own);
-        takeOwner(own);
+        readLocation(section, own);
+        resolveOwner(own);
         const ServerConfig config = serverConfigOf(own);
         const QString hbaFile = config.value(u"hba_file"_s);
         // A cluster of Debian's that is still to be created will have it beside postgresql.conf.
         const QDir folder(
-            own.missingCluster().isEmpty() ? own.dataFolder : QFileInfo(own.configFile).path());
+            own.missingClusterError().isEmpty() ? own.dataFolder : QFileInfo(own.configFile).path());
         own.hbaFile = folder.absoluteFilePath(hbaFile.isEmpty() ? u"pg_hba.conf"_s : hbaFile);
         own.port = quint16(
-            section.integer(u"port"_s, 1, 65535).value_or(config.number(u"port"_s, kUsualPort)));
+            section.integer(u"port"_s, 1, 65535).value_or(config.number(u"port"_s, kDefaultServerPort)));
         own.isSynchronous
             = section.choice<bool>(u"synchronous"_s, {{u"true"_s, true}, {u"false"_s, false}})
                   .value_or(false);
-        own.maxLag = readSize(section, u"max_lag"_s).value_or(kMaxLag);
+        own.maxLag = readSize(section, u"max_lag"_s).value_or(kDefaultMaxLagBytes);
         const yaml::Section parameters = yaml::Section::ofAnyKeys(
             section.find(u"parameters"_s), section.path(u"parameters"_s), reading);
         const QStringList keys = parameters.keys();
         for (const QString &key : keys) {
             own.parameters.emplace_back(key, parameters.text(key).value_or(QString()));
-            if (kOwnParameters.contains(key, Qt::CaseInsensitive))
+            if (kReservedParameters.contains(key, Qt::CaseInsensitive))
                 parameters.fault(key, u"is set by clustd"_s, u"remove it"_s);
         }
         own.connection = readConnection(section);
         own.copy = readCommand(section, u"copy"_s, reading);
-        own.server = serverOf(own);
+        own.server = execSettingsOf(own);
         return Settings(own);
     }
 
@@ -157,11 +157,11 @@ public:
     {
         const auto &own = settings.as<PostgresqlSettings>();
         const QString key = own.configFile.isEmpty() ? u"data_dir"_s : u"cluster"_s;
-        QList<ExclusiveResource> things{ownedPath(own.dataFolder, key),
+        QList<ExclusiveResource> resources{ownedPath(own.dataFolder, key),
             {ExclusiveResource::Kind::Port, QString::number(own.port), u"port"_s}};
         if (const QString unit = unitOf(own); !unit.isEmpty())
-            things += ExclusiveResource{ExclusiveResource::Kind::Unit, unit, key};
-        return things;
+            resources += ExclusiveResource{ExclusiveResource::Kind::Unit, unit, key};
+        return resources;
     }
 
     /// Other parameters are taken over by the server that runs (PostgresqlDriver::onAdjusted()).
@@ -191,29 +191,29 @@ public:
         const DriverConfig &driver, const ProcessScope & /*scope*/) const override
     {
         const auto &own = driver.own.as<PostgresqlSettings>();
-        const auto say = [&](Health health, const QString &what, const QString &remedy = {}) {
+        const auto finding = [&](Health health, const QString &what, const QString &remedy = {}) {
             return Finding{u"driver"_s, health, driver.name + u": "_s + what, remedy};
         };
         for (const char *program : {"postgres", "psql", "pg_basebackup", "pg_rewind"}) {
             const QString path = own.programs + u'/' + QString::fromLatin1(program);
             if (!QFileInfo(path).isExecutable())
-                return {say(Health::Fault, path + u" is missing"_s,
+                return {finding(Health::Fault, path + u" is missing"_s,
                     u"install PostgreSQL, such as with apt-get install postgresql"_s)};
         }
         if (const QString missing = own.placeFault(); !missing.isEmpty())
             return {
-                say(Health::Fault, missing.section(u"; "_s, 0, 0), missing.section(u"; "_s, 1))};
+                finding(Health::Fault, missing.section(u"; "_s, 0, 0), missing.section(u"; "_s, 1))};
         if (const QString why = serverConfigOf(own).refusal(); !why.isEmpty())
-            return {say(Health::Fault, why, u"correct the includes of "_s + own.fileOfServer())};
+            return {finding(Health::Fault, why, u"correct the includes of "_s + own.fileOfServer())};
         if (const QString unit = unitOf(own);
             !unit.isEmpty() && ServerPlaces().isStartedAtBoot(unit)) {
-            Finding enabled = say(Health::Fault,
+            Finding enabled = finding(Health::Fault,
                 unit + u" is enabled: systemd starts the server at boot, whoever is master"_s,
                 u"run 'systemctl disable %1' on every machine"_s.arg(unit));
             enabled.enabledUnit = unit;
             return {enabled};
         }
-        for (const QString &path : placesOf(own)) {
+        for (const QString &path : writablePathsOf(own)) {
             if (!QFileInfo::exists(path)
                 || ::access(QFile::encodeName(path).constData(), W_OK) == 0)
                 continue;
@@ -221,19 +221,19 @@ public:
             if (errno == EROFS && !path.startsWith(u"/var/lib/postgresql/"_s)
                 && !path.startsWith(u"/var/lib/pgsql/"_s)
                 && !path.startsWith(u"/etc/postgresql/"_s))
-                return {say(Health::Fault, what, permissionFor(path))};
-            return {say(Health::Fault, what,
+                return {finding(Health::Fault, what, writeAccessRemedy(path))};
+            return {finding(Health::Fault, what,
                 u"under systemd, add postgresql.conf to the unit (/usr/share/doc/clustd/SYSTEMD.md)"_s)};
         }
-        QList<Finding> found{say(Health::Ok, u"PostgreSQL is installed in "_s + own.programs)};
-        const QStringList backups = backupFolders(archiveCommandOf(own),
+        QList<Finding> found{finding(Health::Ok, u"PostgreSQL is installed in "_s + own.programs)};
+        const QStringList backups = backupDirectories(archiveCommandOf(own),
             own.owner ? QFile::decodeName(own.owner->home) : QDir::homePath());
         for (const QString &path : backups) {
             // No fault: a machine whose archive fails is better than no primary.
             if (::access(QFile::encodeName(path).constData(), W_OK) != 0 && errno == EROFS)
-                found += say(Health::Warning,
+                found += finding(Health::Warning,
                     u"the program of archive_command cannot write to %1 under clustd"_s.arg(path),
-                    permissionFor(path));
+                    writeAccessRemedy(path));
         }
         return found;
     }
@@ -251,7 +251,7 @@ public:
     }
 
 private:
-    static QString permissionFor(const QString &path)
+    static QString writeAccessRemedy(const QString &path)
     {
         return u"run 'systemctl edit clustd', add the lines '[Service]' and 'ReadWritePaths=%1', "
                u"and "
@@ -285,7 +285,7 @@ private:
 
     /// Where the server writes: data, WAL and tablespaces, which may lie elsewhere, and whatever
     /// folders its archive_command names.
-    static QStringList placesOf(const PostgresqlSettings &own)
+    static QStringList writablePathsOf(const PostgresqlSettings &own)
     {
         QStringList places{
             QFileInfo::exists(own.dataFolder) ? own.dataFolder : QFileInfo(own.dataFolder).path(),
@@ -301,14 +301,14 @@ private:
         return places;
     }
 
-    static void readPlace(const yaml::Section &section, PostgresqlSettings &own)
+    static void readLocation(const yaml::Section &section, PostgresqlSettings &own)
     {
         const std::optional<QString> cluster = section.text(u"cluster"_s);
         if (const auto folder = section.filePath(u"data_dir"_s); folder && !cluster) {
             own.dataFolder = QDir::cleanPath(*folder);
             own.programs = section.filePath(u"bin_dir"_s).value_or(QString());
             if (own.programs.isEmpty())
-                own.programs = ServerPlaces().programsFor(own.dataFolder);
+                own.programs = ServerPlaces().binDirectoryFor(own.dataFolder);
             return;
         }
         static const QRegularExpression form(u"^(\\d{2})/([\\w.-]+)$"_s);
@@ -341,7 +341,7 @@ private:
     /// The server runs as the owner of postgresql.conf, because that file can run commands and
     /// names the data directory. If root owns it, the server runs as the owner of the data, or else
     /// as `postgres`. If PostgreSQL is not installed, as on a witness, there is no such user.
-    static void takeOwner(PostgresqlSettings &own)
+    static void resolveOwner(PostgresqlSettings &own)
     {
         uid_t uid = own.configFile.isEmpty() ? 0 : controllerOf(own.configFile);
         if (uid == 0)
@@ -353,7 +353,7 @@ private:
             own.owner = *usual;
     }
 
-    static ExecSettings serverOf(const PostgresqlSettings &own)
+    static ExecSettings execSettingsOf(const PostgresqlSettings &own)
     {
         // What replicas rest on, unless the file says otherwise. On the command line it outweighs
         // what stands in any file.

@@ -13,10 +13,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr qsizetype kRulesNamedMost = 3;
+constexpr qsizetype kRulesListedMax = 3;
 
 /// The access rules of @p settings that @p others lacks, in quotes.
-QStringList rulesBeyond(
+QStringList rulesMissingFrom(
     const queries::ComparedSettings &settings, const queries::ComparedSettings &others)
 {
     QStringList rules;
@@ -28,27 +28,27 @@ QStringList rulesBeyond(
     return rules;
 }
 
-QString someOf(const QStringList &rules)
+QString abbreviatedList(const QStringList &rules)
 {
-    const QString named = rules.mid(0, kRulesNamedMost).join(u", "_s);
-    return rules.size() <= kRulesNamedMost
+    const QString named = rules.mid(0, kRulesListedMax).join(u", "_s);
+    return rules.size() <= kRulesListedMax
         ? named
-        : u"%1 and %2 more"_s.arg(named).arg(rules.size() - kRulesNamedMost);
+        : u"%1 and %2 more"_s.arg(named).arg(rules.size() - kRulesListedMax);
 }
 
 } // namespace
 
-DataFolder::Own changesToTake(
+DataFolder::Own autoConfChangesToApply(
     const ServerConfig &before, const ServerConfig &now, const ServerConfig &own)
 {
-    static const QRegularExpression stays(
+    static const QRegularExpression notReplicated(
         u"^(clustd\\..*|primary_.*|recovery_.*|synchronous_standby_names|synchronized_standby_"
         u"slots|"
         u"sync_replication_slots|hot_standby.*|default_transaction_read_only|port|listen_addresses|"
         u"cluster_name|unix_socket_.*|ssl|.*_file|data_directory)$"_s);
-    QStringList ofClustd; // By `parameters`, which each machine has of its own
+    QStringList managedNames; // By `parameters`, which each machine has of its own
     for (const ServerConfig *config : {&before, &now, &own})
-        ofClustd += config->value(u"clustd.parameters"_s).split(u',');
+        managedNames += config->value(u"clustd.parameters"_s).split(u',');
     DataFolder::Own changes;
     const auto valueIn = [](const ServerConfig &config, const QString &name) {
         return config.has(name) ? std::optional(config.value(name)) : std::nullopt;
@@ -56,7 +56,7 @@ DataFolder::Own changesToTake(
     for (const QString &name : before.names() + now.names()) {
         const std::optional<QString> value = valueIn(now, name);
         if (value == valueIn(before, name) || value == valueIn(own, name)
-            || stays.match(name).hasMatch() || ofClustd.contains(name))
+            || notReplicated.match(name).hasMatch() || managedNames.contains(name))
             continue;
         changes[name] = !value ? QString() : value->isNull() ? u""_s : *value;
     }
@@ -69,25 +69,25 @@ PrimarySettings::PrimarySettings(PsqlSession &server, const DataFolder &folder,
     , m_server(server)
     , m_folder(folder)
     , m_driver(std::move(driver))
-    , m_seen(scope, m_driver, u"settings"_s)
+    , m_lastSeenAutoConf(scope, m_driver, u"settings"_s)
 {
 }
 
 void PrimarySettings::noteCopied(const QString &master)
 {
-    m_seen.write(master.toUtf8() + '\n' + m_folder.ownText());
+    m_lastSeenAutoConf.write(master.toUtf8() + '\n' + m_folder.autoConfText());
 }
 
 void PrimarySettings::end()
 {
-    tell({});
+    reportDifferences({});
 }
 
 void PrimarySettings::look(const QString &master, PsqlSession &primary)
 {
     primary.ask(queries::autoConf(), 5s, [this, master](const Result<QByteArray> &file) {
         if (file)
-            take(master, *file);
+            applyAutoConfChanges(master, *file);
     });
     using Compared = Result<queries::ComparedSettings>;
     primary.ask(queries::comparedSettings(), 5s, [this](const Compared &theirs) {
@@ -101,15 +101,15 @@ void PrimarySettings::look(const QString &master, PsqlSession &primary)
 }
 
 /// Changes only: what another machine had set for itself before it became the primary stays there.
-void PrimarySettings::take(const QString &master, const QByteArray &file)
+void PrimarySettings::applyAutoConfChanges(const QString &master, const QByteArray &file)
 {
     const QByteArray head = master.toUtf8() + '\n';
-    const QByteArray seen = m_seen.text();
+    const QByteArray seen = m_lastSeenAutoConf.text();
     if (seen == head + file)
         return;
     const DataFolder::Own changes = seen.startsWith(head)
-        ? changesToTake(ServerConfig::fromText(seen.mid(head.size())), ServerConfig::fromText(file),
-            ServerConfig::fromText(m_folder.ownText()))
+        ? autoConfChangesToApply(ServerConfig::fromText(seen.mid(head.size())), ServerConfig::fromText(file),
+            ServerConfig::fromText(m_folder.autoConfText()))
         : DataFolder::Own();
     if (!changes.isEmpty()) {
         if (const Result<void> written = m_folder.setOwn(changes); !written) {
@@ -120,23 +120,23 @@ void PrimarySettings::take(const QString &master, const QByteArray &file)
             m_driver, master, changes.keys().join(u", "_s));
         m_server.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     }
-    m_seen.write(head + file);
+    m_lastSeenAutoConf.write(head + file);
 }
 
 void PrimarySettings::compare(
     const queries::ComparedSettings &theirs, const queries::ComparedSettings &own)
 {
     // These are the rules of the file, not those in force. And no unit reloads this server.
-    if (const QStringList rules = rulesBeyond(own, {}); std::exchange(m_rules, rules) != rules)
+    if (const QStringList rules = rulesMissingFrom(own, {}); std::exchange(m_loadedAccessRules, rules) != rules)
         m_server.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     QStringList texts;
-    if (const QStringList lacking = rulesBeyond(theirs, own); !lacking.isEmpty())
+    if (const QStringList lacking = rulesMissingFrom(theirs, own); !lacking.isEmpty())
         texts += u"pg_hba.conf here lacks the primary's %1, so clients may be refused after a "
-                 u"failover -> copy the lines here"_s.arg(someOf(lacking));
+                 u"failover -> copy the lines here"_s.arg(abbreviatedList(lacking));
     static const QRegularExpression refusal(u" reject'$"_s);
-    if (const QStringList more = rulesBeyond(own, theirs).filter(refusal); !more.isEmpty())
+    if (const QStringList more = rulesMissingFrom(own, theirs).filter(refusal); !more.isEmpty())
         texts += u"pg_hba.conf has %1 here and not on the primary -> make the files alike"_s.arg(
-            someOf(more));
+            abbreviatedList(more));
     const QMap<QString, QString> &here = own.values;
     const QMap<QString, QString> &there = theirs.values;
     QStringList settings;
@@ -148,12 +148,12 @@ void PrimarySettings::compare(
     if (!settings.isEmpty())
         texts += settings.join(u", "_s)
             + u" -> make postgresql.conf alike on all machines, then run 'clustd reload' and 'SELECT pg_reload_conf()'"_s;
-    tell(texts.join(u"; "_s));
+    reportDifferences(texts.join(u"; "_s));
 }
 
-void PrimarySettings::tell(const QString &what)
+void PrimarySettings::reportDifferences(const QString &what)
 {
-    if (std::exchange(m_told, what) != what)
+    if (std::exchange(m_reportedDifferences, what) != what)
         Q_EMIT alarmed(u"differs-from-primary"_s, what);
 }
 

@@ -14,7 +14,7 @@ namespace clustd::drivers {
 /// clustd's own settings, and those that belong to one machine or to replicas.
 /// @param before, now the primary's postgresql.auto.conf
 /// @param own that of the replica
-[[nodiscard]] DataFolder::Own changesToTake(
+[[nodiscard]] DataFolder::Own autoConfChangesToApply(
     const ServerConfig &before, const ServerConfig &now, const ServerConfig &own);
 
 /// Keeps a replica fit to take the place of its primary. What ALTER SYSTEM changes there is changed
@@ -41,17 +41,17 @@ Q_SIGNALS:
     void alarmed(const QString &code, const QString &what);
 
 private:
-    void take(const QString &master, const QByteArray &file);
+    void applyAutoConfChanges(const QString &master, const QByteArray &file);
     void compare(const queries::ComparedSettings &theirs, const queries::ComparedSettings &own);
-    void tell(const QString &what);
+    void reportDifferences(const QString &what);
 
     PsqlSession &m_server;
     const DataFolder &m_folder;
     const QString m_driver;
     /// A master's name in one line, then its postgresql.auto.conf as it was seen last
-    const DriverNote m_seen;
-    QStringList m_rules; ///< Of pg_hba.conf here, when the server last had to read it
-    QString m_told;
+    const DriverNote m_lastSeenAutoConf;
+    QStringList m_loadedAccessRules; ///< Of pg_hba.conf here, when the server last had to read it
+    QString m_reportedDifferences;
 };
 
 } // namespace clustd::drivers

@@ -19,10 +19,10 @@ namespace clustd::drivers {
 using namespace Qt::Literals::StringLiterals;
 
 namespace {
-constexpr qsizetype kAnswerMost = 1 << 20; ///< Bytes; clustd asks for a few lines.
+constexpr qsizetype kAnswerBytesMax = 1 << 20; ///< Bytes; clustd asks for a few lines.
 
 /// Not among the options, since a server refuses those that its version does not know.
-constexpr QByteArrayView kNoTimeouts
+constexpr QByteArrayView kDisableTimeoutsSql
     = "SELECT 1 FROM unnest(ARRAY['idle_session_timeout', 'transaction_timeout']) n WHERE CASE "
       "WHEN "
       "current_setting(n, true) IS NOT NULL THEN set_config(n, '0', false) = '' END;\n";
@@ -51,7 +51,7 @@ PsqlSession::PsqlSession(QObject *parent)
 
 PsqlSession::~PsqlSession()
 {
-    m_questions.clear();
+    m_pendingQueries.clear();
     close({});
 }
 
@@ -69,7 +69,7 @@ Result<void> PsqlSession::open()
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
         return fail(ErrorCode::System, {}, QString::fromLocal8Bit(std::strerror(errno)));
     ChildSpec spec = m_spec;
-    if (m_isForReplicas && !spec.argv.isEmpty())
+    if (m_usesReplicationConnection && !spec.argv.isEmpty())
         spec.argv.last() += u" replication=database"_s;
     spec.input = spec.output = ends[1];
     spec.keepsErrorsApart = true;
@@ -81,19 +81,19 @@ Result<void> PsqlSession::open()
         close({});
         return fail(started.error());
     }
-    m_partial.clear();
-    m_answered = 0;
-    m_lines.clear();
-    m_errors = Descriptor(m_psql->takeOutput());
+    m_partialLine.clear();
+    m_answerBytes = 0;
+    m_answerLines.clear();
+    m_errorPipe = Descriptor(m_psql->takeOutput());
     m_errorText.clear();
-    m_watch = std::make_unique<QSocketNotifier>(m_socket, QSocketNotifier::Read);
-    connect(m_watch.get(), &QSocketNotifier::activated, this, &PsqlSession::onReadable);
+    m_socketNotifier = std::make_unique<QSocketNotifier>(m_socket, QSocketNotifier::Read);
+    connect(m_socketNotifier.get(), &QSocketNotifier::activated, this, &PsqlSession::onReadable);
     return {};
 }
 
-void PsqlSession::ask(const QString &sql, Duration within, Then then)
+void PsqlSession::ask(const QString &sql, Duration timeout, Then then)
 {
-    const QByteArray mark = "clustd-" + QByteArray::number(++m_count);
+    const QByteArray endMarker = "clustd-" + QByteArray::number(++m_queryCount);
     const bool isFirst = m_socket < 0;
     if (isFirst) {
         if (const Result<void> opened = open(); !opened) {
@@ -103,23 +103,23 @@ void PsqlSession::ask(const QString &sql, Duration within, Then then)
             return;
         }
     }
-    m_questions.push_back({mark, clusterNow() + within, std::move(then)});
-    const QByteArray text = (isFirst ? kNoTimeouts.toByteArray() : QByteArray()) + sql.toUtf8()
-        + "\n\\warn " + mark + "\n\\echo " + mark + '\n';
+    m_pendingQueries.push_back({endMarker, clusterNow() + timeout, std::move(then)});
+    const QByteArray text = (isFirst ? kDisableTimeoutsSql.toByteArray() : QByteArray()) + sql.toUtf8()
+        + "\n\\warn " + endMarker + "\n\\echo " + endMarker + '\n';
     // Far less than a socket holds; one that is full belongs to a psql that hangs.
     if (::send(m_socket, text.constData(), std::size_t(text.size()), MSG_NOSIGNAL | MSG_DONTWAIT)
         != text.size())
-        m_questions.back().until = clusterNow();
-    waitForFirst();
+        m_pendingQueries.back().deadline = clusterNow();
+    restartTimeout();
 }
 
-void PsqlSession::waitForFirst()
+void PsqlSession::restartTimeout()
 {
-    if (m_questions.empty())
+    if (m_pendingQueries.empty())
         m_timer.stop();
     else
         m_timer.start(
-            timerSpan(std::max(m_questions.front().until - clusterNow(), Duration::zero())));
+            timerSpan(std::max(m_pendingQueries.front().deadline - clusterNow(), Duration::zero())));
 }
 
 void PsqlSession::onReadable()
@@ -129,36 +129,36 @@ void PsqlSession::onReadable()
     if (count < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (count <= 0) {
-        m_isForReplicas = !m_isForReplicas;
+        m_usesReplicationConnection = !m_usesReplicationConnection;
         const QString error = takeError({});
         close(error.isEmpty() ? u"psql has ended"_s : error);
         return;
     }
-    m_partial.append(bytes.data(), count);
-    m_answered += count;
-    if (m_answered > kAnswerMost) {
+    m_partialLine.append(bytes.data(), count);
+    m_answerBytes += count;
+    if (m_answerBytes > kAnswerBytesMax) {
         close(u"the server's answer has no end"_s);
         return;
     }
-    for (qsizetype end = m_partial.indexOf('\n'); end >= 0 && m_socket >= 0;
-         end = m_partial.indexOf('\n')) {
-        const QByteArray line = m_partial.left(end);
-        m_partial.remove(0, end + 1);
-        take(line);
+    for (qsizetype end = m_partialLine.indexOf('\n'); end >= 0 && m_socket >= 0;
+         end = m_partialLine.indexOf('\n')) {
+        const QByteArray line = m_partialLine.left(end);
+        m_partialLine.remove(0, end + 1);
+        handleLine(line);
     }
 }
 
 /// Statements may be queued, so their marks also separate what psql prints to standard error.
-QString PsqlSession::takeError(const QByteArray &mark)
+QString PsqlSession::takeError(const QByteArray &endMarker)
 {
     std::array<char, 4096> bytes{};
     ssize_t count = 0;
-    while (m_errorText.size() < kAnswerMost
-        && (count = ::read(m_errors.get(), bytes.data(), bytes.size())) > 0)
+    while (m_errorText.size() < kAnswerBytesMax
+        && (count = ::read(m_errorPipe.get(), bytes.data(), bytes.size())) > 0)
         m_errorText.append(bytes.data(), count);
-    const qsizetype end = mark.isEmpty() ? -1 : m_errorText.indexOf(mark + '\n');
+    const qsizetype end = endMarker.isEmpty() ? -1 : m_errorText.indexOf(endMarker + '\n');
     const QString text = QString::fromUtf8(m_errorText.left(end < 0 ? m_errorText.size() : end));
-    m_errorText = end < 0 ? QByteArray() : m_errorText.mid(end + mark.size() + 1);
+    m_errorText = end < 0 ? QByteArray() : m_errorText.mid(end + endMarker.size() + 1);
     // The server's word for an error is translated. Its warnings at the start of a session lack
     // psql's prefix.
     static const QRegularExpression form(
@@ -167,36 +167,36 @@ QString PsqlSession::takeError(const QByteArray &mark)
     return match.captured(1) + match.captured(2);
 }
 
-void PsqlSession::take(const QByteArray &line)
+void PsqlSession::handleLine(const QByteArray &line)
 {
-    if (m_questions.empty() || line != m_questions.front().mark) {
-        m_lines += QString::fromUtf8(line);
+    if (m_pendingQueries.empty() || line != m_pendingQueries.front().endMarker) {
+        m_answerLines += QString::fromUtf8(line);
         return;
     }
-    const Question question = std::move(m_questions.front());
-    m_questions.pop_front();
-    m_answered = m_partial.size();
-    const QStringList lines = std::exchange(m_lines, {});
-    const QString error = takeError(question.mark);
-    waitForFirst();
-    question.then(
+    const PendingQuery pending = std::move(m_pendingQueries.front());
+    m_pendingQueries.pop_front();
+    m_answerBytes = m_partialLine.size();
+    const QStringList lines = std::exchange(m_answerLines, {});
+    const QString error = takeError(pending.endMarker);
+    restartTimeout();
+    pending.then(
         error.isEmpty() ? Result<QStringList>(lines) : fail(ErrorCode::System, {}, error));
 }
 
 void PsqlSession::close(const QString &why)
 {
     m_timer.stop();
-    m_watch.reset();
-    m_errors.reset();
+    m_socketNotifier.reset();
+    m_errorPipe.reset();
     if (m_socket >= 0)
         ::close(std::exchange(m_socket, -1));
     if (m_psql) {
         m_psql->signalGroup(SIGKILL);
         m_psql.release()->deleteLater();
     }
-    for (const Question &question : std::exchange(m_questions, {})) {
+    for (const PendingQuery &pending : std::exchange(m_pendingQueries, {})) {
         QMetaObject::invokeMethod(
-            this, [question, why] { question.then(fail(ErrorCode::System, {}, why)); },
+            this, [pending, why] { pending.then(fail(ErrorCode::System, {}, why)); },
             Qt::QueuedConnection);
     }
 }

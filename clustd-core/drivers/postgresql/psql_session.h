@@ -47,12 +47,12 @@ public:
     /// @param spec psql with its options and its environment; a session to another server ends
     void setServer(const ChildSpec &spec);
     /// @p then comes once, from the event loop, unless this object goes before.
-    void ask(const QString &sql, Duration within, Then then);
+    void ask(const QString &sql, Duration timeout, Then then);
     /// Calls @p then with a Result<Value>. Rows that @p query cannot parse are a Malformed error.
     template <typename Value, typename Callback>
-    void ask(const Query<Value> &query, Duration within, const Callback &then)
+    void ask(const Query<Value> &query, Duration timeout, const Callback &then)
     {
-        ask(query.sql, within, [parse = query.parse, then](const Result<QStringList> &rows) {
+        ask(query.sql, timeout, [parse = query.parse, then](const Result<QStringList> &rows) {
             if (!rows)
                 then(Result<Value>(fail(rows.error())));
             else if (const std::optional<Value> value = parse(*rows))
@@ -62,7 +62,7 @@ public:
                     QStringLiteral("the result of a query does not have the expected form"))));
         });
     }
-    [[nodiscard]] bool isIdle() const { return m_questions.empty(); }
+    [[nodiscard]] bool isIdle() const { return m_pendingQueries.empty(); }
     /// Whoever waits hears @p why.
     void close(const QString &why);
 
@@ -70,28 +70,28 @@ private:
     [[nodiscard]] Result<void> open();
     void onReadable();
     /// The first error before @p mark, or before the end if @p mark is empty.
-    [[nodiscard]] QString takeError(const QByteArray &mark);
-    void take(const QByteArray &line);
-    void waitForFirst();
+    [[nodiscard]] QString takeError(const QByteArray &endMarker);
+    void handleLine(const QByteArray &line);
+    void restartTimeout();
 
-    struct Question
+    struct PendingQuery
     {
-        QByteArray mark; ///< The line that ends its answer
-        Instant until{};
+        QByteArray endMarker; ///< The line that ends its answer
+        Instant deadline{};
         Then then;
     };
 
     ChildSpec m_spec;
-    bool m_isForReplicas = false; ///< The next connection is one of theirs
+    bool m_usesReplicationConnection = false; ///< The next connection is one of theirs
     std::unique_ptr<ChildProcess> m_psql;
-    std::unique_ptr<QSocketNotifier> m_watch;
+    std::unique_ptr<QSocketNotifier> m_socketNotifier;
     int m_socket = -1;
-    std::deque<Question> m_questions;
-    quint64 m_count = 0;
-    QByteArray m_partial;
-    qsizetype m_answered = 0; ///< Bytes of the first question's answer, of whatever kind
-    QStringList m_lines; ///< Of the first question's answer
-    Descriptor m_errors; ///< psql's standard error
+    std::deque<PendingQuery> m_pendingQueries;
+    quint64 m_queryCount = 0;
+    QByteArray m_partialLine;
+    qsizetype m_answerBytes = 0; ///< Bytes of the first question's answer, of whatever kind
+    QStringList m_answerLines; ///< Of the first question's answer
+    Descriptor m_errorPipe; ///< psql's standard error
     QByteArray m_errorText; ///< What was read from it, and belongs to unanswered questions
     QTimer m_timer;
 };

@@ -11,8 +11,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kReplayLookEvery = 50ms;
-constexpr Duration kReplayWatchedFor = 2s;
+constexpr std::chrono::milliseconds kReplayPollInterval = 50ms;
+constexpr Duration kReplayWatchDurationMin = 2s;
 
 } // namespace
 
@@ -21,24 +21,24 @@ ReplayWatch::ReplayWatch(PsqlSession &server, QObject *parent)
     , m_server(server)
     , m_timer(this)
 {
-    connect(&m_timer, &QTimer::timeout, this, &ReplayWatch::look);
+    connect(&m_timer, &QTimer::timeout, this, &ReplayWatch::pollReplay);
 }
 
 void ReplayWatch::begin(const QString &host)
 {
-    m_host = host;
-    m_until = clusterNow() + kReplayWatchedFor;
+    m_masterHost = host;
+    m_pollUntil = clusterNow() + kReplayWatchDurationMin;
     if (!m_timer.isActive())
-        m_timer.start(kReplayLookEvery);
+        m_timer.start(kReplayPollInterval);
 }
 
-void ReplayWatch::look()
+void ReplayWatch::pollReplay()
 {
-    if (std::exchange(m_isAsking, true))
+    if (std::exchange(m_isQueryPending, true))
         return;
-    m_server.ask(queries::unblockReplay(m_host), 5s, [this](const Result<bool> &isBlocked) {
-        m_isAsking = false;
-        if (!isBlocked || (!*isBlocked && clusterNow() >= m_until))
+    m_server.ask(queries::unblockReplay(m_masterHost), 5s, [this](const Result<bool> &isBlocked) {
+        m_isQueryPending = false;
+        if (!isBlocked || (!*isBlocked && clusterNow() >= m_pollUntil))
             end();
     });
 }

@@ -27,12 +27,12 @@ public:
     void end() { m_timer.stop(); }
 
 private:
-    void look();
+    void pollReplay();
 
     PsqlSession &m_server;
-    QString m_host;
-    Instant m_until{};
-    bool m_isAsking = false;
+    QString m_masterHost;
+    Instant m_pollUntil{};
+    bool m_isQueryPending = false;
     QTimer m_timer;
 };
 

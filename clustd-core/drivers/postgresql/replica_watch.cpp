@@ -10,8 +10,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kSilenceMost = 10s; ///< A new master is followed in less.
-constexpr Duration kHeldMost = 10s;
+constexpr Duration kNotStreamingAlarmDelay = 10s; ///< A new master is followed in less.
+constexpr Duration kReplayBlockedAlarmDelay = 10s;
 constexpr qint64 kMiB = 1 << 20;
 
 } // namespace
@@ -19,42 +19,42 @@ constexpr qint64 kMiB = 1 << 20;
 ReplicaWatch::ReplicaWatch(
     const ProcessScope &scope, const QString &driver, quint64 maxLag, QObject *parent)
     : QObject(parent)
-    , m_lateNote(scope, driver, u"late"_s)
-    , m_self(scope.node)
+    , m_lateMarker(scope, driver, u"late"_s)
+    , m_localMachine(scope.node)
     , m_maxLag(qint64(maxLag))
-    , m_isLate(m_lateNote.isThere())
+    , m_isLate(m_lateMarker.isThere())
 {
 }
 
 void ReplicaWatch::note(const Progress &progress)
 {
     const qint64 reached = std::max(progress.received, progress.replayed);
-    const bool isGettingOn = std::exchange(m_reached, reached) != reached;
+    const bool isAdvancing = std::exchange(m_walEnd, reached) != reached;
     const bool isUpToDate = progress.isReceiving && reached >= m_topology.written;
-    noteStream(!progress.isReplica || isUpToDate || isGettingOn);
-    noteReplay(progress);
-    noteLag(progress);
+    noteStream(!progress.isReplica || isUpToDate || isAdvancing);
+    updateReplayAlarm(progress);
+    updateLag(progress);
 }
 
-void ReplicaWatch::noteLag(const Progress &progress)
+void ReplicaWatch::updateLag(const Progress &progress)
 {
     // A receiver that stands still knows nothing of what the master has written since.
     const qint64 end
-        = std::max({progress.isReceiving ? progress.masterEnd : 0, m_topology.written, m_reached});
+        = std::max({progress.isReceiving ? progress.masterEnd : 0, m_topology.written, m_walEnd});
     const auto wholeMiB = [](qint64 bytes) { return bytes / kMiB * kMiB; };
     const auto lag
         = progress.isReplica ? std::optional(wholeMiB(end - progress.replayed)) : std::nullopt;
     const auto written
         = progress.isReplica ? std::nullopt : std::optional(wholeMiB(progress.received));
-    const bool isLate = progress.isReplica && end - m_reached > m_maxLag;
-    const bool isOtherwise = std::exchange(m_isDelayed, progress.isDelayed) != progress.isDelayed;
-    if (lag == m_lag && written == m_written && isLate == m_isLate && !isOtherwise)
+    const bool isLate = progress.isReplica && end - m_walEnd > m_maxLag;
+    const bool hasDelayChanged = std::exchange(m_isDelayed, progress.isDelayed) != progress.isDelayed;
+    if (lag == m_lag && written == m_written && isLate == m_isLate && !hasDelayChanged)
         return;
     // D6: it must not stand after a restart either, when its master may be gone.
     if (isLate && !m_isLate)
-        m_lateNote.write();
+        m_lateMarker.write();
     else if (!isLate && m_isLate)
-        m_lateNote.remove();
+        m_lateMarker.remove();
     m_lag = lag;
     m_written = written;
     m_isLate = isLate;
@@ -63,9 +63,9 @@ void ReplicaWatch::noteLag(const Progress &progress)
 
 void ReplicaWatch::pause()
 {
-    m_reason.clear();
+    m_notStreamingReason.clear();
     noteStream(true);
-    noteReplay({});
+    updateReplayAlarm({});
     const bool wasKnown = m_lag || m_written;
     m_lag.reset();
     m_written.reset();
@@ -77,31 +77,31 @@ void ReplicaWatch::pause()
 void ReplicaWatch::noteStream(bool isReceiving)
 {
     const Instant now = clusterNow();
-    if (isReceiving || m_topology.master.isEmpty() || m_topology.master == m_self)
+    if (isReceiving || m_topology.master.isEmpty() || m_topology.master == m_localMachine)
         m_receivedAt = now;
     if (isReceiving)
-        m_reason.clear();
-    const QString text = now - m_receivedAt < kSilenceMost ? QString()
+        m_notStreamingReason.clear();
+    const QString text = now - m_receivedAt < kNotStreamingAlarmDelay ? QString()
         : m_isDelayed
         ? u"the replica here first replays what it has, with the delay that its settings ask for; until then it receives nothing from "_s
             + m_topology.master
-        : m_reason.isEmpty()
+        : m_notStreamingReason.isEmpty()
         ? u"the replica here receives nothing from %1, whose server gives no reason -> see its log"_s
               .arg(m_topology.master)
-        : u"the replica here receives nothing from %1: %2"_s.arg(m_topology.master, m_reason);
-    if (std::exchange(m_silenceTold, text) != text)
+        : u"the replica here receives nothing from %1: %2"_s.arg(m_topology.master, m_notStreamingReason);
+    if (std::exchange(m_reportedNotStreaming, text) != text)
         Q_EMIT alarmed(u"replica-not-streaming"_s, text);
 }
 
 /// What it receives is safe, but a replica takes over only once it has replayed that.
-void ReplicaWatch::noteReplay(const Progress &progress)
+void ReplicaWatch::updateReplayAlarm(const Progress &progress)
 {
     const Instant now = clusterNow();
     const bool isHeld = !progress.heldBy.isEmpty() && progress.replayed < progress.received;
     if (!isHeld || std::exchange(m_replayed, progress.replayed) != progress.replayed)
         m_replayedAt = now;
-    const QString text = now - m_replayedAt < kHeldMost ? QString() : progress.heldBy;
-    if (std::exchange(m_heldTold, text) != text)
+    const QString text = now - m_replayedAt < kReplayBlockedAlarmDelay ? QString() : progress.heldBy;
+    if (std::exchange(m_reportedReplayBlocker, text) != text)
         Q_EMIT alarmed(u"replay-held-up"_s, text);
 }
 

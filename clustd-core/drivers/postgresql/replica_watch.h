@@ -39,7 +39,7 @@ public:
     /// The server is down, or it is no replica.
     void pause();
     /// Why it receives nothing, as far as the master's server says it; empty: it does not.
-    void setReason(const QString &reason) { m_reason = reason; }
+    void setReason(const QString &reason) { m_notStreamingReason = reason; }
 
     /// How old what it shows is; nothing: it is no replica, or not known yet.
     [[nodiscard]] std::optional<qint64> lag() const { return m_lag; }
@@ -59,24 +59,24 @@ Q_SIGNALS:
     void alarmed(const QString &code, const QString &what);
 
 private:
-    void noteLag(const Progress &progress);
-    void noteReplay(const Progress &progress);
+    void updateLag(const Progress &progress);
+    void updateReplayAlarm(const Progress &progress);
 
-    const DriverNote m_lateNote;
-    const QString m_self;
+    const DriverNote m_lateMarker;
+    const QString m_localMachine;
     const qint64 m_maxLag;
     Topology m_topology;
     std::optional<qint64> m_lag;
     std::optional<qint64> m_written;
     bool m_isLate = false;
     bool m_isDelayed = false;
-    qint64 m_reached = 0; ///< Received or replayed, at the last look
+    qint64 m_walEnd = 0; ///< Received or replayed, at the last look
     qint64 m_replayed = 0;
     Instant m_receivedAt = clusterNow();
     Instant m_replayedAt = clusterNow();
-    QString m_reason;
-    QString m_silenceTold;
-    QString m_heldTold;
+    QString m_notStreamingReason;
+    QString m_reportedNotStreaming;
+    QString m_reportedReplayBlocker;
 };
 
 } // namespace clustd::drivers

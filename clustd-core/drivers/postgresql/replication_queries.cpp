@@ -135,7 +135,7 @@ Query<CopyPlaces::Wanted> tablespaces()
         if (rows.size() < 2 || !directory.match(rows.constFirst()).hasMatch())
             return std::nullopt;
         CopyPlaces::Wanted result;
-        result.folderName = rows.constFirst();
+        result.versionDirectoryName = rows.constFirst();
         for (qsizetype i = 1; i < rows.size(); ++i) {
             RowReader row(rows.at(i));
             const qint64 size = row.skipNull() ? 0 : row.integer();

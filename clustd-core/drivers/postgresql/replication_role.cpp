@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kRoleLookEvery = 5s;
+constexpr std::chrono::milliseconds kRolePollInterval = 5s;
 
 /// What pg_rewind needs (see its documentation), and what replicas ask of their primary.
 constexpr QStringView kRoleFunctions
@@ -28,7 +28,7 @@ ReplicationRole::ReplicationRole(PsqlSession &server, QString driver, QObject *p
     , m_driver(std::move(driver))
     , m_timer(this)
 {
-    connect(&m_timer, &QTimer::timeout, this, &ReplicationRole::look);
+    connect(&m_timer, &QTimer::timeout, this, &ReplicationRole::checkRole);
 }
 
 QString ReplicationRole::noting(const WriteHistory &history)
@@ -41,20 +41,20 @@ QString ReplicationRole::noting(const WriteHistory &history)
 void ReplicationRole::setPassword(const QByteArray &password)
 {
     if (std::exchange(m_password, password) != password)
-        m_made.clear();
+        m_expectedDigest.clear();
 }
 
 void ReplicationRole::begin(const WriteHistory &history)
 {
     m_history = history;
-    m_timer.start(kRoleLookEvery);
-    make();
+    m_timer.start(kRolePollInterval);
+    createOrRestore();
 }
 
 /// Neither the log nor pg_stat_statements gets to see the password.
-void ReplicationRole::make()
+void ReplicationRole::createOrRestore()
 {
-    m_made.clear();
+    m_expectedDigest.clear();
     const QString sql
         = u"SET log_statement = 'none'; SET log_min_duration_statement = -1; SET "
           u"log_min_duration_sample = -1; SET log_transaction_sample_rate = 0; SET "
@@ -68,25 +68,25 @@ void ReplicationRole::make()
     const Query<QString> query = afterStatements(sql, queries::roleDigest());
     m_server.ask(query, 1min, [this, password = m_password](const Result<QString> &digest) {
         if (digest && password == m_password)
-            m_made = *digest;
+            m_expectedDigest = *digest;
         else if (!digest && m_timer.isActive())
             qCWarning(lcDrivers).noquote()
                 << u"%1: replicas cannot be let in: %2"_s.arg(m_driver, digest.error().text());
     });
 }
 
-void ReplicationRole::look()
+void ReplicationRole::checkRole()
 {
     if (!m_server.isIdle())
         return;
     m_server.ask(queries::roleDigest(), 5s, [this](const Result<QString> &digest) {
-        if (!digest || !m_timer.isActive() || *digest == m_made)
+        if (!digest || !m_timer.isActive() || *digest == m_expectedDigest)
             return;
-        if (!m_made.isEmpty())
+        if (!m_expectedDigest.isEmpty())
             qCWarning(lcDrivers).noquote()
                 << u"%1: somebody has changed the role clustd, by which replicas get in -> make it "
                    u"again"_s.arg(m_driver);
-        make();
+        createOrRestore();
     });
 }
 

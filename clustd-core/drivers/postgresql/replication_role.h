@@ -28,14 +28,14 @@ public:
     void end() { m_timer.stop(); }
 
 private:
-    void make();
-    void look();
+    void createOrRestore();
+    void checkRole();
 
     PsqlSession &m_server;
     const QString m_driver;
     QByteArray m_password;
     WriteHistory m_history;
-    QString m_made; ///< A digest of the role as it was made; empty: it is still to be made
+    QString m_expectedDigest; ///< A digest of the role as it was made; empty: it is still to be made
     QTimer m_timer;
 };
 

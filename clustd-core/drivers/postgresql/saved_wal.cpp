@@ -17,44 +17,44 @@ using namespace Qt::Literals::StringLiterals;
 
 SavedWal::SavedWal(const QString &dataFolder, std::optional<Account> owner)
     : m_owner(std::move(owner))
-    , m_wal(QFileInfo(dataFolder + u"/pg_wal"_s).canonicalFilePath())
+    , m_walDirectory(QFileInfo(dataFolder + u"/pg_wal"_s).canonicalFilePath())
 {
-    if (m_wal.isEmpty())
+    if (m_walDirectory.isEmpty())
         return;
     const QString data = QFileInfo(dataFolder).canonicalFilePath();
-    m_shelter = (m_wal.startsWith(data + u'/') ? data : m_wal) + u".clustd-wal"_s;
-    m_keeper = keeperOf(QFileInfo(m_shelter).path(), m_owner);
-    if (const FileRights rights(m_keeper); !QDir().mkpath(m_shelter)
-        || (m_owner && !m_keeper
-            && ::lchown(QFile::encodeName(m_shelter).constData(), m_owner->uid, m_owner->gid) != 0))
+    m_linkDirectory = (m_walDirectory.startsWith(data + u'/') ? data : m_walDirectory) + u".clustd-wal"_s;
+    m_parentAccount = keeperOf(QFileInfo(m_linkDirectory).path(), m_owner);
+    if (const FileRights rights(m_parentAccount); !QDir().mkpath(m_linkDirectory)
+        || (m_owner && !m_parentAccount
+            && ::lchown(QFile::encodeName(m_linkDirectory).constData(), m_owner->uid, m_owner->gid) != 0))
         return;
     const FileRights rights(m_owner);
-    for (const QString &name : QDir(m_wal).entryList(QDir::Files)) {
+    for (const QString &name : QDir(m_walDirectory).entryList(QDir::Files)) {
         if (WalFile::beginOf(name, 1))
-            (void)::link(QFile::encodeName(m_wal + u'/' + name).constData(),
-                QFile::encodeName(m_shelter + u'/' + name).constData());
+            (void)::link(QFile::encodeName(m_walDirectory + u'/' + name).constData(),
+                QFile::encodeName(m_linkDirectory + u'/' + name).constData());
     }
 }
 
 SavedWal::~SavedWal()
 {
-    if (m_shelter.isEmpty())
+    if (m_linkDirectory.isEmpty())
         return;
-    if (const FileRights rights(m_owner); QDir(m_shelter).removeRecursively())
+    if (const FileRights rights(m_owner); QDir(m_linkDirectory).removeRecursively())
         return;
-    const FileRights rights(m_keeper); // Empty by now, and in a folder that is not the owner's
-    ::rmdir(QFile::encodeName(m_shelter).constData());
+    const FileRights rights(m_parentAccount); // Empty by now, and in a folder that is not the owner's
+    ::rmdir(QFile::encodeName(m_linkDirectory).constData());
 }
 
-void SavedWal::restore(quint64 parting, quint64 fileSize) const
+void SavedWal::restore(quint64 divergencePoint, quint64 fileSize) const
 {
-    if (m_shelter.isEmpty())
+    if (m_linkDirectory.isEmpty())
         return;
     const FileRights rights(m_owner);
-    for (const QString &name : QDir(m_shelter).entryList(QDir::Files)) {
+    for (const QString &name : QDir(m_linkDirectory).entryList(QDir::Files)) {
         const auto begin = WalFile::beginOf(name, fileSize);
-        if (begin && *begin + fileSize <= parting && !QFileInfo::exists(m_wal + u'/' + name))
-            (void)QFile::rename(m_shelter + u'/' + name, m_wal + u'/' + name);
+        if (begin && *begin + fileSize <= divergencePoint && !QFileInfo::exists(m_walDirectory + u'/' + name))
+            (void)QFile::rename(m_linkDirectory + u'/' + name, m_walDirectory + u'/' + name);
     }
 }
 

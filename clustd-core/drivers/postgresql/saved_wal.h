@@ -21,13 +21,13 @@ public:
     Q_DISABLE_COPY_MOVE(SavedWal)
 
     /// What ends before @p parting, and so is the same in all copies, is there again.
-    void restore(quint64 parting, quint64 fileSize) const;
+    void restore(quint64 divergencePoint, quint64 fileSize) const;
 
 private:
     const std::optional<Account> m_owner;
-    QString m_wal;
-    QString m_shelter; ///< Empty: there is none
-    std::optional<Account> m_keeper; ///< Of the folder in which it lies, see keeperOf()
+    QString m_walDirectory;
+    QString m_linkDirectory; ///< Empty: there is none
+    std::optional<Account> m_parentAccount; ///< Of the folder in which it lies, see keeperOf()
 };
 
 } // namespace clustd::drivers

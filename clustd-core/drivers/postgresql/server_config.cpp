@@ -12,7 +12,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr int kDepthMost = 10; ///< As with the server
+constexpr int kIncludeDepthMax = 10; ///< As with the server
 constexpr int kFilesMax = 100;
 
 /// As between the quotes of a postgresql.conf.
@@ -23,34 +23,34 @@ QString unquoted(QString text)
 
 } // namespace
 
-int ServerConfig::number(const QString &name, int usual) const
+int ServerConfig::number(const QString &name, int defaultValue) const
 {
     bool isNumber = false;
     const int found = value(name).toInt(&isNumber);
-    return isNumber ? found : usual;
+    return isNumber ? found : defaultValue;
 }
 
 void ServerConfig::read(const QString &file, int depth)
 {
-    if (depth > kDepthMost || !m_refusal.isEmpty())
+    if (depth > kIncludeDepthMax || !m_refusal.isEmpty())
         return;
     const std::optional<QByteArray> text = readOwnerFile(file);
     if (!text)
         m_refusal = file + u" is not a regular file of at most 1 MiB"_s;
-    else if (++m_files > kFilesMax)
+    else if (++m_fileCount > kFilesMax)
         m_refusal = u"%1 is one of more than %2 included files"_s.arg(file).arg(kFilesMax);
     else
-        take(*text, file, depth);
+        parse(*text, file, depth);
 }
 
 ServerConfig ServerConfig::fromText(const QByteArray &text)
 {
     ServerConfig config;
-    config.take(text, {}, kDepthMost);
+    config.parse(text, {}, kIncludeDepthMax);
     return config;
 }
 
-void ServerConfig::take(const QByteArray &text, const QString &file, int depth)
+void ServerConfig::parse(const QByteArray &text, const QString &file, int depth)
 {
     static const QRegularExpression form(
         u"^\\s*([\\w.]+)\\s*=?\\s*(?:'((?:[^'\\\\]|''|\\\\.)*)'|([^\\s#']+))"_s);
@@ -68,11 +68,11 @@ void ServerConfig::take(const QByteArray &text, const QString &file, int depth)
     }
 }
 
-void ServerConfig::include(const QString &how, const QString &path, int depth)
+void ServerConfig::include(const QString &directive, const QString &path, int depth)
 {
     if (!m_refusal.isEmpty())
         return;
-    if (how != u"include_dir") {
+    if (directive != u"include_dir") {
         read(path, depth);
         return;
     }

@@ -31,18 +31,18 @@ public:
     [[nodiscard]] bool has(const QString &name) const { return m_values.contains(name); }
     /// Empty: nothing sets it.
     [[nodiscard]] QString value(const QString &name) const { return m_values.value(name); }
-    [[nodiscard]] int number(const QString &name, int usual) const;
+    [[nodiscard]] int number(const QString &name, int defaultValue) const;
     /// Set outside of the configuration files, and stronger than they.
     void set(const QString &name, const QString &value) { m_values[name.toLower()] = value; }
 
 private:
     ServerConfig() = default;
-    void take(const QByteArray &text, const QString &file, int depth);
+    void parse(const QByteArray &text, const QString &file, int depth);
     void read(const QString &file, int depth);
-    void include(const QString &how, const QString &path, int depth);
+    void include(const QString &directive, const QString &path, int depth);
 
     QMap<QString, QString> m_values; ///< By names in small letters
-    int m_files = 0;
+    int m_fileCount = 0;
     QString m_refusal;
 };
 

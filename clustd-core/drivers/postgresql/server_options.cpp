@@ -8,22 +8,22 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr int kWalSendersLeast = 10; ///< PostgreSQL's usual value
+constexpr int kWalSendersMin = 10; ///< PostgreSQL's usual value
 
-int usualValue(const QString &name)
+int serverDefaultOf(const QString &name)
 {
     return name == u"max_connections"          ? 100
         : name == u"max_locks_per_transaction" ? 64
-        : name == u"max_wal_senders"           ? kWalSendersLeast
+        : name == u"max_wal_senders"           ? kWalSendersMin
         : name == u"max_worker_processes"      ? 8
                                                : 0;
 }
 
 /// As its server runs with it; serverOptions() never gives it fewer connections for replicas.
-int ownValue(const ServerConfig &config, const QString &name)
+int effectiveValue(const ServerConfig &config, const QString &name)
 {
-    const int value = config.number(name, usualValue(name));
-    return name == u"max_wal_senders" ? std::max(value, kWalSendersLeast) : value;
+    const int value = config.number(name, serverDefaultOf(name));
+    return name == u"max_wal_senders" ? std::max(value, kWalSendersMin) : value;
 }
 
 } // namespace
@@ -38,8 +38,8 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
     set(u"hot_standby"_s, u"on"_s);
     if (config.value(u"wal_level"_s).toLower() == u"minimal")
         set(u"wal_level"_s, u"replica"_s);
-    if (config.number(u"max_wal_senders"_s, kWalSendersLeast) < kWalSendersLeast)
-        set(u"max_wal_senders"_s, QString::number(kWalSendersLeast));
+    if (config.number(u"max_wal_senders"_s, kWalSendersMin) < kWalSendersMin)
+        set(u"max_wal_senders"_s, QString::number(kWalSendersMin));
     if (config.value(u"unix_socket_directories"_s).isEmpty()
         && config.has(u"unix_socket_directories"_s))
         set(u"unix_socket_directories"_s, settings.dataFolder);
@@ -51,8 +51,8 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
             config.value(u"synchronous_commit"_s).toLower() == u"remote_apply" ? u"remote_apply"_s
                                                                                : u"on"_s);
     }
-    if (const QString said = config.value(u"wal_receiver_status_interval"_s);
-        said.isEmpty() || said.startsWith(u'0'))
+    if (const QString interval = config.value(u"wal_receiver_status_interval"_s);
+        interval.isEmpty() || interval.startsWith(u'0'))
         set(u"wal_receiver_status_interval"_s, u"10s"_s);
     if (as == StartAs::Restored) {
         set(u"recovery_target_action"_s, u"promote"_s);
@@ -65,7 +65,7 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
         set(QString::fromLatin1(name), {});
     if (as == StartAs::Replica) {
         for (auto it = control.leastOfReplica.begin(); it != control.leastOfReplica.end(); ++it) {
-            if (ownValue(config, it.key()) < it.value())
+            if (effectiveValue(config, it.key()) < it.value())
                 set(it.key(), QString::number(it.value()));
         }
     }
@@ -76,7 +76,7 @@ QStringList tooSmallForReplica(const ServerConfig &config, const ControlData &co
 {
     QStringList names;
     for (auto it = control.leastOfReplica.begin(); it != control.leastOfReplica.end(); ++it) {
-        if (const int own = ownValue(config, it.key()); own < it.value())
+        if (const int own = effectiveValue(config, it.key()); own < it.value())
             names
                 += u"%1 is %2 here and %3 on the primary"_s.arg(it.key()).arg(own).arg(it.value());
     }

@@ -14,29 +14,29 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// The names that clustd has set. It lies among them, and so goes with every copy of the data.
-constexpr auto kNames = "clustd.parameters"_L1;
-constexpr auto kWalKept = "wal_keep_size"_L1;
-constexpr auto kSlotWalKept = "max_slot_wal_keep_size"_L1;
-constexpr qint64 kWalKeptLeast = 512; ///< MB
+constexpr auto kManagedNamesSetting = "clustd.parameters"_L1;
+constexpr auto kWalKeepSizeSetting = "wal_keep_size"_L1;
+constexpr auto kSlotWalKeepSizeSetting = "max_slot_wal_keep_size"_L1;
+constexpr qint64 kWalKeepMegabytesMin = 512; ///< MB
 
 /// A replica that was away for less than it takes to fill this needs no new copy, and one that
 /// never comes back cannot fill the disk.
-QString walKept(const QString &dataFolder)
+QString defaultWalKeepSize(const QString &dataFolder)
 {
     const QStorageInfo disk(dataFolder + u"/pg_wal"_s);
     const qint64 share = std::min(disk.bytesTotal() / 10, disk.bytesAvailable() / 2) >> 20;
-    return u"%1MB"_s.arg(std::max(share / 64 * 64, kWalKeptLeast));
+    return u"%1MB"_s.arg(std::max(share / 64 * 64, kWalKeepMegabytesMin));
 }
 
 /// Half of the room that WAL has: a slot that nobody reads is given up before the disk is full.
-QString slotWalKept(const QString &dataFolder)
+QString defaultSlotWalKeepSize(const QString &dataFolder)
 {
     const QDir wal(dataFolder + u"/pg_wal"_s);
     qint64 room = QStorageInfo(wal).bytesAvailable();
     const QFileInfoList files = wal.entryInfoList(QDir::Files, QDir::NoSort);
     for (const QFileInfo &file : files)
         room += file.size();
-    return u"%1MB"_s.arg(std::max((room >> 20) / 2 / 64 * 64, kWalKeptLeast));
+    return u"%1MB"_s.arg(std::max((room >> 20) / 2 / 64 * 64, kWalKeepMegabytesMin));
 }
 
 } // namespace
@@ -47,17 +47,17 @@ DataFolder::Own parameterLines(const PostgresqlSettings &settings)
     QMap<QString, QString> present;
     for (const auto &[name, value] : settings.parameters)
         present[name.toLower()] = value.isNull() ? u""_s : value;
-    const ServerConfig byPeople(settings.fileOfServer());
+    const ServerConfig userConfig(settings.fileOfServer());
     const ServerConfig own(settings.dataFolder + u"/postgresql.auto.conf"_s);
-    const QStringList before = own.value(kNames).split(u',', Qt::SkipEmptyParts);
-    const auto isOpen = [&](const QString &name) {
-        return !present.contains(name) && !byPeople.has(name)
+    const QStringList before = own.value(kManagedNamesSetting).split(u',', Qt::SkipEmptyParts);
+    const auto needsDefault = [&](const QString &name) {
+        return !present.contains(name) && !userConfig.has(name)
             && (!own.has(name) || before.contains(name));
     };
-    if (isOpen(kWalKept))
-        present[kWalKept] = walKept(settings.dataFolder);
-    if (isOpen(kSlotWalKept))
-        present[kSlotWalKept] = slotWalKept(settings.dataFolder);
+    if (needsDefault(kWalKeepSizeSetting))
+        present[kWalKeepSizeSetting] = defaultWalKeepSize(settings.dataFolder);
+    if (needsDefault(kSlotWalKeepSizeSetting))
+        present[kSlotWalKeepSizeSetting] = defaultSlotWalKeepSize(settings.dataFolder);
 
     for (const QString &name : before)
         lines[name] = QString();
@@ -66,7 +66,7 @@ DataFolder::Own parameterLines(const PostgresqlSettings &settings)
         lines[it.key()] = it.value();
         names += it.key();
     }
-    lines[kNames] = names.join(u',');
+    lines[kManagedNamesSetting] = names.join(u',');
     return lines;
 }
 

@@ -17,7 +17,7 @@ int ServerPlaces::versionOf(const QString &dataFolder) const
     return version.isEmpty() ? dataFolder.section(u'/', -2, -2).toInt() : version.trimmed().toInt();
 }
 
-QMap<int, QString> ServerPlaces::installed() const
+QMap<int, QString> ServerPlaces::installedVersions() const
 {
     QMap<int, QString> found;
     const auto add = [this, &found](const QString &folder, const QString &before) {
@@ -31,10 +31,10 @@ QMap<int, QString> ServerPlaces::installed() const
     return found;
 }
 
-QString ServerPlaces::programsFor(const QString &dataFolder) const
+QString ServerPlaces::binDirectoryFor(const QString &dataFolder) const
 {
     const int version = versionOf(dataFolder);
-    const QMap<int, QString> all = installed();
+    const QMap<int, QString> all = installedVersions();
     if (all.contains(version))
         return all.value(version);
     if (version == 0 && !all.isEmpty())

@@ -21,7 +21,7 @@ public:
     /// The folder with postgres, pg_rewind ... for the data in @p dataFolder: those of their
     /// version. Where there are no data yet, their path names it (/var/lib/pgsql/15/data), or it is
     /// the newest. Where nothing is installed, as Debian would have it.
-    [[nodiscard]] QString programsFor(const QString &dataFolder) const;
+    [[nodiscard]] QString binDirectoryFor(const QString &dataFolder) const;
 
     /// The unit with which Red Hat's packages start the server of @p dataFolder:
     /// "postgresql-15.service". Empty: they have none for it.
@@ -30,7 +30,7 @@ public:
 
 private:
     [[nodiscard]] int versionOf(const QString &dataFolder) const; ///< 0: it has none
-    [[nodiscard]] QMap<int, QString> installed() const; ///< Their folders, by version
+    [[nodiscard]] QMap<int, QString> installedVersions() const; ///< Their folders, by version
 
     QString m_root;
 };

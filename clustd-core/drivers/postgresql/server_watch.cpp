@@ -19,19 +19,19 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kServerLookEvery = 10s;
-constexpr int kFreeLeast = 10; ///< Percent
-constexpr Duration kArchiveFailsMost = 10min;
-constexpr Duration kRestoredShown = 1min;
-constexpr Duration kReplicasRestartWithin = 1min;
+constexpr std::chrono::milliseconds kServerPollInterval = 10s;
+constexpr int kFreePercentMin = 10; ///< Percent
+constexpr Duration kArchiveAlarmDelay = 10min;
+constexpr Duration kRestoredAlarmDuration = 1min;
+constexpr Duration kReplicaRestartTimeout = 1min;
 
 /// Of replicas that are away for so long that they need a new copy in any case.
-constexpr auto kDropSlots
+constexpr auto kDropStaleSlotsSql
     = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name LIKE "
       "'clustd\\_%' AND NOT active AND pg_current_wal_lsn() - restart_lsn > pg_size_bytes("
       "current_setting('wal_keep_size'));";
 /// PostgreSQL records collation versions from this version on.
-constexpr int kNotesCollations = 15;
+constexpr int kFirstWithCollationVersions = 15;
 
 /// "15.18 (Debian 15.18-0+deb12u1)": what the packager adds is of interest only where the rest is
 /// equal.
@@ -61,91 +61,91 @@ DiskSpace diskSpaceOf(const QString &directory)
     return {disk.rootPath(), disk.bytesAvailable(), disk.bytesTotal()};
 }
 
-ServerWatch::ServerWatch(PsqlSession &server, std::function<ChildSpec()> program,
+ServerWatch::ServerWatch(PsqlSession &server, std::function<ChildSpec()> versionCommand,
     const PostgresqlSettings &settings, QObject *parent,
     std::function<DiskSpace(const QString &)> spaceOf)
     : QObject(parent)
     , m_server(server)
-    , m_program(std::move(program))
+    , m_versionCommand(std::move(versionCommand))
     , m_spaceOf(std::move(spaceOf))
     , m_dataFolder(settings.dataFolder)
     , m_owner(settings.owner)
-    , m_version(this)
+    , m_versionRun(this)
     , m_timer(this)
     , m_diskTimer(this)
 {
-    connect(&m_diskTimer, &QTimer::timeout, this, &ServerWatch::lookAtDisks);
-    m_diskTimer.start(kServerLookEvery);
-    connect(&m_timer, &QTimer::timeout, this, &ServerWatch::look);
+    connect(&m_diskTimer, &QTimer::timeout, this, &ServerWatch::checkDiskSpace);
+    m_diskTimer.start(kServerPollInterval);
+    connect(&m_timer, &QTimer::timeout, this, &ServerWatch::poll);
 }
 
 void ServerWatch::begin(bool isPrimary)
 {
     m_isPrimary = isPrimary;
     m_archivedAt = clusterNow();
-    m_waiting.clear();
-    m_timer.start(kServerLookEvery);
-    QTimer::singleShot(0, this, &ServerWatch::look);
+    m_restartReasons.clear();
+    m_timer.start(kServerPollInterval);
+    QTimer::singleShot(0, this, &ServerWatch::poll);
 }
 
 void ServerWatch::end()
 {
     m_timer.stop();
-    m_ruleRestoredAt.reset();
-    QStringList codes = m_told.keys();
+    m_standbyNamesRestoredAt.reset();
+    QStringList codes = m_reportedAlarms.keys();
     codes.removeAll(u"disk-nearly-full"_s);
     for (const QString &code : std::as_const(codes))
-        tell(code, {});
+        reportAlarm(code, {});
 }
 
 void ServerWatch::noteRuleRestored()
 {
-    m_ruleRestoredAt = clusterNow();
-    lookAtCommits({});
+    m_standbyNamesRestoredAt = clusterNow();
+    checkCommitSafety({});
 }
 
-void ServerWatch::tell(const QString &code, const QString &what)
+void ServerWatch::reportAlarm(const QString &code, const QString &what)
 {
-    if (m_told.value(code) == what)
+    if (m_reportedAlarms.value(code) == what)
         return;
     if (what.isEmpty())
-        m_told.remove(code);
+        m_reportedAlarms.remove(code);
     else
-        m_told[code] = what;
+        m_reportedAlarms[code] = what;
     Q_EMIT alarmed(code, what);
 }
 
-void ServerWatch::look()
+void ServerWatch::poll()
 {
     if (!m_timer.isActive())
         return;
-    lookAtDisks();
-    lookAtCollations();
+    checkDiskSpace();
+    checkCollations();
     Q_EMIT looking();
     m_server.ask(
         queries::pendingRestart(), 5s, [this](const Result<queries::PendingRestart> &pending) {
             if (pending && m_timer.isActive())
-                lookAtVersion(*pending);
+                checkVersion(*pending);
         });
     if (!m_isPrimary)
         return;
-    m_server.ask(QString::fromLatin1(kDropSlots), 5s, [](const auto &) {});
+    m_server.ask(QString::fromLatin1(kDropStaleSlotsSql), 5s, [](const auto &) {});
     m_server.ask(queries::primaryHealth(), 5s, [this](const Result<queries::PrimaryHealth> &health) {
         if (!health || !m_timer.isActive())
             return;
-        lookAtArchive(health->failingArchiver);
-        tell(u"data-damaged"_s,
+        checkArchiving(health->failingArchiver);
+        reportAlarm(u"data-damaged"_s,
             health->checksumFailures == 0
                 ? QString()
                 : u"a page of the database has failed its checksum; the server's log names it -> "
                   u"switch over to a machine whose copy is older than the damage, 'clustd rebuild' the others"_s);
-        lookAtCommits(*health);
+        checkCommitSafety(*health);
     });
 }
 
-void ServerWatch::lookAtCollations()
+void ServerWatch::checkCollations()
 {
-    if (DataFolder(m_dataFolder, m_owner).version() < kNotesCollations)
+    if (DataFolder(m_dataFolder, m_owner).version() < kFirstWithCollationVersions)
         return;
     m_server.ask(queries::collationMismatches(), 5s, [this](const Result<QStringList> &lines) {
         // The server's own refusal: a locale is missing here.
@@ -157,7 +157,7 @@ void ServerWatch::lookAtCollations()
             : u"this machine is the last to take over. Upgrade the others too; after the "
               u"switchover "
               u"to one of them, REINDEX at once"_s;
-        tell(u"collation-differs"_s,
+        reportAlarm(u"collation-differs"_s,
             isRefused ? u"this machine cannot sort as a database asks for (%1) -> install that "
                         u"locale"_s.arg(lines.error().what)
                 : lines->isEmpty()
@@ -168,11 +168,11 @@ void ServerWatch::lookAtCollations()
     });
 }
 
-void ServerWatch::lookAtVersion(const queries::PendingRestart &pending)
+void ServerWatch::checkVersion(const queries::PendingRestart &pending)
 {
     const QString running = pending.version;
-    m_isLowered = pending.lowersReplicaMinimum;
-    m_oldestReplica = pending.oldestReplicaAge;
+    m_lowersReplicaMinimum = pending.lowersReplicaMinimum;
+    m_oldestReplicaAge = pending.oldestReplicaAge;
     QStringList waiting;
     if (!pending.settings.isEmpty())
         waiting += pending.settings + u" would be changed by a restart"_s;
@@ -186,26 +186,26 @@ void ServerWatch::lookAtVersion(const queries::PendingRestart &pending)
             waiting += u"the server runs with libraries that were upgraded since"_s;
     }
     if (!isReplaced) {
-        lookAtRestart(waiting);
+        checkPendingRestart(waiting);
         return;
     }
-    if (m_version.isRunning())
+    if (m_versionRun.isRunning())
         return;
-    m_version.start(
-        m_program(), u"postgres"_s, 10s, [this, running, waiting](const Result<QStringList> &said) {
+    m_versionRun.start(
+        m_versionCommand(), u"postgres"_s, 10s, [this, running, waiting](const Result<QStringList> &output) {
             // "postgres (PostgreSQL) 15.20 (Debian 15.20-0+deb12u1)"
-            const QString installed = said ? said->value(0).section(u") "_s, 1) : QString();
+            const QString installed = output ? output->value(0).section(u") "_s, 1) : QString();
             if (m_timer.isActive() && !installed.isEmpty()) // Else only half of it is there.
-                lookAtRestart(waiting + QStringList{versionChange(running, installed)});
+                checkPendingRestart(waiting + QStringList{versionChange(running, installed)});
         });
 }
 
 /// What is seen once may be a package that is being installed, or a file that is being written.
-void ServerWatch::lookAtRestart(const QStringList &waiting)
+void ServerWatch::checkPendingRestart(const QStringList &waiting)
 {
     const QString what = waiting.join(u", and "_s);
-    if (std::exchange(m_waiting, what) != what) {
-        m_waitingSince = clusterNow();
+    if (std::exchange(m_restartReasons, what) != what) {
+        m_restartPendingSince = clusterNow();
         return;
     }
     if (!m_isPrimary) {
@@ -215,63 +215,63 @@ void ServerWatch::lookAtRestart(const QStringList &waiting)
     }
     const QString remedy = what.isEmpty() ? QString() : restartRemedy();
     if (what.isEmpty() || !remedy.isEmpty())
-        tell(u"pending-restart"_s, what.isEmpty() ? QString() : what + u" -> "_s + remedy);
+        reportAlarm(u"pending-restart"_s, what.isEmpty() ? QString() : what + u" -> "_s + remedy);
 }
 
 /// A switchover brings into force only what the replicas run with. Empty: they may still restart.
 QString ServerWatch::restartRemedy() const
 {
-    const Duration waited = clusterNow() - m_waitingSince;
+    const Duration waited = clusterNow() - m_restartPendingSince;
     const auto server = DataFolder(m_dataFolder, m_owner).server();
-    if (m_isLowered && server)
+    if (m_lowersReplicaMinimum && server)
         return u"no replica can lower that before its primary: at a good moment, run 'kill -INT "
                u"%1' "
                u"here, and clustd starts the server again"_s.arg(server->pid);
-    if (m_oldestReplica && *m_oldestReplica < waited)
+    if (m_oldestReplicaAge && *m_oldestReplicaAge < waited)
         return u"run 'clustd switchover' at a good moment"_s;
-    if (waited < kReplicasRestartWithin)
+    if (waited < kReplicaRestartTimeout)
         return {};
     return u"see that the other machines have the same (settings: by 'parameters' in clustd's "
            u"configuration), then run 'clustd switchover'"_s;
 }
 
-void ServerWatch::lookAtDisks()
+void ServerWatch::checkDiskSpace()
 {
-    const QStringList folders = foldersOfData(m_dataFolder);
+    const QStringList folders = storageDirectoriesOf(m_dataFolder);
     QStringList full;
     for (const QString &folder : folders) {
         const DiskSpace disk = m_spaceOf(folder);
         const QString text
             = u"%1 has %2 % free"_s.arg(disk.mountPoint)
                   .arg(disk.availableBytes * 100 / std::max<qint64>(disk.totalBytes, 1));
-        if (disk.totalBytes > 0 && disk.availableBytes * 100 < disk.totalBytes * kFreeLeast
+        if (disk.totalBytes > 0 && disk.availableBytes * 100 < disk.totalBytes * kFreePercentMin
             && !full.contains(text))
             full += text;
     }
-    tell(u"disk-nearly-full"_s,
+    reportAlarm(u"disk-nearly-full"_s,
         full.isEmpty()
             ? QString()
             : full.join(u", "_s) + u" -> make room: a database stops when its disk is full"_s);
 }
 
 /// @param failing its command; empty: it does not fail
-void ServerWatch::lookAtArchive(const QString &failing)
+void ServerWatch::checkArchiving(const QString &failing)
 {
     const Instant now = clusterNow();
     if (failing.isEmpty())
         m_archivedAt = now;
-    tell(u"archive-fails"_s,
-        now - m_archivedAt >= kArchiveFailsMost
+    reportAlarm(u"archive-fails"_s,
+        now - m_archivedAt >= kArchiveAlarmDelay
             ? u"no WAL could be archived for 10 min, and all of it is kept until then -> see "
               u"the server's log; 'clustd doctor' names folders that clustd's unit does not let it write to: "_s
                 + failing
             : QString());
 }
 
-void ServerWatch::lookAtCommits(const queries::PrimaryHealth &health)
+void ServerWatch::checkCommitSafety(const queries::PrimaryHealth &health)
 {
     QStringList trouble;
-    if (m_ruleRestoredAt && clusterNow() - *m_ruleRestoredAt < kRestoredShown)
+    if (m_standbyNamesRestoredAt && clusterNow() - *m_standbyNamesRestoredAt < kRestoredAlarmDuration)
         trouble += u"synchronous_standby_names was changed, so that commits did not wait for "
                    u"replicas; clustd has set it again -> leave it to clustd"_s;
     for (const QString &scope : health.weakCommitScopes)
@@ -280,7 +280,7 @@ void ServerWatch::lookAtCommits(const queries::PrimaryHealth &health)
     if (!health.weakCommitFile.isEmpty())
         trouble += u"synchronous_commit in %1 is not in force, as 'synchronous: true' needs "
                    u"more -> remove it there"_s.arg(health.weakCommitFile);
-    tell(u"unsafe-commits"_s, m_isSynchronous ? trouble.join(u"; "_s) : QString());
+    reportAlarm(u"unsafe-commits"_s, m_isSynchronous ? trouble.join(u"; "_s) : QString());
 }
 
 } // namespace clustd::drivers

@@ -34,7 +34,7 @@ class ServerWatch : public QObject
 public:
     /// @param server a session with the server here
     /// @param program prints the version of the server that is installed
-    ServerWatch(PsqlSession &server, std::function<ChildSpec()> program,
+    ServerWatch(PsqlSession &server, std::function<ChildSpec()> versionCommand,
         const PostgresqlSettings &settings, QObject *parent,
         std::function<DiskSpace(const QString &directory)> spaceOf = diskSpaceOf);
 
@@ -47,7 +47,7 @@ public:
     /// This machine sorts text otherwise than the indexes are sorted.
     [[nodiscard]] bool sortsOtherwise() const
     {
-        return m_told.contains(QStringLiteral("collation-differs"));
+        return m_reportedAlarms.contains(QStringLiteral("collation-differs"));
     }
 
 Q_SIGNALS:
@@ -59,31 +59,31 @@ Q_SIGNALS:
     void restartWanted(const QString &why);
 
 private:
-    void look();
-    void lookAtDisks();
-    void lookAtVersion(const queries::PendingRestart &pending);
-    void lookAtRestart(const QStringList &waiting);
-    void lookAtCollations();
+    void poll();
+    void checkDiskSpace();
+    void checkVersion(const queries::PendingRestart &pending);
+    void checkPendingRestart(const QStringList &waiting);
+    void checkCollations();
     [[nodiscard]] QString restartRemedy() const;
-    void lookAtArchive(const QString &failing);
-    void lookAtCommits(const queries::PrimaryHealth &health);
-    void tell(const QString &code, const QString &what);
+    void checkArchiving(const QString &failing);
+    void checkCommitSafety(const queries::PrimaryHealth &health);
+    void reportAlarm(const QString &code, const QString &what);
 
     PsqlSession &m_server;
-    const std::function<ChildSpec()> m_program;
+    const std::function<ChildSpec()> m_versionCommand;
     const std::function<DiskSpace(const QString &)> m_spaceOf;
     const QString m_dataFolder;
     const std::optional<Account> m_owner;
     bool m_isSynchronous = false;
     bool m_isPrimary = false;
     Instant m_archivedAt{}; ///< When the archive last did not fail
-    std::optional<Instant> m_ruleRestoredAt;
-    QString m_waiting; ///< For a restart, at the last look
-    Instant m_waitingSince{};
-    bool m_isLowered = false; ///< Among that is a setting that no replica may lower first
-    std::optional<Duration> m_oldestReplica; ///< For so long it has been connected
-    QMap<QString, QString> m_told; ///< By code
-    ToolRun m_version;
+    std::optional<Instant> m_standbyNamesRestoredAt;
+    QString m_restartReasons; ///< For a restart, at the last look
+    Instant m_restartPendingSince{};
+    bool m_lowersReplicaMinimum = false; ///< Among that is a setting that no replica may lower first
+    std::optional<Duration> m_oldestReplicaAge; ///< For so long it has been connected
+    QMap<QString, QString> m_reportedAlarms; ///< By code
+    ToolRun m_versionRun;
     QTimer m_timer;
     QTimer m_diskTimer; ///< It also runs while the server is down, perhaps for a full disk.
 };

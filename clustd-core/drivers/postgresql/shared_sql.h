@@ -36,8 +36,8 @@ inline constexpr QStringView kIsStreaming
 /// PostgreSQL cuts the names of replicas and of slots.
 [[nodiscard]] inline QString nameInServer(const QString &name)
 {
-    constexpr qsizetype kNameMost = 63;
-    return name.left(kNameMost);
+    constexpr qsizetype kNameLengthMax = 63;
+    return name.left(kNameLengthMax);
 }
 
 } // namespace clustd::drivers

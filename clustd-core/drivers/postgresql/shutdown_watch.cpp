@@ -16,9 +16,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kShutdownLookEvery = 200ms;
-constexpr Duration kOthersMost = 2s;
-constexpr Duration kArchiveStandsMost = 3s;
+constexpr std::chrono::milliseconds kShutdownPollInterval = 200ms;
+constexpr Duration kForeignReceiverTimeout = 2s;
+constexpr Duration kArchiveStallTimeout = 3s;
 
 QString procFile(pid_t pid, const char *name)
 {
@@ -44,17 +44,17 @@ ShutdownWatch::ShutdownWatch(
     , m_driver(std::move(driver))
     , m_timer(this)
 {
-    connect(&m_timer, &QTimer::timeout, this, &ShutdownWatch::look);
+    connect(&m_timer, &QTimer::timeout, this, &ShutdownWatch::pollShutdown);
 }
 
 void ShutdownWatch::begin(pid_t server)
 {
-    m_server = server;
-    m_begunAt = m_archivedAt = clusterNow();
-    m_timer.start(kShutdownLookEvery);
+    m_serverPid = server;
+    m_shutdownStartedAt = m_archivedAt = clusterNow();
+    m_timer.start(kShutdownPollInterval);
 }
 
-void ShutdownWatch::look()
+void ShutdownWatch::pollShutdown()
 {
     if (m_disk.hangs()) {
         Q_EMIT stuck();
@@ -62,13 +62,13 @@ void ShutdownWatch::look()
     }
     const Instant now = clusterNow();
     const Processes all = readDescendants();
-    if (!all.contains(m_server))
+    if (!all.contains(m_serverPid))
         return;
     bool isSending = false;
     for (const Process &process : all) {
-        const QString receiver = process.parent == m_server ? receiverOf(process.pid) : QString();
+        const QString receiver = process.parent == m_serverPid ? receiverOf(process.pid) : QString();
         isSending = isSending || receiver == u"clustd";
-        if (receiver.isEmpty() || receiver == u"clustd" || now - m_begunAt < kOthersMost)
+        if (receiver.isEmpty() || receiver == u"clustd" || now - m_shutdownStartedAt < kForeignReceiverTimeout)
             continue;
         qCInfo(lcDrivers).noquote()
             << u"%1: the shutdown would wait for %2 to receive its WAL -> disconnect it"_s.arg(
@@ -76,16 +76,16 @@ void ShutdownWatch::look()
         ::kill(process.pid, SIGTERM);
     }
     const qsizetype unarchived = m_folder.unarchivedCount();
-    if (std::exchange(m_unarchived, unarchived) != unarchived || unarchived == 0 || isSending
+    if (std::exchange(m_unarchivedCount, unarchived) != unarchived || unarchived == 0 || isSending
         || !m_folder.isShutDown())
         m_archivedAt = now;
-    if (now - m_archivedAt < kArchiveStandsMost)
+    if (now - m_archivedAt < kArchiveStallTimeout)
         return;
     qCWarning(lcDrivers).noquote()
         << u"%1: all is written and sent, but the archive does not answer -> not waited for. It "
            u"lacks %2 files of WAL from %3/pg_wal: take a new backup once it works again"_s.arg(
                m_driver, QString::number(unarchived), m_folder.path());
-    ::kill(m_server, SIGQUIT);
+    ::kill(m_serverPid, SIGQUIT);
     end();
 }
 

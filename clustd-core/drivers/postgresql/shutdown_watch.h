@@ -30,15 +30,15 @@ Q_SIGNALS:
     void stuck();
 
 private:
-    void look();
+    void pollShutdown();
 
     const DataFolder &m_folder;
     const DiskProbe &m_disk;
     const QString m_driver;
-    pid_t m_server = 0;
-    Instant m_begunAt{};
+    pid_t m_serverPid = 0;
+    Instant m_shutdownStartedAt{};
     Instant m_archivedAt{}; ///< When the archive last got on, or the server had other work
-    qsizetype m_unarchived = 0;
+    qsizetype m_unarchivedCount = 0;
     QTimer m_timer;
 };
 

@@ -9,9 +9,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kLostShown = 1h;
+constexpr Duration kLostSlotAlarmDuration = 1h;
 
-QString idleTwin(const QString &name)
+QString fromIdleMirrorSlot(const QString &name)
 {
     return u"FROM pg_replication_slots WHERE slot_name = %1 AND slot_type = 'physical' AND NOT "
            u"active"_s.arg(sqlText(name));
@@ -19,7 +19,7 @@ QString idleTwin(const QString &name)
 
 /// One that is worn out, or that holds back the clean-up of rows for a former reader, is made anew.
 /// @param position of the primary's; empty: it keeps nothing yet
-QString keepTwin(const QString &name, const QString &position)
+QString syncMirrorSlotSql(const QString &name, const QString &position)
 {
     const QString keeps = position.isEmpty() ? u"false"_s : u"true"_s;
     QString sql
@@ -27,10 +27,10 @@ QString keepTwin(const QString &name, const QString &position)
           u"xmin IS NOT NULL OR catalog_xmin IS NOT NULL); SELECT "
           u"pg_create_physical_replication_slot(%2, %3) WHERE NOT EXISTS (SELECT FROM "
           u"pg_replication_slots WHERE slot_name = %2); "_s.arg(
-              idleTwin(name), sqlText(name), keeps);
+              fromIdleMirrorSlot(name), sqlText(name), keeps);
     if (!position.isEmpty())
         sql += u"SELECT pg_replication_slot_advance(slot_name, %2) %1 AND restart_lsn < least(%2, "
-               u"pg_last_wal_replay_lsn()); "_s.arg(idleTwin(name), sqlText(position));
+               u"pg_last_wal_replay_lsn()); "_s.arg(fromIdleMirrorSlot(name), sqlText(position));
     return sql;
 }
 
@@ -40,23 +40,23 @@ SlotWatch::SlotWatch(
     PsqlSession &server, const ProcessScope &scope, const QString &driver, QObject *parent)
     : QObject(parent)
     , m_server(server)
-    , m_note(scope, driver, u"slots"_s)
-    , m_self(scope.node)
+    , m_storedSlots(scope, driver, u"slots"_s)
+    , m_localMachine(scope.node)
 {
     // "cm-1 barman debezium"
-    const QStringList words = QString::fromUtf8(m_note.text()).split(u' ', Qt::SkipEmptyParts);
+    const QStringList words = QString::fromUtf8(m_storedSlots.text()).split(u' ', Qt::SkipEmptyParts);
     m_master = words.value(0);
     for (const QString &name : words.mid(1))
-        m_known += name;
+        m_knownSlots += name;
 }
 
-void SlotWatch::remember(const QString &master, const QSet<QString> &names)
+void SlotWatch::storeKnownSlots(const QString &master, const QSet<QString> &names)
 {
-    const bool isNews = names != m_known || (master != m_master && !names.isEmpty());
+    const bool hasChanged = names != m_knownSlots || (master != m_master && !names.isEmpty());
     m_master = master;
-    m_known = names;
-    if (isNews)
-        m_note.write((QStringList{master} + names.values()).join(u' ').toUtf8());
+    m_knownSlots = names;
+    if (hasChanged)
+        m_storedSlots.write((QStringList{master} + names.values()).join(u' ').toUtf8());
 }
 
 void SlotWatch::noteOwn(const QStringList &names)
@@ -66,25 +66,25 @@ void SlotWatch::noteOwn(const QStringList &names)
         if (!name.startsWith("clustd_"_L1) && !name.startsWith("pg_"_L1))
             others += name;
     }
-    remember(m_self, others);
+    storeKnownSlots(m_localMachine, others);
 }
 
 void SlotWatch::end()
 {
-    tell(u"slot-lost"_s, {});
-    tell(u"slot-unused"_s, {});
+    reportAlarm(u"slot-lost"_s, {});
+    reportAlarm(u"slot-unused"_s, {});
 }
 
 void SlotWatch::look(const QString &master, PsqlSession &primary)
 {
     primary.ask(queries::foreignSlots(), 5s,
-        [this, master, isHere = &primary == &m_server](const Result<QList<queries::Slot>> &rows) {
+        [this, master, isLocalPrimary = &primary == &m_server](const Result<QList<queries::Slot>> &rows) {
             if (rows)
-                onPrimaryRead(master, *rows, isHere);
+                onPrimaryRead(master, *rows, isLocalPrimary);
         });
 }
 
-void SlotWatch::onPrimaryRead(const QString &master, const QList<queries::Slot> &rows, bool isHere)
+void SlotWatch::onPrimaryRead(const QString &master, const QList<queries::Slot> &rows, bool isLocalPrimary)
 {
     const Instant now = clusterNow();
     QSet<QString> names;
@@ -92,52 +92,52 @@ void SlotWatch::onPrimaryRead(const QString &master, const QList<queries::Slot> 
     QStringList texts;
     for (const queries::Slot &slot : rows) {
         names += slot.name;
-        if (isHere && slot.isLost)
+        if (isLocalPrimary && slot.isLost)
             texts += u"the replication slot %1 has fallen behind by more than "
                      u"max_slot_wal_keep_size -> drop it and create it again; its program has lost "
                      u"its place"_s.arg(slot.name);
-        if (!isHere && slot.isPhysical)
-            sql += keepTwin(slot.name, slot.restartLsn);
+        if (!isLocalPrimary && slot.isPhysical)
+            sql += syncMirrorSlotSql(slot.name, slot.restartLsn);
     }
-    for (const QString &gone : m_known - names) {
+    for (const QString &gone : m_knownSlots - names) {
         if (master != m_master) // Else somebody has dropped it.
-            m_lost.insert(gone, now);
-        if (!isHere)
-            sql += u"SELECT pg_drop_replication_slot(slot_name) %1; "_s.arg(idleTwin(gone));
+            m_lostSince.insert(gone, now);
+        if (!isLocalPrimary)
+            sql += u"SELECT pg_drop_replication_slot(slot_name) %1; "_s.arg(fromIdleMirrorSlot(gone));
     }
-    remember(master, names);
-    m_lost.removeIf([&](const std::pair<const QString &, Instant &> &lost) {
-        return names.contains(lost.first) || now - lost.second >= kLostShown;
+    storeKnownSlots(master, names);
+    m_lostSince.removeIf([&](const std::pair<const QString &, Instant &> &lost) {
+        return names.contains(lost.first) || now - lost.second >= kLostSlotAlarmDuration;
     });
-    if (const QStringList missing = m_lost.keys(); !missing.isEmpty())
+    if (const QStringList missing = m_lostSince.keys(); !missing.isEmpty())
         texts += u"the former primary had the replication slot %1, and %2 does not -> create it "
                  u"there; its program has lost its place"_s.arg(missing.join(u", "_s), master);
-    tell(u"slot-lost"_s, texts.join(u"; "_s));
+    reportAlarm(u"slot-lost"_s, texts.join(u"; "_s));
     if (!sql.isEmpty())
         m_server.ask(sql, 5s, [](const auto &) {});
     m_server.ask(
-        queries::unusedSlots(), 5s, [this, isHere](const Result<QList<queries::Slot>> &unused) {
+        queries::unusedSlots(), 5s, [this, isLocalPrimary](const Result<QList<queries::Slot>> &unused) {
             if (unused)
-                tellUnused(*unused, isHere);
+                reportUnusedSlots(*unused, isLocalPrimary);
         });
 }
 
-void SlotWatch::tellUnused(const QList<queries::Slot> &rows, bool isHere)
+void SlotWatch::reportUnusedSlots(const QList<queries::Slot> &rows, bool isLocalPrimary)
 {
     QStringList texts;
     for (const queries::Slot &slot : rows) {
         const QString &name = slot.name;
-        if (isHere || !m_known.contains(name) || !slot.isPhysical) // Not for twins
+        if (isLocalPrimary || !m_knownSlots.contains(name) || !slot.isPhysical) // Not for twins
             texts
                 += u"nobody reads the replication slot %1, for which WAL is kept here -> start its "
                    u"program, or SELECT pg_drop_replication_slot('%1') on this machine"_s.arg(name);
     }
-    tell(u"slot-unused"_s, texts.join(u"; "_s));
+    reportAlarm(u"slot-unused"_s, texts.join(u"; "_s));
 }
 
-void SlotWatch::tell(const QString &code, const QString &what)
+void SlotWatch::reportAlarm(const QString &code, const QString &what)
 {
-    if (std::exchange(m_told[code], what) != what)
+    if (std::exchange(m_reportedAlarms[code], what) != what)
         Q_EMIT alarmed(code, what);
 }
 

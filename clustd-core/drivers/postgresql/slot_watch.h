@@ -37,18 +37,18 @@ Q_SIGNALS:
     void alarmed(const QString &code, const QString &what);
 
 private:
-    void onPrimaryRead(const QString &master, const QList<queries::Slot> &rows, bool isHere);
-    void tellUnused(const QList<queries::Slot> &rows, bool isHere);
-    void remember(const QString &master, const QSet<QString> &names);
-    void tell(const QString &code, const QString &what);
+    void onPrimaryRead(const QString &master, const QList<queries::Slot> &rows, bool isLocalPrimary);
+    void reportUnusedSlots(const QList<queries::Slot> &rows, bool isLocalPrimary);
+    void storeKnownSlots(const QString &master, const QSet<QString> &names);
+    void reportAlarm(const QString &code, const QString &what);
 
     PsqlSession &m_server;
-    const DriverNote m_note; ///< The next two
-    const QString m_self;
+    const DriverNote m_storedSlots; ///< The next two
+    const QString m_localMachine;
     QString m_master;
-    QSet<QString> m_known; ///< The slots of m_master at the last look
-    QMap<QString, Instant> m_lost; ///< Since when
-    QMap<QString, QString> m_told; ///< By code
+    QSet<QString> m_knownSlots; ///< The slots of m_master at the last look
+    QMap<QString, Instant> m_lostSince; ///< Since when
+    QMap<QString, QString> m_reportedAlarms; ///< By code
 };
 
 } // namespace clustd::drivers

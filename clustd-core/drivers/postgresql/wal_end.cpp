@@ -19,11 +19,11 @@ namespace {
 
 // access/xlog_internal.h of PostgreSQL: what each page and each file begins with, and how records
 // are aligned.
-constexpr quint64 kPage = 8192;
-constexpr quint64 kPageHeader = 24;
-constexpr quint64 kFileHeader = 40;
+constexpr quint64 kDefaultWalPageBytes = 8192;
+constexpr quint64 kPageHeaderBytes = 24;
+constexpr quint64 kFileHeaderBytes = 40;
 constexpr quint64 kAlignment = 8;
-constexpr qsizetype kPositionAt = 8; ///< In the header of a page: its WAL position
+constexpr qsizetype kPagePositionOffset = 8; ///< In the header of a page: its WAL position
 
 quint64 aligned(quint64 position)
 {
@@ -36,11 +36,11 @@ bool isInUse(const QString &path, quint64 begin)
     QFile file(path);
     if (!file.open(QIODevice::ReadOnly))
         return false;
-    const QByteArray header = file.read(qsizetype(kPageHeader));
+    const QByteArray header = file.read(qsizetype(kPageHeaderBytes));
     quint64 position = 0;
-    if (header.size() < kPositionAt + qsizetype(sizeof position))
+    if (header.size() < kPagePositionOffset + qsizetype(sizeof position))
         return false;
-    std::memcpy(&position, header.constData() + kPositionAt, sizeof position);
+    std::memcpy(&position, header.constData() + kPagePositionOffset, sizeof position);
     return position == begin;
 }
 
@@ -52,8 +52,8 @@ std::optional<quint64> WalFile::beginOf(const QString &name, quint64 size)
     const QRegularExpressionMatch match = form.match(name);
     if (!match.hasMatch() || size == 0)
         return std::nullopt;
-    const quint64 perNumber = (1ULL << 32U) / size;
-    return (match.captured(1).toULongLong(nullptr, 16) * perNumber
+    const quint64 segmentsPer4GiB = (1ULL << 32U) / size;
+    return (match.captured(1).toULongLong(nullptr, 16) * segmentsPer4GiB
                + match.captured(2).toULongLong(nullptr, 16))
         * size;
 }
@@ -73,18 +73,18 @@ std::optional<WalFile> WalFile::last(const QString &folder, quint64 size)
 
 QString WalFile::name() const
 {
-    const quint64 perNumber = (1ULL << 32U) / size;
+    const quint64 segmentsPer4GiB = (1ULL << 32U) / size;
     const quint64 number = begin / size;
     return u"%1%2%3"_s.arg(timeline, 8, 16, '0'_L1)
-        .arg(number / perNumber, 8, 16, '0'_L1)
-        .arg(number % perNumber, 8, 16, '0'_L1)
+        .arg(number / segmentsPer4GiB, 8, 16, '0'_L1)
+        .arg(number % segmentsPer4GiB, 8, 16, '0'_L1)
         .toUpper();
 }
 
 std::optional<quint64> WalFile::endOfRecord(const QString &line, quint64 page) const
 {
     if (page == 0)
-        page = kPage;
+        page = kDefaultWalPageBytes;
     static const QRegularExpression form(
         u"len \\(rec/tot\\):\\s*\\d+/\\s*(\\d+),.* lsn: ([0-9A-F]+/[0-9A-F]+),.* desc: (\\w+)"_s);
     const QRegularExpressionMatch match = form.match(line);
@@ -99,7 +99,7 @@ std::optional<quint64> WalFile::endOfRecord(const QString &line, quint64 page) c
         at += part;
         left -= part;
         if (left > 0) // It goes on behind the header of the next page.
-            at += at % size == 0 ? kFileHeader : kPageHeader;
+            at += at % size == 0 ? kFileHeaderBytes : kPageHeaderBytes;
     }
     return aligned(at);
 }

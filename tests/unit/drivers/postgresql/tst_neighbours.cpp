@@ -55,7 +55,7 @@ private Q_SLOTS:
             "ssl_cert_file = 'cm-1.pem'\nprimary_conninfo = 'host=a'\nmax_wal_size = '2GB'\n");
         const auto own = ServerConfig::fromText(
             "jit = 'off'\nshared_buffers = '4GB'\nclustd.parameters = 'max_wal_size'\n");
-        const DataFolder::Own changes = changesToTake(before, now, own);
+        const DataFolder::Own changes = autoConfChangesToApply(before, now, own);
         QCOMPARE(changes.keys(), QStringList({u"archive_command"_s, u"jit"_s, u"work_mem"_s}));
         QVERIFY(changes[u"jit"_s].isNull());
         QVERIFY(!changes[u"archive_command"_s].isNull());
@@ -67,7 +67,7 @@ private Q_SLOTS:
         const auto none = ServerConfig::fromText({});
         const auto now = ServerConfig::fromText(
             "ssl = 'on'\nssl_cert_file = 'a.pem'\nssl_key_file = 'a.key'\njit = 'off'\n");
-        QCOMPARE(changesToTake(none, now, none).keys(), QStringList{u"jit"_s});
+        QCOMPARE(autoConfChangesToApply(none, now, none).keys(), QStringList{u"jit"_s});
     }
 
     void aPreviousPrimaryForgetsTheSlotsOfItsReplicas()
@@ -102,12 +102,12 @@ private Q_SLOTS:
             "[global]\nrepo1-type=s3\nrepo1-path=/bucket\nrepo2-path = /srv/backups\n"
             "repo3-host=far\nrepo3-path=/far\n#spool-path=/no\n");
         QCOMPARE(
-            backupFolders(u"pgbackrest --log-path=/srv/log archive-push %p"_s, {}, m_root.path()),
+            backupDirectories(u"pgbackrest --log-path=/srv/log archive-push %p"_s, {}, m_root.path()),
             QStringList({u"/srv/log"_s, u"/var/spool/pgbackrest"_s, u"/srv/backups"_s}));
         write(u"home/.walg.json"_s, "{\"WALG_FILE_PREFIX\": \"/srv/wal\"}");
-        QCOMPARE(backupFolders(u"wal-g wal-push %p"_s, u"/home"_s, m_root.path()),
+        QCOMPARE(backupDirectories(u"wal-g wal-push %p"_s, u"/home"_s, m_root.path()),
             QStringList{u"/srv/wal"_s});
-        QVERIFY(backupFolders(u"true"_s, u"/home"_s, m_root.path()).isEmpty());
+        QVERIFY(backupDirectories(u"true"_s, u"/home"_s, m_root.path()).isEmpty());
     }
 
     void onlyAUnixSocketReachesOneOfSeveralPoolers()
@@ -115,10 +115,10 @@ private Q_SLOTS:
         const QStringList lines{u"so_reuseport|1|0|no"_s, u"server_login_retry|0.1|15|yes"_s,
             u"tcp_keepidle|1|0|yes"_s, u"tcp_user_timeout|1000|0|yes"_s};
         const PoolerConfig shared(lines, u"port=6432 host=10.0.0.5"_s);
-        QVERIFY(shared.isOneOfSeveral() && !shared.retriesLate());
+        QVERIFY(shared.sharesPortWithOtherProcesses() && !shared.hasDefaultLoginRetry());
         QCOMPARE(shared.advice().size(), 1);
         const PoolerConfig own(lines, u"host=/run/pgbouncer/2 port=6432"_s);
-        QVERIFY(!own.isOneOfSeveral() && own.advice().isEmpty());
+        QVERIFY(!own.sharesPortWithOtherProcesses() && own.advice().isEmpty());
     }
 
     void aLongNameIsCutAsTheServerCutsIt()

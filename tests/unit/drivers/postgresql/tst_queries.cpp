@@ -80,7 +80,7 @@ QString shown(const queries::Standbys &row)
 
 QString shown(const CopyPlaces::Wanted &row)
 {
-    QString text = row.folderName;
+    QString text = row.versionDirectoryName;
     for (const CopyPlaces::Tablespace &tablespace : row.tablespaces)
         text += u'+' + joined(tablespace.path, tablespace.size);
     return text;

@@ -208,7 +208,7 @@ private Q_SLOTS:
         for (const QString &file : files)
             QVERIFY(
                 QFile::setPermissions(write(root + file, {}), QFile::ReadOwner | QFile::ExeOwner));
-        QTEST(ServerPlaces(m_folder.filePath(root)).programsFor(data), "programs");
+        QTEST(ServerPlaces(m_folder.filePath(root)).binDirectoryFor(data), "programs");
     }
 
     void whatStartsAServerAtBootIsFound()
