@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Longer than PgBouncer lets clients wait, unless told otherwise.
+/// Longer than PgBouncer's default limit on how long clients wait.
 constexpr Duration kPoolerCommandTimeout = 2min;
 constexpr std::chrono::milliseconds kSettingsPollInterval = 10s;
 
@@ -33,7 +33,7 @@ PgbouncerDriver::PgbouncerDriver(DriverConfig config, ProcessScope scope, QObjec
     connect(&m_settingsTimer, &QTimer::timeout, this, &PgbouncerDriver::readSettings);
 }
 
-/// The role does not wait for what its clients have begun.
+/// The master's stop does not wait any longer for transactions that are still open.
 void PgbouncerDriver::onPauseTimeout()
 {
     for (const auto &pooler : m_poolers) {
@@ -59,7 +59,7 @@ ChildSpec PgbouncerDriver::psqlSpecFor(const QString &address, const QString &co
     return spec;
 }
 
-/// A pooler that is restarted or reloaded has its file's settings again.
+/// The settings are polled, because a restart or reload resets a pooler to its configuration file.
 void PgbouncerDriver::readSettings()
 {
     for (const QString &address : ownSettings().poolers) {
@@ -110,13 +110,13 @@ void PgbouncerDriver::sendCommand(Pooler &pooler, const QString &command)
 {
     const ChildSpec spec = psqlSpecFor(pooler.address,
         pooler.database.isEmpty() ? command : u"%1 \"%2\""_s.arg(command, pooler.database));
-    pooler.mayBePaused = true; // For all that is known
-    pooler.psql = std::make_unique<ToolRun>(); // Whatever it was told before, this counts.
+    pooler.mayBePaused = true; // Assume that it is paused until the answer arrives.
+    pooler.psql = std::make_unique<ToolRun>(); // The new command replaces any pending one.
     const bool isResume = command == u"RESUME"_s;
     pooler.psql->start(spec, u"psql"_s, kPoolerCommandTimeout,
         [this, &pooler, isResume](const Result<QStringList> &answer) {
-            // One that was not held refuses to go on.
-            // It knows a database of '*' only once a client has used it.
+            // RESUME fails harmlessly if the pooler was not paused. It also fails for a database
+            // that is covered by '*' and that no client has used yet.
             const bool isReached = answer || answer.error().text().contains(u"paused"_s)
                 || (isResume && answer.error().text().contains(u"no such database"_s));
             pooler.mayBePaused = !isResume || !isReached;
@@ -130,7 +130,7 @@ void PgbouncerDriver::sendCommand(Pooler &pooler, const QString &command)
         });
 }
 
-/// Of those that were asked, the last.
+/// Completes the pending stop or check once no command to a pooler is running.
 void PgbouncerDriver::finishIfAllAnswered()
 {
     const bool isBusy = std::any_of(m_poolers.begin(), m_poolers.end(),
@@ -177,10 +177,10 @@ void PgbouncerDriver::stop(const Activation &activation, Done done)
         m_action.answerLater(Outcome::ok());
         return;
     }
-    m_action.limit(config().timeouts.stop / 10 * 9, // So that it is no failed stop
+    m_action.limit(config().timeouts.stop / 10 * 9, // Finish before the stop timeout expires.
         [this] { onPauseTimeout(); });
     for (const auto &pooler : m_poolers) {
-        // Whichever process heard PAUSE might never hear RESUME.
+        // On a shared port, the process that receives PAUSE might never receive RESUME.
         if (!m_consoles[pooler->address].config.sharesPortWithOtherProcesses())
             sendCommand(*pooler, u"PAUSE"_s);
     }
@@ -188,7 +188,7 @@ void PgbouncerDriver::stop(const Activation &activation, Done done)
     finishIfAllAnswered();
 }
 
-/// There is no time for it, and the next master lets go in any case.
+/// Fencing leaves no time to pause the poolers. The next master sends RESUME in any case.
 void PgbouncerDriver::fence(
     const Activation & /*activation*/, Duration /*within*/, Duration /*killWithin*/, Done done)
 {
@@ -208,7 +208,7 @@ void PgbouncerDriver::check(const Activation & /*activation*/, Done done)
 {
     m_isChecking = true;
     m_action.begin(std::move(done));
-    // What the former master told a slow pooler may have come after the word from here.
+    // A slow pooler may have received the previous master's PAUSE after this machine's RESUME.
     if (std::exchange(m_mustRepeatResume, false)) {
         for (const auto &pooler : m_poolers)
             pooler->mayBePaused = true;

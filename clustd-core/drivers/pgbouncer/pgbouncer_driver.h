@@ -13,28 +13,29 @@
 
 namespace clustd::drivers {
 
-/// The keys of `type: pgbouncer`.
+/// The configuration of a driver with `type: pgbouncer`.
 struct PgbouncerSettings
 {
-    QStringList poolers; ///< As libpq reads them, without a database
-    QStringList databases; ///< That are held; empty: all
+    QStringList poolers; ///< libpq connection strings without a database name.
+    QStringList databases; ///< The databases to pause; empty means all.
     QString psql;
     std::optional<Account> account;
 
     friend bool operator==(const PgbouncerSettings &, const PgbouncerSettings &) = default;
 };
 
-/// Holds the clients of a database in PgBouncer while the role moves: PAUSE before anything of it
-/// stops, RESUME once all of it works. So it comes last among the drivers.
+/// Pauses the clients of a database in PgBouncer during a switchover. It sends PAUSE before the
+/// master's other drivers stop, and RESUME after they have all started, so it must be the last
+/// driver.
 ///
-/// Transactions that are under way may end within timeouts.stop; then nobody waits for them. One
-/// that could not be told to go on is told again with each check. The master also reads the
-/// settings of each pooler now and then, and says what a failover would suffer from.
+/// Open transactions have until timeouts.stop to finish; then the switchover proceeds. A RESUME
+/// that failed is repeated at each check. The master also polls each pooler's settings, and raises
+/// an alarm for those that would prolong a failover.
 class PgbouncerDriver final : public Driver
 {
     Q_OBJECT
 public:
-    /// @param config its `own` holds PgbouncerSettings
+    /// @param config the driver's configuration, whose member `own` holds PgbouncerSettings
     PgbouncerDriver(DriverConfig config, ProcessScope scope, QObject *parent = nullptr);
 
     void start(const Activation &activation, Done done) override;
@@ -52,15 +53,16 @@ private:
     struct Console
     {
         std::unique_ptr<ToolRun> psql = std::make_unique<ToolRun>();
-        PoolerConfig config; ///< As it was read last
+        PoolerConfig config; ///< The pooler's settings at the last poll.
     };
-    /// One for each database: PAUSE answers only when its transactions have ended.
+    /// One database of one pooler. Each needs its own connection, because PAUSE returns only when
+    /// the database's transactions have ended.
     struct Pooler
     {
         QString address;
-        QString database; ///< Empty: all
+        QString database; ///< Empty means all databases.
         std::unique_ptr<ToolRun> psql;
-        bool mayBePaused = false; ///< Or may be
+        bool mayBePaused = false; ///< True until a RESUME is confirmed.
         QString error;
     };
     [[nodiscard]] const PgbouncerSettings &ownSettings() const
@@ -78,13 +80,15 @@ private:
     void onPauseTimeout();
 
     std::vector<std::unique_ptr<Pooler>> m_poolers;
-    std::map<QString, Console> m_consoles; ///< By address, while this is the master
+    /// The admin consoles by pooler address, while this machine is master.
+    std::map<QString, Console> m_consoles;
     QTimer m_settingsTimer;
     QString m_reportedAdvice;
-    bool m_isActive = false; ///< Whoever was not started here holds nobody.
-    PendingAction m_action; ///< The stop, or the check
+    bool m_isActive = false; ///< Only a driver that was started sends PAUSE when it stops.
+    PendingAction m_action; ///< The driver action that has not completed yet.
     bool m_isChecking = false;
-    bool m_mustRepeatResume = false; ///< RESUME, at the first check as master
+    /// RESUME is sent again at the first check after becoming master.
+    bool m_mustRepeatResume = false;
 };
 
 /// The host and port of a connection string, without the rest, which may hold a password.

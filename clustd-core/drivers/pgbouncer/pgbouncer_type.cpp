@@ -14,7 +14,7 @@ namespace {
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 
-/// So long transactions may go on that are under way.
+/// How long open transactions may continue after PAUSE, by default.
 constexpr Duration kDefaultPauseTimeout = 1s;
 
 class PgbouncerType final : public DriverType
@@ -66,7 +66,8 @@ public:
                 || QFileInfo::exists(QDir::homePath() + u"/.pgpass"_s);
             if (const Result<Account> usual = findAccount(u"postgres"_s, {}))
                 own.account = *usual;
-            else if (!hasPasswords) // Else it connects as root, which can read them.
+            // If root has a password file, psql stays root so that it can read the file.
+            else if (!hasPasswords)
                 own.account = helperAccount();
         }
         own.psql = newestPsql();
@@ -106,7 +107,7 @@ public:
         return std::make_unique<PgbouncerDriver>(driver, scope);
     }
 
-    /// It holds nothing that could be on two machines.
+    /// This driver needs no fencing, because it holds no resource that could cause a split brain.
     [[nodiscard]] bool addFence(guard::FencePlan & /*plan*/, const DriverConfig & /*driver*/,
         const ProcessScope & /*scope*/, const Activation & /*activation*/) const override
     {
@@ -133,7 +134,7 @@ private:
         return names;
     }
 
-    /// Debian's own looks for a cluster first, which takes a tenth of a second.
+    /// Bypasses Debian's psql wrapper, which spends a tenth of a second looking for a cluster.
     static QString newestPsql()
     {
         int newest = 0;

@@ -8,7 +8,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr double kDefaultLoginRetrySeconds = 15; ///< Seconds
+constexpr double kDefaultLoginRetrySeconds = 15; ///< PgBouncer's default server_login_retry.
 
 } // namespace
 

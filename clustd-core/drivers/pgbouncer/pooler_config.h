@@ -5,21 +5,22 @@
 
 namespace clustd::drivers {
 
-/// The settings of a PgBouncer, as far as a failover rests on them. Thread: any.
+/// The settings of a PgBouncer that affect a failover. Thread: any.
 class PoolerConfig
 {
 public:
     PoolerConfig() = default;
-    /// @param lines of SHOW CONFIG: "name|value|..."
-    /// @param connection by which it was asked, as libpq reads it
+    /// @param lines the output of SHOW CONFIG, as "name|value|..."
+    /// @param connection the libpq connection string that was used to read them
     PoolerConfig(const QStringList &lines, const QString &connection);
 
-    /// Several processes take connections there, and an order reaches any one of them.
+    /// Whether several PgBouncer processes share the port, so that a command reaches only one of
+    /// them.
     [[nodiscard]] bool sharesPortWithOtherProcesses() const;
-    /// It has the usual server_login_retry: after one refused connection, clients get errors for 15
-    /// s.
+    /// Whether server_login_retry has its default value, with which clients get errors for 15 s
+    /// after one refused server connection.
     [[nodiscard]] bool hasDefaultLoginRetry() const;
-    /// What people should change, each with its reason; empty: nothing.
+    /// The settings that the operator should change, each with its reason; empty if there are none.
     [[nodiscard]] QStringList advice() const;
 
 private:

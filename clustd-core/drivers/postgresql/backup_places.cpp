@@ -28,7 +28,7 @@ QStringList allCaptures(const QString &text, const QString &pattern)
     return found;
 }
 
-/// Its options have the same names on the command line and in its files.
+/// pgBackRest's options have the same names on the command line and in its configuration files.
 QStringList pgbackrestDirectories(const QString &command, const QString &root)
 {
     QStringList files = allCaptures(command, u"--config[= ](/\\S+)"_s);
@@ -56,7 +56,7 @@ QStringList pgbackrestDirectories(const QString &command, const QString &root)
     return folders;
 }
 
-/// Its setting stands in the command, in a file, or in a folder for envdir.
+/// WALG_FILE_PREFIX can be set in the command, in a configuration file, or in an envdir directory.
 QStringList walgDirectories(const QString &command, const QString &home, const QString &root)
 {
     QStringList files = allCaptures(command, u"--config[= ](/\\S+)"_s);

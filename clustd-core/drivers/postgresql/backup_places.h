@@ -4,10 +4,11 @@
 
 namespace clustd::drivers {
 
-/// The folders of this machine into which pgBackRest or WAL-G write when @p archiveCommand runs
-/// them, by its options and their own files. Thread: any. Errors: a file that cannot be read names
-/// none.
-/// @param home of the database's user; @param root that of the file system; tests have their own
+/// The local directories that pgBackRest or WAL-G write to when @p archiveCommand runs them,
+/// according to their options and configuration files. Thread: any. Errors: unreadable files are
+/// ignored.
+/// @param home the home directory of the database's user
+/// @param root a prefix for the paths of configuration files, for tests
 [[nodiscard]] QStringList backupDirectories(
     const QString &archiveCommand, const QString &home, const QString &root = {});
 

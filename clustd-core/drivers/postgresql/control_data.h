@@ -8,34 +8,35 @@
 
 namespace clustd::drivers {
 
-/// What pg_controldata says of a data directory, whether its server runs or not.
+/// The output of pg_controldata for a data directory. It is available even if the server is down.
 struct ControlData
 {
-    QString system; ///< Identifier of the database, the same in all copies of it
-    QString state; ///< "shut down", "in production", "in archive recovery"
-    quint32 timeline = 0; ///< Of the latest checkpoint
-    quint64 checkpoint = 0; ///< WAL position of the latest
-    quint64 segmentSize = 0; ///< Of the files of WAL, in bytes
-    quint64 pageSize = 0; ///< Of WAL, in bytes
-    QString walLevel; ///< Under which the WAL was written
-    /// What a replica must have at least, by the names of postgresql.conf: as the server had that
-    /// wrote the WAL.
+    QString system; ///< The system identifier, which a primary and its replicas share.
+    QString state; ///< For example "shut down", "in production" or "in archive recovery".
+    quint32 timeline = 0; ///< The timeline of the latest checkpoint.
+    quint64 checkpoint = 0; ///< The WAL position of the latest checkpoint.
+    quint64 segmentSize = 0; ///< The size of a WAL segment in bytes.
+    quint64 pageSize = 0; ///< The size of a WAL page in bytes.
+    QString walLevel; ///< The wal_level with which the WAL was written.
+    /// The minimum values that a replica needs, by setting name. They are the values of the primary
+    /// that wrote the WAL.
     QMap<QString, int> leastOfReplica;
 
-    /// In order, and not as a replica: its WAL ends with that.
+    /// Whether the server shut down cleanly as a primary, so that its WAL ends with a shutdown
+    /// checkpoint.
     [[nodiscard]] bool isShutDownAsPrimary() const { return state == QStringLiteral("shut down"); }
-    /// The copy has taken writes since it was last started.
+    /// Whether the server last ran as a primary, and so may have accepted writes.
     [[nodiscard]] bool isOfPrimary() const
     {
         return isShutDownAsPrimary() || state == QStringLiteral("in production")
             || state == QStringLiteral("shutting down");
     }
 
-    /// @param lines as it prints them with LC_ALL=C; nothing where they are of another form
+    /// Parses the output of pg_controldata under LC_ALL=C. Returns nothing if it is malformed.
     [[nodiscard]] static std::optional<ControlData> fromLines(const QStringList &lines);
 };
 
-/// "0/3000148" as a number; nothing: it is none.
+/// Converts a WAL position such as "0/3000148" to a number. Returns nothing if it is malformed.
 [[nodiscard]] std::optional<quint64> walPosition(const QString &text);
 
 } // namespace clustd::drivers

@@ -35,7 +35,7 @@ QString currentErrnoMessage()
     return QString::fromLocal8Bit(std::strerror(errno));
 }
 
-/// A file or folder cannot be renamed from one mount to another, not even on the same disk.
+/// rename() cannot move a file or directory between mounts, even if they are on the same disk.
 bool isMountPoint(const QString &path)
 {
     return QStorageInfo(path).rootPath() == path;
@@ -47,7 +47,7 @@ dev_t deviceOf(const QString &path)
     return ::stat(QFile::encodeName(path).constData(), &info) == 0 ? info.st_dev : 0;
 }
 
-/// The first one that is there, of @p path and those above it.
+/// Returns @p path if it exists, or else its nearest existing ancestor.
 QString nearestExistingPath(QString path)
 {
     while (!QFileInfo::exists(path) && path.contains(u'/'))
@@ -55,7 +55,8 @@ QString nearestExistingPath(QString path)
     return path;
 }
 
-/// The data directories of the servers that run on this machine: each works in its own.
+/// The data directories of all servers running on this machine. A server's working directory is its
+/// data directory.
 QStringList runningDataDirectories()
 {
     QStringList folders;
@@ -68,7 +69,7 @@ QStringList runningDataDirectories()
     return folders;
 }
 
-/// The identifier of the database in @p dataFolder, which pg_control begins with.
+/// The system identifier of the database in @p dataFolder, which is the first field of pg_control.
 QByteArray systemIdentifierIn(const QString &dataFolder)
 {
     QFile control(dataFolder + u"/global/pg_control"_s);
@@ -145,7 +146,8 @@ Result<CopyPlaces> CopyPlaces::find(const QString &dataFolder, const std::option
                 u"move it away"_s);
         if (QFileInfo::exists(one.path))
             continue;
-        // Root makes none where the master's server wants one.
+        // The primary chooses this path, so it is created with the owner's privileges and never as
+        // root.
         if (const Result<void> made = places.createDirectory(one.path, owner); !made)
             return pathError(one.path, u"a tablespace of the master belongs here"_s,
                 u"make the folder: install -d -m 700 -o %1 %2"_s.arg(
@@ -154,7 +156,8 @@ Result<CopyPlaces> CopyPlaces::find(const QString &dataFolder, const std::option
     return places;
 }
 
-/// With what clustd keeps there left out. A tablespace may share its folder with other things.
+/// Lists the database's entries in @p place, without clustd's staging and trash directories. In a
+/// tablespace, only this PostgreSQL version's subdirectory belongs to the database.
 QStringList CopyPlaces::contentsOf(const QString &place) const
 {
     const bool isTablespace = place != m_dataDirectory && place != m_walDirectory;
@@ -183,7 +186,8 @@ QStringList CopyPlaces::mapping() const
 
 bool CopyPlaces::fitsOnDisks(qint64 (QStorageInfo::*bytes)() const) const
 {
-    QMap<dev_t, std::pair<QString, qint64>> needed; // A disk, a path on it, bytes
+    // For each device: a path on it, and the bytes needed.
+    QMap<dev_t, std::pair<QString, qint64>> needed;
     const auto add = [&needed](const QString &path, qint64 size) {
         auto &[where, sum] = needed[deviceOf(path)];
         where = path;
@@ -192,7 +196,7 @@ bool CopyPlaces::fitsOnDisks(qint64 (QStorageInfo::*bytes)() const) const
     add(m_dataDirectory, m_dataSizeBytes);
     for (const Tablespace &one : m_tablespaces)
         add(one.path, one.size);
-    // A tenth for what is written meanwhile.
+    // Allow 10 % extra for data that is written during the base backup.
     return std::all_of(needed.begin(), needed.end(), [bytes](const auto &disk) {
         return (QStorageInfo(disk.first).*bytes)() > disk.second / 10 * 11;
     });
@@ -202,10 +206,11 @@ bool CopyPlaces::canKeep() const
 {
     if (!m_walDirectory.isEmpty() || !m_oldTablespaces.isEmpty() || isMountPoint(m_dataDirectory))
         return false;
-    // access(2) goes by the real user, whatever rights there are.
+    // Try to create a directory, because access(2) checks the real user and not the current
+    // privileges.
     const FileRights rights(keeperOf(parentDirectory(), m_owner));
     const QByteArray trial = QFile::encodeName(m_dataDirectory + u".clustd-trial"_s);
-    (void)::rmdir(trial.constData()); // Of one that was killed
+    (void)::rmdir(trial.constData()); // A killed run may have left it behind.
     return ::mkdir(trial.constData(), 0700) == 0 && ::rmdir(trial.constData()) == 0;
 }
 
@@ -270,7 +275,7 @@ Result<void> CopyPlaces::clear() const
     return {};
 }
 
-/// As one, so that a power cut leaves it whole, here or there.
+/// The directory is moved with a single rename, so that a power failure cannot split it.
 Result<QString> CopyPlaces::keep() const
 {
     const QFileInfo data(m_dataDirectory);
@@ -303,7 +308,7 @@ Result<void> CopyPlaces::install() const
         const QDir files(wal);
         if (wal == stagingPathIn(m_walDirectory))
             done = moveAll(wal, m_walDirectory, files.entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
-        else // A backup has it in the data directory.
+        else // A restored backup has its WAL inside the data directory.
             done = copyFiles(wal, m_walDirectory, files.entryList(QDir::Files));
         if (done && QFileInfo(link).isSymLink())
             QFile::remove(link);
@@ -327,11 +332,13 @@ Result<void> CopyPlaces::install() const
         return done;
     QStringList names = QDir(made).entryList(
         QDir::AllEntries | QDir::Hidden | QDir::System | QDir::NoDotAndDotDot);
-    for (const QString &left : {stagingPathIn(made), trashPathIn(made)}) // Of the master's own
+    // Skip the staging and trash directories that were copied from the primary.
+    for (const QString &left : {stagingPathIn(made), trashPathIn(made)})
         names.removeAll(QFileInfo(left).fileName());
     if (!m_walDirectory.isEmpty())
         names.removeAll(kWalDirectoryName);
-    // By this file clustd knows that there is a whole database.
+    // PG_VERSION is moved last, because clustd treats a directory that has it as a complete
+    // database.
     names.removeAll(u"PG_VERSION"_s);
     names += u"PG_VERSION"_s;
     return moveAll(made, m_dataDirectory, names);
@@ -346,7 +353,8 @@ QStringList CopyPlaces::leftovers() const
         places += one.path;
     places.removeDuplicates();
     QStringList found;
-    if (QFileInfo::exists(m_dataDirectory + u".clustd-new"_s)) // An earlier release made its copies there.
+    // Earlier releases staged base backups next to the data directory.
+    if (QFileInfo::exists(m_dataDirectory + u".clustd-new"_s))
         found += m_dataDirectory + u".clustd-new"_s;
     for (const QString &place : std::as_const(places)) {
         for (const QString &path : {stagingPathIn(place), trashPathIn(place)}) {

@@ -12,19 +12,20 @@
 
 namespace clustd::drivers {
 
-/// Where a copy of a database lies, and how a new one takes its place.
+/// The directories of a local database, and the steps that replace it with a new base backup.
 ///
-/// Its data directory, its WAL and its tablespaces may each be a mount point, a link or a disk of
-/// their own. So the new copy is made inside each of these places, in a folder of its own, and
-/// moves up when it is whole: nothing beside them is needed, nor must they be empty. What lies
-/// there moves into another such folder, to be deleted, or beside the data directory, to be kept.
+/// The data directory, the WAL directory and each tablespace may be a mount point, a symbolic link
+/// or a separate disk. The base backup is therefore staged in a subdirectory of each, and moved up
+/// when it is complete. The directories need not be empty, and their parents need not be writable.
+/// The old data moves either into a trash subdirectory, to be deleted, or next to the data
+/// directory, to be kept.
 ///
-/// All of it is the owner's, who can lay links there, so it is done with his rights. Thread: any.
-/// Errors: System.
+/// The database's user can create symbolic links in these directories, so they are changed with
+/// that user's privileges. Thread: any. Errors: System.
 class CopyPlaces
 {
 public:
-    /// A tablespace of the master; one without a path lies in the data directory.
+    /// A tablespace of the primary. Its path is empty if it is inside the data directory.
     struct Tablespace
     {
         QString path;
@@ -34,42 +35,43 @@ public:
     struct Wanted
     {
         QList<Tablespace> tablespaces;
-        /// In each of them, its data lie in a folder of this name: "PG_15_202209061". Others may
-        /// have theirs beside it.
+        /// The subdirectory that holds the database's files in each tablespace, such as
+        /// "PG_15_202209061". Other PostgreSQL versions may have theirs next to it.
         QString versionDirectoryName;
     };
 
-    /// @param dataFolder is made if it is missing
-    /// @param formerTablespaces that copies on this machine have had
+    /// @param dataFolder the data directory, which is created if it is missing
+    /// @param previousTablespaces the tablespace paths that earlier data on this machine used
     [[nodiscard]] static Result<CopyPlaces> find(const QString &dataFolder,
         const std::optional<Account> &owner, const QStringList &previousTablespaces,
         const Wanted &wanted);
 
-    /// Those of the copy that lies here.
+    /// The tablespace paths of the database in @p dataFolder.
     [[nodiscard]] static QStringList tablespacesOf(const QString &dataFolder);
 
-    /// Where the new data directory is made; it does not exist yet.
+    /// The path at which the new data directory is staged. It does not exist yet.
     [[nodiscard]] QString fresh() const { return stagingPathIn(m_dataDirectory); }
-    /// What pg_basebackup is told of the other places.
+    /// The pg_basebackup options that redirect WAL and tablespaces to their staging directories.
     [[nodiscard]] QStringList mapping() const;
-    /// The disks have room for the new copy beside the old one.
+    /// Whether the disks have room for the base backup in addition to the old data.
     [[nodiscard]] bool hasRoom() const { return fitsOnDisks(&QStorageInfo::bytesAvailable); }
-    /// They could have room if nothing else lay there.
+    /// Whether the disks would have room for the base backup if they were empty.
     [[nodiscard]] bool areLargeEnough() const { return fitsOnDisks(&QStorageInfo::bytesTotal); }
     [[nodiscard]] bool hasTablespaces() const { return !m_tablespaces.isEmpty(); }
-    /// The old copy can be moved beside the data directory as a whole.
+    /// Whether the old data can be kept by renaming the whole data directory.
     [[nodiscard]] bool canKeep() const;
 
-    /// Whatever lies here moves out of the way, to be deleted.
+    /// Moves the old data into the trash subdirectories, for later deletion.
     [[nodiscard]] Result<void> clear() const;
-    /// Or it stays, beside the data directory; see canKeep().
-    /// @return where; empty: there was nothing
+    /// Keeps the old data next to the data directory. Call it only if that was found to be
+    /// possible.
+    /// @return the new path of the old data; empty if there was no data
     [[nodiscard]] Result<QString> keep() const;
-    /// What was made at fresh() moves up.
+    /// Moves the staged base backup into its final directories.
     [[nodiscard]] Result<void> install() const;
-    /// To be deleted: what clear() has moved, and what is left of a copy that was not finished.
+    /// The paths to delete: the trash subdirectories and the remains of an unfinished base backup.
     [[nodiscard]] QStringList leftovers() const;
-    /// What keep() has left of the database that lies here now, but for @p newest.
+    /// The old data directories that were kept for the current database, except @p newest.
     [[nodiscard]] QStringList keptBefore(const QString &newest) const;
 
 private:
@@ -81,19 +83,20 @@ private:
         const QString &from, const QString &to, const QStringList &names) const;
     [[nodiscard]] Result<void> copyFiles(
         const QString &from, const QString &to, const QStringList &names) const;
-    /// The folder in which the data directory lies
+    /// The parent of the data directory.
     [[nodiscard]] QString parentDirectory() const;
-    /// For the owner. @param keeper see keeperOf()
+    /// Creates a directory that belongs to the database's user.
+    /// @param keeper the account that creates it, as returned by keeperOf(); nothing means root
     [[nodiscard]] Result<void> createDirectory(
         const QString &path, const std::optional<Account> &keeper) const;
     [[nodiscard]] QStringList contentsOf(const QString &place) const;
 
-    QString m_dataDirectory; ///< Without links
-    QString m_walDirectory; ///< Empty: in the data directory
+    QString m_dataDirectory; ///< The canonical path, without symbolic links.
+    QString m_walDirectory; ///< Empty if the WAL is inside the data directory.
     QList<Tablespace> m_tablespaces;
-    QStringList m_oldTablespaces; ///< Of the copies that were here
+    QStringList m_oldTablespaces; ///< The tablespace paths of current and earlier local data.
     QString m_versionDirectoryName;
-    qint64 m_dataSizeBytes = 0; ///< Of what the master has in its data directory
+    qint64 m_dataSizeBytes = 0; ///< The size of the primary's data outside external tablespaces.
     std::optional<Account> m_owner;
 };
 

@@ -48,15 +48,16 @@ std::optional<DataFolder::Server> DataFolder::server() const
     return server.pid > 0 ? std::optional(server) : std::nullopt;
 }
 
-/// A power cut leaves the file behind, and its number may be another process by now. That one's
-/// folder and environment would say more, but not to a daemon without CAP_SYS_PTRACE.
+/// A power failure leaves postmaster.pid behind, and its process id may have been reused. The
+/// command line is checked, because reading the process's working directory or environment needs
+/// CAP_SYS_PTRACE.
 bool DataFolder::isServed() const
 {
     const auto known = server();
     if (!known)
         return false;
     QFile file(u"/proc/%1/cmdline"_s.arg(known->pid));
-    if (!file.open(QIODevice::ReadOnly)) // Gone, or hidden
+    if (!file.open(QIODevice::ReadOnly)) // The process has exited, or /proc hides it.
         return ::kill(known->pid, 0) == 0;
     const QByteArrayList words = file.readAll().split('\0');
     const QString program = QFileInfo(QString::fromLocal8Bit(words.first())).fileName();
@@ -77,7 +78,7 @@ Result<void> DataFolder::setStandby(bool isStandby) const
             return fileError(file.fileName(), file.errorString());
         return {};
     }
-    // One that somebody else has made is in the way.
+    // If another user created the file, it cannot be opened and must be replaced.
     if (!file.open(QIODevice::WriteOnly) && !(file.remove() && file.open(QIODevice::WriteOnly)))
         return fileError(file.fileName(), file.errorString());
     return endRestore();
@@ -102,7 +103,7 @@ bool DataFolder::isRestored() const
     return QFileInfo::exists(recoverySignalFile()) && !isStandby();
 }
 
-/// "START WAL LOCATION: 0/24000028 (file 000000010000000000000024)"
+/// Parses the line "START WAL LOCATION: 0/24000028 (file 000000010000000000000024)".
 QString DataFolder::firstWalFile() const
 {
     const FileRights rights(m_owner);
@@ -126,7 +127,8 @@ int DataFolder::version() const
     return file.open(QIODevice::ReadOnly) ? file.readAll().trimmed().toInt() : 0;
 }
 
-/// catalog/pg_control.h: the state follows an identifier and two versions.
+/// In pg_control, the state follows the system identifier and two version numbers (see PostgreSQL's
+/// catalog/pg_control.h).
 bool DataFolder::isShutDown() const
 {
     constexpr qint64 kStateOffset = 16;
@@ -228,7 +230,7 @@ Result<bool> leaveStartToUs(const QString &startFile, const std::optional<Accoun
 {
     const FileRights rights(keeper);
     QFile file(startFile);
-    // Debian takes a missing file for 'auto'.
+    // Debian treats a missing start.conf as 'auto'.
     const QByteArray text = file.exists() ? readOwnerFile(startFile).value_or("") : "auto\n";
     if (!file.open(QIODevice::ReadWrite))
         return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(startFile, file.errorString()));
@@ -240,7 +242,7 @@ Result<bool> leaveStartToUs(const QString &startFile, const std::optional<Accoun
             isChanged = true;
         }
     }
-    // Longer than before, so nothing of it is left over.
+    // The new text is longer than the old one, so the file needs no truncation.
     if (isChanged && (!file.seek(0) || file.write(lines.join('\n')) < 0 || !file.flush()))
         return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(startFile, file.errorString()));
     return isChanged;
@@ -261,7 +263,7 @@ Result<bool> admitReplicas(
     const QByteArray before = file.readAll();
     file.close();
     const QByteArray lines = accessLines(owner).toUtf8();
-    QByteArray rules; // The first that fits counts.
+    QByteArray rules; // PostgreSQL uses the first matching rule, so clustd's rules must come first.
     for (const QByteArray &line : before.split('\n')) {
         if (!line.trimmed().isEmpty() && !line.trimmed().startsWith('#'))
             rules += line + '\n';
@@ -269,12 +271,14 @@ Result<bool> admitReplicas(
     if (rules.startsWith(lines))
         return false;
     const QByteArray added = QByteArray(kHbaComment) + '\n' + lines + '\n';
-    // In one step, and whole: a full disk must not take rules away. Owner, mode and links stay.
+    // Replace the file atomically, so that a full disk cannot truncate the rules. Its owner, its
+    // mode and symbolic links to it are preserved.
     const QFileInfo present(QFileInfo(hbaFile).canonicalFilePath());
     QSaveFile whole(present.filePath());
     const auto giveTo
         = [&whole](uint user, uint group) { return ::fchown(whole.handle(), user, group) == 0; };
-    // Whoever keeps it may not be able to give it to anybody else: then it is his.
+    // An unprivileged account may be unable to restore the owner. The file then belongs to that
+    // account.
     if (!whole.open(QIODevice::WriteOnly)
         || (!giveTo(present.ownerId(), present.groupId()) && !keeper)
         || whole.write(added + before) != added.size() + before.size() || !whole.commit())

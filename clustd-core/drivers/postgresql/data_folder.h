@@ -15,9 +15,9 @@
 
 namespace clustd::drivers {
 
-/// What lies in and around the data directory of a PostgreSQL server, as its documentation has it.
-/// It is read and changed with the rights of its owner, who can lay links there. Thread: any.
-/// Errors: System.
+/// Reads and changes the documented files of a PostgreSQL data directory. It uses the privileges of
+/// the directory's owner, because that user can create symbolic links there. Thread: any. Errors:
+/// System.
 class DataFolder
 {
 public:
@@ -30,62 +30,65 @@ public:
     [[nodiscard]] const QString &path() const { return m_path; }
     [[nodiscard]] bool hasData() const;
 
-    /// postmaster.pid
+    /// The content of postmaster.pid.
     struct Server
     {
         pid_t pid = 0;
         quint16 port = 0;
         QString socketFolder;
-        bool isUp = false; ///< The server takes connections
+        bool isUp = false; ///< Whether the server accepts connections.
     };
     [[nodiscard]] std::optional<Server> server() const;
-    /// The server of that file runs.
+    /// Whether the server that postmaster.pid names is running.
     [[nodiscard]] bool isServed() const;
 
-    /// standby.signal: its server is a replica. The server removes it when it becomes a primary.
+    /// Whether standby.signal exists, which makes the server a replica. The server removes the file
+    /// when it is promoted.
     [[nodiscard]] bool isStandby() const;
     [[nodiscard]] QString signalFile() const { return m_path + QStringLiteral("/standby.signal"); }
     [[nodiscard]] Result<void> setStandby(bool isStandby) const;
-    /// recovery.signal: a backup that has not recovered to the wanted moment yet.
+    /// Whether this is a restored backup whose point-in-time recovery has not finished
+    /// (recovery.signal exists and standby.signal does not).
     [[nodiscard]] bool isRestored() const;
-    /// A replica's server leaves the file where it is, and would begin there after its promotion.
+    /// Removes recovery.signal. A replica leaves that file in place, and would enter recovery again
+    /// after its promotion.
     [[nodiscard]] Result<void> endRestore() const;
-    /// With which its server begins to replay a copy, by its backup_label: the name of a file of
-    /// pg_wal; empty: there is none.
+    /// The name of the WAL file at which replay of a base backup starts, according to backup_label;
+    /// empty if there is no such label.
     [[nodiscard]] QString firstWalFile() const;
-    /// The size of each file of pg_wal, as the first one that is there.
+    /// The size of a WAL segment, taken from the first file in pg_wal; 0 if there is none.
     [[nodiscard]] quint64 walFileSize() const;
-    /// 15; 0: there is none
+    /// The major version in PG_VERSION, such as 15; 0 if the file is missing.
     [[nodiscard]] int version() const;
 
-    /// By pg_control: its primary has written the checkpoint with which a shutdown ends.
+    /// Whether pg_control shows that the primary has written its shutdown checkpoint.
     [[nodiscard]] bool isShutDown() const;
-    /// Files of WAL that wait for the archive.
+    /// The number of WAL files that are waiting to be archived.
     [[nodiscard]] qsizetype unarchivedCount() const;
-    /// The names of its replication slots.
+    /// The names of the replication slots in the data directory.
     [[nodiscard]] QStringList slotNames() const;
 
-    /// postgresql.auto.conf
+    /// The content of postgresql.auto.conf.
     [[nodiscard]] QByteArray autoConfText() const;
-    /// What clustd sets in postgresql.auto.conf, where ALTER SYSTEM does it too. The server is
-    /// down, or reads it at the next reload. Null: it is not set there.
+    /// Settings by name that clustd writes to postgresql.auto.conf, as ALTER SYSTEM does. They take
+    /// effect at the next start or reload. A null value removes the setting.
     using Own = QMap<QString, QString>;
     [[nodiscard]] Result<void> setOwn(const Own &values) const;
 
-    /// By which the server here shows itself to the master's: it would write a password of its
-    /// settings into its log.
+    /// The file with the password that the local replica uses to connect to the primary. A password
+    /// in primary_conninfo would appear in the server's log.
     [[nodiscard]] QString passwordFile() const
     {
         return m_path + QStringLiteral("/clustd.passfile");
     }
     [[nodiscard]] Result<void> writePassword(const QByteArray &password) const;
 
-    /// Removes what is known of timelines newer than @p own that this copy has no WAL of: its
-    /// server would refuse to start where one of them begins before the end of the data.
+    /// Removes the history files of timelines after @p own for which there is no local WAL. The
+    /// server would refuse to start if such a timeline began before the end of its data.
     void forgetStrangeTimelines(quint32 own) const;
 
 private:
-    /// In one step, for the owner of the data alone.
+    /// Writes the file atomically, readable only by the owner of the data.
     [[nodiscard]] Result<void> write(const QString &path, const QByteArray &text) const;
     [[nodiscard]] QString recoverySignalFile() const
     {
@@ -96,22 +99,23 @@ private:
     std::optional<Account> m_owner;
 };
 
-/// With whose rights a file is changed that the server reads: the owner's, or root's for one beside
-/// @p configFile, whose place clustd's own file gives, if that folder is root's.
+/// The account with whose privileges clustd edits @p file. This is normally @p owner. It is root
+/// (nothing) if the file is in the directory of @p configFile and root controls that directory,
+/// because clustd's own configuration determines that path.
 [[nodiscard]] std::optional<Account> keeperOfFile(
     const QString &file, const QString &configFile, const std::optional<Account> &owner);
 
-/// Debian's start.conf: from now on the system does not start the server, which would be a second
-/// one.
-/// @return whether it would have
+/// Changes Debian's start.conf from 'auto' to 'manual', so that the system does not start a second
+/// server.
+/// @return whether the file was changed
 [[nodiscard]] Result<bool> leaveStartToUs(
     const QString &startFile, const std::optional<Account> &keeper);
 
-/// What a pg_hba.conf needs: clustd's own way in, and that of the machines of the cluster.
+/// The pg_hba.conf rules that admit clustd's local connections and the other machines' replicas.
 [[nodiscard]] QString accessLines(const QString &owner);
 
-/// Adds them at the top of a pg_hba.conf that lacks them.
-/// @return whether it did
+/// Adds clustd's rules at the top of pg_hba.conf, unless they are already there.
+/// @return whether the file was changed
 [[nodiscard]] Result<bool> admitReplicas(
     const QString &hbaFile, const QString &owner, const std::optional<Account> &keeper);
 

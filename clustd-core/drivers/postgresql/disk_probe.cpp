@@ -24,13 +24,13 @@ namespace {
 constexpr std::chrono::milliseconds kDiskPollInterval = 500ms;
 constexpr Duration kDiskWriteInterval = 2s;
 
-/// The file has no name, so no backup and no copy ever meets it, and no link that the data's owner
-/// lays can make root overwrite anything.
+/// The file is unnamed (O_TMPFILE). It therefore never appears in a backup, and the database's user
+/// cannot use a symbolic link to make root overwrite another file.
 void writeBlockIn(const QString &folder)
 {
     const QByteArray path = QFile::encodeName(folder);
     const int file = ::open(path.constData(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
-    if (file < 0) { // NFS has no such files; this at least asks its server.
+    if (file < 0) { // NFS lacks O_TMPFILE, but statvfs() at least contacts the NFS server.
         struct statvfs disk = {};
         (void)::statvfs(path.constData(), &disk);
         return;
@@ -56,7 +56,7 @@ struct DiskProbe::WriteRound
 {
     std::atomic<bool> isFinished = false;
     std::mutex mutex;
-    QString folder; ///< That is being written to
+    QString folder; ///< The directory that is being written to.
 
     void run(const QString &dataFolder)
     {
@@ -124,7 +124,7 @@ void DiskProbe::poll()
     try {
         std::thread(&WriteRound::run, m_round, m_dataFolder).detach();
     } catch (
-        const std::system_error &) { // No thread is to be had now, which says nothing of disks.
+        const std::system_error &) { // Failing to start a thread does not indicate a disk fault.
         m_round.reset();
     }
 }

@@ -10,33 +10,33 @@
 
 namespace clustd::drivers {
 
-/// The folders in which a server keeps data, WAL and tablespaces: each may be a disk of its own.
+/// The directories that hold a server's data, WAL and tablespaces. Each may be on a separate disk.
 [[nodiscard]] QStringList storageDirectoriesOf(const QString &dataFolder);
 
-/// Whether the disks of a database take writes. A server whose disk hangs answers from memory, so
-/// this writes a block to each of them every other second, in a thread that nobody waits for.
+/// Detects hung disks under a database. A server whose disk hangs still answers from memory, so
+/// this class writes a block to each disk every two seconds, in a detached thread.
 ///
-/// Thread: the chain's. Owner: the driver. Errors: a write that fails does not hang; the server
-/// finds that out by itself.
+/// Thread: the driver chain's thread. Owner: the driver. Errors: failed writes are ignored, because
+/// the server detects those itself.
 class DiskProbe : public QObject
 {
     Q_OBJECT
 public:
     DiskProbe(QString dataFolder, QObject *parent);
 
-    /// @param patience a write that takes longer hangs
+    /// @param hangTimeout a write that takes longer than this counts as hung
     void begin(Duration hangTimeout);
-    /// No more writes. One that is under way is watched to its end.
+    /// Starts no further writes. A pending write is still monitored until it ends.
     void end() { m_isEnabled = false; }
 
     [[nodiscard]] bool hangs() const { return waited() >= m_hangTimeout; }
-    /// For the write that is under way; zero: none is.
+    /// How long the pending write has been running; zero if there is none.
     [[nodiscard]] Duration waited() const;
-    /// "the disk of /srv/db takes no writes"
+    /// Describes the hang, for example "the disk of /srv/db takes no writes".
     [[nodiscard]] QString trouble() const;
 
 Q_SIGNALS:
-    /// As in Driver::alarmed().
+    /// Raises or clears an alarm, like Driver::alarmed().
     void alarmed(const QString &code, const QString &what);
 
 private:
@@ -47,7 +47,8 @@ private:
     Duration m_hangTimeout = Duration::max();
     bool m_isEnabled = false;
     bool m_isAlarmRaised = false;
-    std::shared_ptr<WriteRound> m_round; ///< Shared with its thread, which may outlive this
+    /// Shared with the writing thread, which may outlive this object.
+    std::shared_ptr<WriteRound> m_round;
     Instant m_roundStartedAt{};
     QTimer m_timer;
 };

@@ -7,17 +7,18 @@
 
 namespace clustd::drivers {
 
-/// On a primary whose replicas keep its logical slots (PostgreSQL 17): subscribers get only what
-/// all replicas that stream have. One that ran ahead would miss the first writes of the next
-/// primary (PostgreSQL 17, 29.3). A `synchronized_standby_slots` that people have set is left
-/// alone.
+/// Maintains `synchronized_standby_slots` on a primary whose replicas synchronize its logical slots
+/// (PostgreSQL 17). Subscribers then receive only changes that all streaming replicas have. A
+/// subscriber that ran ahead would miss the next primary's first writes (PostgreSQL 17 manual,
+/// 29.3). A value that the user has set is left unchanged.
 ///
-/// Thread: the chain's. Owner: the driver. Errors: what is not answered is asked again.
+/// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
+/// next poll.
 class FailoverSlots : public QObject
 {
     Q_OBJECT
 public:
-    /// @param server a session with the server here
+    /// @param server a session with the local server
     FailoverSlots(PsqlSession &server, QObject *parent);
 
     void begin();

@@ -8,7 +8,7 @@
 
 #include <chrono>
 
-/// The queries about a server's settings, upkeep and replication slots.
+/// The queries about a server's settings, health and replication slots.
 namespace clustd::drivers::queries {
 
 struct PendingRestart

@@ -8,43 +8,46 @@
 
 namespace clustd::drivers {
 
-/// The keys of `type: postgresql`.
+/// The configuration of a driver with `type: postgresql`.
 struct PostgresqlSettings
 {
     QString dataFolder;
-    QString programs; ///< The folder with postgres, pg_rewind ...
-    QString configFile; ///< postgresql.conf; empty: in the data directory
-    QString hbaFile; ///< pg_hba.conf
+    QString programs; ///< The directory that contains postgres, pg_rewind and the other programs.
+    QString configFile; ///< The path of postgresql.conf; empty if it is in the data directory.
+    QString hbaFile; ///< The path of pg_hba.conf.
     quint16 port = 5432;
     bool isSynchronous = false;
-    quint64 maxLag = 0; ///< Bytes
-    QString connection; ///< Of libpq, for connections to other machines: "sslmode=verify-full"
-    Environment parameters; ///< Beside those of the file
-    Command copy; ///< Makes a copy of the master's data; empty: pg_basebackup
-    std::optional<Account> owner; ///< Of the data; nothing: this process runs as them
-    ExecSettings server; ///< `run`: how it is started
+    quint64 maxLag = 0; ///< The WAL that a failover may lose, in bytes.
+    /// Extra libpq options for connections to other machines, such as "sslmode=verify-full".
+    QString connection;
+    Environment parameters; ///< Server settings that override postgresql.conf.
+    Command copy; ///< The command that copies the primary's data; empty means pg_basebackup.
+    /// The account that owns the data; nothing means this process's account.
+    std::optional<Account> owner;
+    ExecSettings server; ///< The command, account and stop signal of the server process.
 
-    /// postgresql.conf
+    /// The path of postgresql.conf.
     [[nodiscard]] QString fileOfServer() const
     {
         return configFile.isEmpty() ? dataFolder + QStringLiteral("/postgresql.conf") : configFile;
     }
 
-    /// With the remedy, where Debian's cluster was not created on this machine; else empty.
+    /// An error message with a remedy if the Debian cluster does not exist on this machine;
+    /// otherwise empty.
     [[nodiscard]] QString missingClusterError() const
     {
         if (configFile.isEmpty() || QFileInfo::exists(configFile))
             return {};
-        // "/etc/postgresql/15/main/postgresql.conf"
+        // The path has the form "/etc/postgresql/15/main/postgresql.conf".
         return QStringLiteral(
             "%1 is missing; run 'pg_createcluster %2' here, with the --port that it "
             "has on the other machines, then 'clustd reload'")
             .arg(configFile, configFile.section(u'/', 3, 4).replace(u'/', u' '));
     }
 
-    /// missingCluster(), or why clustd must not use the data directory that postgresql.conf names,
-    /// with the remedy. Root creates and moves a data directory, so the database's user must not be
-    /// able to choose one that it does not own.
+    /// Returns missingClusterError(), or the reason and remedy if clustd must not use the data
+    /// directory that postgresql.conf names. Root creates and moves the data directory, so the
+    /// database's user must not be able to choose one that it does not own.
     [[nodiscard]] QString placeFault() const
     {
         if (!missingClusterError().isEmpty() || configFile.isEmpty() || !owner

@@ -26,12 +26,12 @@ using namespace Qt::Literals::StringLiterals;
 
 constexpr quint64 kDefaultMaxLagBytes = 16ULL << 20U;
 constexpr int kDefaultServerPort = 5432;
-/// Whoever changes these takes away what clustd promises.
+/// The settings that `parameters` must not contain, because clustd's guarantees depend on them.
 const QStringList kReservedParameters{u"synchronous_standby_names"_s, u"primary_conninfo"_s,
     u"recovery_target_timeline"_s, u"lc_messages"_s, u"port"_s, u"data_directory"_s,
     u"config_file"_s};
 
-/// "16MB", as PostgreSQL writes sizes.
+/// Reads a size in PostgreSQL's notation, such as "16MB".
 std::optional<quint64> readSize(const yaml::Section &section, const QString &key)
 {
     const std::optional<QString> text = section.text(key);
@@ -52,7 +52,7 @@ std::optional<quint64> readSize(const yaml::Section &section, const QString &key
     return std::nullopt;
 }
 
-/// @return @p text
+/// Warns if @p text contains a password, and returns @p text unchanged.
 QString warnOfPassword(const yaml::Section &section, const QString &text)
 {
     if (text.contains("sslpassword"_L1))
@@ -62,7 +62,7 @@ QString warnOfPassword(const yaml::Section &section, const QString &text)
     return text;
 }
 
-/// Words of libpq beside those that clustd sets.
+/// Reads the extra libpq options, and rejects those that clustd sets itself.
 QString readConnection(const yaml::Section &section)
 {
     QString text = section.text(u"connection"_s).value_or(QString()).trimmed();
@@ -119,7 +119,7 @@ public:
         resolveOwner(own);
         const ServerConfig config = serverConfigOf(own);
         const QString hbaFile = config.value(u"hba_file"_s);
-        // A cluster of Debian's that is still to be created will have it beside postgresql.conf.
+        // A Debian cluster that does not exist yet will have pg_hba.conf next to postgresql.conf.
         const QDir folder(
             own.missingClusterError().isEmpty() ? own.dataFolder : QFileInfo(own.configFile).path());
         own.hbaFile = folder.absoluteFilePath(hbaFile.isEmpty() ? u"pg_hba.conf"_s : hbaFile);
@@ -143,7 +143,8 @@ public:
         return Settings(own);
     }
 
-    /// Large databases take their time after a crash, and to write what they have in memory.
+    /// The timeouts are long, because a large database needs time for crash recovery and for its
+    /// shutdown checkpoint.
     [[nodiscard]] Advice advice(const Settings & /*own*/) const override
     {
         Advice advice;
@@ -164,7 +165,8 @@ public:
         return resources;
     }
 
-    /// Other parameters are taken over by the server that runs (PostgresqlDriver::onAdjusted()).
+    /// A change of `parameters` does not replace the driver, because it is applied to the running
+    /// server.
     [[nodiscard]] bool isSameService(const Settings &running, const Settings &fresh) const override
     {
         auto old = running.as<PostgresqlSettings>();
@@ -229,7 +231,8 @@ public:
         const QStringList backups = backupDirectories(archiveCommandOf(own),
             own.owner ? QFile::decodeName(own.owner->home) : QDir::homePath());
         for (const QString &path : backups) {
-            // No fault: a machine whose archive fails is better than no primary.
+            // This is only a warning, because a primary whose archiving fails is better than no
+            // primary.
             if (::access(QFile::encodeName(path).constData(), W_OK) != 0 && errno == EROFS)
                 found += finding(Health::Warning,
                     u"the program of archive_command cannot write to %1 under clustd"_s.arg(path),
@@ -261,7 +264,7 @@ private:
     /// The unit with which the system would start this server; empty if none is known.
     static QString unitOf(const PostgresqlSettings &own)
     {
-        // "/etc/postgresql/15/main/postgresql.conf"
+        // The path has the form "/etc/postgresql/15/main/postgresql.conf".
         return own.configFile.isEmpty() ? ServerPlaces::unitFor(own.dataFolder)
                                         : u"postgresql@%1.service"_s.arg(
                                             own.configFile.section(u'/', 3, 4).replace(u'/', u'-'));
@@ -283,8 +286,8 @@ private:
         return config.value(u"archive_command"_s);
     }
 
-    /// Where the server writes: data, WAL and tablespaces, which may lie elsewhere, and whatever
-    /// folders its archive_command names.
+    /// The paths that must be writable: the data directory, pg_hba.conf, the WAL directory, the
+    /// tablespaces, and the directory that archive_command names.
     static QStringList writablePathsOf(const PostgresqlSettings &own)
     {
         QStringList places{
@@ -315,7 +318,7 @@ private:
         const QRegularExpressionMatch match = form.match(cluster.value_or(QString()));
         if (!match.hasMatch()) {
             if (!cluster && (section.has(u"cluster"_s) || section.isInDoubt(u"cluster"_s)))
-                return; // What is wrong with it is said already.
+                return; // The error in this key has already been reported.
             section.fault(u"cluster"_s,
                 cluster ? u"'%1' is not a cluster"_s.arg(*cluster) : u"is missing"_s,
                 u"write it as pg_lsclusters shows it: '15/main'; or give data_dir"_s);
@@ -329,7 +332,7 @@ private:
         own.dataFolder = data.isEmpty() ? u"/var/lib/postgresql"_s + folder : data;
     }
 
-    /// Nothing for root, or if this process cannot change its user.
+    /// The account with @p uid; nothing for root, or if this process cannot change its user.
     static std::optional<Account> accountOf(uid_t uid)
     {
         if (uid == 0 || ::geteuid() != 0)
@@ -355,10 +358,10 @@ private:
 
     static ExecSettings execSettingsOf(const PostgresqlSettings &own)
     {
-        // What replicas rest on, unless the file says otherwise. On the command line it outweighs
-        // what stands in any file.
+        // Defaults that replication needs, unless `parameters` sets them. They are passed on the
+        // command line, which overrides all of PostgreSQL's configuration files.
         Environment parameters{{u"listen_addresses"_s, u"*"_s}, {u"wal_log_hints"_s, u"on"_s},
-            // With 5 s, the usual value, synchronous commits wait so long after a switchover.
+            // The default of 5 s would block synchronous commits for that long after a switchover.
             {u"wal_retrieve_retry_interval"_s, u"100ms"_s}};
         // Up to version 14, Debian names a directory in /run that only pg_ctlcluster creates.
         constexpr int kFirstWithoutStatsFiles = 15;
@@ -370,7 +373,7 @@ private:
                 return one.first.compare(usual.first, Qt::CaseInsensitive) == 0;
             });
         });
-        parameters.emplace_back(u"lc_messages"_s, u"C"_s); // They are read.
+        parameters.emplace_back(u"lc_messages"_s, u"C"_s); // clustd parses the server's messages.
         if (!own.configFile.isEmpty())
             parameters.emplace_back(u"config_file"_s, own.configFile);
         parameters.emplace_back(u"port"_s, QString::number(own.port));
@@ -379,7 +382,8 @@ private:
         for (const auto &[name, value] : parameters)
             server.run.argv += {u"-c"_s, name + u'=' + value};
         server.account = own.owner;
-        server.stopSignal = SIGINT; // 'Fast': ends sessions, and sends replicas the rest
+        // Fast shutdown: it ends sessions and sends the remaining WAL to the replicas.
+        server.stopSignal = SIGINT;
         return server;
     }
 };

@@ -46,7 +46,7 @@ DataFolder::Own autoConfChangesToApply(
         u"slots|"
         u"sync_replication_slots|hot_standby.*|default_transaction_read_only|port|listen_addresses|"
         u"cluster_name|unix_socket_.*|ssl|.*_file|data_directory)$"_s);
-    QStringList managedNames; // By `parameters`, which each machine has of its own
+    QStringList managedNames; // The settings from `parameters`, which each machine applies itself.
     for (const ServerConfig *config : {&before, &now, &own})
         managedNames += config->value(u"clustd.parameters"_s).split(u',');
     DataFolder::Own changes;
@@ -100,7 +100,8 @@ void PrimarySettings::look(const QString &master, PsqlSession &primary)
     });
 }
 
-/// Changes only: what another machine had set for itself before it became the primary stays there.
+/// Applies only changes seen under the same master. Settings that a machine had before it became
+/// the primary are not copied.
 void PrimarySettings::applyAutoConfChanges(const QString &master, const QByteArray &file)
 {
     const QByteArray head = master.toUtf8() + '\n';
@@ -126,7 +127,8 @@ void PrimarySettings::applyAutoConfChanges(const QString &master, const QByteArr
 void PrimarySettings::compare(
     const queries::ComparedSettings &theirs, const queries::ComparedSettings &own)
 {
-    // These are the rules of the file, not those in force. And no unit reloads this server.
+    // The query lists the rules in the file, not the active ones. No systemd unit reloads this
+    // server, so clustd reloads it when the rules change.
     if (const QStringList rules = rulesMissingFrom(own, {}); std::exchange(m_loadedAccessRules, rules) != rules)
         m_server.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     QStringList texts;

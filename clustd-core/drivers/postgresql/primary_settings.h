@@ -10,34 +10,38 @@
 
 namespace clustd::drivers {
 
-/// What a replica takes over of the changes that ALTER SYSTEM has made on its primary: all but
-/// clustd's own settings, and those that belong to one machine or to replicas.
-/// @param before, now the primary's postgresql.auto.conf
-/// @param own that of the replica
+/// The ALTER SYSTEM changes on the primary that a replica must apply. They exclude clustd's own
+/// settings, and settings that are specific to one machine or to replicas.
+/// @param before, now the previous and the current postgresql.auto.conf of the primary
+/// @param own the postgresql.auto.conf of the replica
 [[nodiscard]] DataFolder::Own autoConfChangesToApply(
     const ServerConfig &before, const ServerConfig &now, const ServerConfig &own);
 
-/// Keeps a replica fit to take the place of its primary. What ALTER SYSTEM changes there is changed
-/// here too; where the two differ otherwise in what clients and archives rest on, pg_hba.conf above
-/// all, there is an alarm.
+/// Keeps a replica's configuration ready for a failover. It copies ALTER SYSTEM changes from the
+/// primary. It raises an alarm for other differences that affect clients or archiving, especially
+/// in pg_hba.conf.
 ///
-/// Thread: the chain's. Owner: the driver. Errors: what is not answered is asked at the next look.
+/// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
+/// next poll.
 class PrimarySettings : public QObject
 {
     Q_OBJECT
 public:
-    /// @param server a session with the server here; it and @p folder outlive this
+    /// @param server a session with the local server; it and @p folder must outlive this object
     PrimarySettings(PsqlSession &server, const DataFolder &folder, const ProcessScope &scope,
         QString driver, QObject *parent);
 
-    /// @param master the machine of the primary, @p primary a session with it
+    /// Copies the primary's ALTER SYSTEM changes, and compares its other settings with the local
+    /// ones.
+    /// @param master the name of the primary's machine
+    /// @param primary a session with the primary
     void look(const QString &master, PsqlSession &primary);
-    /// The data here, with their settings, have just come from @p master.
+    /// Records that the local data and settings have just been copied from @p master.
     void noteCopied(const QString &master);
     void end();
 
 Q_SIGNALS:
-    /// As in Driver::alarmed().
+    /// Raises or clears an alarm, like Driver::alarmed().
     void alarmed(const QString &code, const QString &what);
 
 private:
@@ -48,9 +52,10 @@ private:
     PsqlSession &m_server;
     const DataFolder &m_folder;
     const QString m_driver;
-    /// A master's name in one line, then its postgresql.auto.conf as it was seen last
+    /// Stores the master's name on the first line, followed by its postgresql.auto.conf as last
+    /// read.
     const DriverNote m_lastSeenAutoConf;
-    QStringList m_loadedAccessRules; ///< Of pg_hba.conf here, when the server last had to read it
+    QStringList m_loadedAccessRules; ///< The rules in the local pg_hba.conf at the last reload.
     QString m_reportedDifferences;
 };
 

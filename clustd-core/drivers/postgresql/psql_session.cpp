@@ -19,9 +19,10 @@ namespace clustd::drivers {
 using namespace Qt::Literals::StringLiterals;
 
 namespace {
-constexpr qsizetype kAnswerBytesMax = 1 << 20; ///< Bytes; clustd asks for a few lines.
+constexpr qsizetype kAnswerBytesMax = 1 << 20; ///< clustd's queries return only a few lines.
 
-/// Not among the options, since a server refuses those that its version does not know.
+/// These timeouts are disabled by SQL, because a server rejects connection options that its version
+/// does not know.
 constexpr QByteArrayView kDisableTimeoutsSql
     = "SELECT 1 FROM unnest(ARRAY['idle_session_timeout', 'transaction_timeout']) n WHERE CASE "
       "WHEN "
@@ -106,7 +107,7 @@ void PsqlSession::ask(const QString &sql, Duration timeout, Then then)
     m_pendingQueries.push_back({endMarker, clusterNow() + timeout, std::move(then)});
     const QByteArray text = (isFirst ? kDisableTimeoutsSql.toByteArray() : QByteArray()) + sql.toUtf8()
         + "\n\\warn " + endMarker + "\n\\echo " + endMarker + '\n';
-    // Far less than a socket holds; one that is full belongs to a psql that hangs.
+    // The text is far smaller than the socket's buffer, so a short write means that psql hangs.
     if (::send(m_socket, text.constData(), std::size_t(text.size()), MSG_NOSIGNAL | MSG_DONTWAIT)
         != text.size())
         m_pendingQueries.back().deadline = clusterNow();
@@ -148,7 +149,7 @@ void PsqlSession::onReadable()
     }
 }
 
-/// Statements may be queued, so their marks also separate what psql prints to standard error.
+/// Several queries may be queued, so their end markers are also printed to standard error.
 QString PsqlSession::takeError(const QByteArray &endMarker)
 {
     std::array<char, 4096> bytes{};
@@ -159,8 +160,8 @@ QString PsqlSession::takeError(const QByteArray &endMarker)
     const qsizetype end = endMarker.isEmpty() ? -1 : m_errorText.indexOf(endMarker + '\n');
     const QString text = QString::fromUtf8(m_errorText.left(end < 0 ? m_errorText.size() : end));
     m_errorText = end < 0 ? QByteArray() : m_errorText.mid(end + endMarker.size() + 1);
-    // The server's word for an error is translated. Its warnings at the start of a session lack
-    // psql's prefix.
+    // Errors are recognized by psql's prefix, because the server translates the word "ERROR".
+    // Warnings at the start of a session lack that prefix.
     static const QRegularExpression form(
         u"^(?:psql:<stdin>:\\d+: (.*)|(psql:.*))$"_s, QRegularExpression::MultilineOption);
     const QRegularExpressionMatch match = form.match(text);

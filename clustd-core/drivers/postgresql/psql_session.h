@@ -18,35 +18,37 @@
 
 namespace clustd::drivers {
 
-/// @p text as a literal of SQL.
+/// Quotes @p text as an SQL string literal.
 [[nodiscard]] inline QString sqlText(const QString &text)
 {
     return u'\'' + QString(text).replace(u'\'', QStringLiteral("''")) + u'\'';
 }
 
-/// psql in the folder @p programs, for a session with the server at @p connection: whatever people
-/// have set for sessions does not hold for this one.
+/// The command that runs psql from the directory @p programs and connects to @p connection. It
+/// overrides session defaults that the user may have set, such as timeouts and read-only mode.
 [[nodiscard]] QStringList psqlCommand(const QString &programs, const QString &connection);
 
-/// One connection to a PostgreSQL server: psql, which stays, is told one statement after the other,
-/// and runs as the database's own user. It connects with the first statement, and again after a
-/// failure: then by the other of two doors, as clients may have taken all ordinary connections, but
-/// not those of replicas.
+/// One connection to a PostgreSQL server, through a long-running psql process that runs as the
+/// database's user and executes queries in order. It connects at the first query, and again after a
+/// failure. When psql exits, the session alternates between a normal and a replication connection,
+/// because clients may have used up max_connections.
 ///
-/// Thread: the chain's. Owner: QObject parent. Errors: System, with what psql says.
+/// Thread: the driver chain's thread. Owner: QObject parent. Errors: System, with psql's message.
 class PsqlSession : public QObject
 {
     Q_OBJECT
 public:
-    /// Lines of the answer, columns joined by '|'.
+    /// Receives the result as one line per row, with '|' between the columns.
     using Then = std::function<void(const Result<QStringList> &)>;
 
     explicit PsqlSession(QObject *parent = nullptr);
     ~PsqlSession() override;
 
-    /// @param spec psql with its options and its environment; a session to another server ends
+    /// @param spec the psql command and its environment; if they change, the current session is
+    /// closed
     void setServer(const ChildSpec &spec);
-    /// @p then comes once, from the event loop, unless this object goes before.
+    /// Runs @p sql. @p then is called once, from the event loop, unless this object is destroyed
+    /// first.
     void ask(const QString &sql, Duration timeout, Then then);
     /// Calls @p then with a Result<Value>. Rows that @p query cannot parse are a Malformed error.
     template <typename Value, typename Callback>
@@ -63,7 +65,7 @@ public:
         });
     }
     [[nodiscard]] bool isIdle() const { return m_pendingQueries.empty(); }
-    /// Whoever waits hears @p why.
+    /// Closes the connection. Pending queries fail with the message @p why.
     void close(const QString &why);
 
 private:
@@ -76,23 +78,24 @@ private:
 
     struct PendingQuery
     {
-        QByteArray endMarker; ///< The line that ends its answer
+        QByteArray endMarker; ///< The output line that ends this query's result.
         Instant deadline{};
         Then then;
     };
 
     ChildSpec m_spec;
-    bool m_usesReplicationConnection = false; ///< The next connection is one of theirs
+    /// Whether the next connection is a replication connection.
+    bool m_usesReplicationConnection = false;
     std::unique_ptr<ChildProcess> m_psql;
     std::unique_ptr<QSocketNotifier> m_socketNotifier;
     int m_socket = -1;
     std::deque<PendingQuery> m_pendingQueries;
     quint64 m_queryCount = 0;
     QByteArray m_partialLine;
-    qsizetype m_answerBytes = 0; ///< Bytes of the first question's answer, of whatever kind
-    QStringList m_answerLines; ///< Of the first question's answer
-    Descriptor m_errorPipe; ///< psql's standard error
-    QByteArray m_errorText; ///< What was read from it, and belongs to unanswered questions
+    qsizetype m_answerBytes = 0; ///< The bytes received so far for the oldest pending query.
+    QStringList m_answerLines; ///< The lines received so far for the oldest pending query.
+    Descriptor m_errorPipe; ///< The pipe from psql's standard error.
+    QByteArray m_errorText; ///< Error output that has been read and belongs to pending queries.
     QTimer m_timer;
 };
 

@@ -8,21 +8,21 @@
 
 namespace clustd::drivers {
 
-/// On a replica that commits wait for: PostgreSQL connects to a primary only once it has replayed
-/// all that it has. So whatever holds up the replay is ended as soon as the replica receives
-/// nothing from the present master. While it does receive, reports may run for as long as they are
-/// allowed.
+/// Unblocks WAL replay on a synchronous replica. PostgreSQL connects to a new primary only after it
+/// has replayed all local WAL. Therefore, as soon as the replica is not streaming from the current
+/// master, this class terminates the queries that block replay. While the replica is streaming,
+/// long-running queries are left alone.
 ///
-/// Thread: the chain's. Owner: the driver. Errors: a question without an answer ends the watch.
+/// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query ends the polling.
 class ReplayWatch : public QObject
 {
     Q_OBJECT
 public:
-    /// @param server a session with the server here
+    /// @param server a session with the local server
     ReplayWatch(PsqlSession &server, QObject *parent);
 
-    /// Looks closely for a moment, and then for as long as a reader holds up the replay.
-    /// @param host of the master
+    /// Polls frequently for a short time, and after that for as long as a query blocks the replay.
+    /// @param host the master's host
     void begin(const QString &host);
     void end() { m_timer.stop(); }
 

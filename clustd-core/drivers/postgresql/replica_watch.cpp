@@ -10,7 +10,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kNotStreamingAlarmDelay = 10s; ///< A new master is followed in less.
+/// Longer than a replica needs to follow a new master.
+constexpr Duration kNotStreamingAlarmDelay = 10s;
 constexpr Duration kReplayBlockedAlarmDelay = 10s;
 constexpr qint64 kMiB = 1 << 20;
 
@@ -38,7 +39,7 @@ void ReplicaWatch::note(const Progress &progress)
 
 void ReplicaWatch::updateLag(const Progress &progress)
 {
-    // A receiver that stands still knows nothing of what the master has written since.
+    // A stalled WAL receiver does not know how far the master has written since.
     const qint64 end
         = std::max({progress.isReceiving ? progress.masterEnd : 0, m_topology.written, m_walEnd});
     const auto wholeMiB = [](qint64 bytes) { return bytes / kMiB * kMiB; };
@@ -50,7 +51,8 @@ void ReplicaWatch::updateLag(const Progress &progress)
     const bool hasDelayChanged = std::exchange(m_isDelayed, progress.isDelayed) != progress.isDelayed;
     if (lag == m_lag && written == m_written && isLate == m_isLate && !hasDelayChanged)
         return;
-    // D6: it must not stand after a restart either, when its master may be gone.
+    // D6 (a lagging replica does not campaign): the flag is stored, because the master may be gone
+    // after a restart.
     if (isLate && !m_isLate)
         m_lateMarker.write();
     else if (!isLate && m_isLate)
@@ -73,7 +75,7 @@ void ReplicaWatch::pause()
         Q_EMIT lagChanged();
 }
 
-/// A replica that receives nothing looks well by itself.
+/// Raises an alarm for a replica that receives no WAL, because it would otherwise appear healthy.
 void ReplicaWatch::noteStream(bool isReceiving)
 {
     const Instant now = clusterNow();
@@ -93,7 +95,8 @@ void ReplicaWatch::noteStream(bool isReceiving)
         Q_EMIT alarmed(u"replica-not-streaming"_s, text);
 }
 
-/// What it receives is safe, but a replica takes over only once it has replayed that.
+/// Raises an alarm for blocked replay. Received WAL is safe, but the replica cannot be promoted
+/// until it has replayed that WAL.
 void ReplicaWatch::updateReplayAlarm(const Progress &progress)
 {
     const Instant now = clusterNow();

@@ -10,52 +10,53 @@
 
 namespace clustd::drivers {
 
-/// How far a replica is behind, and what keeps it from following or from taking over.
+/// Tracks a replica's lag, and raises alarms if it stops streaming or its replay is blocked.
 ///
-/// Thread: the chain's. Owner: the driver.
+/// Thread: the driver chain's thread. Owner: the driver.
 class ReplicaWatch : public QObject
 {
     Q_OBJECT
 public:
-    /// @param maxLag more than this must not be lost (D6)
+    /// @param maxLag the most WAL, in bytes, that a failover may lose (rule D6)
     ReplicaWatch(const ProcessScope &scope, const QString &driver, quint64 maxLag, QObject *parent);
 
     void setTopology(const Topology &topology) { m_topology = topology; }
 
-    /// One look at the server, in bytes of WAL.
+    /// The result of one poll of the server. Positions are in bytes of WAL.
     struct Progress
     {
         bool isReplica = false;
         bool isReceiving = false;
-        qint64 received = 0; ///< How far its data reach; of a primary: written
+        qint64 received = 0; ///< The end of the received WAL; on a primary, of the written WAL.
         qint64 replayed = 0;
-        qint64 masterEnd = 0; ///< By its stream; 0: that has not said it
-        QString heldBy; ///< What holds up the replay; empty: nothing
-        bool isDelayed = false; ///< On purpose
+        /// The end of the master's WAL as the stream reports it; 0 if unknown.
+        qint64 masterEnd = 0;
+        QString heldBy; ///< Describes what blocks the replay; empty if nothing does.
+        bool isDelayed = false; ///< Whether recovery_min_apply_delay is set.
     };
     void note(const Progress &progress);
-    /// Part of note(): whether it gets on. Of a machine without a copy: it does not.
+    /// Records whether the replica is receiving WAL. Pass false on a machine that has no data yet.
     void noteStream(bool isReceiving);
-    /// The server is down, or it is no replica.
+    /// Clears the lag and the alarms, because the server is down or is not a replica.
     void pause();
-    /// Why it receives nothing, as far as the master's server says it; empty: it does not.
+    /// Sets the reason why the replica receives no WAL; empty if it is unknown.
     void setReason(const QString &reason) { m_notStreamingReason = reason; }
 
-    /// How old what it shows is; nothing: it is no replica, or not known yet.
+    /// The replay lag in bytes; nothing if the server is not a replica or the lag is unknown.
     [[nodiscard]] std::optional<qint64> lag() const { return m_lag; }
-    /// How far a primary has written.
+    /// The WAL position that the server has written, if it is a primary.
     [[nodiscard]] std::optional<qint64> written() const { return m_written; }
-    /// The replica lacks more than may be lost: by the last that was known, also when its master is
-    /// gone.
+    /// Whether the replica was last known to lag by more than max_lag. The value persists when the
+    /// master is gone.
     [[nodiscard]] bool isLate() const { return m_isLate; }
-    /// The replica shows what was written a while ago, on purpose.
+    /// Whether the replica is configured to delay its replay.
     [[nodiscard]] bool isDelayed() const { return m_isDelayed; }
-    /// So long it has not got on, though it should.
+    /// How long the replica has failed to receive WAL although it should be streaming.
     [[nodiscard]] Duration silence() const { return clusterNow() - m_receivedAt; }
 
 Q_SIGNALS:
     void lagChanged();
-    /// An alarm of the replica, as in Driver::alarmed().
+    /// Raises or clears an alarm, like Driver::alarmed().
     void alarmed(const QString &code, const QString &what);
 
 private:
@@ -70,7 +71,7 @@ private:
     std::optional<qint64> m_written;
     bool m_isLate = false;
     bool m_isDelayed = false;
-    qint64 m_walEnd = 0; ///< Received or replayed, at the last look
+    qint64 m_walEnd = 0; ///< The greater of the received and replayed positions at the last poll.
     qint64 m_replayed = 0;
     Instant m_receivedAt = clusterNow();
     Instant m_replayedAt = clusterNow();

@@ -65,7 +65,7 @@ struct Standbys
 };
 [[nodiscard]] Query<Standbys> standbys();
 
-/// What a data directory that clustd has never run contains.
+/// The content of a data directory that clustd has never managed.
 struct Survey
 {
     bool hasUserData = false;

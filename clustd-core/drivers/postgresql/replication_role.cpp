@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kRolePollInterval = 5s;
 
-/// What pg_rewind needs (see its documentation), and what replicas ask of their primary.
+/// The functions that pg_rewind needs (see its documentation), and those that replicas call on the
+/// primary.
 constexpr QStringView kRoleFunctions
     = u"pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text), "
       u"pg_read_binary_file(text, bigint, bigint, boolean), pg_control_system(), "
@@ -51,7 +52,8 @@ void ReplicationRole::begin(const WriteHistory &history)
     createOrRestore();
 }
 
-/// Neither the log nor pg_stat_statements gets to see the password.
+/// Statement logging and pg_stat_statements are disabled first, so that neither records the
+/// password.
 void ReplicationRole::createOrRestore()
 {
     m_expectedDigest.clear();

@@ -8,19 +8,19 @@
 
 namespace clustd::drivers {
 
-/// The role `clustd` on a primary, by which the other machines get in. It is made anew at each
-/// promotion, and again whenever somebody has changed it: hardening and the renewal of passwords
-/// take all roles alike.
+/// Maintains the database role `clustd` on a primary, as which the other machines connect. The role
+/// is set up at each promotion and restored whenever it changes, because hardening scripts and
+/// password rotation often affect all roles.
 ///
-/// Thread: the chain's. Owner: the driver. Errors: a warning, and it is tried again.
+/// Thread: the driver chain's thread. Owner: the driver. Errors: logged as a warning and retried.
 class ReplicationRole : public QObject
 {
     Q_OBJECT
 public:
-    /// @param server a session with the server here
+    /// @param server a session with the local server
     ReplicationRole(PsqlSession &server, QString driver, QObject *parent);
 
-    /// Statements that make the role if it is missing, and store @p history with it.
+    /// SQL that creates the role if it is missing, and stores @p history in the role's settings.
     [[nodiscard]] static QString noting(const WriteHistory &history);
 
     void setPassword(const QByteArray &password);
@@ -35,7 +35,8 @@ private:
     const QString m_driver;
     QByteArray m_password;
     WriteHistory m_history;
-    QString m_expectedDigest; ///< A digest of the role as it was made; empty: it is still to be made
+    /// The role's digest after clustd set it up; empty if the setup is still due.
+    QString m_expectedDigest;
     QTimer m_timer;
 };
 

@@ -42,7 +42,8 @@ SavedWal::~SavedWal()
         return;
     if (const FileRights rights(m_owner); QDir(m_linkDirectory).removeRecursively())
         return;
-    const FileRights rights(m_parentAccount); // Empty by now, and in a folder that is not the owner's
+    // The directory is empty now, but the database's user cannot write to its parent.
+    const FileRights rights(m_parentAccount);
     ::rmdir(QFile::encodeName(m_linkDirectory).constData());
 }
 

@@ -8,26 +8,29 @@
 
 namespace clustd::drivers {
 
-/// pg_rewind deletes the WAL that the master does not have any more, also where the copy could not
-/// start without it. So its files get second names beside their folder for as long as that runs.
+/// Protects WAL files during pg_rewind. That program deletes WAL that the primary no longer has,
+/// even if the replica needs it to start. This object therefore keeps hard links to the files in a
+/// sibling directory for its lifetime.
 ///
-/// Thread: any. Errors: none; where no second names can be given, a new copy may be needed.
+/// Thread: any. Errors: none; if the links cannot be created, a base backup may become necessary.
 class SavedWal
 {
 public:
-    /// @param dataFolder its server is down
+    /// @param dataFolder the data directory, whose server must be stopped
     SavedWal(const QString &dataFolder, std::optional<Account> owner);
     ~SavedWal();
     Q_DISABLE_COPY_MOVE(SavedWal)
 
-    /// What ends before @p parting, and so is the same in all copies, is there again.
+    /// Restores the deleted WAL files that end before @p divergencePoint, and are therefore
+    /// identical on all machines.
     void restore(quint64 divergencePoint, quint64 fileSize) const;
 
 private:
     const std::optional<Account> m_owner;
     QString m_walDirectory;
-    QString m_linkDirectory; ///< Empty: there is none
-    std::optional<Account> m_parentAccount; ///< Of the folder in which it lies, see keeperOf()
+    QString m_linkDirectory; ///< The directory with the hard links; empty if there is none.
+    /// The account that may change the parent of m_linkDirectory; see keeperOf().
+    std::optional<Account> m_parentAccount;
 };
 
 } // namespace clustd::drivers

@@ -12,10 +12,10 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr int kIncludeDepthMax = 10; ///< As with the server
+constexpr int kIncludeDepthMax = 10; ///< The same limit as PostgreSQL's.
 constexpr int kFilesMax = 100;
 
-/// As between the quotes of a postgresql.conf.
+/// Decodes the escapes in a quoted value of postgresql.conf.
 QString unquoted(QString text)
 {
     return text.replace(u"''"_s, u"'"_s).replace(u"\\'"_s, u"'"_s).replace(u"\\\\"_s, u"\\"_s);
@@ -76,7 +76,7 @@ void ServerConfig::include(const QString &directive, const QString &path, int de
         read(path, depth);
         return;
     }
-    // In the order of the C locale; those that begin with a dot are hidden already.
+    // PostgreSQL reads the files in C locale order. QDir already omits names that begin with a dot.
     QStringList names = QDir(path).entryList({u"*.conf"_s}, QDir::Files, QDir::NoSort);
     names.sort();
     for (const QString &name : names)

@@ -6,20 +6,20 @@
 
 namespace clustd::drivers {
 
-/// What the configuration files of a PostgreSQL server set: postgresql.conf with all that it
-/// includes, then postgresql.auto.conf. As with the server, the last value of a name counts.
+/// The settings in a PostgreSQL server's configuration files: postgresql.conf with its includes,
+/// then postgresql.auto.conf. As in the server, the last value of a setting wins.
 ///
-/// Thread: any. Errors: a file that cannot be read sets nothing; see refusal().
+/// Thread: any. Errors: an unreadable file is skipped; see also refusal().
 class ServerConfig
 {
 public:
-    /// @param file postgresql.conf, absolute
+    /// @param file the absolute path of postgresql.conf
     explicit ServerConfig(const QString &file) { read(file, 0); }
 
-    /// Of a file that lies elsewhere, and includes nothing.
+    /// Parses the content of a configuration file, and ignores its include directives.
     [[nodiscard]] static ServerConfig fromText(const QByteArray &text);
 
-    /// postgresql.auto.conf, which ALTER SYSTEM writes into the data directory.
+    /// Also reads postgresql.auto.conf, which ALTER SYSTEM writes in the data directory.
     void readOwnOf(const QString &dataFolder)
     {
         read(dataFolder + QStringLiteral("/postgresql.auto.conf"), 0);
@@ -29,10 +29,10 @@ public:
     [[nodiscard]] const QString &refusal() const { return m_refusal; }
     [[nodiscard]] QStringList names() const { return m_values.keys(); }
     [[nodiscard]] bool has(const QString &name) const { return m_values.contains(name); }
-    /// Empty: nothing sets it.
+    /// The value of a setting; empty if it is not set.
     [[nodiscard]] QString value(const QString &name) const { return m_values.value(name); }
     [[nodiscard]] int number(const QString &name, int defaultValue) const;
-    /// Set outside of the configuration files, and stronger than they.
+    /// Overrides the value that the configuration files give a setting.
     void set(const QString &name, const QString &value) { m_values[name.toLower()] = value; }
 
 private:
@@ -41,7 +41,7 @@ private:
     void read(const QString &file, int depth);
     void include(const QString &directive, const QString &path, int depth);
 
-    QMap<QString, QString> m_values; ///< By names in small letters
+    QMap<QString, QString> m_values; ///< The values by lower-case setting name.
     int m_fileCount = 0;
     QString m_refusal;
 };

@@ -8,7 +8,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr int kWalSendersMin = 10; ///< PostgreSQL's usual value
+constexpr int kWalSendersMin = 10; ///< PostgreSQL's default max_wal_senders.
 
 int serverDefaultOf(const QString &name)
 {
@@ -19,7 +19,7 @@ int serverDefaultOf(const QString &name)
                                                : 0;
 }
 
-/// As its server runs with it; serverOptions() never gives it fewer connections for replicas.
+/// The value that the server runs with. serverOptions() raises max_wal_senders to its minimum.
 int effectiveValue(const ServerConfig &config, const QString &name)
 {
     const int value = config.number(name, serverDefaultOf(name));
@@ -43,8 +43,9 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
     if (config.value(u"unix_socket_directories"_s).isEmpty()
         && config.has(u"unix_socket_directories"_s))
         set(u"unix_socket_directories"_s, settings.dataFolder);
-    // These could be changed while it runs. Without its word, a replica confirms nothing.
-    // A delayed one follows a new master only once it has replayed all that it had.
+    // These settings go on the command line so that they cannot be changed at run time. A delayed
+    // replica would follow a new master only after replaying all its WAL. A replica that sends no
+    // status reports would not acknowledge commits.
     if (settings.isSynchronous) {
         set(u"recovery_min_apply_delay"_s, u"0"_s);
         set(u"synchronous_commit"_s,
@@ -58,7 +59,7 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
         set(u"recovery_target_action"_s, u"promote"_s);
         return options;
     }
-    // Left by a restore, or by who looked after replication before.
+    // Override recovery targets left by a restore or by a previous replication manager.
     set(u"recovery_target_timeline"_s, u"latest"_s);
     for (const char *name : {"recovery_target", "recovery_target_lsn", "recovery_target_name",
              "recovery_target_time", "recovery_target_xid"})

@@ -8,21 +8,20 @@
 
 namespace clustd::drivers {
 
-/// What a server is started as.
+/// The mode in which a server is started.
 enum class StartAs {
-    Replica, ///< Also of one that is promoted next
-    Primary, ///< The server goes on where it was
-    Restored ///< A backup that recovers to the moment that a person has named, and then opens
+    Replica, ///< Also used for a server that is about to be promoted.
+    Primary, ///< The server continues as the primary that it was.
+    Restored ///< A restored backup, which runs a point-in-time recovery and is then promoted.
 };
 
-/// "-c name=value ..." beside those of the file: what people and other managers have set, and with
-/// which it could not be a replica, keep its promises or be asked, is outweighed.
-/// @param config all that is set elsewhere
+/// The "-c name=value" options for starting the server. They override settings that would prevent
+/// replication, break clustd's guarantees, or keep clustd from connecting.
+/// @param config the settings from all other sources
 [[nodiscard]] QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
     const ServerConfig &config, const ControlData &control);
 
-/// Settings of the server here that are smaller than a replica must have them by now, with what it
-/// needs; empty: none.
+/// Describes each local setting that is below the minimum that a replica needs, with both values.
 [[nodiscard]] QStringList tooSmallForReplica(
     const ServerConfig &config, const ControlData &control);
 

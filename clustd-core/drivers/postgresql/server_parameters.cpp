@@ -13,14 +13,15 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// The names that clustd has set. It lies among them, and so goes with every copy of the data.
+/// This setting lists the settings that clustd manages. It is stored in postgresql.auto.conf with
+/// them, so every base backup includes it.
 constexpr auto kManagedNamesSetting = "clustd.parameters"_L1;
 constexpr auto kWalKeepSizeSetting = "wal_keep_size"_L1;
 constexpr auto kSlotWalKeepSizeSetting = "max_slot_wal_keep_size"_L1;
-constexpr qint64 kWalKeepMegabytesMin = 512; ///< MB
+constexpr qint64 kWalKeepMegabytesMin = 512; ///< The lower bound of both computed WAL limits.
 
-/// A replica that was away for less than it takes to fill this needs no new copy, and one that
-/// never comes back cannot fill the disk.
+/// Sizes wal_keep_size in proportion to the disk. A replica that missed less WAL than this needs no
+/// base backup, and a replica that never returns cannot fill the disk.
 QString defaultWalKeepSize(const QString &dataFolder)
 {
     const QStorageInfo disk(dataFolder + u"/pg_wal"_s);
@@ -28,7 +29,7 @@ QString defaultWalKeepSize(const QString &dataFolder)
     return u"%1MB"_s.arg(std::max(share / 64 * 64, kWalKeepMegabytesMin));
 }
 
-/// Half of the room that WAL has: a slot that nobody reads is given up before the disk is full.
+/// Half of the space available to WAL, so that an unused slot is invalidated before the disk fills.
 QString defaultSlotWalKeepSize(const QString &dataFolder)
 {
     const QDir wal(dataFolder + u"/pg_wal"_s);

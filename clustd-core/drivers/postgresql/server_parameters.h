@@ -6,10 +6,10 @@
 
 namespace clustd::drivers {
 
-/// What `parameters` of the file are in postgresql.auto.conf, from where a running server takes
-/// them over; and `wal_keep_size` and `max_slot_wal_keep_size`, in proportion to the disk, where
-/// nobody has set them. What clustd has set there before, and what is in the file no more, is null.
-/// Thread: any.
+/// The changes to postgresql.auto.conf that apply the driver's `parameters`; a running server picks
+/// them up at a reload. They include `wal_keep_size` and `max_slot_wal_keep_size`, in proportion to
+/// the disk, unless the user has set those. A setting that was removed from `parameters` has a null
+/// value. Thread: any.
 [[nodiscard]] DataFolder::Own parameterLines(const PostgresqlSettings &settings);
 
 /// The settings about replication slots that are reset in postgresql.auto.conf before a start.

@@ -39,7 +39,7 @@ QString ServerPlaces::binDirectoryFor(const QString &dataFolder) const
         return all.value(version);
     if (version == 0 && !all.isEmpty())
         return all.last();
-    // Red Hat's own, of which there is one version at a time.
+    // Red Hat's own packages install only one version, in /usr/bin.
     if (QFileInfo(m_root + u"/usr/bin/postgres"_s).isExecutable())
         return u"/usr/bin"_s;
     return u"/usr/lib/postgresql/%1/bin"_s.arg(version);

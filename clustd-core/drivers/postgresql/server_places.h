@@ -5,32 +5,34 @@
 
 namespace clustd::drivers {
 
-/// Where packages put the servers of PostgreSQL: Debian's, postgresql.org's for Red Hat, and Red
-/// Hat's own.
+/// Knows where packages install PostgreSQL: those of Debian, those of postgresql.org for Red Hat,
+/// and Red Hat's own.
 ///
 /// Thread: any. Errors: none.
 class ServerPlaces
 {
 public:
-    /// @param root that of the file system; tests have their own
+    /// @param root a prefix for all paths, for tests
     explicit ServerPlaces(QString root = {})
         : m_root(std::move(root))
     {
     }
 
-    /// The folder with postgres, pg_rewind ... for the data in @p dataFolder: those of their
-    /// version. Where there are no data yet, their path names it (/var/lib/pgsql/15/data), or it is
-    /// the newest. Where nothing is installed, as Debian would have it.
+    /// The directory with the PostgreSQL programs that match the version of @p dataFolder. If there
+    /// is no data yet, the version comes from the path (/var/lib/pgsql/15/data), or else is the
+    /// newest installed. If nothing is installed, the result is Debian's path.
     [[nodiscard]] QString binDirectoryFor(const QString &dataFolder) const;
 
-    /// The unit with which Red Hat's packages start the server of @p dataFolder:
-    /// "postgresql-15.service". Empty: they have none for it.
+    /// The systemd unit with which Red Hat's packages start the server of @p dataFolder, such as
+    /// "postgresql-15.service"; empty if there is none.
     [[nodiscard]] static QString unitFor(const QString &dataFolder);
     [[nodiscard]] bool isStartedAtBoot(const QString &unit) const;
 
 private:
-    [[nodiscard]] int versionOf(const QString &dataFolder) const; ///< 0: it has none
-    [[nodiscard]] QMap<int, QString> installedVersions() const; ///< Their folders, by version
+    /// The major version of the data directory; 0 if it is unknown.
+    [[nodiscard]] int versionOf(const QString &dataFolder) const;
+    /// The program directories by major version.
+    [[nodiscard]] QMap<int, QString> installedVersions() const;
 
     QString m_root;
 };

@@ -20,12 +20,12 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::chrono::milliseconds kServerPollInterval = 10s;
-constexpr int kFreePercentMin = 10; ///< Percent
+constexpr int kFreePercentMin = 10; ///< Less free disk space than this raises an alarm.
 constexpr Duration kArchiveAlarmDelay = 10min;
 constexpr Duration kRestoredAlarmDuration = 1min;
 constexpr Duration kReplicaRestartTimeout = 1min;
 
-/// Of replicas that are away for so long that they need a new copy in any case.
+/// Drops the slots of replicas that have been away so long that they need a base backup anyway.
 constexpr auto kDropStaleSlotsSql
     = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name LIKE "
       "'clustd\\_%' AND NOT active AND pg_current_wal_lsn() - restart_lsn > pg_size_bytes("
@@ -33,8 +33,8 @@ constexpr auto kDropStaleSlotsSql
 /// PostgreSQL records collation versions from this version on.
 constexpr int kFirstWithCollationVersions = 15;
 
-/// "15.18 (Debian 15.18-0+deb12u1)": what the packager adds is of interest only where the rest is
-/// equal.
+/// Versions have the form "15.18 (Debian 15.18-0+deb12u1)". The packager's suffix is shown only if
+/// the upstream versions are equal.
 QString versionChange(const QString &running, const QString &installed)
 {
     const QString from = running.section(u' ', 0, 0);
@@ -148,7 +148,7 @@ void ServerWatch::checkCollations()
     if (DataFolder(m_dataFolder, m_owner).version() < kFirstWithCollationVersions)
         return;
     m_server.ask(queries::collationMismatches(), 5s, [this](const Result<QStringList> &lines) {
-        // The server's own refusal: a locale is missing here.
+        // An error from the server itself means that a locale is missing on this machine.
         const bool isRefused = !lines && lines.error().what.startsWith("ERROR:"_L1);
         if (!m_timer.isActive() || (!lines && !isRefused))
             return;
@@ -178,7 +178,8 @@ void ServerWatch::checkVersion(const queries::PendingRestart &pending)
         waiting += pending.settings + u" would be changed by a restart"_s;
     bool isReplaced = false;
     if (const auto server = DataFolder(m_dataFolder, m_owner).server()) {
-        const FileRights rights(m_owner); // Root without CAP_SYS_PTRACE does not see this.
+        // Root cannot read another user's /proc/PID/exe without CAP_SYS_PTRACE.
+        const FileRights rights(m_owner);
         isReplaced = QFileInfo(u"/proc/%1/exe"_s.arg(server->pid))
                          .symLinkTarget()
                          .endsWith(" (deleted)"_L1);
@@ -191,16 +192,18 @@ void ServerWatch::checkVersion(const queries::PendingRestart &pending)
     }
     if (m_versionRun.isRunning())
         return;
-    m_versionRun.start(
-        m_versionCommand(), u"postgres"_s, 10s, [this, running, waiting](const Result<QStringList> &output) {
-            // "postgres (PostgreSQL) 15.20 (Debian 15.20-0+deb12u1)"
+    m_versionRun.start(m_versionCommand(), u"postgres"_s, 10s,
+        [this, running, waiting](const Result<QStringList> &output) {
+            // The output has the form "postgres (PostgreSQL) 15.20 (Debian 15.20-0+deb12u1)".
             const QString installed = output ? output->value(0).section(u") "_s, 1) : QString();
-            if (m_timer.isActive() && !installed.isEmpty()) // Else only half of it is there.
+            // Without a version, the package is only partly installed.
+            if (m_timer.isActive() && !installed.isEmpty())
                 checkPendingRestart(waiting + QStringList{versionChange(running, installed)});
         });
 }
 
-/// What is seen once may be a package that is being installed, or a file that is being written.
+/// Acts only when two consecutive polls find the same reasons, because a package installation or a
+/// file edit may still be in progress.
 void ServerWatch::checkPendingRestart(const QStringList &waiting)
 {
     const QString what = waiting.join(u", and "_s);
@@ -218,7 +221,8 @@ void ServerWatch::checkPendingRestart(const QStringList &waiting)
         reportAlarm(u"pending-restart"_s, what.isEmpty() ? QString() : what + u" -> "_s + remedy);
 }
 
-/// A switchover brings into force only what the replicas run with. Empty: they may still restart.
+/// The advice for a primary that needs a restart; empty while the replicas may still restart. A
+/// switchover helps only after the replicas run with the new settings or version.
 QString ServerWatch::restartRemedy() const
 {
     const Duration waited = clusterNow() - m_restartPendingSince;
@@ -254,7 +258,7 @@ void ServerWatch::checkDiskSpace()
             : full.join(u", "_s) + u" -> make room: a database stops when its disk is full"_s);
 }
 
-/// @param failing its command; empty: it does not fail
+/// @param failing the archive command that fails; empty if archiving works
 void ServerWatch::checkArchiving(const QString &failing)
 {
     const Instant now = clusterNow();

@@ -23,39 +23,39 @@ struct DiskSpace
 };
 [[nodiscard]] DiskSpace diskSpaceOf(const QString &directory);
 
-/// What will stop a database, or what voids its promises, while there is still time: a disk that is
-/// nearly full, an archive that fails, settings by which commits wait for nobody, damaged pages,
-/// another sort order, and what waits for a restart.
+/// Warns early of conditions that would stop a database or break its guarantees: a nearly full
+/// disk, failing WAL archiving, settings that bypass synchronous commit, checksum failures,
+/// collation mismatches, and pending restarts.
 ///
-/// Thread: the chain's. Owner: the driver.
+/// Thread: the driver chain's thread. Owner: the driver.
 class ServerWatch : public QObject
 {
     Q_OBJECT
 public:
-    /// @param server a session with the server here
-    /// @param program prints the version of the server that is installed
+    /// @param server a session with the local server
+    /// @param versionCommand returns the command that prints the installed server's version
     ServerWatch(PsqlSession &server, std::function<ChildSpec()> versionCommand,
         const PostgresqlSettings &settings, QObject *parent,
         std::function<DiskSpace(const QString &directory)> spaceOf = diskSpaceOf);
 
-    /// The server is up. Harmless if it was.
+    /// Starts polling once the server is up. It may be called repeatedly.
     void begin(bool isPrimary);
     void end();
     void setSynchronous(bool isSynchronous) { m_isSynchronous = isSynchronous; }
-    /// Somebody has taken away the rule by which commits wait.
+    /// Records that clustd had to restore synchronous_standby_names after an outside change.
     void noteRuleRestored();
-    /// This machine sorts text otherwise than the indexes are sorted.
+    /// Whether this machine's collation version differs from the one that built the indexes.
     [[nodiscard]] bool sortsOtherwise() const
     {
         return m_reportedAlarms.contains(QStringLiteral("collation-differs"));
     }
 
 Q_SIGNALS:
-    /// An alarm of the server, as in Driver::alarmed().
+    /// Raises or clears an alarm, like Driver::alarmed().
     void alarmed(const QString &code, const QString &what);
-    /// It is time for whatever else is looked at now and then.
+    /// Emitted at each poll, so that the driver can run its other periodic checks.
     void looking();
-    /// A replica is to be restarted, which harms nobody.
+    /// Asks the driver to restart the local replica, which does not interrupt the primary.
     void restartWanted(const QString &why);
 
 private:
@@ -76,16 +76,18 @@ private:
     const std::optional<Account> m_owner;
     bool m_isSynchronous = false;
     bool m_isPrimary = false;
-    Instant m_archivedAt{}; ///< When the archive last did not fail
+    Instant m_archivedAt{}; ///< When archiving was last seen to work.
     std::optional<Instant> m_standbyNamesRestoredAt;
-    QString m_restartReasons; ///< For a restart, at the last look
+    QString m_restartReasons; ///< Why a restart was pending at the last poll.
     Instant m_restartPendingSince{};
-    bool m_lowersReplicaMinimum = false; ///< Among that is a setting that no replica may lower first
-    std::optional<Duration> m_oldestReplicaAge; ///< For so long it has been connected
-    QMap<QString, QString> m_reportedAlarms; ///< By code
+    /// A pending change lowers a setting that the primary must lower before its replicas.
+    bool m_lowersReplicaMinimum = false;
+    std::optional<Duration> m_oldestReplicaAge; ///< How long the oldest replica has been connected.
+    QMap<QString, QString> m_reportedAlarms; ///< The text of each raised alarm, by alarm code.
     ToolRun m_versionRun;
     QTimer m_timer;
-    QTimer m_diskTimer; ///< It also runs while the server is down, perhaps for a full disk.
+    /// Also runs while the server is down, because a full disk may be the cause.
+    QTimer m_diskTimer;
 };
 
 } // namespace clustd::drivers

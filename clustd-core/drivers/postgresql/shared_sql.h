@@ -3,28 +3,30 @@
 #include <QString>
 #include <QStringView>
 
-/// Expressions that several questions to a server have in common.
+/// SQL expressions that several queries share.
 namespace clustd::drivers {
 
-/// The WriteHistory that the tables know; empty: they know none.
+/// The WriteHistory stored in the settings of the role `clustd`; empty if none is stored.
 inline constexpr QStringView kHistoryInTables
     = u"coalesce((SELECT split_part(c, '=', 2) FROM pg_db_role_setting s JOIN pg_roles a ON a.oid "
       u"= s.setrole, unnest(s.setconfig) c WHERE rolname = 'clustd' AND s.setdatabase = 0 AND c "
       u"LIKE 'clustd.history=%'), '')";
 
-/// Whether a reader holds up the replay.
+/// Whether a query blocks WAL replay.
 inline constexpr QStringView kIsReplayBlocked
     = u"EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND (wait_event_type "
       u"IN ('Lock', 'BufferPin') OR wait_event LIKE 'RecoveryConflict%'))";
 
-/// Of a row of pg_stat_wal_receiver. A receiver that stands still, or whose primary is dead, goes
-/// on saying 'streaming'. A primary speaks every 2.5 s (wal_sender_timeout), unless the replica
-/// does.
+/// Whether a row of pg_stat_wal_receiver shows a live stream. A receiver that is stalled, or whose
+/// primary is dead, still reports 'streaming', so the time of the last message is checked too. The
+/// primary sends a keepalive every 2.5 s (wal_sender_timeout), unless the replica reports more
+/// often.
 inline constexpr QStringView kIsStreaming
     = u"(status = 'streaming' AND (last_msg_receipt_time > clock_timestamp() - interval '4s' OR "
       u"current_setting('wal_receiver_status_interval') IN ('1s', '2s')))";
 
-/// Ends what readers do, where the replay waits for that. Without a ';', for more conditions.
+/// SQL that terminates the active client sessions if replay is blocked. It has no final ';', so
+/// that the caller can append conditions.
 [[nodiscard]] inline QString endQueries()
 {
     return QStringLiteral(
@@ -33,7 +35,7 @@ inline constexpr QStringView kIsStreaming
         .arg(kIsReplayBlocked);
 }
 
-/// PostgreSQL cuts the names of replicas and of slots.
+/// Truncates @p name as PostgreSQL truncates application names and slot names.
 [[nodiscard]] inline QString nameInServer(const QString &name)
 {
     constexpr qsizetype kNameLengthMax = 63;

@@ -26,8 +26,9 @@ QString procFile(pid_t pid, const char *name)
     return file.open(QIODevice::ReadOnly) ? QString::fromUtf8(file.readAll()) : QString();
 }
 
-/// For whom a process of the server sends WAL; empty: it does something else. Its title is not
-/// translated: "postgres: 15/main: walsender barman 10.0.0.9(4711) streaming 0/3000148".
+/// The user that the walsender process @p pid serves; empty if it is not a walsender. The process
+/// title is never translated: "postgres: 15/main: walsender barman 10.0.0.9(4711) streaming
+/// 0/3000148".
 QString receiverOf(pid_t pid)
 {
     static const QRegularExpression form(u": walsender (\\S+) "_s);

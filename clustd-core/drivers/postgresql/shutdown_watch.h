@@ -9,24 +9,23 @@
 
 namespace clustd::drivers {
 
-/// Ends what holds up the orderly shutdown of a server and adds nothing to the safety of its data:
-/// an archive that gets nowhere, and receivers of WAL that are no machines of the cluster. Nobody
-/// is served meanwhile.
+/// Keeps a clean shutdown from waiting for stalled WAL archiving, or for WAL receivers outside the
+/// cluster. Neither makes the cluster's data safer, and clients are not served during the wait.
 ///
-/// Thread: the chain's. Owner: the driver.
+/// Thread: the driver chain's thread. Owner: the driver.
 class ShutdownWatch : public QObject
 {
     Q_OBJECT
 public:
-    /// @param folder, disk outlive this
+    /// @param folder, disk must outlive this object
     ShutdownWatch(const DataFolder &folder, const DiskProbe &disk, QString driver, QObject *parent);
 
-    /// @param server has just been told to shut down
+    /// @param server the process id of the server, which has just been signalled to shut down
     void begin(pid_t server);
     void end() { m_timer.stop(); }
 
 Q_SIGNALS:
-    /// Its disk hangs, so it will not end in order.
+    /// Emitted when the server's disk hangs, so that it cannot shut down cleanly.
     void stuck();
 
 private:
@@ -37,7 +36,8 @@ private:
     const QString m_driver;
     pid_t m_serverPid = 0;
     Instant m_shutdownStartedAt{};
-    Instant m_archivedAt{}; ///< When the archive last got on, or the server had other work
+    /// When archiving last made progress, or the shutdown last had other work to do.
+    Instant m_archivedAt{};
     qsizetype m_unarchivedCount = 0;
     QTimer m_timer;
 };

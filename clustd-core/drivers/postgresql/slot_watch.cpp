@@ -17,8 +17,10 @@ QString fromIdleMirrorSlot(const QString &name)
            u"active"_s.arg(sqlText(name));
 }
 
-/// One that is worn out, or that holds back the clean-up of rows for a former reader, is made anew.
-/// @param position of the primary's; empty: it keeps nothing yet
+/// SQL that creates or advances the local mirror of a primary's slot. The mirror is recreated if it
+/// differs from the original in whether it retains WAL, or if it holds back vacuum for a previous
+/// reader.
+/// @param position the restart_lsn of the primary's slot; empty if that slot retains no WAL
 QString syncMirrorSlotSql(const QString &name, const QString &position)
 {
     const QString keeps = position.isEmpty() ? u"false"_s : u"true"_s;
@@ -43,7 +45,7 @@ SlotWatch::SlotWatch(
     , m_storedSlots(scope, driver, u"slots"_s)
     , m_localMachine(scope.node)
 {
-    // "cm-1 barman debezium"
+    // The stored text is the master followed by its slots, such as "cm-1 barman debezium".
     const QStringList words = QString::fromUtf8(m_storedSlots.text()).split(u' ', Qt::SkipEmptyParts);
     m_master = words.value(0);
     for (const QString &name : words.mid(1))
@@ -100,7 +102,7 @@ void SlotWatch::onPrimaryRead(const QString &master, const QList<queries::Slot> 
             sql += syncMirrorSlotSql(slot.name, slot.restartLsn);
     }
     for (const QString &gone : m_knownSlots - names) {
-        if (master != m_master) // Else somebody has dropped it.
+        if (master != m_master) // If the master is unchanged, the slot was dropped on purpose.
             m_lostSince.insert(gone, now);
         if (!isLocalPrimary)
             sql += u"SELECT pg_drop_replication_slot(slot_name) %1; "_s.arg(fromIdleMirrorSlot(gone));
@@ -127,7 +129,8 @@ void SlotWatch::reportUnusedSlots(const QList<queries::Slot> &rows, bool isLocal
     QStringList texts;
     for (const queries::Slot &slot : rows) {
         const QString &name = slot.name;
-        if (isLocalPrimary || !m_knownSlots.contains(name) || !slot.isPhysical) // Not for twins
+        // Mirror slots are expected to have no reader.
+        if (isLocalPrimary || !m_knownSlots.contains(name) || !slot.isPhysical)
             texts
                 += u"nobody reads the replication slot %1, for which WAL is kept here -> start its "
                    u"program, or SELECT pg_drop_replication_slot('%1') on this machine"_s.arg(name);

@@ -11,29 +11,32 @@
 
 namespace clustd::drivers {
 
-/// The replication slots of other programs, which PostgreSQL does not replicate. A replica keeps a
-/// twin of each physical slot of its primary, so that a backup program finds its place after a
-/// failover. A slot that has not survived a change of the primary, or that keeps WAL for nobody, is
-/// named in an alarm.
+/// Looks after the replication slots of other programs, which PostgreSQL does not replicate. A
+/// replica keeps a mirror of each physical slot of its primary, so that a backup program can resume
+/// after a failover. An alarm names any slot that was lost in a change of primary, or that retains
+/// WAL without having a reader.
 ///
-/// Thread: the chain's. Owner: the driver. Errors: what is not answered is asked at the next look.
+/// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
+/// next poll.
 class SlotWatch : public QObject
 {
     Q_OBJECT
 public:
-    /// @param server a session with the server here
+    /// @param server a session with the local server
     SlotWatch(
         PsqlSession &server, const ProcessScope &scope, const QString &driver, QObject *parent);
 
-    /// @param master the machine of the primary, @p primary a session with it: the one of the
-    /// constructor where that is here
+    /// Reads the primary's slots, and updates the local mirrors and the alarms.
+    /// @param master the name of the primary's machine
+    /// @param primary a session with the primary; on the primary itself, the constructor's session
     void look(const QString &master, PsqlSession &primary);
-    /// The primary here stops with these slots, of which some may be newer than the last look.
+    /// Records the slots of the local primary as it stops, since some may be newer than the last
+    /// poll.
     void noteOwn(const QStringList &names);
     void end();
 
 Q_SIGNALS:
-    /// As in Driver::alarmed().
+    /// Raises or clears an alarm, like Driver::alarmed().
     void alarmed(const QString &code, const QString &what);
 
 private:
@@ -43,12 +46,13 @@ private:
     void reportAlarm(const QString &code, const QString &what);
 
     PsqlSession &m_server;
-    const DriverNote m_storedSlots; ///< The next two
+    const DriverNote m_storedSlots; ///< Persists m_master and m_knownSlots.
     const QString m_localMachine;
     QString m_master;
-    QSet<QString> m_knownSlots; ///< The slots of m_master at the last look
-    QMap<QString, Instant> m_lostSince; ///< Since when
-    QMap<QString, QString> m_reportedAlarms; ///< By code
+    QSet<QString> m_knownSlots; ///< The slots of m_master at the last poll.
+    QMap<QString, Instant> m_lostSince; ///< When each lost slot was found missing.
+    /// The last reported text of each alarm, by alarm code.
+    QMap<QString, QString> m_reportedAlarms;
 };
 
 } // namespace clustd::drivers

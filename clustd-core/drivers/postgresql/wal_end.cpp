@@ -17,20 +17,21 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-// access/xlog_internal.h of PostgreSQL: what each page and each file begins with, and how records
-// are aligned.
+// The page size, header sizes and record alignment of WAL, from PostgreSQL's
+// access/xlog_internal.h.
 constexpr quint64 kDefaultWalPageBytes = 8192;
 constexpr quint64 kPageHeaderBytes = 24;
 constexpr quint64 kFileHeaderBytes = 40;
 constexpr quint64 kAlignment = 8;
-constexpr qsizetype kPagePositionOffset = 8; ///< In the header of a page: its WAL position
+/// The offset of the page's WAL position in its header.
+constexpr qsizetype kPagePositionOffset = 8;
 
 quint64 aligned(quint64 position)
 {
     return (position + kAlignment - 1) / kAlignment * kAlignment;
 }
 
-/// By the position that its first page names.
+/// Whether the WAL file is in use. A recycled file still has its old position in its first page.
 bool isInUse(const QString &path, quint64 begin)
 {
     QFile file(path);
@@ -60,7 +61,7 @@ std::optional<quint64> WalFile::beginOf(const QString &name, quint64 size)
 
 std::optional<WalFile> WalFile::last(const QString &folder, quint64 size)
 {
-    // The newest timeline first, on it the newest file.
+    // Sort by timeline and then by segment, newest first.
     QStringList names = QDir(folder).entryList(QDir::Files, QDir::NoSort);
     std::sort(names.begin(), names.end(), std::greater<>());
     for (const QString &name : names) {
@@ -91,14 +92,14 @@ std::optional<quint64> WalFile::endOfRecord(const QString &line, quint64 page) c
     const std::optional<quint64> from = walPosition(match.captured(2));
     if (!match.hasMatch() || !from)
         return std::nullopt;
-    if (match.captured(3) == u"SWITCH") // The rest of its file is empty.
+    if (match.captured(3) == u"SWITCH") // After a SWITCH record, the rest of the file is unused.
         return (*from / size + 1) * size;
     quint64 at = *from;
     for (quint64 left = match.captured(1).toULongLong(); left > 0;) {
         const quint64 part = std::min(left, page - at % page);
         at += part;
         left -= part;
-        if (left > 0) // It goes on behind the header of the next page.
+        if (left > 0) // The record continues after the next page's header.
             at += at % size == 0 ? kFileHeaderBytes : kPageHeaderBytes;
     }
     return aligned(at);
@@ -112,7 +113,7 @@ quint64 beginOfNewestTimeline(const QString &folder)
     if (names.isEmpty() || !file.open(QIODevice::ReadOnly))
         return 0;
     quint64 begin = 0;
-    while (!file.atEnd()) { // "1\t0/1500790\tno recovery target specified"
+    while (!file.atEnd()) { // Each line has the form "1\t0/1500790\tno recovery target specified".
         const QString line = QString::fromUtf8(file.readLine());
         begin = walPosition(line.section(u'\t', 1, 1).trimmed()).value_or(begin);
     }

@@ -6,33 +6,34 @@
 
 namespace clustd::drivers {
 
-/// Where the WAL ends that lies in a data directory: all that this copy has received, whether it
-/// has been replayed or not, and whether the server runs or not.
+/// A WAL segment file, used to find the end of all WAL that a data directory has received. This
+/// includes WAL that has not been replayed, and works while the server is down.
 ///
-/// The records are read by pg_waldump, from the beginning of the last file that has any: one file
-/// is enough, as WAL has no gaps.
+/// pg_waldump reads the records from the start of the last file in use. One file is enough, because
+/// WAL has no gaps.
 struct WalFile
 {
     quint32 timeline = 0;
-    quint64 begin = 0; ///< WAL position of its first byte
+    quint64 begin = 0; ///< The WAL position of the file's first byte.
     quint64 size = 0;
 
-    /// The newest that is in use; files that are only kept for later have the position of their
-    /// former use in them.
-    /// @param folder pg_wal
+    /// The newest WAL file in use. Files that were recycled for future use are skipped.
+    /// @param folder the pg_wal directory
     [[nodiscard]] static std::optional<WalFile> last(const QString &folder, quint64 size);
-    /// "000000020000000000000001"
+    /// The file name, such as "000000020000000000000001".
     [[nodiscard]] QString name() const;
-    /// Where the WAL file @p name begins, or nothing if it is none. @param size of each such file
+    /// The position at which the WAL file @p name begins; nothing if it is not a WAL file name.
+    /// @param size the segment size in bytes
     [[nodiscard]] static std::optional<quint64> beginOf(const QString &name, quint64 size);
 
-    /// Where the record ends that pg_waldump has described in @p line; nothing: that is none.
-    /// @param page the size of those of WAL; 0: the usual one
+    /// The end position of the record that pg_waldump describes in @p line; nothing if the line
+    /// describes no record.
+    /// @param page the WAL page size in bytes; 0 means the default
     [[nodiscard]] std::optional<quint64> endOfRecord(const QString &line, quint64 page = 0) const;
 };
 
-/// Where the newest timeline began that this copy knows of, by the files that PostgreSQL keeps of
-/// them; 0: it knows of none but the first.
+/// The WAL position at which the newest timeline began, according to the history files in @p
+/// folder; 0 if there are none.
 [[nodiscard]] quint64 beginOfNewestTimeline(const QString &folder);
 
 } // namespace clustd::drivers
