@@ -88,7 +88,8 @@ void PgbouncerDriver::onSettingsRead(const QString &address, const QStringList &
     QStringList texts;
     for (const auto &[place, otherConsole] : m_consoles) {
         if (const QStringList advice = otherConsole.config.advice(); !advice.isEmpty())
-            texts += u"the pooler at %1 %2"_s.arg(poolerHostAndPort(place), advice.join(u"; it "_s));
+            texts
+                += u"the pooler at %1 %2"_s.arg(poolerHostAndPort(place), advice.join(u"; it "_s));
     }
     reportSettingsAdvice(texts.join(u"; "_s));
 }

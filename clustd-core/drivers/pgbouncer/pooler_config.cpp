@@ -31,7 +31,8 @@ bool PoolerConfig::sharesPortWithOtherProcesses() const
 
 bool PoolerConfig::hasDefaultLoginRetry() const
 {
-    return qFuzzyCompare(m_numericSettings.value(u"server_login_retry"_s), kDefaultLoginRetrySeconds);
+    return qFuzzyCompare(
+        m_numericSettings.value(u"server_login_retry"_s), kDefaultLoginRetrySeconds);
 }
 
 QStringList PoolerConfig::advice() const

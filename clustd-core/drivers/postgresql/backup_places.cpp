@@ -72,7 +72,8 @@ QStringList walgDirectories(const QString &command, const QString &home, const Q
 
 } // namespace
 
-QStringList backupDirectories(const QString &archiveCommand, const QString &home, const QString &root)
+QStringList backupDirectories(
+    const QString &archiveCommand, const QString &home, const QString &root)
 {
     QStringList folders;
     if (archiveCommand.contains("pgbackrest"_L1))

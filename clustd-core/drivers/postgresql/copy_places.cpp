@@ -179,8 +179,8 @@ QStringList CopyPlaces::mapping() const
     if (!m_walDirectory.isEmpty())
         options += u"--waldir="_s + stagingPathIn(m_walDirectory);
     for (const Tablespace &one : m_tablespaces)
-        options
-            += u"--tablespace-mapping=%1=%2"_s.arg(escaped(one.path), escaped(stagingPathIn(one.path)));
+        options += u"--tablespace-mapping=%1=%2"_s.arg(
+            escaped(one.path), escaped(stagingPathIn(one.path)));
     return options;
 }
 
@@ -219,7 +219,8 @@ QString CopyPlaces::parentDirectory() const
     return QFileInfo(m_dataDirectory).path();
 }
 
-Result<void> CopyPlaces::createDirectory(const QString &path, const std::optional<Account> &keeper) const
+Result<void> CopyPlaces::createDirectory(
+    const QString &path, const std::optional<Account> &keeper) const
 {
     const FileRights rights(keeper);
     if (!QDir().mkpath(path))
@@ -286,8 +287,11 @@ Result<QString> CopyPlaces::keep() const
     const QString kept = data.fileName() + u".replaced-"_s
         + QDateTime::currentDateTimeUtc().toString(u"yyyyMMdd-HHmmss"_s);
     const QString path = data.path() + u'/' + kept;
-    if (::rename(QFile::encodeName(m_dataDirectory).constData(), QFile::encodeName(path).constData()) != 0)
-        return pathError(m_dataDirectory, u"cannot be moved to %1: %2"_s.arg(path, currentErrnoMessage()));
+    if (::rename(
+            QFile::encodeName(m_dataDirectory).constData(), QFile::encodeName(path).constData())
+        != 0)
+        return pathError(
+            m_dataDirectory, u"cannot be moved to %1: %2"_s.arg(path, currentErrnoMessage()));
     Result<void> done = createDirectory(m_dataDirectory, keeper);
     const FileRights ownerRights(m_owner);
     if (done && QFileInfo::exists(stagingPathIn(path)))
@@ -307,7 +311,8 @@ Result<void> CopyPlaces::install() const
         const QString wal = QFileInfo(link).canonicalFilePath();
         const QDir files(wal);
         if (wal == stagingPathIn(m_walDirectory))
-            done = moveAll(wal, m_walDirectory, files.entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
+            done = moveAll(
+                wal, m_walDirectory, files.entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
         else // A restored backup has its WAL inside the data directory.
             done = copyFiles(wal, m_walDirectory, files.entryList(QDir::Files));
         if (done && QFileInfo(link).isSymLink())
@@ -325,7 +330,8 @@ Result<void> CopyPlaces::install() const
         const QString link = links.filePath(name);
         const QString target = QFileInfo(link).symLinkTarget();
         const QString place = QFileInfo(target).path();
-        if (done && target == stagingPathIn(place) && (!QFile::remove(link) || !QFile::link(place, link)))
+        if (done && target == stagingPathIn(place)
+            && (!QFile::remove(link) || !QFile::link(place, link)))
             done = pathError(link, u"cannot be made anew"_s);
     }
     if (!done)
@@ -372,7 +378,8 @@ QStringList CopyPlaces::keptBefore(const QString &newest) const
     const QFileInfoList kept
         = data.dir().entryInfoList({data.fileName() + u".replaced-*"_s}, QDir::Dirs);
     for (const QFileInfo &one : kept) {
-        if (one.filePath() != newest && systemIdentifierIn(one.filePath()) == systemIdentifierIn(m_dataDirectory))
+        if (one.filePath() != newest
+            && systemIdentifierIn(one.filePath()) == systemIdentifierIn(m_dataDirectory))
             found += one.filePath();
     }
     return found;

@@ -120,11 +120,11 @@ public:
         const ServerConfig config = serverConfigOf(own);
         const QString hbaFile = config.value(u"hba_file"_s);
         // A Debian cluster that does not exist yet will have pg_hba.conf next to postgresql.conf.
-        const QDir folder(
-            own.missingClusterError().isEmpty() ? own.dataFolder : QFileInfo(own.configFile).path());
+        const QDir folder(own.missingClusterError().isEmpty() ? own.dataFolder
+                                                              : QFileInfo(own.configFile).path());
         own.hbaFile = folder.absoluteFilePath(hbaFile.isEmpty() ? u"pg_hba.conf"_s : hbaFile);
-        own.port = quint16(
-            section.integer(u"port"_s, 1, 65535).value_or(config.number(u"port"_s, kDefaultServerPort)));
+        own.port = quint16(section.integer(u"port"_s, 1, 65535)
+                               .value_or(config.number(u"port"_s, kDefaultServerPort)));
         own.isSynchronous
             = section.choice<bool>(u"synchronous"_s, {{u"true"_s, true}, {u"false"_s, false}})
                   .value_or(false);
@@ -203,10 +203,11 @@ public:
                     u"install PostgreSQL, such as with apt-get install postgresql"_s)};
         }
         if (const QString missing = own.placeFault(); !missing.isEmpty())
-            return {
-                finding(Health::Fault, missing.section(u"; "_s, 0, 0), missing.section(u"; "_s, 1))};
+            return {finding(
+                Health::Fault, missing.section(u"; "_s, 0, 0), missing.section(u"; "_s, 1))};
         if (const QString why = serverConfigOf(own).refusal(); !why.isEmpty())
-            return {finding(Health::Fault, why, u"correct the includes of "_s + own.fileOfServer())};
+            return {
+                finding(Health::Fault, why, u"correct the includes of "_s + own.fileOfServer())};
         if (const QString unit = unitOf(own);
             !unit.isEmpty() && ServerPlaces().isStartedAtBoot(unit)) {
             Finding enabled = finding(Health::Fault,

@@ -109,8 +109,8 @@ void PrimarySettings::applyAutoConfChanges(const QString &master, const QByteArr
     if (seen == head + file)
         return;
     const DataFolder::Own changes = seen.startsWith(head)
-        ? autoConfChangesToApply(ServerConfig::fromText(seen.mid(head.size())), ServerConfig::fromText(file),
-            ServerConfig::fromText(m_folder.autoConfText()))
+        ? autoConfChangesToApply(ServerConfig::fromText(seen.mid(head.size())),
+            ServerConfig::fromText(file), ServerConfig::fromText(m_folder.autoConfText()))
         : DataFolder::Own();
     if (!changes.isEmpty()) {
         if (const Result<void> written = m_folder.setOwn(changes); !written) {
@@ -129,7 +129,8 @@ void PrimarySettings::compare(
 {
     // The query lists the rules in the file, not the active ones. No systemd unit reloads this
     // server, so clustd reloads it when the rules change.
-    if (const QStringList rules = rulesMissingFrom(own, {}); std::exchange(m_loadedAccessRules, rules) != rules)
+    if (const QStringList rules = rulesMissingFrom(own, {});
+        std::exchange(m_loadedAccessRules, rules) != rules)
         m_server.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     QStringList texts;
     if (const QStringList lacking = rulesMissingFrom(theirs, own); !lacking.isEmpty())

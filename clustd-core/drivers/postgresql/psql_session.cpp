@@ -105,8 +105,8 @@ void PsqlSession::ask(const QString &sql, Duration timeout, Then then)
         }
     }
     m_pendingQueries.push_back({endMarker, clusterNow() + timeout, std::move(then)});
-    const QByteArray text = (isFirst ? kDisableTimeoutsSql.toByteArray() : QByteArray()) + sql.toUtf8()
-        + "\n\\warn " + endMarker + "\n\\echo " + endMarker + '\n';
+    const QByteArray text = (isFirst ? kDisableTimeoutsSql.toByteArray() : QByteArray())
+        + sql.toUtf8() + "\n\\warn " + endMarker + "\n\\echo " + endMarker + '\n';
     // The text is far smaller than the socket's buffer, so a short write means that psql hangs.
     if (::send(m_socket, text.constData(), std::size_t(text.size()), MSG_NOSIGNAL | MSG_DONTWAIT)
         != text.size())
@@ -119,8 +119,8 @@ void PsqlSession::restartTimeout()
     if (m_pendingQueries.empty())
         m_timer.stop();
     else
-        m_timer.start(
-            timerSpan(std::max(m_pendingQueries.front().deadline - clusterNow(), Duration::zero())));
+        m_timer.start(timerSpan(
+            std::max(m_pendingQueries.front().deadline - clusterNow(), Duration::zero())));
 }
 
 void PsqlSession::onReadable()
@@ -180,8 +180,7 @@ void PsqlSession::handleLine(const QByteArray &line)
     const QStringList lines = std::exchange(m_answerLines, {});
     const QString error = takeError(pending.endMarker);
     restartTimeout();
-    pending.then(
-        error.isEmpty() ? Result<QStringList>(lines) : fail(ErrorCode::System, {}, error));
+    pending.then(error.isEmpty() ? Result<QStringList>(lines) : fail(ErrorCode::System, {}, error));
 }
 
 void PsqlSession::close(const QString &why)

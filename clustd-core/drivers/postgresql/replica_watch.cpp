@@ -48,7 +48,8 @@ void ReplicaWatch::updateLag(const Progress &progress)
     const auto written
         = progress.isReplica ? std::nullopt : std::optional(wholeMiB(progress.received));
     const bool isLate = progress.isReplica && end - m_walEnd > m_maxLag;
-    const bool hasDelayChanged = std::exchange(m_isDelayed, progress.isDelayed) != progress.isDelayed;
+    const bool hasDelayChanged
+        = std::exchange(m_isDelayed, progress.isDelayed) != progress.isDelayed;
     if (lag == m_lag && written == m_written && isLate == m_isLate && !hasDelayChanged)
         return;
     // D6 (a lagging replica does not campaign): the flag is stored, because the master may be gone
@@ -90,7 +91,8 @@ void ReplicaWatch::noteStream(bool isReceiving)
         : m_notStreamingReason.isEmpty()
         ? u"the replica here receives nothing from %1, whose server gives no reason -> see its log"_s
               .arg(m_topology.master)
-        : u"the replica here receives nothing from %1: %2"_s.arg(m_topology.master, m_notStreamingReason);
+        : u"the replica here receives nothing from %1: %2"_s.arg(
+            m_topology.master, m_notStreamingReason);
     if (std::exchange(m_reportedNotStreaming, text) != text)
         Q_EMIT alarmed(u"replica-not-streaming"_s, text);
 }
@@ -103,7 +105,8 @@ void ReplicaWatch::updateReplayAlarm(const Progress &progress)
     const bool isHeld = !progress.heldBy.isEmpty() && progress.replayed < progress.received;
     if (!isHeld || std::exchange(m_replayed, progress.replayed) != progress.replayed)
         m_replayedAt = now;
-    const QString text = now - m_replayedAt < kReplayBlockedAlarmDelay ? QString() : progress.heldBy;
+    const QString text
+        = now - m_replayedAt < kReplayBlockedAlarmDelay ? QString() : progress.heldBy;
     if (std::exchange(m_reportedReplayBlocker, text) != text)
         Q_EMIT alarmed(u"replay-held-up"_s, text);
 }

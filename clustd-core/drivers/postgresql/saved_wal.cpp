@@ -22,11 +22,13 @@ SavedWal::SavedWal(const QString &dataFolder, std::optional<Account> owner)
     if (m_walDirectory.isEmpty())
         return;
     const QString data = QFileInfo(dataFolder).canonicalFilePath();
-    m_linkDirectory = (m_walDirectory.startsWith(data + u'/') ? data : m_walDirectory) + u".clustd-wal"_s;
+    m_linkDirectory
+        = (m_walDirectory.startsWith(data + u'/') ? data : m_walDirectory) + u".clustd-wal"_s;
     m_parentAccount = keeperOf(QFileInfo(m_linkDirectory).path(), m_owner);
     if (const FileRights rights(m_parentAccount); !QDir().mkpath(m_linkDirectory)
         || (m_owner && !m_parentAccount
-            && ::lchown(QFile::encodeName(m_linkDirectory).constData(), m_owner->uid, m_owner->gid) != 0))
+            && ::lchown(QFile::encodeName(m_linkDirectory).constData(), m_owner->uid, m_owner->gid)
+                != 0))
         return;
     const FileRights rights(m_owner);
     for (const QString &name : QDir(m_walDirectory).entryList(QDir::Files)) {
@@ -54,7 +56,8 @@ void SavedWal::restore(quint64 divergencePoint, quint64 fileSize) const
     const FileRights rights(m_owner);
     for (const QString &name : QDir(m_linkDirectory).entryList(QDir::Files)) {
         const auto begin = WalFile::beginOf(name, fileSize);
-        if (begin && *begin + fileSize <= divergencePoint && !QFileInfo::exists(m_walDirectory + u'/' + name))
+        if (begin && *begin + fileSize <= divergencePoint
+            && !QFileInfo::exists(m_walDirectory + u'/' + name))
             (void)QFile::rename(m_linkDirectory + u'/' + name, m_walDirectory + u'/' + name);
     }
 }

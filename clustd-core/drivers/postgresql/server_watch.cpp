@@ -275,7 +275,8 @@ void ServerWatch::checkArchiving(const QString &failing)
 void ServerWatch::checkCommitSafety(const queries::PrimaryHealth &health)
 {
     QStringList trouble;
-    if (m_standbyNamesRestoredAt && clusterNow() - *m_standbyNamesRestoredAt < kRestoredAlarmDuration)
+    if (m_standbyNamesRestoredAt
+        && clusterNow() - *m_standbyNamesRestoredAt < kRestoredAlarmDuration)
         trouble += u"synchronous_standby_names was changed, so that commits did not wait for "
                    u"replicas; clustd has set it again -> leave it to clustd"_s;
     for (const QString &scope : health.weakCommitScopes)

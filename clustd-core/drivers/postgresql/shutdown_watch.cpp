@@ -67,9 +67,11 @@ void ShutdownWatch::pollShutdown()
         return;
     bool isSending = false;
     for (const Process &process : all) {
-        const QString receiver = process.parent == m_serverPid ? receiverOf(process.pid) : QString();
+        const QString receiver
+            = process.parent == m_serverPid ? receiverOf(process.pid) : QString();
         isSending = isSending || receiver == u"clustd";
-        if (receiver.isEmpty() || receiver == u"clustd" || now - m_shutdownStartedAt < kForeignReceiverTimeout)
+        if (receiver.isEmpty() || receiver == u"clustd"
+            || now - m_shutdownStartedAt < kForeignReceiverTimeout)
             continue;
         qCInfo(lcDrivers).noquote()
             << u"%1: the shutdown would wait for %2 to receive its WAL -> disconnect it"_s.arg(

@@ -46,7 +46,8 @@ SlotWatch::SlotWatch(
     , m_localMachine(scope.node)
 {
     // The stored text is the master followed by its slots, such as "cm-1 barman debezium".
-    const QStringList words = QString::fromUtf8(m_storedSlots.text()).split(u' ', Qt::SkipEmptyParts);
+    const QStringList words
+        = QString::fromUtf8(m_storedSlots.text()).split(u' ', Qt::SkipEmptyParts);
     m_master = words.value(0);
     for (const QString &name : words.mid(1))
         m_knownSlots += name;
@@ -80,13 +81,15 @@ void SlotWatch::end()
 void SlotWatch::look(const QString &master, PsqlSession &primary)
 {
     primary.ask(queries::foreignSlots(), 5s,
-        [this, master, isLocalPrimary = &primary == &m_server](const Result<QList<queries::Slot>> &rows) {
+        [this, master, isLocalPrimary = &primary == &m_server](
+            const Result<QList<queries::Slot>> &rows) {
             if (rows)
                 onPrimaryRead(master, *rows, isLocalPrimary);
         });
 }
 
-void SlotWatch::onPrimaryRead(const QString &master, const QList<queries::Slot> &rows, bool isLocalPrimary)
+void SlotWatch::onPrimaryRead(
+    const QString &master, const QList<queries::Slot> &rows, bool isLocalPrimary)
 {
     const Instant now = clusterNow();
     QSet<QString> names;
@@ -105,7 +108,8 @@ void SlotWatch::onPrimaryRead(const QString &master, const QList<queries::Slot> 
         if (master != m_master) // If the master is unchanged, the slot was dropped on purpose.
             m_lostSince.insert(gone, now);
         if (!isLocalPrimary)
-            sql += u"SELECT pg_drop_replication_slot(slot_name) %1; "_s.arg(fromIdleMirrorSlot(gone));
+            sql += u"SELECT pg_drop_replication_slot(slot_name) %1; "_s.arg(
+                fromIdleMirrorSlot(gone));
     }
     storeKnownSlots(master, names);
     m_lostSince.removeIf([&](const std::pair<const QString &, Instant &> &lost) {
@@ -117,8 +121,8 @@ void SlotWatch::onPrimaryRead(const QString &master, const QList<queries::Slot> 
     reportAlarm(u"slot-lost"_s, texts.join(u"; "_s));
     if (!sql.isEmpty())
         m_server.ask(sql, 5s, [](const auto &) {});
-    m_server.ask(
-        queries::unusedSlots(), 5s, [this, isLocalPrimary](const Result<QList<queries::Slot>> &unused) {
+    m_server.ask(queries::unusedSlots(), 5s,
+        [this, isLocalPrimary](const Result<QList<queries::Slot>> &unused) {
             if (unused)
                 reportUnusedSlots(*unused, isLocalPrimary);
         });

@@ -40,7 +40,8 @@ Q_SIGNALS:
     void alarmed(const QString &code, const QString &what);
 
 private:
-    void onPrimaryRead(const QString &master, const QList<queries::Slot> &rows, bool isLocalPrimary);
+    void onPrimaryRead(
+        const QString &master, const QList<queries::Slot> &rows, bool isLocalPrimary);
     void reportUnusedSlots(const QList<queries::Slot> &rows, bool isLocalPrimary);
     void storeKnownSlots(const QString &master, const QSet<QString> &names);
     void reportAlarm(const QString &code, const QString &what);

@@ -101,8 +101,8 @@ private Q_SLOTS:
         write(u"etc/pgbackrest.conf"_s,
             "[global]\nrepo1-type=s3\nrepo1-path=/bucket\nrepo2-path = /srv/backups\n"
             "repo3-host=far\nrepo3-path=/far\n#spool-path=/no\n");
-        QCOMPARE(
-            backupDirectories(u"pgbackrest --log-path=/srv/log archive-push %p"_s, {}, m_root.path()),
+        QCOMPARE(backupDirectories(
+                     u"pgbackrest --log-path=/srv/log archive-push %p"_s, {}, m_root.path()),
             QStringList({u"/srv/log"_s, u"/var/spool/pgbackrest"_s, u"/srv/backups"_s}));
         write(u"home/.walg.json"_s, "{\"WALG_FILE_PREFIX\": \"/srv/wal\"}");
         QCOMPARE(backupDirectories(u"wal-g wal-push %p"_s, u"/home"_s, m_root.path()),
