@@ -60,7 +60,7 @@ AddressProbe::AddressProbe(const OwnMachine &self, const Peers &peers,
 {
     m_timer.setSingleShot(true);
     m_timer.setTimerType(Qt::PreciseTimer);
-    connect(&m_timer, &QTimer::timeout, this, &AddressProbe::attempt);
+    connect(&m_timer, &QTimer::timeout, this, &AddressProbe::startAttempt);
     connect(&peers, &Peers::changed, this, &AddressProbe::updateMaster);
 }
 
@@ -84,10 +84,10 @@ void AddressProbe::updateTargets()
         }
     }
     const Instant now = m_self.clock.now();
-    const bool isDue = !configured.empty() && now - m_targetsAt >= kInterfacesPollInterval;
-    if (configured != m_configured || isDue) {
-        m_configured = configured;
-        m_targetsAt = now;
+    const bool isDue = !configured.empty() && now - m_targetsUpdatedAt >= kInterfacesPollInterval;
+    if (configured != m_configuredTargets || isDue) {
+        m_configuredTargets = configured;
+        m_targetsUpdatedAt = now;
         const QList<QNetworkInterface> interfaces = QNetworkInterface::allInterfaces();
         std::erase_if(configured,
             [&](const Target &target) { return !isWithinReach(target.address, interfaces); });
@@ -111,7 +111,7 @@ bool AddressProbe::isAmongTheProbers() const
 
 void AddressProbe::updateMaster()
 {
-    if (m_configured.empty() && !m_isProbing)
+    if (m_configuredTargets.empty() && !m_isProbing)
         return;
     const election::Situation situation = m_election.situation();
     const bool isServing = situation.phase == election::Phase::Active;
@@ -133,7 +133,7 @@ void AddressProbe::updateMaster()
         return;
     closeAttempts(0);
     if (isProbing) {
-        schedule({});
+        scheduleAttempt({});
     } else {
         m_timer.stop();
         m_schedule.interrupt();
@@ -149,15 +149,15 @@ void AddressProbe::updateMaster()
         Qt::QueuedConnection);
 }
 
-void AddressProbe::schedule(Duration delay)
+void AddressProbe::scheduleAttempt(Duration delay)
 {
     m_timer.start(std::chrono::ceil<std::chrono::milliseconds>(delay));
 }
 
-void AddressProbe::attempt()
+void AddressProbe::startAttempt()
 {
     closeAttempts(kOpenProbesMax - 1);
-    schedule(m_schedule.recordAttempt(m_self.clock.now()));
+    scheduleAttempt(m_schedule.recordAttempt(m_self.clock.now()));
     auto *socket = new QTcpSocket(this);
     m_attempts.push_back(socket);
     socket->setProxy(QNetworkProxy::NoProxy);
@@ -174,15 +174,15 @@ void AddressProbe::handleAnswer()
 {
     closeAttempts(0);
     const control::ProbeRow before = m_schedule.result();
-    schedule(m_schedule.recordAnswer(m_self.clock.now()));
+    scheduleAttempt(m_schedule.recordAnswer(m_self.clock.now()));
     updateAlarm();
     if (m_schedule.result() != before)
         Q_EMIT resultChanged();
 }
 
-void AddressProbe::closeAttempts(std::size_t kept)
+void AddressProbe::closeAttempts(std::size_t keepCount)
 {
-    for (; m_attempts.size() > kept; m_attempts.pop_front()) {
+    for (; m_attempts.size() > keepCount; m_attempts.pop_front()) {
         m_attempts.front()->disconnect(this);
         m_attempts.front()->deleteLater();
     }
@@ -190,7 +190,7 @@ void AddressProbe::closeAttempts(std::size_t kept)
 
 /// Returns true if only the way to the virtual IP can explain the silence: the master is alive, has
 /// the same addresses in its configuration, and reports that its driver works.
-bool AddressProbe::isAtFault(const Target &target, Instant silentSince) const
+bool AddressProbe::isAddressAtFault(const Target &target, Instant silentSince) const
 {
     const HeardPeer *master = m_peers.find(m_master);
     if (master == nullptr || master->detail.pause.on)
@@ -209,7 +209,7 @@ void AddressProbe::updateAlarm()
 {
     const QString code = u"address-unreachable"_s;
     const std::optional<Instant> since = m_isProbing ? m_schedule.silentSince() : std::nullopt;
-    const bool isRaised = since && isAtFault(m_targets[m_schedule.addressIndex()], *since);
+    const bool isRaised = since && isAddressAtFault(m_targets[m_schedule.addressIndex()], *since);
     const QString master = text(m_master);
     m_alarms.clearWhere(
         code, [&](const QString &machine) { return !isRaised || machine != master; });

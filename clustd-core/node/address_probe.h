@@ -51,20 +51,20 @@ private:
     };
 
     [[nodiscard]] bool isAmongTheProbers() const;
-    [[nodiscard]] bool isAtFault(const Target &target, Instant silentSince) const;
-    void attempt();
+    [[nodiscard]] bool isAddressAtFault(const Target &target, Instant silentSince) const;
+    void startAttempt();
     void handleAnswer();
-    void closeAttempts(std::size_t kept);
+    void closeAttempts(std::size_t keepCount);
     void updateAlarm();
-    void schedule(Duration delay);
+    void scheduleAttempt(Duration delay);
 
     const OwnMachine &m_self;
     const Peers &m_peers;
     const mastership::ElectionLoop &m_election;
     Alarms &m_alarms;
-    std::vector<Target> m_configured;
+    std::vector<Target> m_configuredTargets;
     std::vector<Target> m_targets; ///< The configured addresses that this machine should reach.
-    Instant m_targetsAt{};
+    Instant m_targetsUpdatedAt{};
     ProbeSchedule m_schedule;
     NodeId m_master;
     quint16 m_port = 0; ///< The port of the latest master's daemon.

@@ -27,16 +27,16 @@ void Alarms::set(bool isRaised, const QString &code, const QString &machine, con
 
 void Alarms::setOfDrivers(const std::vector<control::DriverRow> &rows, const QString &machine)
 {
-    std::map<QString, QStringList> now;
+    std::map<QString, QStringList> current;
     for (const control::DriverRow &row : rows) {
         for (const auto &[code, what] : row.alarms)
-            now[code] += row.name + u": "_s + what;
+            current[code] += row.name + u": "_s + what;
     }
-    for (const auto &[code, what] : std::exchange(m_ofDrivers, now)) {
-        if (!now.contains(code))
+    for (const auto &[code, what] : std::exchange(m_driverAlarmTexts, current)) {
+        if (!current.contains(code))
             set(false, code, machine, {});
     }
-    for (const auto &[code, what] : now)
+    for (const auto &[code, what] : current)
         set(true, code, machine, what.join(u"; "_s));
 }
 

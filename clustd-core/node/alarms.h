@@ -42,7 +42,7 @@ Q_SIGNALS:
 
 private:
     std::map<std::pair<QString, QString>, control::AlarmRow> m_alarms; ///< By code and machine
-    std::map<QString, QStringList> m_ofDrivers; ///< By code
+    std::map<QString, QStringList> m_driverAlarmTexts; ///< By code
 };
 
 } // namespace clustd::node

@@ -29,7 +29,7 @@ Approvals::Approvals(const OwnMachine &self, const DriverRollout &rollout,
     , m_control(control)
 {
     QObject::connect(&election, &mastership::ElectionLoop::approvalDecided, &m_context,
-        [this](const election::Approval &approval) { forward(approval); });
+        [this](const election::Approval &approval) { replyWithDecision(approval); });
 }
 
 void Approvals::obtain(const ApprovalRequest &request, const serving::Reply &reply)
@@ -40,7 +40,7 @@ void Approvals::obtain(const ApprovalRequest &request, const serving::Reply &rep
 void Approvals::obtainUntil(
     const ApprovalRequest &request, const serving::Reply &reply, Instant deadline)
 {
-    ask(request, [this, request, reply, deadline](const auto &answer) {
+    askOnce(request, [this, request, reply, deadline](const auto &answer) {
         const QString code = answer ? QString() : answer.error().code;
         const bool isWorthWaiting = code == u"busy" || (code == u"no-master" && expectsMaster());
         if (!isWorthWaiting || m_self.clock.now() >= deadline)
@@ -58,7 +58,7 @@ bool Approvals::expectsMaster() const
         || m_self.clock.now() < m_self.startedAt + kApprovalTimeout;
 }
 
-void Approvals::ask(const ApprovalRequest &request, const serving::Reply &reply)
+void Approvals::askOnce(const ApprovalRequest &request, const serving::Reply &reply)
 {
     if (m_self.config.cluster.election != config::ElectionMode::Quorum)
         return refuse(reply, u"unsupported"_s, u"this cluster has no voter set"_s);
@@ -86,18 +86,18 @@ void Approvals::decide(const ApprovalRequest &request, const serving::Reply &rep
     if (request.command == ApprovalRequest::Command::Join)
         return decideJoin(request, reply);
     if (request.command == ApprovalRequest::Command::Leave && !request.isDryRun)
-        m_claims.release(request.id.toStdString());
+        m_nameClaims.release(request.id.toStdString());
     using Command = election::ApprovalAsked::Command;
-    m_undecided.push_back(reply);
+    m_pendingReplies.push_back(reply);
     m_election.feed(election::ApprovalAsked{
         request.command == ApprovalRequest::Command::Leave ? Command::Leave : Command::Maintenance,
         NodeId{request.id.toStdString()}, request.isDryRun});
 }
 
-void Approvals::forward(const election::Approval &approval)
+void Approvals::replyWithDecision(const election::Approval &approval)
 {
-    const serving::Reply reply = std::move(m_undecided.front());
-    m_undecided.pop_front();
+    const serving::Reply reply = std::move(m_pendingReplies.front());
+    m_pendingReplies.pop_front();
     using Verdict = election::Approval::Verdict;
     if (approval.verdict != Verdict::Approved)
         return refuse(reply, approval.verdict == Verdict::Refused ? u"refused"_s : u"busy"_s,
@@ -136,7 +136,7 @@ void Approvals::decideJoin(const ApprovalRequest &request, const serving::Reply 
 {
     if (const QString why = nameRefusal(request.id, request.addresses); !why.isEmpty())
         return refuse(reply, u"refused"_s, why);
-    const std::optional<std::string> holder = m_claims.claim(
+    const std::optional<std::string> holder = m_nameClaims.claim(
         request.id.toStdString(), request.addresses.value(0).toStdString(), m_self.clock.now());
     if (holder)
         return refuse(reply, u"refused"_s,
@@ -147,7 +147,7 @@ void Approvals::decideJoin(const ApprovalRequest &request, const serving::Reply 
             = *request.isWitness ? election::MachineRole::Witness : election::MachineRole::Voter;
         if (const QString why = roleRefusal(request.id, role); !why.isEmpty())
             return refuse(reply, u"refused"_s, why);
-        m_claims.commit(request.id.toStdString(), role);
+        m_nameClaims.commit(request.id.toStdString(), role);
     }
     reply(QCborMap());
 }
@@ -162,11 +162,11 @@ QString Approvals::roleRefusal(const QString &name, election::MachineRole role) 
     std::vector<election::MachineRole> roles = config::rolesOf(m_self.config.cluster);
     roles.push_back(role);
     QStringList joining;
-    for (const auto &[other, itsRole] :
-        m_claims.rolesBeside(name.toStdString(), m_self.clock.now())) {
+    for (const auto &[other, otherRole] :
+        m_nameClaims.rolesBeside(name.toStdString(), m_self.clock.now())) {
         joining += text(other);
         if (!isListed(text(other)))
-            roles.push_back(itsRole);
+            roles.push_back(otherRole);
     }
     if (config::allowsSynchronous(roles))
         return {};

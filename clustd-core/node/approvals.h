@@ -28,7 +28,7 @@ public:
     /// Asks the master, and asks again while it cannot decide or an election is likely under way.
     void obtain(const serving::ApprovalRequest &request, const serving::Reply &reply);
     /// Asks the master once.
-    void ask(const serving::ApprovalRequest &request, const serving::Reply &reply);
+    void askOnce(const serving::ApprovalRequest &request, const serving::Reply &reply);
     /// Decides as the master.
     void decide(const serving::ApprovalRequest &request, const serving::Reply &reply);
 
@@ -44,15 +44,15 @@ private:
     [[nodiscard]] bool expectsMaster() const;
     [[nodiscard]] QString roleRefusal(const QString &name, election::MachineRole role) const;
     void decideJoin(const serving::ApprovalRequest &request, const serving::Reply &reply);
-    void forward(const election::Approval &approval);
+    void replyWithDecision(const election::Approval &approval);
     [[nodiscard]] QString hostOf(const QString &name) const;
 
     const OwnMachine &m_self;
     const DriverRollout &m_rollout;
     mastership::ElectionLoop &m_election;
     serving::ControlServer &m_control;
-    election::NameClaims m_claims;
-    std::deque<serving::Reply> m_undecided; ///< The election answers them in this order.
+    election::NameClaims m_nameClaims;
+    std::deque<serving::Reply> m_pendingReplies; ///< The election answers them in this order.
     QObject m_context; ///< Ends timers and connections with this object.
 };
 

@@ -8,27 +8,27 @@ using namespace Qt::Literals::StringLiterals;
 
 mesh::MeshConfig meshConfig(const OwnMachine &self)
 {
-    const config::Config &c = self.config;
+    const config::Config &settings = self.config;
     mesh::MeshConfig mesh;
     mesh.self = {self.nodeId(), self.incarnation};
-    mesh.clusterName = c.cluster.name.toStdString();
-    mesh.secrets.push_back(c.cluster.secret);
-    mesh.secrets.insert(
-        mesh.secrets.end(), c.cluster.previousSecrets.begin(), c.cluster.previousSecrets.end());
-    mesh.bindAddress = link::addressToListenOn(c.server.bindAddress);
-    mesh.bindPort = c.server.bindPort;
-    mesh.remoteAddress = c.server.remoteAddress;
-    mesh.role = c.cluster.role;
-    mesh.priority = c.cluster.priority;
-    for (const config::Machine &machine : c.cluster.machines)
+    mesh.clusterName = settings.cluster.name.toStdString();
+    mesh.secrets.push_back(settings.cluster.secret);
+    mesh.secrets.insert(mesh.secrets.end(), settings.cluster.previousSecrets.begin(),
+        settings.cluster.previousSecrets.end());
+    mesh.bindAddress = link::addressToListenOn(settings.server.bindAddress);
+    mesh.bindPort = settings.server.bindPort;
+    mesh.remoteAddress = settings.server.remoteAddress;
+    mesh.role = settings.cluster.role;
+    mesh.priority = settings.cluster.priority;
+    for (const config::Machine &machine : settings.cluster.machines)
         mesh.machines.push_back({machine.uri, machine.id, machine.role});
-    for (const QString &entry : c.revoked)
+    for (const QString &entry : settings.revoked)
         mesh.revoked.push_back(entry.toStdString());
     mesh.software = u"clustd "_s + self.version;
-    mesh.heartbeat = c.timing.uncappedHeartbeat;
-    mesh.failoverWithin = c.timing.failoverWithin;
-    mesh.rtt = c.timing.rtt;
-    mesh.fastRedialTime = c.timing.lease + c.timing.suspension;
+    mesh.heartbeat = settings.timing.uncappedHeartbeat;
+    mesh.failoverWithin = settings.timing.failoverWithin;
+    mesh.rtt = settings.timing.rtt;
+    mesh.fastRedialTime = settings.timing.lease + settings.timing.suspension;
     return mesh;
 }
 

@@ -41,7 +41,7 @@ qint64 microseconds(Duration span)
     return std::chrono::duration_cast<std::chrono::microseconds>(span).count();
 }
 
-QStringList names(const std::vector<NodeId> &ids)
+QStringList idTexts(const std::vector<NodeId> &ids)
 {
     QStringList list;
     for (const NodeId &id : ids)
@@ -60,14 +60,14 @@ control::SetRow setRow(const election::VoterSet &set)
 }
 
 /// Beside an alarm, which says already which drivers do not work.
-QString outputOfFailed(const std::vector<control::DriverRow> &drivers)
+QString outputOfFailedDrivers(const std::vector<control::DriverRow> &drivers)
 {
-    QStringList printed;
+    QStringList outputs;
     for (const control::DriverRow &driver : drivers) {
         if (!driver.healthy && !driver.output.value_or(QString()).isEmpty())
-            printed << *driver.output;
+            outputs << *driver.output;
     }
-    return printed.join(u"; "_s);
+    return outputs.join(u"; "_s);
 }
 
 QString isoText(const QDateTime &time)
@@ -75,7 +75,7 @@ QString isoText(const QDateTime &time)
     return time.isValid() ? time.toUTC().toString(Qt::ISODateWithMs) : QString();
 }
 
-void showMaintenance(control::NodeRow &row, const PeerDetail &detail)
+void fillMaintenance(control::NodeRow &row, const PeerDetail &detail)
 {
     row.maintenance = detail.isInMaintenance;
     row.fencing = detail.fencing;
@@ -85,7 +85,7 @@ void showMaintenance(control::NodeRow &row, const PeerDetail &detail)
 }
 
 /// Who stops the services when this process does not.
-QStringList fencingOf(const OwnMachine &self)
+QStringList fencingChainOf(const OwnMachine &self)
 {
     QStringList chain{u"guard"_s, u"fencer"_s};
     if (!self.config.watchdog.isEmpty())
@@ -101,24 +101,24 @@ QString ClusterView::ownState(const election::View &view) const
 {
     if (view.phase != Phase::None)
         return QString::fromLatin1(election::stateText(view.phase));
-    if (m_facts.settings.isMaintained())
+    if (m_sources.settings.isInMaintenance())
         return u"maintenance"_s;
     if (view.role == Role::PreCandidate || view.role == Role::Candidate)
         return u"candidate"_s;
     const bool isStarting
-        = view.isRecovering || view.hasJustStarted || !m_facts.policy.policy().isClean();
+        = view.isRecovering || view.hasJustStarted || !m_sources.policy.policy().isClean();
     return isStarting ? u"starting"_s : u"follower"_s;
 }
 
 std::vector<control::AlarmRow> ClusterView::ownAlarms(const election::View &view) const
 {
-    std::vector<control::AlarmRow> rows = m_facts.alarms.rows();
+    std::vector<control::AlarmRow> rows = m_sources.alarms.rows();
     for (control::AlarmRow &alarm : rows) {
         if (alarm.code == u"service-unhealthy" || alarm.code == u"driver-down")
-            alarm.output = outputOfFailed(m_facts.services.drivers());
+            alarm.output = outputOfFailedDrivers(m_sources.services.drivers());
     }
     for (const election::Notice &alarm : view.alarms) {
-        const QString node = alarm.node.value().empty() ? m_facts.self.id() : text(alarm.node);
+        const QString node = alarm.node.value().empty() ? m_sources.self.id() : text(alarm.node);
         rows.push_back(
             {QString::fromLatin1(toText(*alarm.alarm)), node, QString::fromStdString(alarm.text)});
     }
@@ -127,25 +127,25 @@ std::vector<control::AlarmRow> ClusterView::ownAlarms(const election::View &view
 
 PeerDetail ClusterView::ownDetail() const
 {
-    const OwnMachine &self = m_facts.self;
-    const election::View view = m_facts.election.view();
+    const OwnMachine &self = m_sources.self;
+    const election::View view = m_sources.election.view();
     PeerDetail detail;
-    detail.uri
-        = (m_facts.fleet ? m_facts.fleet->address() : self.config.server.remoteAddress).toString();
-    detail.role = mesh::roleText(m_facts.self.config.cluster.role);
-    detail.isHealthy = !m_facts.policy.policy().service().isFailing();
-    detail.isInMaintenance = m_facts.settings.isMaintained();
-    detail.maintenance = m_facts.settings.now().maintenance;
-    detail.fencing = fencingOf(self);
+    detail.uri = (m_sources.fleet ? m_sources.fleet->address() : self.config.server.remoteAddress)
+                     .toString();
+    detail.role = mesh::roleText(m_sources.self.config.cluster.role);
+    detail.isHealthy = !m_sources.policy.policy().service().isFailing();
+    detail.isInMaintenance = m_sources.settings.isInMaintenance();
+    detail.maintenance = m_sources.settings.now().maintenance;
+    detail.fencing = fencingChainOf(self);
     detail.version = self.version;
     detail.uptimeSeconds = (self.clock.now() - self.startedAt) / std::chrono::seconds(1);
-    detail.drivers = m_facts.services.drivers();
-    if (m_facts.fleet)
-        detail.links.push_back(m_facts.fleet->link());
+    detail.drivers = m_sources.services.drivers();
+    if (m_sources.fleet)
+        detail.links.push_back(m_sources.fleet->link());
     for (const mesh::PeerView &peer :
-        m_facts.fleet ? std::vector<mesh::PeerView>() : m_facts.peers.machines()) {
+        m_sources.fleet ? std::vector<mesh::PeerView>() : m_sources.peers.machines()) {
         control::LinkRow row;
-        row.from = m_facts.self.id();
+        row.from = m_sources.self.id();
         row.to = text(peer.id);
         row.state = linkText(peer.state);
         row.rttUs = microseconds(peer.rtt);
@@ -154,17 +154,17 @@ PeerDetail ClusterView::ownDetail() const
         detail.usesOldKey = detail.usesOldKey || peer.usesPreviousSecret;
     }
     detail.alarms = ownAlarms(view);
-    detail.areCommitsProtected = m_facts.election.situation().areCommitsProtected;
-    detail.isSuspendable = m_facts.policy.policy().isSuspendable();
+    detail.areCommitsProtected = m_sources.election.situation().areCommitsProtected;
+    detail.isSuspendable = m_sources.policy.policy().isSuspendable();
     detail.keepsData = self.dataDriver() != nullptr;
-    detail.probe = m_facts.probe.result();
+    detail.probe = m_sources.probe.result();
     detail.accessHash = accessHash(self.config.revoked);
     detail.revision = self.revisionNow();
-    detail.pause = m_facts.settings.now().pause;
-    detail.notify = m_facts.notifications.readiness();
+    detail.pause = m_sources.settings.now().pause;
+    detail.notify = m_sources.notifications.readiness();
     if (view.role == Role::Master)
-        detail.masterSince = m_facts.history.since();
-    m_facts.lookout.describe(detail, view);
+        detail.masterSince = m_sources.history.since();
+    m_sources.lookout.addToDetail(detail, view);
     return detail;
 }
 
@@ -172,14 +172,14 @@ control::NodeRow ClusterView::ownRow(const election::View &view) const
 {
     const PeerDetail detail = ownDetail();
     control::NodeRow row;
-    row.id = m_facts.self.id();
+    row.id = m_sources.self.id();
     row.uri = detail.uri;
     row.role = detail.role;
     row.state = ownState(view);
-    row.priority = m_facts.suitability.priority();
+    row.priority = m_sources.suitability.priority();
     row.link = u"self"_s;
     row.term = view.term.value();
-    showMaintenance(row, detail);
+    fillMaintenance(row, detail);
     row.healthy = detail.isHealthy;
     row.version = detail.version;
     row.uptimeS = detail.uptimeSeconds;
@@ -198,11 +198,11 @@ control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
     row.detail = peer.detail;
     row.rttUs = microseconds(peer.rtt);
     row.state = u"unreachable"_s;
-    for (const config::Machine &machine : m_facts.self.config.cluster.machines) {
+    for (const config::Machine &machine : m_sources.self.config.cluster.machines) {
         if (machine.uri == peer.uri)
             row.role = mesh::roleText(machine.role);
     }
-    const HeardPeer *known = m_facts.peers.find(peer.id);
+    const HeardPeer *known = m_sources.peers.find(peer.id);
     if (known == nullptr)
         return row;
     const HeardPeer &heard = *known;
@@ -214,12 +214,12 @@ control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
             : QString::fromStdString(heard.status.state);
     row.priority = heard.status.priority;
     row.term = heard.status.term.value();
-    showMaintenance(row, heard.detail);
+    fillMaintenance(row, heard.detail);
     row.healthy = heard.detail.isHealthy;
     row.version = heard.detail.version;
     if (heard.detailAt)
         row.uptimeS = heard.detail.uptimeSeconds
-            + (m_facts.self.clock.now() - *heard.detailAt) / std::chrono::seconds(1);
+            + (m_sources.self.clock.now() - *heard.detailAt) / std::chrono::seconds(1);
     row.drivers = heard.detail.drivers;
     row.delays = heard.detail.delays;
     row.probe = heard.detail.probe;
@@ -237,27 +237,27 @@ control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
 }
 
 /// Who is master, since when, and whether it serves. The table of machines says the same.
-void ClusterView::showMaster(control::ClusterStatus &status, const election::View &view) const
+void ClusterView::fillMaster(control::ClusterStatus &status, const election::View &view) const
 {
-    const std::optional<NodeId> master = m_facts.peers.master(view);
-    status.since = m_facts.history.since().toString(Qt::ISODateWithMs);
+    const std::optional<NodeId> master = m_sources.peers.master(view);
+    status.since = m_sources.history.since().toString(Qt::ISODateWithMs);
     if (!master)
         return;
     status.master = text(*master);
-    const HeardPeer *other = m_facts.peers.find(*master);
+    const HeardPeer *other = m_sources.peers.find(*master);
     status.synchronous = other != nullptr ? other->detail.areCommitsProtected
-                                          : m_facts.election.situation().areCommitsProtected;
-    const config::Config &config = m_facts.self.config;
-    status.suspends = m_facts.lookout.isOfQuorum()
+                                          : m_sources.election.situation().areCommitsProtected;
+    const config::Config &config = m_sources.self.config;
+    status.suspends = m_sources.lookout.isOfQuorum()
         && (other != nullptr ? other->detail.isSuspendable
-                             : m_facts.policy.policy().isSuspendable());
+                             : m_sources.policy.policy().isSuspendable());
     if (config.cluster.election != config::ElectionMode::Naive) {
         status.typicalFailoverMs = config.timing.typicalFailover() / std::chrono::milliseconds(1);
         status.toleratedStallMs
             = config.timing.toleratedStall(status.suspends) / std::chrono::milliseconds(1);
     }
     // Its own word is older than what a machine that was started since has seen.
-    if (const HeardPeer *known = m_facts.peers.find(*master);
+    if (const HeardPeer *known = m_sources.peers.find(*master);
         known != nullptr && known->detail.masterSince.isValid())
         status.since = known->detail.masterSince.toString(Qt::ISODateWithMs);
     for (control::NodeRow &node : status.nodes) {
@@ -270,17 +270,18 @@ void ClusterView::showMaster(control::ClusterStatus &status, const election::Vie
 }
 
 /// The election goes on counting a machine for a moment after its connection has ended.
-bool ClusterView::isGone(const NodeId &id) const
+bool ClusterView::isDisconnected(const NodeId &id) const
 {
-    return m_facts.lookout.isOfQuorum() && id != m_facts.self.nodeId() && !m_facts.peers.isUp(id);
+    return m_sources.lookout.isOfQuorum() && id != m_sources.self.nodeId()
+        && !m_sources.peers.isUp(id);
 }
 
 /// Whether anybody is served, as far as this machine can tell.
-void ClusterView::showOutage(control::ClusterStatus &status) const
+void ClusterView::fillOutage(control::ClusterStatus &status) const
 {
     if (!status.master)
-        status.hearsay = m_facts.lookout.hearsay();
-    status.outage = m_facts.lookout.outage();
+        status.hearsay = m_sources.lookout.hearsay();
+    status.outage = m_sources.lookout.outage();
     // That the master is active is known a moment before its word that the outage is over.
     const bool isOver = status.outage && status.active && status.outage->failedOn.isEmpty();
     if (isOver || control::isCutOff(status))
@@ -289,11 +290,11 @@ void ClusterView::showOutage(control::ClusterStatus &status) const
 
 /// D3: how many more copies of @p driver's data may be lost before commits wait for one. Of two
 /// machines with data the last goes on alone (D4).
-static std::ptrdiff_t spareCopies(
+static std::ptrdiff_t spareReplicaCount(
     const control::ClusterStatus &status, const election::VoterSet &set, const QString &driver)
 {
     std::ptrdiff_t machines = 0;
-    std::ptrdiff_t copies = 0;
+    std::ptrdiff_t usableReplicas = 0;
     for (const control::NodeRow &node : status.nodes) {
         const election::Member *member = set.find(NodeId{node.id.toStdString()});
         if (!member || member->isWitness)
@@ -301,38 +302,39 @@ static std::ptrdiff_t spareCopies(
         ++machines;
         const bool isUp = std::any_of(node.drivers.begin(), node.drivers.end(),
             [&driver](const control::DriverRow &one) { return one.name == driver && one.isUp(); });
-        const bool isWhole = std::none_of(
+        const bool isReplicating = std::none_of(
             status.alarms.begin(), status.alarms.end(), [&node](const control::AlarmRow &alarm) {
                 return alarm.node == node.id
                     && (alarm.code == u"replica-not-whole" || alarm.code == u"replica-not-streaming"
                         || alarm.code == u"replay-held-up");
             });
-        copies += isUp && isWhole && !node.learner ? 1 : 0;
+        usableReplicas += isUp && isReplicating && !node.learner ? 1 : 0;
     }
-    return machines > 2 ? copies - machines / 2 - 1 : machines;
+    return machines > 2 ? usableReplicas - machines / 2 - 1 : machines;
 }
 
 /// How many more machines may fail before nobody serves: a majority of the voters must be left, and
 /// one on which the service has not failed.
-void ClusterView::showTolerance(control::ClusterStatus &status, const election::View &view) const
+void ClusterView::fillFailureTolerance(
+    control::ClusterStatus &status, const election::View &view) const
 {
-    const std::vector<election::Successor> succession = m_facts.election.succession();
-    QStringList ableIds;
+    const std::vector<election::Successor> succession = m_sources.election.succession();
+    QStringList eligibleIds;
     for (const election::Successor &one : succession) {
         // Such a replica would take over, but nobody knows when.
-        const bool isHeldUp = std::any_of(
+        const bool isReplayBlocked = std::any_of(
             status.alarms.begin(), status.alarms.end(), [&one](const control::AlarmRow &alarm) {
                 return alarm.code == u"replay-held-up" && alarm.node == text(one.id);
             });
-        if (one.lastRun == election::LastRun::Good && !isHeldUp && !isGone(one.id))
-            ableIds.append(text(one.id));
+        if (one.lastRun == election::LastRun::Good && !isReplayBlocked && !isDisconnected(one.id))
+            eligibleIds.append(text(one.id));
     }
-    const std::ptrdiff_t able = ableIds.size();
+    const std::ptrdiff_t eligibleCount = eligibleIds.size();
     // A machine that has just started votes for nobody yet (V3), and a learner is no substitute for
     // a voter that fails (J3).
     const auto voting
         = std::count_if(view.heardVoters.begin(), view.heardVoters.end(), [&](const NodeId &id) {
-              return !isGone(id)
+              return !isDisconnected(id)
                   && std::none_of(status.nodes.begin(), status.nodes.end(),
                       [&id](const control::NodeRow &node) {
                           return node.id == text(id) && (node.state == u"starting" || node.learner);
@@ -340,21 +342,21 @@ void ClusterView::showTolerance(control::ClusterStatus &status, const election::
           });
     // Where etcd has the only vote, machines may fail as long as one is left that can serve.
     const std::ptrdiff_t votes
-        = m_facts.fleet ? able : voting - std::ptrdiff_t(view.set->majority());
+        = m_sources.fleet ? eligibleCount : voting - std::ptrdiff_t(view.set->majority());
     status.canLose = int(std::clamp<std::ptrdiff_t>(
-        view.master ? able : able - 1, 0, std::max<std::ptrdiff_t>(votes, 0)));
-    if (m_facts.lookout.isOfQuorum()) {
-        const Reach reach = m_facts.lookout.reach(view);
+        view.master ? eligibleCount : eligibleCount - 1, 0, std::max<std::ptrdiff_t>(votes, 0)));
+    if (m_sources.lookout.isOfQuorum()) {
+        const Reach reach = m_sources.lookout.reach(view);
         status.brokenLinks = reach.brokenLinks();
         if (status.master)
-            ableIds.prepend(*status.master);
+            eligibleIds.prepend(*status.master);
         if (!status.brokenLinks.empty())
-            status.canLose = reach.tolerance(ableIds, status.canLose);
+            status.canLose = reach.tolerance(eligibleIds, status.canLose);
     }
-    const drivers::DriverConfig *data = m_facts.self.dataDriver();
-    if (data && m_facts.election.situation().commitRule && status.master) {
+    const drivers::DriverConfig *data = m_sources.self.dataDriver();
+    if (data && m_sources.election.situation().commitRule && status.master) {
         const int spare
-            = int(std::max<std::ptrdiff_t>(spareCopies(status, *view.set, data->name), 0));
+            = int(std::max<std::ptrdiff_t>(spareReplicaCount(status, *view.set, data->name), 0));
         status.needsCopies = spare < status.canLose;
         status.canLose = std::min(status.canLose, spare);
     }
@@ -362,41 +364,41 @@ void ClusterView::showTolerance(control::ClusterStatus &status, const election::
 
 quint64 ClusterView::clusterNumber() const
 {
-    const election::SharedVoterSet set = m_facts.election.view().set;
+    const election::SharedVoterSet set = m_sources.election.view().set;
     return set && set->identity().isSettled ? set->identity().number : 0;
 }
 
 control::ClusterStatus ClusterView::status() const
 {
-    const election::View view = m_facts.election.view();
-    const Instant now = m_facts.self.clock.now();
+    const election::View view = m_sources.election.view();
+    const Instant now = m_sources.self.clock.now();
     control::ClusterStatus status;
-    status.cluster = m_facts.self.config.cluster.name;
-    status.self = m_facts.self.id();
+    status.cluster = m_sources.self.config.cluster.name;
+    status.self = m_sources.self.id();
     status.term = view.term.value();
     status.token = view.token.value();
-    status.election = config::toText(m_facts.self.config.cluster.election);
+    status.election = config::toText(m_sources.self.config.cluster.election);
     // A witness's own file need not name the drivers.
-    status.keepsData = m_facts.self.dataDriver() != nullptr
+    status.keepsData = m_sources.self.dataDriver() != nullptr
         || std::ranges::any_of(
-            m_facts.peers.all(), [](const auto &peer) { return peer.second.detail.keepsData; });
+            m_sources.peers.all(), [](const auto &peer) { return peer.second.detail.keepsData; });
     status.paused = view.isPaused;
     if (view.isPaused)
-        status.pause = {m_facts.settings.now().pause.by, m_facts.settings.now().pause.reason,
-            isoText(m_facts.settings.now().pause.until)};
+        status.pause = {m_sources.settings.now().pause.by, m_sources.settings.now().pause.reason,
+            isoText(m_sources.settings.now().pause.until)};
     status.nodes.push_back(ownRow(view));
-    for (const mesh::PeerView &peer : m_facts.peers.machines())
+    for (const mesh::PeerView &peer : m_sources.peers.machines())
         status.nodes.push_back(peerRow(peer));
     std::sort(status.nodes.begin(), status.nodes.end(),
         [](const control::NodeRow &a, const control::NodeRow &b) { return isBefore(a.id, b.id); });
 
-    const QStringList learners = names(view.learners);
+    const QStringList learners = idTexts(view.learners);
     for (control::NodeRow &node : status.nodes) {
         node.learner = learners.contains(node.id);
         if (node.learner && node.detail.isEmpty())
             node.detail = u"learner: its vote counts once its data have caught up"_s;
     }
-    showMaster(status, view);
+    fillMaster(status, view);
     if (view.set) {
         status.quorum.voters = int(view.set->size());
         status.quorum.needed = int(view.set->majority());
@@ -414,26 +416,26 @@ control::ClusterStatus ClusterView::status() const
     } else {
         // Before the first start there is no set in force; what is wanted says how many it will
         // take.
-        int voters = m_facts.self.config.cluster.role == MachineRole::Standby ? 0 : 1;
-        for (const config::Machine &machine : m_facts.self.config.cluster.machines)
+        int voters = m_sources.self.config.cluster.role == MachineRole::Standby ? 0 : 1;
+        for (const config::Machine &machine : m_sources.self.config.cluster.machines)
             voters += machine.role == MachineRole::Standby ? 0 : 1;
         status.quorum.voters = voters;
         status.quorum.needed = voters / 2 + 1;
     }
     status.quorum.reachable = int(std::count_if(view.heardVoters.begin(), view.heardVoters.end(),
-        [this](const NodeId &id) { return !isGone(id); }));
-    showOutage(status);
-    const election::Timing &timing = m_facts.self.config.timing;
+        [this](const NodeId &id) { return !isDisconnected(id); }));
+    fillOutage(status);
+    const election::Timing &timing = m_sources.self.config.timing;
     status.leaseMs = timing.lease / std::chrono::milliseconds(1);
     status.fenceMs = timing.fence / std::chrono::milliseconds(1);
     status.failoverWithinMs = timing.failoverWithin / std::chrono::milliseconds(1);
     status.lastResort
-        = m_facts.self.config.lastResort == config::LastResort::Reset ? u"reset"_s : u"alarm"_s;
-    status.watchdog = m_facts.self.config.watchdog;
-    status.instances = m_facts.self.instances.toStdMap();
-    status.waitingFor = names(view.waitingFor);
+        = m_sources.self.config.lastResort == config::LastResort::Reset ? u"reset"_s : u"alarm"_s;
+    status.watchdog = m_sources.self.config.watchdog;
+    status.instances = m_sources.self.instances.toStdMap();
+    status.waitingFor = idTexts(view.waitingFor);
     if (view.isRecovering) {
-        for (const mesh::MachineAddress &machine : m_facts.mesh.roster().machines) {
+        for (const mesh::MachineAddress &machine : m_sources.mesh.roster().machines) {
             if (!machine.id)
                 status.waitingFor.append(machine.uri.toString());
         }
@@ -443,8 +445,8 @@ control::ClusterStatus ClusterView::status() const
             = std::max<qint64>(0, (*view.leaseUntil - now) / std::chrono::milliseconds(1));
 
     status.alarms = ownAlarms(view);
-    for (const auto &[id, heard] : m_facts.peers.all()) {
-        if (!m_facts.peers.isUp(id))
+    for (const auto &[id, heard] : m_sources.peers.all()) {
+        if (!m_sources.peers.isUp(id))
             continue;
         for (const control::AlarmRow &alarm : heard.detail.alarms) {
             const bool isKnown = std::any_of(
@@ -460,7 +462,7 @@ control::ClusterStatus ClusterView::status() const
         }
     }
     if (view.set)
-        showTolerance(status, view);
+        fillFailureTolerance(status, view);
     status.why = m_explanations.why(view, status);
     return status;
 }
@@ -487,12 +489,12 @@ QString ClusterView::line() const
 std::vector<control::LinkRow> ClusterView::links() const
 {
     std::vector<control::LinkRow> rows = ownDetail().links;
-    for (const auto &[id, heard] : m_facts.peers.all()) {
-        if (m_facts.fleet) {
-            rows.push_back(m_facts.fleet->link());
+    for (const auto &[id, heard] : m_sources.peers.all()) {
+        if (m_sources.fleet) {
+            rows.push_back(m_sources.fleet->link());
             rows.back().from = text(id);
-            rows.back().state = m_facts.peers.isUp(id) ? u"up"_s : u"down"_s;
-        } else if (m_facts.peers.isUp(id)) {
+            rows.back().state = m_sources.peers.isUp(id) ? u"up"_s : u"down"_s;
+        } else if (m_sources.peers.isUp(id)) {
             rows.insert(rows.end(), heard.detail.links.begin(), heard.detail.links.end());
         }
     }

@@ -14,8 +14,8 @@ class ClusterView
 {
 public:
     /// @param facts, reasons outlive this
-    ClusterView(const ViewSources &facts, const Explanations &explanations)
-        : m_facts(facts)
+    ClusterView(const ViewSources &sources, const Explanations &explanations)
+        : m_sources(sources)
         , m_explanations(explanations)
     {
     }
@@ -33,12 +33,12 @@ private:
     [[nodiscard]] std::vector<control::AlarmRow> ownAlarms(const election::View &view) const;
     [[nodiscard]] control::NodeRow ownRow(const election::View &view) const;
     [[nodiscard]] control::NodeRow peerRow(const mesh::PeerView &peer) const;
-    void showMaster(control::ClusterStatus &status, const election::View &view) const;
-    [[nodiscard]] bool isGone(const NodeId &id) const;
-    void showOutage(control::ClusterStatus &status) const;
-    void showTolerance(control::ClusterStatus &status, const election::View &view) const;
+    void fillMaster(control::ClusterStatus &status, const election::View &view) const;
+    [[nodiscard]] bool isDisconnected(const NodeId &id) const;
+    void fillOutage(control::ClusterStatus &status) const;
+    void fillFailureTolerance(control::ClusterStatus &status, const election::View &view) const;
 
-    const ViewSources &m_facts;
+    const ViewSources &m_sources;
     const Explanations &m_explanations;
 };
 

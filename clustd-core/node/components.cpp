@@ -12,7 +12,7 @@ namespace clustd::node {
 
 namespace {
 
-std::unique_ptr<election::Election> electionOf(
+std::unique_ptr<election::Election> createElection(
     config::ElectionMode mode, election::Options options, Instant start)
 {
     switch (mode) {
@@ -26,14 +26,14 @@ std::unique_ptr<election::Election> electionOf(
     return election::makeElectionEngine(std::move(options), start);
 }
 
-mastership::MastershipPolicy::Options policyOf(
+mastership::MastershipPolicy::Options policyOptionsOf(
     const OwnMachine &self, const Suitability &suitability)
 {
     return {suitability.now(), self.config.cluster.election != config::ElectionMode::Naive,
         !self.config.watchdog.isEmpty()};
 }
 
-std::unique_ptr<election::Election> electionOf(
+std::unique_ptr<election::Election> createElection(
     Components &parts, const Setup &setup, std::optional<election::DurableState> stored)
 {
     const OwnMachine &self = parts.self;
@@ -50,17 +50,17 @@ std::unique_ptr<election::Election> electionOf(
     options.registerName = "etcd";
     options.registerKey
         = (self.config.cluster.etcd.prefix + u'/' + self.config.cluster.name).toStdString();
-    options.machine = mastership::MastershipPolicy(policyOf(self, parts.suitability)).self();
+    options.machine = mastership::MastershipPolicy(policyOptionsOf(self, parts.suitability)).self();
     options.random = Random(QRandomGenerator::system()->generate64());
     options.isPaused = parts.settings.isPaused();
     options.trace = lcElection().isDebugEnabled();
-    return electionOf(self.config.cluster.election, std::move(options), self.startedAt);
+    return createElection(self.config.cluster.election, std::move(options), self.startedAt);
 }
 
 } // namespace
 
 Components::Components(Setup &setup, std::optional<election::DurableState> stored,
-    const Clock &clock, FileOrders::Take takeFile)
+    const Clock &clock, FileOrders::ApplyConfig applyConfig)
     : self{setup.config, setup.incarnation, clock, setup.version, clock.now(), setup.advise,
         setup.hasServiceManager, {}}
     , store(std::move(setup.store))
@@ -69,9 +69,9 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , mesh(meshConfig(self), clock)
     , services(std::move(setup.services))
     , suitability(self, settings, *services)
-    , election(
-          electionOf(*this, setup, std::move(stored)), clock, self.config.timing.uncappedHeartbeat)
-    , policy(policyOf(self, suitability), election, *services, clock)
+    , election(createElection(*this, setup, std::move(stored)), clock,
+          self.config.timing.uncappedHeartbeat)
+    , policy(policyOptionsOf(self, suitability), election, *services, clock)
     , peers(self, mesh, election, alarms)
     , rollout(self, peers, election, alarms)
     , history(self)
@@ -98,7 +98,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , disk(*store, alarms, self.id(), self.config.timing, clock)
     , nearMiss(self.config.timing)
     , pause(self, settings, peers, election, policy, events)
-    , file(self, rollout, *services, events, alarms, setup.reread, std::move(takeFile))
+    , file(self, rollout, *services, events, alarms, setup.reread, std::move(applyConfig))
     , role({self, peers, explanations, settings, suitability, failures, change, events, election,
           policy})
     , approvals(self, rollout, election, control)

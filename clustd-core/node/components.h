@@ -21,7 +21,7 @@ struct Components
 {
     /// Takes out of @p setup what it needs. @param stored the vote, as the state folder has it
     Components(Setup &setup, std::optional<election::DurableState> stored, const Clock &clock,
-        FileOrders::Take takeFile);
+        FileOrders::ApplyConfig applyConfig);
 
     OwnMachine self;
     std::unique_ptr<storage::StateStore> store;

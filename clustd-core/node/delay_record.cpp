@@ -7,31 +7,31 @@ namespace clustd::node {
 
 using namespace std::chrono_literals;
 
-void DelayRecord::note(const NodeId &from, const Beat &beat, const election::Pace &pace)
+void DelayRecord::recordBeat(const NodeId &from, const Beat &beat, const election::Pace &pace)
 {
     constexpr std::size_t kDaysKept = 7;
-    const Beat before = std::exchange(m_last[from], beat);
+    const Beat before = std::exchange(m_lastBeats[from], beat);
     const Duration interval = beat.at - before.at;
     if (before.term != beat.term || beat.seq != before.seq + 1 || interval > pace.promise)
         return;
-    if (m_days.empty() || m_days.back().observed >= 24h)
+    if (m_days.empty() || m_days.back().observedTime >= 24h)
         m_days.emplace_back();
     if (m_days.size() > kDaysKept)
         m_days.pop_front();
     Day &today = m_days.back();
-    today.worst = std::max(today.worst, interval - pace.heartbeat);
+    today.worstDelay = std::max(today.worstDelay, interval - pace.heartbeat);
     // The answers of several machines cover the same time.
-    today.observed += beat.at - std::max(before.at, std::exchange(m_countedUntil, beat.at));
+    today.observedTime += beat.at - std::max(before.at, std::exchange(m_countedUntil, beat.at));
 }
 
 control::DelayRow DelayRecord::row(Duration rtt) const
 {
     Day all;
     for (const Day &day : m_days) {
-        all.observed += day.observed;
-        all.worst = std::max(all.worst, day.worst);
+        all.observedTime += day.observedTime;
+        all.worstDelay = std::max(all.worstDelay, day.worstDelay);
     }
-    return {(all.worst + rtt) / 1us, m_write / 1us, all.observed / 1s};
+    return {(all.worstDelay + rtt) / 1us, m_lastWriteDuration / 1us, all.observedTime / 1s};
 }
 
 } // namespace clustd::node

@@ -23,8 +23,8 @@ public:
 
     /// @param pace the master's. A silence longer than its promise is an outage with any value of
     /// `failover_within`, and no delay.
-    void note(const NodeId &from, const Beat &beat, const election::Pace &pace);
-    void noteWrite(Duration took) { m_write = took; }
+    void recordBeat(const NodeId &from, const Beat &beat, const election::Pace &pace);
+    void recordWrite(Duration took) { m_lastWriteDuration = took; }
 
     /// @param rtt the longest of this machine's links
     [[nodiscard]] control::DelayRow row(Duration rtt) const;
@@ -33,14 +33,14 @@ private:
     /// A day of heartbeats.
     struct Day
     {
-        Duration observed{};
-        Duration worst{};
+        Duration observedTime{};
+        Duration worstDelay{};
     };
 
-    std::map<NodeId, Beat> m_last;
+    std::map<NodeId, Beat> m_lastBeats;
     Instant m_countedUntil{};
     std::deque<Day> m_days; ///< The newest last
-    Duration m_write{};
+    Duration m_lastWriteDuration{};
 };
 
 } // namespace clustd::node

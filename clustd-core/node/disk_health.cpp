@@ -13,19 +13,19 @@ DiskHealth::DiskHealth(storage::StateStore &store, Alarms &alarms, const QString
     : m_store(store)
     , m_alarms(alarms)
     , m_machine(machine)
-    , m_writeMost(timing.write)
+    , m_writeDurationMax(timing.write)
     , m_clock(clock)
     , m_watch(std::max(timing.failoverWithin, Duration(1s)), timing.write)
 {
     connect(&store, &storage::StateStore::written, this,
         [this](quint64 /*write*/, std::chrono::nanoseconds took) {
             m_watch.noteVote(took);
-            tellSlowness();
+            updateSlowDiskAlarm();
         });
     connect(&store, &storage::StateStore::probed, this, [this](const QString &why) {
         m_watch.done(why, m_clock.now());
         look();
-        tellSlowness();
+        updateSlowDiskAlarm();
     });
 }
 
@@ -38,18 +38,18 @@ void DiskHealth::look()
     if (!trouble.isEmpty())
         trouble = u"%1 is not reliable: %2; until then this machine cannot be master"_s.arg(
             m_store.directory(), trouble);
-    if (std::exchange(m_told, trouble) != trouble)
+    if (std::exchange(m_reportedTrouble, trouble) != trouble)
         Q_EMIT changed(trouble);
 }
 
-void DiskHealth::tellSlowness()
+void DiskHealth::updateSlowDiskAlarm()
 {
     const std::optional<Duration> took = m_watch.slowVote();
     m_alarms.set(took.has_value(), u"slow-disk"_s, m_machine,
         u"storing the vote took %1 ms, longer than timing.write (%2 ms): elections may take longer "
         u"than failover_within; use a faster disk for state_dir or raise failover_within"_s
             .arg(took.value_or(Duration{}) / 1ms)
-            .arg(m_writeMost / 1ms));
+            .arg(m_writeDurationMax / 1ms));
 }
 
 } // namespace clustd::node

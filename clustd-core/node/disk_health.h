@@ -26,15 +26,15 @@ Q_SIGNALS:
     void changed(const QString &trouble);
 
 private:
-    void tellSlowness();
+    void updateSlowDiskAlarm();
 
     storage::StateStore &m_store;
     Alarms &m_alarms;
     QString m_machine;
-    Duration m_writeMost;
+    Duration m_writeDurationMax;
     const Clock &m_clock;
     storage::DiskWatch m_watch;
-    QString m_told; ///< What changed() said last
+    QString m_reportedTrouble; ///< What changed() said last
 };
 
 } // namespace clustd::node

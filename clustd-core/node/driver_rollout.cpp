@@ -13,9 +13,9 @@ using drivers::RunOn;
 
 namespace {
 
-constexpr Duration kTurnAlarmDelay = std::chrono::seconds(30);
+constexpr Duration kRestartTurnAlarmDelay = std::chrono::seconds(30);
 
-const control::DriverRow *rowOf(const PeerDetail &detail, const QString &driver)
+const control::DriverRow *driverRowOf(const PeerDetail &detail, const QString &driver)
 {
     const auto found = std::find_if(detail.drivers.begin(), detail.drivers.end(),
         [&driver](const control::DriverRow &row) { return row.name == driver; });
@@ -35,35 +35,36 @@ DriverRollout::DriverRollout(const OwnMachine &self, const Peers &peers,
 
 void DriverRollout::want(const Drivers &fresh)
 {
-    m_waiting = fresh == m_self.config.drivers ? std::nullopt : std::optional(fresh);
-    m_hasNewData = bringsData();
+    m_waitingDrivers = fresh == m_self.config.drivers ? std::nullopt : std::optional(fresh);
+    m_hasNewData = introducesNewData();
     m_waitingSince = m_self.clock.now();
-    m_agreedAt = kNever;
+    m_newDataAgreedAt = kNever;
 }
 
 std::optional<DriverRollout::Drivers> DriverRollout::look()
 {
     const std::optional<NodeId> master = m_election.situation().master;
-    const HeardPeer *leader = master ? m_peers.find(*master) : nullptr;
-    compareRunOn();
-    if (!m_waiting) {
+    const HeardPeer *masterPeer = master ? m_peers.find(*master) : nullptr;
+    checkRunOnMismatch();
+    if (!m_waitingDrivers) {
         m_alarms.set(false, u"reload-waits"_s, m_self.id(), {});
         m_hasNewData = m_hasNewData && !master;
         return std::nullopt;
     }
-    if (!bringsData() && inTheWay().isEmpty()) {
+    if (!introducesNewData() && runOnConflict().isEmpty()) {
         if (!isRestartDue() || m_election.situation().mayRestart)
             return take();
         // Taking turns is normal, and is worth an alarm only if it lasts.
-        if (m_self.clock.now() < m_waitingSince + kTurnAlarmDelay)
+        if (m_self.clock.now() < m_waitingSince + kRestartTurnAlarmDelay)
             return std::nullopt;
     }
-    if (bringsData()) {
+    if (introducesNewData()) {
         // They have come in without this machine, which only follows.
-        if (leader != nullptr && !leader->detail.hasNewData && runsNewData(leader->detail))
+        if (masterPeer != nullptr && !masterPeer->detail.hasNewData
+            && runsNewData(masterPeer->detail))
             return take();
-        const bool isAgreed = machinesWithoutData().isEmpty();
-        m_agreedAt = isAgreed ? std::min(m_agreedAt, m_self.clock.now()) : kNever;
+        const bool isAgreed = machinesWithoutNewData().isEmpty();
+        m_newDataAgreedAt = isAgreed ? std::min(m_newDataAgreedAt, m_self.clock.now()) : kNever;
     }
     m_alarms.set(true, u"reload-waits"_s, m_self.id(), waitText());
     return std::nullopt;
@@ -71,39 +72,41 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
 
 std::optional<DriverRollout::Drivers> DriverRollout::take()
 {
-    m_agreedAt = kNever;
+    m_newDataAgreedAt = kNever;
     m_alarms.set(false, u"reload-waits"_s, m_self.id(), {});
-    return std::exchange(m_waiting, std::nullopt);
+    return std::exchange(m_waitingDrivers, std::nullopt);
 }
 
 bool DriverRollout::isDataDue() const
 {
-    if (m_agreedAt == kNever)
+    if (m_newDataAgreedAt == kNever)
         return false;
     // The master steps down last: whoever has not heard all yet would stand with the former data.
     const bool isMaster = m_election.situation().phase == election::Phase::Active;
-    return !isMaster || m_self.clock.now() >= m_agreedAt + 3 * m_self.config.timing.heartbeat;
+    return !isMaster
+        || m_self.clock.now() >= m_newDataAgreedAt + 3 * m_self.config.timing.heartbeat;
 }
 
 bool DriverRollout::isRestartDue() const
 {
-    const drivers::DriverConfig *fresh = m_waiting ? dataDriverOf(*m_waiting) : nullptr;
-    if (fresh == nullptr || m_self.isWitness() || bringsData())
+    const drivers::DriverConfig *fresh
+        = m_waitingDrivers ? dataDriverOf(*m_waitingDrivers) : nullptr;
+    if (fresh == nullptr || m_self.isWitness() || introducesNewData())
         return false;
-    return !drivers::goesOn(*m_self.dataDriver(), *fresh) && inTheWay().isEmpty();
+    return !drivers::goesOn(*m_self.dataDriver(), *fresh) && runOnConflict().isEmpty();
 }
 
 QString DriverRollout::waitText() const
 {
-    if (!m_waiting)
+    if (!m_waitingDrivers)
         return {};
     if (isRestartDue())
         return u"%1 restarts when it is this machine's turn: one server at a time, the primary "
                u"last"_s.arg(m_self.dataDriver()->name);
-    if (!bringsData())
-        return inTheWay();
-    const QString driver = dataDriverOf(*m_waiting)->name;
-    const QStringList missing = machinesWithoutData();
+    if (!introducesNewData())
+        return runOnConflict();
+    const QString driver = dataDriverOf(*m_waitingDrivers)->name;
+    const QStringList missing = machinesWithoutNewData();
     if (missing.isEmpty())
         return u"%1 comes in with an election, so that the machine with the data leads%2"_s.arg(
             driver, m_election.view().isPaused ? u": that waits for 'clustd resume'"_s : QString());
@@ -114,9 +117,10 @@ QString DriverRollout::waitText() const
                    : u"; if only this machine's copy has moved, restart clustd here"_s);
 }
 
-bool DriverRollout::bringsData() const
+bool DriverRollout::introducesNewData() const
 {
-    const drivers::DriverConfig *fresh = m_waiting ? dataDriverOf(*m_waiting) : nullptr;
+    const drivers::DriverConfig *fresh
+        = m_waitingDrivers ? dataDriverOf(*m_waitingDrivers) : nullptr;
     const drivers::DriverConfig *present = m_self.dataDriver();
     return fresh != nullptr && !m_self.isWitness()
         && (present == nullptr || dataPlaceOf(*present) != dataPlaceOf(*fresh));
@@ -125,12 +129,12 @@ bool DriverRollout::bringsData() const
 /// As a machine does that was restarted with the file.
 bool DriverRollout::runsNewData(const PeerDetail &detail) const
 {
-    const drivers::DriverConfig &fresh = *dataDriverOf(*m_waiting);
-    const control::DriverRow *row = rowOf(detail, fresh.name);
+    const drivers::DriverConfig &fresh = *dataDriverOf(*m_waitingDrivers);
+    const control::DriverRow *row = driverRowOf(detail, fresh.name);
     return row != nullptr && (m_self.dataDriver() == nullptr || row->keys == fresh.written);
 }
 
-QStringList DriverRollout::machinesWithoutData() const
+QStringList DriverRollout::machinesWithoutNewData() const
 {
     QStringList missing;
     for (const mesh::PeerView &peer : m_peers.machines()) {
@@ -139,21 +143,21 @@ QStringList DriverRollout::machinesWithoutData() const
             return one.uri == peer.uri && one.role == election::MachineRole::Witness;
         });
         const HeardPeer *heard = m_peers.isUp(peer.id) ? m_peers.find(peer.id) : nullptr;
-        const bool hasIt = heard != nullptr
+        const bool hasNewConfig = heard != nullptr
             && (heard->detail.hasNewData || heard->detail.role == u"witness"
                 || runsNewData(heard->detail));
-        if (!isWitness && !hasIt)
+        if (!isWitness && !hasNewConfig)
             missing += peer.id == NodeId{} ? peer.uri.toString() : text(peer.id);
     }
     return missing;
 }
 
 /// What is for the master alone, by either file, stops elsewhere before it starts here.
-QString DriverRollout::inTheWay() const
+QString DriverRollout::runOnConflict() const
 {
     const std::optional<NodeId> master = m_election.situation().master;
     const bool isMaster = master == m_self.nodeId();
-    for (const drivers::DriverConfig &fresh : *m_waiting) {
+    for (const drivers::DriverConfig &fresh : *m_waitingDrivers) {
         const auto &present = m_self.config.drivers;
         const auto old = std::find_if(present.begin(), present.end(),
             [&fresh](const drivers::DriverConfig &one) { return one.name == fresh.name; });
@@ -163,7 +167,7 @@ QString DriverRollout::inTheWay() const
         if (!startsHere)
             continue;
         for (const auto &[id, heard] : m_peers.all()) {
-            const control::DriverRow *row = rowOf(heard.detail, fresh.name);
+            const control::DriverRow *row = driverRowOf(heard.detail, fresh.name);
             if (row != nullptr && row->state != u"stopped" && m_peers.isUp(id)
                 && (isMaster || master == id))
                 return u"%1 waits until it has stopped on %2, whose file has another run_on: copy "
@@ -174,13 +178,13 @@ QString DriverRollout::inTheWay() const
 }
 
 /// Restarts wait for nobody, so the master says where files have been left like that.
-void DriverRollout::compareRunOn()
+void DriverRollout::checkRunOnMismatch()
 {
     const QString code = u"drivers-mismatch"_s;
     QString differs;
     for (const auto &[id, heard] : m_peers.all()) {
         for (const drivers::DriverConfig &driver : m_self.config.drivers) {
-            const control::DriverRow *row = rowOf(heard.detail, driver.name);
+            const control::DriverRow *row = driverRowOf(heard.detail, driver.name);
             if (row == nullptr || !m_peers.isUp(id))
                 continue;
             const auto there = row->keys.find(u"run_on"_s);
@@ -192,7 +196,7 @@ void DriverRollout::compareRunOn()
         }
     }
     const bool isMaster = m_election.situation().role == election::Role::Master;
-    m_alarms.set(isMaster && !m_waiting && !differs.isEmpty(), code, m_self.id(), differs);
+    m_alarms.set(isMaster && !m_waitingDrivers && !differs.isEmpty(), code, m_self.id(), differs);
 }
 
 } // namespace clustd::node

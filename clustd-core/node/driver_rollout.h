@@ -32,7 +32,7 @@ public:
     /// The drivers of the configuration that was accepted last, whether they wait or not.
     [[nodiscard]] const Drivers &wanted() const
     {
-        return m_waiting ? *m_waiting : m_self.config.drivers;
+        return m_waitingDrivers ? *m_waitingDrivers : m_self.config.drivers;
     }
     /// What they wait for, for people; empty: nothing waits.
     [[nodiscard]] QString waitText() const;
@@ -50,18 +50,19 @@ public:
     [[nodiscard]] bool hasNewData() const { return m_hasNewData; }
 
 private:
-    [[nodiscard]] bool bringsData() const;
+    [[nodiscard]] bool introducesNewData() const;
     [[nodiscard]] bool runsNewData(const PeerDetail &detail) const;
-    [[nodiscard]] QStringList machinesWithoutData() const;
-    [[nodiscard]] QString inTheWay() const;
-    void compareRunOn();
+    [[nodiscard]] QStringList machinesWithoutNewData() const;
+    [[nodiscard]] QString runOnConflict() const;
+    void checkRunOnMismatch();
 
     const OwnMachine &m_self;
     const Peers &m_peers;
     const mastership::ElectionLoop &m_election;
     Alarms &m_alarms;
-    std::optional<Drivers> m_waiting;
-    Instant m_agreedAt = kNever; ///< Since when all machines have the new data in their files
+    std::optional<Drivers> m_waitingDrivers;
+    Instant m_newDataAgreedAt
+        = kNever; ///< Since when all machines have the new data in their files
     Instant m_waitingSince{};
     bool m_hasNewData = false;
 };

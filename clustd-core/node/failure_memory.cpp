@@ -42,7 +42,7 @@ void FailureMemory::recall(const storage::Journal &journal)
     }
 }
 
-void FailureMemory::forgive()
+void FailureMemory::clearFailures()
 {
     m_settings.change([](storage::Settings &settings) { settings.failures = {}; });
 }
@@ -52,16 +52,16 @@ void FailureMemory::tell(const Peers &peers, const std::optional<NodeId> &master
 {
     const HeardPeer *known = master ? peers.find(*master) : nullptr;
     const storage::FailureRecord &failures = m_settings.now().failures;
-    const bool isAwaited = m_self.config.cluster.failback && known != nullptr
+    const bool isFailbackDelayed = m_self.config.cluster.failback && known != nullptr
         && known->status.priority < priority && failures.isLate(QDateTime::currentDateTimeUtc());
     QString what;
-    if (isAwaited)
+    if (isFailbackDelayed)
         what = u"the service has failed here %1, so it stays on %2 until %3 at least; once this "
                u"machine is repaired, 'clustd maintenance off %4' lets it return"_s.arg(
                    failures.count() == 1 ? u"lately"_s : u"%1 times"_s.arg(failures.count()),
                    text(*master), failures.until().toUTC().toString(u"yyyy-MM-dd HH:mm:ss'Z'"_s),
                    m_self.id());
-    alarms.set(isAwaited, u"failback-waits"_s, m_self.id(), what);
+    alarms.set(isFailbackDelayed, u"failback-waits"_s, m_self.id(), what);
 }
 
 } // namespace clustd::node

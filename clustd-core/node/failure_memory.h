@@ -28,7 +28,7 @@ public:
     /// the machine.
     void recall(const storage::Journal &journal);
     /// Whoever ends a maintenance has put the machine right, or believes so.
-    void forgive();
+    void clearFailures();
 
     /// Says why the role does not come back here: else it looks as if `failback` had no effect.
     void tell(const Peers &peers, const std::optional<NodeId> &master, std::int64_t priority,

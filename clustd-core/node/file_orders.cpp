@@ -13,84 +13,85 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// Who waits for a reload is not to wait for an agent that hangs.
-constexpr std::chrono::seconds kExaminedWithin{3};
+constexpr std::chrono::seconds kPreflightTimeout{3};
 
 } // namespace
 
 FileOrders::FileOrders(const OwnMachine &self, const DriverRollout &rollout,
-    mastership::Services &services, EventLog &events, Alarms &alarms, Reread reread, Take take)
+    mastership::Services &services, EventLog &events, Alarms &alarms, Reread reread,
+    ApplyConfig apply)
     : m_self(self)
     , m_rollout(rollout)
     , m_services(services)
     , m_events(events)
     , m_alarms(alarms)
     , m_reread(std::move(reread))
-    , m_take(std::move(take))
+    , m_applyConfig(std::move(apply))
 {
     connect(&services, &mastership::Services::said, this, [this](const drivers::News &news) {
         if (const auto *examined = drivers::newsOf<drivers::FreshExamined>(news))
-            onExamined(examined->lacks);
+            handlePreflightResult(examined->lacks);
     });
 }
 
-void FileOrders::reload(bool isDryRun, Done then)
+void FileOrders::reload(bool isDryRun, ReloadHandler onFinished)
 {
     if (!m_reread)
-        return then(
+        return onFinished(
             fail(ErrorCode::Refused, {}, u"this daemon has no configuration file to reload"_s));
-    m_orders.push_back({isDryRun, std::move(then)});
-    if (m_orders.size() == 1)
-        readFile();
+    m_pendingReloads.push_back({isDryRun, std::move(onFinished)});
+    if (m_pendingReloads.size() == 1)
+        readConfig();
 }
 
 void FileOrders::look()
 {
-    if (m_self.clock.now() >= m_giveUpAt)
-        onExamined({});
+    if (m_self.clock.now() >= m_preflightDeadline)
+        handlePreflightResult({});
 }
 
-void FileOrders::readFile()
+void FileOrders::readConfig()
 {
-    m_reread(
-        m_orders.front().isDryRun, [this](const Result<FreshConfig> &fresh) { onRead(fresh); });
+    m_reread(m_pendingReloads.front().isDryRun,
+        [this](const Result<FreshConfig> &fresh) { handleConfigRead(fresh); });
 }
 
-void FileOrders::onRead(const Result<FreshConfig> &fresh)
+void FileOrders::handleConfigRead(const Result<FreshConfig> &fresh)
 {
     if (!fresh)
-        return finish(fail(fresh.error()));
+        return finishReload(fail(fresh.error()));
     if (!m_services.isActive() || m_self.advise || fresh->config.drivers == m_self.config.drivers)
-        return finish(takeFile(*fresh));
-    m_examined = *fresh;
-    m_giveUpAt = m_self.clock.now() + kExaminedWithin;
+        return finishReload(acceptConfig(*fresh));
+    m_configUnderPreflight = *fresh;
+    m_preflightDeadline = m_self.clock.now() + kPreflightTimeout;
     m_services.examineFresh(fresh->config.drivers);
 }
 
 /// @param lacks empty: nothing, or nobody knows
-void FileOrders::onExamined(const QString &lacks)
+void FileOrders::handlePreflightResult(const QString &problems)
 {
-    const std::optional<FreshConfig> fresh = std::exchange(m_examined, std::nullopt);
+    const std::optional<FreshConfig> fresh = std::exchange(m_configUnderPreflight, std::nullopt);
     if (!fresh)
         return;
-    if (lacks.isEmpty())
-        return finish(takeFile(*fresh));
-    finish(fail(ErrorCode::Refused, u"drivers"_s,
+    if (problems.isEmpty())
+        return finishReload(acceptConfig(*fresh));
+    finishReload(fail(ErrorCode::Refused, u"drivers"_s,
         u"the service runs here, and could not with the new ones, so nothing was changed: "_s
-            + lacks));
+            + problems));
 }
 
-void FileOrders::finish(const Result<QStringList> &result)
+void FileOrders::finishReload(const Result<QStringList> &result)
 {
-    if (!result && !m_orders.front().isDryRun)
+    if (!result && !m_pendingReloads.front().isDryRun)
         m_events.record(EventKind::ConfigRefused, {{u"text"_s, result.error().text()}});
     // The order stays in the queue during this call, so a reload from within it only waits.
-    m_orders.front().then(result);
-    m_orders.pop_front();
-    if (!m_orders.empty())
-        readFile();
+    m_pendingReloads.front().onFinished(result);
+    m_pendingReloads.pop_front();
+    if (!m_pendingReloads.empty())
+        readConfig();
 }
 
-QStringList FileOrders::takeFile(const FreshConfig &fresh)
+QStringList FileOrders::acceptConfig(const FreshConfig &fresh)
 {
     QStringList lines;
     bool needsRestart = false;
@@ -103,10 +104,10 @@ QStringList FileOrders::takeFile(const FreshConfig &fresh)
                                     : QString());
         needsRestart = needsRestart || difference.needsRestart;
     }
-    if (m_orders.front().isDryRun)
+    if (m_pendingReloads.front().isDryRun)
         return lines;
     fresh.accept();
-    needsRestart = m_take(fresh.config, lines) || needsRestart;
+    needsRestart = m_applyConfig(fresh.config, lines) || needsRestart;
     m_alarms.set(false, u"config-invalid"_s, m_self.id(), {});
     m_events.record(EventKind::ConfigReloaded, {{u"changes"_s, QCborArray::fromStringList(lines)}});
     m_alarms.set(needsRestart, u"restart-required"_s, m_self.id(),

@@ -23,30 +23,30 @@ public:
     using Reread = decltype(Setup::reread);
     /// Takes over what can be while all runs. True: something else needs a restart, as a line for
     /// people may say.
-    using Take = std::function<bool(const config::Config &fresh, QStringList &lines)>;
+    using ApplyConfig = std::function<bool(const config::Config &fresh, QStringList &lines)>;
     /// What has changed, as a person reads it. Errors: Config, Refused.
-    using Done = std::function<void(const Result<QStringList> &)>;
+    using ReloadHandler = std::function<void(const Result<QStringList> &)>;
 
     /// All outlive this.
     FileOrders(const OwnMachine &self, const DriverRollout &rollout, mastership::Services &services,
-        EventLog &events, Alarms &alarms, Reread reread, Take take);
+        EventLog &events, Alarms &alarms, Reread reread, ApplyConfig apply);
 
     /// Reloads run one at a time and never block. @p then is called once, possibly at once.
-    void reload(bool isDryRun, Done then);
+    void reload(bool isDryRun, ReloadHandler onFinished);
     /// To be called every second or so.
     void look();
 
 private:
-    void readFile();
-    void onRead(const Result<FreshConfig> &fresh);
-    void onExamined(const QString &lacks);
-    [[nodiscard]] QStringList takeFile(const FreshConfig &fresh);
-    void finish(const Result<QStringList> &result);
+    void readConfig();
+    void handleConfigRead(const Result<FreshConfig> &fresh);
+    void handlePreflightResult(const QString &problems);
+    [[nodiscard]] QStringList acceptConfig(const FreshConfig &fresh);
+    void finishReload(const Result<QStringList> &result);
 
-    struct Order
+    struct PendingReload
     {
         bool isDryRun = false;
-        Done then;
+        ReloadHandler onFinished;
     };
 
     const OwnMachine &m_self;
@@ -55,11 +55,11 @@ private:
     EventLog &m_events;
     Alarms &m_alarms;
     const Reread m_reread;
-    const Take m_take;
-    std::deque<Order> m_orders; ///< The first one is under way
+    const ApplyConfig m_applyConfig;
+    std::deque<PendingReload> m_pendingReloads; ///< The first one is under way
     /// Set while the preflight check of its drivers runs, at most until m_giveUpAt.
-    std::optional<FreshConfig> m_examined;
-    Instant m_giveUpAt{};
+    std::optional<FreshConfig> m_configUnderPreflight;
+    Instant m_preflightDeadline{};
 };
 
 } // namespace clustd::node

@@ -19,12 +19,12 @@ namespace {
 /// Far below what a client takes in one message.
 constexpr qsizetype kConfigBytesMax = 256 * 1024;
 constexpr qsizetype kAdmissionLengthMax = 512;
-constexpr qsizetype kPassedOnMax = 1024;
-constexpr std::chrono::milliseconds kProbeWithin{1500};
-const QString kTokenUsed = u"this join token was already used or has expired"_s;
+constexpr qsizetype kForwardedAdmissionsMax = 1024;
+constexpr std::chrono::milliseconds kPortProbeTimeout{1500};
+const QString kTokenUsedMessage = u"this join token was already used or has expired"_s;
 
 /// Hosts that were cloned have the same name. Empty: nobody runs under @p id.
-QString namesakeOf(const QString &id, const control::ClusterStatus &cluster)
+QString duplicateNameRefusal(const QString &id, const control::ClusterStatus &cluster)
 {
     for (const control::NodeRow &row : cluster.nodes) {
         if (row.id.compare(id, Qt::CaseInsensitive) == 0
@@ -44,8 +44,8 @@ Joining::Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &event
     , m_mesh(mesh)
     , m_events(events)
     , m_approvals(approvals)
-    , m_handout(setup.handout)
-    , m_admit(setup.admit)
+    , m_prepareHandout(setup.handout)
+    , m_forwardAdmission(setup.admit)
 {
 }
 
@@ -72,14 +72,14 @@ void Joining::invite(
     reply(QCborMap{{u"by"_s, asker}, {u"names"_s, QCborArray::fromStringList(invited.names)}});
 }
 
-bool Joining::isUsable(const QString &invitation, const serving::Joiner &joiner) const
+bool Joining::isInvitationUsable(const QString &invitation, const serving::Joiner &joiner) const
 {
     const auto *invited = m_invitations.find(invitation.toStdString(), m_self.clock.now());
     return invited != nullptr
         && (invited->user.empty() || invited->user == joiner.nonce.toStdString());
 }
 
-QString Joining::addressOf(const QString &invitation) const
+QString Joining::joinerAddress(const QString &invitation) const
 {
     QString address;
     for (const mesh::ClientInfo &client : m_mesh.clients()) {
@@ -92,9 +92,9 @@ QString Joining::addressOf(const QString &invitation) const
 void Joining::join(const QString &invitation, const serving::Joiner &joiner,
     const control::ClusterStatus &cluster, const serving::Reply &reply)
 {
-    if (!m_handout || !isUsable(invitation, joiner))
+    if (!m_prepareHandout || !isInvitationUsable(invitation, joiner))
         return decideJoin(invitation, joiner, cluster, {}, reply);
-    m_handout({joiner.id, joiner.host, joiner.addresses}, joiner.nonce,
+    m_prepareHandout({joiner.id, joiner.host, joiner.addresses}, joiner.nonce,
         [=, this](
             const Handout &handout) { decideJoin(invitation, joiner, cluster, handout, reply); });
 }
@@ -102,17 +102,17 @@ void Joining::join(const QString &invitation, const serving::Joiner &joiner,
 void Joining::decideJoin(const QString &invitation, const serving::Joiner &joiner,
     const control::ClusterStatus &cluster, const Handout &handout, const serving::Reply &reply)
 {
-    if (!isUsable(invitation, joiner))
-        return refuse(reply, u"forbidden"_s, kTokenUsed);
+    if (!isInvitationUsable(invitation, joiner))
+        return refuse(reply, u"forbidden"_s, kTokenUsedMessage);
     const auto *invited = m_invitations.find(invitation.toStdString(), m_self.clock.now());
     const bool isOpen = invited->isForUnlisted && !joiner.name.isEmpty();
-    QString why = refusal(handout.loaded, isOpen);
+    QString why = configRefusal(handout.loaded, isOpen);
     const QString id
         = isOpen || !why.isEmpty() ? joiner.name : text(handout.loaded.config->cluster.id);
     if (why.isEmpty())
-        why = namesakeOf(id, cluster);
+        why = duplicateNameRefusal(id, cluster);
     const QStringList addresses
-        = QStringList{QUrl(u"//"_s + addressOf(invitation)).host()} + joiner.addresses;
+        = QStringList{QUrl(u"//"_s + joinerAddress(invitation)).host()} + joiner.addresses;
     const bool mayReplace = std::ranges::count(invited->replaces, id.toLower().toStdString()) > 0;
     if (why.isEmpty() && isOpen && !mayReplace)
         why = m_approvals.nameRefusal(id, addresses);
@@ -123,13 +123,13 @@ void Joining::decideJoin(const QString &invitation, const serving::Joiner &joine
         {u"seal"_s, QString::fromLatin1(handout.seal)},
         {u"has_master"_s, cluster.master.has_value()}, {u"reserves_role"_s, true}};
     if (!isOpen || m_approvals.isListed(id))
-        return handOut(invitation, joiner, id, data, reply);
+        return sendConfig(invitation, joiner, id, data, reply);
     // J3: only the master knows which other hosts are joining, and under which names.
     m_approvals.obtain(
         {serving::ApprovalRequest::Command::Join, id, false, addresses, joiner.isWitness},
         [=, this](const auto &answer) {
             if (answer || answer.error().code == u"unsupported")
-                handOut(invitation, joiner, id, data, reply);
+                sendConfig(invitation, joiner, id, data, reply);
             else if (answer.error().code == u"refused")
                 reply(answer);
             else
@@ -139,30 +139,30 @@ void Joining::decideJoin(const QString &invitation, const serving::Joiner &joine
         });
 }
 
-void Joining::handOut(const QString &invitation, const serving::Joiner &joiner, const QString &id,
-    const QCborMap &data, const serving::Reply &reply)
+void Joining::sendConfig(const QString &invitation, const serving::Joiner &joiner,
+    const QString &id, const QCborMap &data, const serving::Reply &reply)
 {
-    if (!isUsable(invitation, joiner))
-        return refuse(reply, u"forbidden"_s, kTokenUsed);
+    if (!isInvitationUsable(invitation, joiner))
+        return refuse(reply, u"forbidden"_s, kTokenUsedMessage);
     const std::string name = invitation.toStdString();
     const bool isFirst = m_invitations.find(name, m_self.clock.now())->user.empty();
     // From here on nobody else gets it by this name, whether the answer arrives or not.
     m_invitations.bind(name, joiner.nonce.toStdString());
-    const QString address = addressOf(invitation);
+    const QString address = joinerAddress(invitation);
     if (isFirst) {
         qCInfo(lcCluster).noquote()
             << id << "joins from" << address << "with an invitation -> it gets the configuration";
         m_events.record(EventKind::Joined, {{u"peer"_s, id}, {u"address"_s, address}});
     }
-    probe(QUrl(u"//"_s + address).host(), joiner.ports, data, reply);
+    probePortsAndReply(QUrl(u"//"_s + address).host(), joiner.ports, data, reply);
 }
 
-void Joining::probe(const QString &host, const QList<quint16> &ports, const QCborMap &data,
-    const serving::Reply &reply)
+void Joining::probePortsAndReply(const QString &host, const QList<quint16> &ports,
+    const QCborMap &data, const serving::Reply &reply)
 {
     if (ports.isEmpty())
         return reply(data);
-    auto *timer = new QTimer(&m_probes);
+    auto *timer = new QTimer(&m_probeParent);
     const auto closed = std::make_shared<QList<quint16>>(ports);
     for (const quint16 port : ports) {
         auto *socket = new QTcpSocket(timer);
@@ -182,10 +182,10 @@ void Joining::probe(const QString &host, const QList<quint16> &ports, const QCbo
         reply(data);
     });
     timer->setSingleShot(true);
-    timer->start(kProbeWithin);
+    timer->start(kPortProbeTimeout);
 }
 
-QString Joining::refusal(const config::Loaded &loaded, bool mayBeUnlisted) const
+QString Joining::configRefusal(const config::Loaded &loaded, bool mayBeUnlisted) const
 {
     if (loaded.yaml.isEmpty() || loaded.yaml.size() > kConfigBytesMax)
         return loaded.yaml.isEmpty()
@@ -202,32 +202,35 @@ QString Joining::refusal(const config::Loaded &loaded, bool mayBeUnlisted) const
 
 bool Joining::setAdmissions(const QStringList &lines, bool hasKey)
 {
-    if (std::exchange(m_hasKey, hasKey) != hasKey)
-        m_passedOn.clear();
+    if (std::exchange(m_hasAdmissionKey, hasKey) != hasKey)
+        m_forwardedAdmissions.clear();
     return std::exchange(m_admissions, lines) != lines;
 }
 
 void Joining::hear(const QCborMap &detail)
 {
-    const QCborArray lines = m_admit ? detail.value(u"admissions"_s).toArray() : QCborArray();
+    const QCborArray lines
+        = m_forwardAdmission ? detail.value(u"admissions"_s).toArray() : QCborArray();
     // The lines are not verified here, so false ones must not keep out the true ones for ever.
-    if (m_passedOn.size() >= kPassedOnMax && m_self.clock.now() >= m_passedOnUntil) {
-        m_passedOn.clear();
-        m_passedOnUntil = m_self.clock.now() + std::chrono::minutes(1);
+    if (m_forwardedAdmissions.size() >= kForwardedAdmissionsMax
+        && m_self.clock.now() >= m_forwardedResetAllowedAt) {
+        m_forwardedAdmissions.clear();
+        m_forwardedResetAllowedAt = m_self.clock.now() + std::chrono::minutes(1);
     }
     for (const QCborValue &value : lines) {
         const QString line = value.toString();
         if (line.size() > kAdmissionLengthMax || m_admissions.contains(line)
-            || m_passedOn.contains(line) || m_passedOn.size() >= kPassedOnMax)
+            || m_forwardedAdmissions.contains(line)
+            || m_forwardedAdmissions.size() >= kForwardedAdmissionsMax)
             continue;
-        m_passedOn += line;
-        m_admit(line);
+        m_forwardedAdmissions += line;
+        m_forwardAdmission(line);
     }
 }
 
 void Joining::tell(const election::View &view, Alarms &alarms) const
 {
-    const bool isSingle = m_hasKey && view.set && view.set->size() == 1
+    const bool isSingle = m_hasAdmissionKey && view.set && view.set->size() == 1
         && view.set->contains(m_self.nodeId())
         && m_self.config.cluster.election == config::ElectionMode::Quorum;
     const std::size_t others = m_self.config.cluster.machines.size();

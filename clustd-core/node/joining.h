@@ -45,28 +45,29 @@ private:
     void decideJoin(const QString &invitation, const serving::Joiner &joiner,
         const control::ClusterStatus &cluster, const Handout &handout, const serving::Reply &reply);
     /// Sends the configuration, unless another machine has used the invitation meanwhile.
-    void handOut(const QString &invitation, const serving::Joiner &joiner, const QString &id,
+    void sendConfig(const QString &invitation, const serving::Joiner &joiner, const QString &id,
         const QCborMap &data, const serving::Reply &reply);
-    [[nodiscard]] bool isUsable(const QString &invitation, const serving::Joiner &joiner) const;
-    [[nodiscard]] QString addressOf(const QString &invitation) const;
+    [[nodiscard]] bool isInvitationUsable(
+        const QString &invitation, const serving::Joiner &joiner) const;
+    [[nodiscard]] QString joinerAddress(const QString &invitation) const;
     /// Empty: it can join.
-    [[nodiscard]] QString refusal(const config::Loaded &loaded, bool mayBeUnlisted) const;
+    [[nodiscard]] QString configRefusal(const config::Loaded &loaded, bool mayBeUnlisted) const;
     /// Answers with @p data and `closed`: those of @p ports to which no connection can be made.
-    void probe(const QString &host, const QList<quint16> &ports, const QCborMap &data,
+    void probePortsAndReply(const QString &host, const QList<quint16> &ports, const QCborMap &data,
         const serving::Reply &reply);
 
     const OwnMachine &m_self;
     const mesh::Mesh &m_mesh;
     EventLog &m_events;
     Approvals &m_approvals;
-    const decltype(Setup::handout) m_handout;
-    const std::function<void(const QString &)> m_admit;
+    const decltype(Setup::handout) m_prepareHandout;
+    const std::function<void(const QString &)> m_forwardAdmission;
     serving::Invitations m_invitations;
     QStringList m_admissions;
-    QSet<QString> m_passedOn;
-    Instant m_passedOnUntil = Instant::min(); ///< A full set is emptied no sooner.
-    bool m_hasKey = false;
-    QObject m_probes; ///< Their parent
+    QSet<QString> m_forwardedAdmissions;
+    Instant m_forwardedResetAllowedAt = Instant::min(); ///< A full set is emptied no sooner.
+    bool m_hasAdmissionKey = false;
+    QObject m_probeParent; ///< Their parent
 };
 
 } // namespace clustd::node

@@ -10,7 +10,7 @@ KeptSettings::KeptSettings(
     storage::StateStore &store, Alarms &alarms, const Clock &clock, const QString &machine)
     : m_store(store)
     , m_clock(clock)
-    , m_offsetMs(wallClockOffsetMs())
+    , m_wallClockOffsetMs(wallClockOffsetMs())
 {
     const QString code = u"settings-lost"_s;
     const QLatin1StringView file(storage::kSettingsName);
@@ -41,13 +41,13 @@ qint64 KeptSettings::wallClockOffsetMs() const
 
 /// A pause or maintenance lasts for a duration. Its expiry is stored as a wall-clock time only so
 /// that it survives a reboot.
-void KeptSettings::followWallClock() const
+void KeptSettings::adjustForClockStep() const
 {
     constexpr qint64 kStepMinMs = 2000;
-    const qint64 step = wallClockOffsetMs() - m_offsetMs;
+    const qint64 step = wallClockOffsetMs() - m_wallClockOffsetMs;
     if (qAbs(step) < kStepMinMs)
         return;
-    m_offsetMs += step;
+    m_wallClockOffsetMs += step;
     if (m_settings.shiftExpiryTimes(step))
         save();
 }

@@ -21,10 +21,10 @@ public:
     /// If the wall clock has been stepped, all expiry times have been shifted by the same amount.
     [[nodiscard]] const storage::Settings &now() const
     {
-        followWallClock();
+        adjustForClockStep();
         return m_settings;
     }
-    [[nodiscard]] bool isMaintained() const
+    [[nodiscard]] bool isInMaintenance() const
     {
         return now().maintenance.holds(QDateTime::currentDateTimeUtc());
     }
@@ -36,7 +36,7 @@ public:
     /// Calls @p change with the settings, and stores what it makes of them.
     template <typename Change> void change(Change change)
     {
-        followWallClock();
+        adjustForClockStep();
         change(m_settings);
         save();
         Q_EMIT changed();
@@ -47,13 +47,13 @@ Q_SIGNALS:
 
 private:
     void save() const;
-    void followWallClock() const;
+    void adjustForClockStep() const;
     [[nodiscard]] qint64 wallClockOffsetMs() const;
 
     storage::StateStore &m_store;
     const Clock &m_clock;
     mutable storage::Settings m_settings;
-    mutable qint64 m_offsetMs; ///< Wall clock minus cluster clock, at the last adjustment.
+    mutable qint64 m_wallClockOffsetMs; ///< Wall clock minus cluster clock, at the last adjustment.
     bool m_isUnsaved = false; ///< The last write failed
 };
 

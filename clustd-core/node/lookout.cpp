@@ -13,10 +13,11 @@ using election::Phase;
 
 namespace {
 
-constexpr int kBeatsMissed = 3; ///< Then a machine is not heard any more, as in the election
+constexpr int kMissedHeartbeatsMax
+    = 3; ///< Then a machine is not heard any more, as in the election
 
 /// The moment that lies @p ms before @p peer's detail.
-Instant beforeDetailOf(const HeardPeer &peer, std::int64_t ms)
+Instant instantBeforeDetail(const HeardPeer &peer, std::int64_t ms)
 {
     constexpr std::int64_t kAgoMsMax = 400LL * 24 * 3600 * 1000; // More would overflow.
     return peer.detailAt.value_or(peer.heardAt)
@@ -53,7 +54,7 @@ void Lookout::noteBeat(const NodeId &from, Term term, std::uint64_t seq)
     if (peer == nullptr)
         return;
     const election::Timing &own = m_self.config.timing;
-    m_delays.note(from, {term, seq, m_self.clock.now()},
+    m_delays.recordBeat(from, {term, seq, m_self.clock.now()},
         m_phase == Phase::None ? paceOf(*peer) : election::Pace{own.heartbeat, own.promise});
 }
 
@@ -62,31 +63,31 @@ void Lookout::noteBeat(const NodeId &from, Term term, std::uint64_t seq)
 bool Lookout::look()
 {
     const election::Situation situation = m_election.situation();
-    const bool isOtherPhase = std::exchange(m_phase, situation.phase) != situation.phase;
-    m_isChecked = m_isChecked && m_phase != Phase::None;
+    const bool hasPhaseChanged = std::exchange(m_phase, situation.phase) != situation.phase;
+    m_hasPassedChecks = m_hasPassedChecks && m_phase != Phase::None;
     const HeardPeer *master = situation.master ? m_peers.find(*situation.master) : nullptr;
     const bool isOtherActive = master != nullptr && master->status.state == "active";
     // Also one that this machine had lost for a while: it has served all along.
     if (isOtherActive)
-        m_change.noteOtherActive();
-    lookAtGap();
+        m_change.recordOtherMasterActive();
+    updateOutageFromGap();
     if (m_phase != Phase::None) {
-        lookAsMaster(m_phase);
+        updateOutageAsMaster(m_phase);
     } else if (master != nullptr) {
         // What it said as a follower is not the word of a master.
         if (master->detail.masterSince.isValid())
-            takeWordOf(*master, isOtherActive);
-    } else if (const std::optional<NodeId> other = informant()) {
+            adoptOutageFrom(*master, isOtherActive);
+    } else if (const std::optional<NodeId> other = peerThatHearsMaster()) {
         const HeardPeer &peer = *m_peers.find(*other);
         if (!peer.detail.outage)
-            m_change.noteServed(NodeId{peer.detail.sight->master.toStdString()},
-                beforeDetailOf(peer, peer.detail.sight->heartbeatMsAgo));
-        takeWordOf(peer, true);
+            m_change.recordServedUntil(NodeId{peer.detail.sight->master.toStdString()},
+                instantBeforeDetail(peer, peer.detail.sight->heartbeatMsAgo));
+        adoptOutageFrom(peer, true);
     }
-    const bool isOtherOutage = std::exchange(m_toldOutage, m_outage) != m_outage;
+    const bool hasOutageChanged = std::exchange(m_reportedOutage, m_outage) != m_outage;
     // On etcd each word goes to all machines, and only the master's counts.
-    const bool isWorthTelling = isOfQuorum() || m_phase != Phase::None;
-    return lookAtSight() || (isWorthTelling && (isOtherOutage || isOtherPhase));
+    const bool isWorthReporting = isOfQuorum() || m_phase != Phase::None;
+    return updateSight() || (isWorthReporting && (hasOutageChanged || hasPhaseChanged));
 }
 
 void Lookout::beginOutage(Instant since)
@@ -96,14 +97,14 @@ void Lookout::beginOutage(Instant since)
             = {since, QDateTime::currentDateTimeUtc().addMSecs((since - m_self.clock.now()) / 1ms)};
 }
 
-void Lookout::lookAtGap()
+void Lookout::updateOutageFromGap()
 {
     const std::optional<RoleChange::Gap> &gap = m_change.gap();
     if (!gap)
         return;
     beginOutage(gap->since);
     const bool hasFailed = gap->end.cause == election::toText(election::HandOverReason::Unhealthy);
-    if (hasFailed && std::exchange(m_gapSince, gap->since) != gap->since
+    if (hasFailed && std::exchange(m_handledGapSince, gap->since) != gap->since
         && m_outage->failedOn != text(gap->from)) {
         m_outage->failedOn = text(gap->from);
         m_outage->driver.clear();
@@ -113,7 +114,7 @@ void Lookout::lookAtGap()
 void Lookout::noteReport(const mastership::ServiceReport &report)
 {
     if (std::holds_alternative<mastership::ServiceChecked>(report))
-        m_isChecked = true;
+        m_hasPassedChecks = true;
     const auto *failure = std::get_if<mastership::DriverFailed>(&report);
     if (failure == nullptr || !failure->movesRole
         || (m_phase != Phase::Starting && m_phase != Phase::Active))
@@ -123,12 +124,12 @@ void Lookout::noteReport(const mastership::ServiceReport &report)
     m_outage->driver = text(failure->driver);
 }
 
-void Lookout::lookAsMaster(Phase phase)
+void Lookout::updateOutageAsMaster(Phase phase)
 {
     if (!m_outage)
         return;
     // A service that has just failed elsewhere has to show that it works here.
-    const bool isTrusted = m_isChecked || m_outage->failedOn.isEmpty();
+    const bool isTrusted = m_hasPassedChecks || m_outage->failedOn.isEmpty();
     if (phase == Phase::Active && isTrusted && !m_policy.policy().service().isFailing()) {
         m_outage.reset();
         return;
@@ -136,32 +137,33 @@ void Lookout::lookAsMaster(Phase phase)
     if (phase == Phase::Active && !isTrusted)
         m_change.noteService(true); // Should the role move on, this time belongs to that gap.
     // The role may have come before the name of the driver.
-    const HeardPeer *former = m_outage->driver.isEmpty()
+    const HeardPeer *previousMaster = m_outage->driver.isEmpty()
         ? m_peers.find(NodeId{m_outage->failedOn.toStdString()})
         : nullptr;
-    if (former != nullptr && former->detail.outage)
-        m_outage->driver = former->detail.outage->driver;
+    if (previousMaster != nullptr && previousMaster->detail.outage)
+        m_outage->driver = previousMaster->detail.outage->driver;
 }
 
-void Lookout::takeWordOf(const HeardPeer &peer, bool isActive)
+void Lookout::adoptOutageFrom(const HeardPeer &peer, bool isActive)
 {
-    constexpr Duration kSameWithin = 500ms; // Words take their time.
-    const std::optional<control::OutageRow> &told = peer.detail.outage;
-    if (!told) {
+    constexpr Duration kSameOutageTolerance = 500ms; // Words take their time.
+    const std::optional<control::OutageRow> &reported = peer.detail.outage;
+    if (!reported) {
         if (isActive)
             m_outage.reset();
         return;
     }
-    const Instant since = beforeDetailOf(peer, told->forMs);
+    const Instant since = instantBeforeDetail(peer, reported->forMs);
     const std::optional<Outage> own = m_outage;
-    if (own && std::chrono::abs(own->since - since) > kSameWithin)
+    if (own && std::chrono::abs(own->since - since) > kSameOutageTolerance)
         m_outage.reset();
     beginOutage(since);
     const bool knowsMore = own
-        && (told->failedOn.isEmpty() ? !isActive
-                                     : told->failedOn == own->failedOn && told->driver.isEmpty());
-    m_outage->failedOn = knowsMore ? own->failedOn : told->failedOn;
-    m_outage->driver = knowsMore ? own->driver : told->driver;
+        && (reported->failedOn.isEmpty()
+                ? !isActive
+                : reported->failedOn == own->failedOn && reported->driver.isEmpty());
+    m_outage->failedOn = knowsMore ? own->failedOn : reported->failedOn;
+    m_outage->driver = knowsMore ? own->driver : reported->driver;
 }
 
 std::optional<control::OutageRow> Lookout::outage() const
@@ -190,33 +192,33 @@ Sight Lookout::sight(const election::View &view) const
     if (master == nullptr || !m_peers.isUp(view.master->machine))
         return sight;
     const Duration ago = m_self.clock.now() - master->heartbeatAt;
-    if (ago <= kBeatsMissed * paceOf(*master).heartbeat) {
+    if (ago <= kMissedHeartbeatsMax * paceOf(*master).heartbeat) {
         sight.master = text(view.master->machine);
         sight.heartbeatMsAgo = ago / 1ms;
     }
     return sight;
 }
 
-bool Lookout::lookAtSight()
+bool Lookout::updateSight()
 {
     const Instant now = m_self.clock.now();
-    if (!isOfQuorum() || now - m_sightAt < m_self.config.timing.heartbeat / 2)
+    if (!isOfQuorum() || now - m_sightUpdatedAt < m_self.config.timing.heartbeat / 2)
         return false;
-    m_sightAt = now;
-    const Sight before = std::exchange(m_toldSight, sight(m_election.view()));
-    if (before.unheard != m_toldSight.unheard || before.master != m_toldSight.master)
+    m_sightUpdatedAt = now;
+    const Sight before = std::exchange(m_reportedSight, sight(m_election.view()));
+    if (before.unheard != m_reportedSight.unheard || before.master != m_reportedSight.master)
         return true;
     // A machine that does not hear the master learns from the others until when that has served.
-    const auto isCutOff = [this](const auto &entry) {
+    const auto missesMaster = [this](const auto &entry) {
         const std::optional<Sight> &sight = entry.second.detail.sight;
-        return sight && sight->unheard.contains(m_toldSight.master) && m_peers.isUp(entry.first)
-            && !m_toldSight.unheard.contains(text(entry.first));
+        return sight && sight->unheard.contains(m_reportedSight.master) && m_peers.isUp(entry.first)
+            && !m_reportedSight.unheard.contains(text(entry.first));
     };
-    return !m_toldSight.master.isEmpty()
-        && std::any_of(m_peers.all().begin(), m_peers.all().end(), isCutOff);
+    return !m_reportedSight.master.isEmpty()
+        && std::any_of(m_peers.all().begin(), m_peers.all().end(), missesMaster);
 }
 
-std::optional<NodeId> Lookout::informant() const
+std::optional<NodeId> Lookout::peerThatHearsMaster() const
 {
     const election::Situation situation = m_election.situation();
     if (!isOfQuorum() || situation.master || situation.phase != Phase::None)
@@ -225,14 +227,15 @@ std::optional<NodeId> Lookout::informant() const
     for (const auto &[id, peer] : m_peers.all()) {
         const std::optional<Sight> &sight = peer.detail.sight;
         // It repeats that with each heartbeat, see lookAtSight().
-        const bool isFresh
-            = peer.detailAt && now - *peer.detailAt <= kBeatsMissed * paceOf(peer).heartbeat;
+        const bool isFresh = peer.detailAt
+            && now - *peer.detailAt <= kMissedHeartbeatsMax * paceOf(peer).heartbeat;
         if (!sight || !isFresh || !peer.status.master || text(*peer.status.master) != sight->master
             || peer.status.term < situation.term || sight->master == m_self.id())
             continue;
         // Of one that was heard just now, this machine knows as much.
         const HeardPeer *master = m_peers.find(*peer.status.master);
-        if (master == nullptr || now - master->heardAt > kBeatsMissed * paceOf(*master).heartbeat)
+        if (master == nullptr
+            || now - master->heardAt > kMissedHeartbeatsMax * paceOf(*master).heartbeat)
             return id;
     }
     return std::nullopt;
@@ -240,7 +243,7 @@ std::optional<NodeId> Lookout::informant() const
 
 std::optional<control::HearsayRow> Lookout::hearsay() const
 {
-    const std::optional<NodeId> other = informant();
+    const std::optional<NodeId> other = peerThatHearsMaster();
     if (!other)
         return std::nullopt;
     return control::HearsayRow{m_peers.find(*other)->detail.sight->master, text(*other)};
@@ -256,7 +259,7 @@ Reach Lookout::reach(const election::View &view) const
     // Whom each machine does not hear, of those that this one can ask.
     const QStringList ownUnheard = sight(view).unheard;
     std::map<QString, QStringList> unheard{{m_self.id(), ownUnheard}};
-    QStringList second; // Heard by others alone
+    QStringList heardIndirectly; // Heard by others alone
     for (const auto &[id, peer] : m_peers.all()) {
         if (!m_peers.isUp(id) || ownUnheard.contains(text(id)))
             continue;
@@ -264,8 +267,8 @@ Reach Lookout::reach(const election::View &view) const
         if (peer.detail.sight) {
             missed = peer.detail.sight->unheard;
             for (const QString &one : ownUnheard) {
-                if (!missed.contains(one) && !second.contains(one) && peer.status.set)
-                    second.append(one);
+                if (!missed.contains(one) && !heardIndirectly.contains(one) && peer.status.set)
+                    heardIndirectly.append(one);
             }
             continue;
         }
@@ -276,7 +279,7 @@ Reach Lookout::reach(const election::View &view) const
     }
     for (const auto &entry : unheard)
         reach.present.append(entry.first);
-    reach.present += second;
+    reach.present += heardIndirectly;
     for (const auto &[machine, missed] : unheard) {
         for (const QString &other : missed)
             reach.cut(machine, other);
@@ -284,7 +287,7 @@ Reach Lookout::reach(const election::View &view) const
     return reach;
 }
 
-void Lookout::describe(PeerDetail &detail, const election::View &view) const
+void Lookout::addToDetail(PeerDetail &detail, const election::View &view) const
 {
     detail.outage = outage();
     if (!isOfQuorum())

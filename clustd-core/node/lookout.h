@@ -24,10 +24,10 @@ public:
     [[nodiscard]] bool look();
     void noteReport(const mastership::ServiceReport &report);
     void noteBeat(const NodeId &from, Term term, std::uint64_t seq);
-    void noteWrite(Duration took) { m_delays.noteWrite(took); }
+    void noteWrite(Duration took) { m_delays.recordWrite(took); }
 
     /// Adds what the others need for the same.
-    void describe(PeerDetail &detail, const election::View &view) const;
+    void addToDetail(PeerDetail &detail, const election::View &view) const;
     [[nodiscard]] std::optional<control::OutageRow> outage() const;
     [[nodiscard]] std::optional<control::HearsayRow> hearsay() const;
     /// Only for a quorum election that has a voter set.
@@ -46,14 +46,14 @@ private:
     };
 
     void beginOutage(Instant since);
-    void lookAtGap();
-    void lookAsMaster(election::Phase phase);
-    void takeWordOf(const HeardPeer &peer, bool isActive);
-    [[nodiscard]] bool lookAtSight();
+    void updateOutageFromGap();
+    void updateOutageAsMaster(election::Phase phase);
+    void adoptOutageFrom(const HeardPeer &peer, bool isActive);
+    [[nodiscard]] bool updateSight();
     [[nodiscard]] Sight sight(const election::View &view) const;
     [[nodiscard]] election::Pace paceOf(const HeardPeer &peer) const;
     /// A machine that hears a master which this one does not; nothing: there is none.
-    [[nodiscard]] std::optional<NodeId> informant() const;
+    [[nodiscard]] std::optional<NodeId> peerThatHearsMaster() const;
 
     const OwnMachine &m_self;
     const Peers &m_peers;
@@ -62,12 +62,12 @@ private:
     RoleChange &m_change;
     DelayRecord m_delays;
     std::optional<Outage> m_outage;
-    std::optional<Outage> m_toldOutage;
+    std::optional<Outage> m_reportedOutage;
     election::Phase m_phase = election::Phase::None;
-    bool m_isChecked = false; ///< The service has passed its checks in the present mandate
-    Instant m_gapSince{}; ///< Of the last gap whose cause was looked at
-    Sight m_toldSight;
-    Instant m_sightAt{};
+    bool m_hasPassedChecks = false; ///< The service has passed its checks in the present mandate
+    Instant m_handledGapSince{}; ///< Of the last gap whose cause was looked at
+    Sight m_reportedSight;
+    Instant m_sightUpdatedAt{};
 };
 
 } // namespace clustd::node

@@ -16,7 +16,7 @@ using serving::ApprovalRequest;
 
 namespace {
 
-constexpr Duration kLetGoLifetime = 2min;
+constexpr Duration kReleaseServicesPeriod = 2min;
 /// `clustd apply` reaches the machines one after the other, and their servers restart in turn.
 constexpr Duration kSynchronousAlarmDelay = 30s;
 
@@ -25,10 +25,10 @@ constexpr Duration kSynchronousAlarmDelay = 30s;
 void MembershipRequests::maintenance(
     const serving::MaintenanceRequest &request, const serving::Reply &reply)
 {
-    if (!request.on || m_parts.facts.settings.isMaintained())
+    if (!request.on || m_parts.sources.settings.isInMaintenance())
         return m_parts.role.maintenance(request, reply);
     // Without a master the command still works. A master that cannot hand over refuses by itself.
-    m_parts.approvals.obtain({ApprovalRequest::Command::Maintenance, m_parts.facts.self.id()},
+    m_parts.approvals.obtain({ApprovalRequest::Command::Maintenance, m_parts.sources.self.id()},
         [this, request, reply](const auto &answer) {
             if (!answer && answer.error().code == u"busy")
                 reply(answer);
@@ -39,38 +39,38 @@ void MembershipRequests::maintenance(
 
 bool MembershipRequests::isDeparting() const
 {
-    return m_parts.facts.settings.isMaintained()
-        && m_parts.facts.settings.now().maintenance.isDeparture;
+    return m_parts.sources.settings.isInMaintenance()
+        && m_parts.sources.settings.now().maintenance.isDeparture;
 }
 
 /// J1: the voter set decides. The configuration can only keep a machine from being last.
-bool MembershipRequests::isLast(bool isForced) const
+bool MembershipRequests::isLastMachine(bool isForced) const
 {
-    const OwnMachine &self = m_parts.facts.self;
+    const OwnMachine &self = m_parts.sources.self;
     const config::Cluster &cluster = self.config.cluster;
     if (cluster.election != config::ElectionMode::Quorum)
         return cluster.election == config::ElectionMode::Naive && cluster.machines.empty();
     if (!election::isLastMachine(
-            m_parts.facts.election.view(), self.nodeId(), cluster.machines.empty()))
+            m_parts.sources.election.view(), self.nodeId(), cluster.machines.empty()))
         return false;
     const auto couldServe = [this](const mesh::PeerView &peer) {
-        const HeardPeer *heard = m_parts.facts.peers.find(peer.id);
-        return heard != nullptr && m_parts.facts.peers.isUp(peer.id)
+        const HeardPeer *heard = m_parts.sources.peers.find(peer.id);
+        return heard != nullptr && m_parts.sources.peers.isUp(peer.id)
             && heard->detail.role != u"witness";
     };
     return cluster.machines.empty()
-        || (isForced && std::ranges::none_of(m_parts.facts.peers.machines(), couldServe));
+        || (isForced && std::ranges::none_of(m_parts.sources.peers.machines(), couldServe));
 }
 
-QCborMap MembershipRequests::departureReply(QCborMap approval, bool isLast) const
+QCborMap MembershipRequests::departureReply(QCborMap approval, bool isLastMachine) const
 {
     QCborArray down;
-    for (const mesh::PeerView &peer : m_parts.facts.peers.machines()) {
-        if (!m_parts.facts.peers.isUp(peer.id))
+    for (const mesh::PeerView &peer : m_parts.sources.peers.machines()) {
+        if (!m_parts.sources.peers.isUp(peer.id))
             down += peer.id == NodeId{} ? peer.uri.toString() : text(peer.id);
     }
     approval[u"down"_s] = down;
-    approval[u"last"_s] = isLast;
+    approval[u"last"_s] = isLastMachine;
     approval[u"leaving"_s] = isDeparting();
     approval[u"done"_s] = approval.value(u"done"_s).toBool();
     return approval;
@@ -78,18 +78,19 @@ QCborMap MembershipRequests::departureReply(QCborMap approval, bool isLast) cons
 
 void MembershipRequests::leave(const serving::LeaveRequest &request, const serving::Reply &reply)
 {
-    const OwnMachine &self = m_parts.facts.self;
+    const OwnMachine &self = m_parts.sources.self;
     if (self.config.cluster.election != config::ElectionMode::Quorum)
         return refuse(reply, u"unsupported"_s, u"this cluster has no voter set"_s);
-    if (isLast(request.isForced))
+    if (isLastMachine(request.isForced))
         return reply(departureReply({}, true));
     const ApprovalRequest asked{ApprovalRequest::Command::Leave, self.id(), request.isDryRun};
     if (isDeparting()) {
         // From here on nothing is refused. What is not done yet is unfinished.
-        m_parts.approvals.ask({asked.command, asked.id, true}, [this, reply](const auto &answer) {
-            reply(departureReply(
-                answer ? *answer : QCborMap{{u"waits_for"_s, answer.error().message}}, false));
-        });
+        m_parts.approvals.askOnce(
+            {asked.command, asked.id, true}, [this, reply](const auto &answer) {
+                reply(departureReply(
+                    answer ? *answer : QCborMap{{u"waits_for"_s, answer.error().message}}, false));
+            });
         return;
     }
     m_parts.approvals.obtain(asked, [this, request, reply](const auto &answer) {
@@ -112,29 +113,29 @@ void MembershipRequests::leave(const serving::LeaveRequest &request, const servi
 
 void MembershipRequests::letGo(const serving::Asker &asker, const serving::Reply &reply)
 {
-    if (!isLast(true))
+    if (!isLastMachine(true))
         return refuse(reply, u"refused"_s,
             u"other machines would start the service beside it; let them leave first"_s);
-    const OwnMachine &self = m_parts.facts.self;
-    m_letGoUntil = self.clock.now() + kLetGoLifetime;
+    const OwnMachine &self = m_parts.sources.self;
+    m_releaseServicesUntil = self.clock.now() + kReleaseServicesPeriod;
     reply(QCborMap{{u"id"_s, self.id()}, {u"by"_s, asker},
-        {u"master"_s, m_parts.facts.election.situation().master == self.nodeId()}});
+        {u"master"_s, m_parts.sources.election.situation().master == self.nodeId()}});
 }
 
 bool MembershipRequests::releasesServices() const
 {
-    return m_parts.facts.self.clock.now() < m_letGoUntil && isLast(true);
+    return m_parts.sources.self.clock.now() < m_releaseServicesUntil && isLastMachine(true);
 }
 
 void MembershipRequests::updateAlarms()
 {
-    const OwnMachine &self = m_parts.facts.self;
+    const OwnMachine &self = m_parts.sources.self;
     m_parts.alarms.set(isDeparting(), u"leave-unfinished"_s, self.id(),
         u"'clustd leave' has begun on %1 and has not finished. Run it again there, or cancel it "
         u"with 'clustd maintenance off %1'"_s.arg(self.id()));
 
     const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
-    const election::SharedVoterSet set = driver ? m_parts.facts.election.view().set : nullptr;
+    const election::SharedVoterSet set = driver ? m_parts.sources.election.view().set : nullptr;
     const bool isDecided = set && set->size() >= 3
         && set->policy().replication != election::Replication::Unspecified;
     const bool differs

@@ -14,7 +14,7 @@ class MembershipRequests
 public:
     struct Collaborators
     {
-        const ViewSources &facts;
+        const ViewSources &sources;
         const Explanations &explanations;
         Alarms &alarms;
         Approvals &approvals;
@@ -39,11 +39,11 @@ public:
 
 private:
     [[nodiscard]] bool isDeparting() const;
-    [[nodiscard]] bool isLast(bool isForced) const;
-    [[nodiscard]] QCborMap departureReply(QCborMap approval, bool isLast) const;
+    [[nodiscard]] bool isLastMachine(bool isForced) const;
+    [[nodiscard]] QCborMap departureReply(QCborMap approval, bool isLastMachine) const;
 
     Collaborators m_parts;
-    Instant m_letGoUntil = Instant::min();
+    Instant m_releaseServicesUntil = Instant::min();
     Instant m_synchronousDiffersSince = kNever;
 };
 

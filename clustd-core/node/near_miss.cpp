@@ -20,21 +20,21 @@ void NearMiss::recordRenewal(Term token, Instant deadline, bool isSuspendable, I
     // A master survives a longer silence only if no other machine could be elected either.
     if (stall <= m_timing.toleratedStall(isSuspendable) / 2 || stall > m_timing.promise)
         return;
-    m_worst = now < m_shownUntil ? std::max(m_worst, stall) : stall;
+    m_worstStall = now < m_alarmUntil ? std::max(m_worstStall, stall) : stall;
     m_isSuspendable = isSuspendable;
-    m_shownUntil = now + kShownFor;
+    m_alarmUntil = now + kShownFor;
 }
 
 QString NearMiss::alarmText(Instant now) const
 {
-    if (now >= m_shownUntil)
+    if (now >= m_alarmUntil)
         return {};
     return u"within the last hour, the master's lease was renewed %1 late. A stall of more than %2 "
            u"can cause a failover. If such stalls are normal here, set 'failover_within: %3' on "
            u"all "
-           u"machines"_s.arg(control::durationText(m_worst / 1ms),
+           u"machines"_s.arg(control::durationText(m_worstStall / 1ms),
                control::durationText(m_timing.toleratedStall(m_isSuspendable) / 1ms),
-               durationText(election::comfortableFailoverWithin(m_worst, m_isSuspendable)));
+               durationText(election::comfortableFailoverWithin(m_worstStall, m_isSuspendable)));
 }
 
 } // namespace clustd::node

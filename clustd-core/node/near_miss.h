@@ -29,9 +29,9 @@ private:
     const election::Timing m_timing;
     Term m_token;
     Instant m_deadline;
-    Duration m_worst{};
+    Duration m_worstStall{};
     bool m_isSuspendable = false;
-    Instant m_shownUntil = Instant::min();
+    Instant m_alarmUntil = Instant::min();
 };
 
 } // namespace clustd::node

@@ -14,7 +14,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// Less than what a command waits for its answer.
-constexpr std::chrono::seconds kKnownWithin{3};
+constexpr std::chrono::seconds kPauseConfirmationTimeout{3};
 
 } // namespace
 
@@ -27,9 +27,9 @@ PauseOrders::PauseOrders(const OwnMachine &self, KeptSettings &settings, Peers &
     , m_election(election)
     , m_policy(policy)
     , m_events(events)
-    , m_isOn(settings.isPaused())
+    , m_isPaused(settings.isPaused())
 {
-    connect(&peers, &Peers::detailHeard, this, &PauseOrders::adopt);
+    connect(&peers, &Peers::detailHeard, this, &PauseOrders::adoptPeerPause);
     connect(&peers, &Peers::heard, this, &PauseOrders::answer);
 }
 
@@ -59,8 +59,8 @@ void PauseOrders::pause(const serving::PauseRequest &request, serving::Reply rep
     if (const QDateTime &until = m_settings.now().pause.until; until.isValid())
         detail[u"until"_s] = until.toString(Qt::ISODateWithMs);
     m_events.record(EventKind::Paused, detail);
-    tell();
-    await(std::move(reply));
+    publishState();
+    replyWhenConfirmed(std::move(reply));
 }
 
 void PauseOrders::resume(const serving::Asker &asker, serving::Reply reply)
@@ -75,27 +75,27 @@ void PauseOrders::resume(const serving::Asker &asker, serving::Reply reply)
         settings.pause = settings.pause.next(isMaster ? view.token : settings.pause.term);
     });
     m_events.record(EventKind::Resumed, {{u"by"_s, asker}});
-    tell();
-    await(std::move(reply));
+    publishState();
+    replyWhenConfirmed(std::move(reply));
 }
 
 void PauseOrders::look()
 {
-    if (m_settings.isPaused() != m_isOn) {
-        tell();
+    if (m_settings.isPaused() != m_isPaused) {
+        publishState();
         m_events.record(
-            m_isOn ? EventKind::Paused : EventKind::Resumed, {{u"by"_s, u"time is over"_s}});
+            m_isPaused ? EventKind::Paused : EventKind::Resumed, {{u"by"_s, u"time is over"_s}});
     }
     answer();
 }
 
-void PauseOrders::tell()
+void PauseOrders::publishState()
 {
-    m_isOn = m_settings.isPaused();
-    Q_EMIT changed(m_isOn);
+    m_isPaused = m_settings.isPaused();
+    Q_EMIT changed(m_isPaused);
 }
 
-void PauseOrders::adopt(const NodeId &machine)
+void PauseOrders::adoptPeerPause(const NodeId &machine)
 {
     const storage::Pause &pause = m_peers.find(machine)->detail.pause;
     // A term that no election reaches is damage; believed, it would outdo every later pause.
@@ -104,42 +104,43 @@ void PauseOrders::adopt(const NodeId &machine)
         = pause.term.value() > term + election::kTermJumpMax || pause.n > election::kTermJumpMax;
     if (isDamaged || !pause.isNewerThan(m_settings.now().pause))
         return;
-    const bool before = m_isOn;
+    const bool before = m_isPaused;
     m_settings.change([&pause](storage::Settings &settings) { settings.pause = pause; });
-    tell();
-    if (m_isOn != before)
+    publishState();
+    if (m_isPaused != before)
         m_events.record(
-            m_isOn ? EventKind::Paused : EventKind::Resumed, {{u"by"_s, text(machine)}});
+            m_isPaused ? EventKind::Paused : EventKind::Resumed, {{u"by"_s, text(machine)}});
 }
 
-void PauseOrders::await(serving::Reply reply)
+void PauseOrders::replyWhenConfirmed(serving::Reply reply)
 {
-    const Duration patience = std::min<Duration>(m_self.config.timing.failoverWithin, kKnownWithin);
-    m_waiting.push_back({std::move(reply), m_self.clock.now() + patience});
+    const Duration timeout
+        = std::min<Duration>(m_self.config.timing.failoverWithin, kPauseConfirmationTimeout);
+    m_pendingReplies.push_back({std::move(reply), m_self.clock.now() + timeout});
     answer();
 }
 
 void PauseOrders::answer()
 {
-    if (m_waiting.empty())
+    if (m_pendingReplies.empty())
         return;
     QCborArray unconfirmed;
     for (const auto &[id, heard] : m_peers.all()) {
-        if (m_peers.isUp(id) && heard.status.paused != m_isOn)
+        if (m_peers.isUp(id) && heard.status.paused != m_isPaused)
             unconfirmed.append(text(id));
     }
     const Instant now = m_self.clock.now();
-    QCborMap answer{{u"paused"_s, m_isOn}};
+    QCborMap answer{{u"paused"_s, m_isPaused}};
     if (!unconfirmed.isEmpty())
         answer[u"unconfirmed"_s] = unconfirmed;
     // What has begun is finished. Whoever is told 'paused' stops things by hand, and they stay so.
-    const bool isBusy = m_isOn && m_policy.policy().service().isRestarting();
+    const bool isBusy = m_isPaused && m_policy.policy().service().isRestarting();
     // Taken out first: an answer may end a link, and that leads here again.
-    for (Waiting &order : std::exchange(m_waiting, {})) {
-        if ((unconfirmed.isEmpty() && !isBusy) || now >= order.giveUpAt)
-            order.reply(answer);
+    for (PendingReply &pending : std::exchange(m_pendingReplies, {})) {
+        if ((unconfirmed.isEmpty() && !isBusy) || now >= pending.deadline)
+            pending.reply(answer);
         else
-            m_waiting.push_back(std::move(order));
+            m_pendingReplies.push_back(std::move(pending));
     }
 }
 

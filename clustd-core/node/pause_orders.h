@@ -21,7 +21,7 @@ public:
         const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
         EventLog &events);
 
-    [[nodiscard]] bool isOn() const { return m_isOn; }
+    [[nodiscard]] bool isOn() const { return m_isPaused; }
 
     void pause(const serving::PauseRequest &request, serving::Reply reply);
     void resume(const serving::Asker &asker, serving::Reply reply);
@@ -36,17 +36,17 @@ Q_SIGNALS:
     void changed(bool isOn);
 
 private:
-    void tell();
-    void adopt(const NodeId &machine);
-    void await(serving::Reply reply);
+    void publishState();
+    void adoptPeerPause(const NodeId &machine);
+    void replyWhenConfirmed(serving::Reply reply);
     void refuse(
         const serving::Reply &reply, const std::optional<NodeId> &master, const QString &why);
 
     /// A person who is told 'paused' relies on it at once, so the others must know first.
-    struct Waiting
+    struct PendingReply
     {
         serving::Reply reply;
-        Instant giveUpAt{};
+        Instant deadline{};
     };
 
     const OwnMachine &m_self;
@@ -55,8 +55,8 @@ private:
     const mastership::ElectionLoop &m_election;
     const mastership::PolicyLoop &m_policy;
     EventLog &m_events;
-    bool m_isOn;
-    std::vector<Waiting> m_waiting;
+    bool m_isPaused;
+    std::vector<PendingReply> m_pendingReplies;
 };
 
 } // namespace clustd::node

@@ -13,8 +13,8 @@ using namespace std::chrono_literals;
 namespace {
 
 /// A fleet changes daily: who is gone for so long is no trouble any more.
-constexpr auto kGoneShown = 1h;
-constexpr auto kMachinesComeWithin = 1min; ///< Where etcd alone knows them
+constexpr auto kExpiredPeerRetention = 1h;
+constexpr auto kEtcdDiscoveryPeriod = 1min; ///< Where etcd alone knows them
 
 } // namespace
 
@@ -24,26 +24,26 @@ Peers::Peers(const OwnMachine &self, const mesh::Mesh &mesh,
     , m_mesh(mesh)
     , m_election(election)
     , m_alarms(alarms)
-    , m_areOnEtcd(self.config.cluster.election == config::ElectionMode::Etcd)
+    , m_usesEtcd(self.config.cluster.election == config::ElectionMode::Etcd)
 {
 }
 
 const HeardPeer *Peers::find(const NodeId &machine) const
 {
-    const auto known = m_all.find(machine);
-    return known == m_all.end() ? nullptr : &known->second;
+    const auto known = m_peers.find(machine);
+    return known == m_peers.end() ? nullptr : &known->second;
 }
 
 bool Peers::isUp(const NodeId &machine) const
 {
-    if (!m_areOnEtcd)
+    if (!m_usesEtcd)
         return m_mesh.isUp(machine);
     const HeardPeer *known = find(machine);
     return known != nullptr && !known->expiredAt;
 }
 
 /// S5: neither the file nor the election names it.
-bool Peers::isStranger(const election::NodeIncarnation &machine) const
+bool Peers::isNonMember(const election::NodeIncarnation &machine) const
 {
     const std::vector<mesh::MachineAddress> machines = m_mesh.roster().machines;
     return !counts(machine)
@@ -53,11 +53,11 @@ bool Peers::isStranger(const election::NodeIncarnation &machine) const
 
 std::vector<mesh::PeerView> Peers::machines() const
 {
-    if (m_areOnEtcd)
+    if (m_usesEtcd)
         return machinesOnEtcd();
     std::vector<mesh::PeerView> peers = m_mesh.peers();
     std::erase_if(peers, [this](const mesh::PeerView &peer) {
-        return peer.id != NodeId{} && isStranger({peer.id, peer.incarnation});
+        return peer.id != NodeId{} && isNonMember({peer.id, peer.incarnation});
     });
     return peers;
 }
@@ -65,8 +65,8 @@ std::vector<mesh::PeerView> Peers::machines() const
 std::vector<mesh::PeerView> Peers::machinesOnEtcd() const
 {
     std::vector<mesh::PeerView> machines;
-    for (const auto &[id, heard] : m_all) {
-        if (heard.expiredAt && m_self.clock.now() - *heard.expiredAt > kGoneShown)
+    for (const auto &[id, heard] : m_peers) {
+        if (heard.expiredAt && m_self.clock.now() - *heard.expiredAt > kExpiredPeerRetention)
             continue;
         mesh::PeerView view;
         view.id = id;
@@ -86,7 +86,7 @@ std::optional<NodeId> Peers::master(const election::View &view) const
 {
     if (view.master)
         return view.master->machine;
-    for (auto it = m_all.begin(); !view.isRecovering && it != m_all.end(); ++it) {
+    for (auto it = m_peers.begin(); !view.isRecovering && it != m_peers.end(); ++it) {
         const bool isMaster = it->second.status.state == "active" && isUp(it->first)
             && it->second.status.term >= view.term;
         if (isMaster && counts({it->first, it->second.incarnation}))
@@ -97,7 +97,7 @@ std::optional<NodeId> Peers::master(const election::View &view) const
 
 void Peers::noteHeartbeat(const NodeId &machine)
 {
-    if (const auto known = m_all.find(machine); known != m_all.end())
+    if (const auto known = m_peers.find(machine); known != m_peers.end())
         known->second.heartbeatAt = m_self.clock.now();
 }
 
@@ -106,38 +106,38 @@ void Peers::take(const election::NodeIncarnation &machine, const wire::NodeStatu
 {
     if (!counts(machine)) {
         // S5: nothing that a stranger says of itself or others is shown, taken over or passed on.
-        m_all.erase(machine.machine);
+        m_peers.erase(machine.machine);
         return;
     }
     const QDateTime wall = QDateTime::currentDateTimeUtc();
     const bool wasUp = isUp(machine.machine);
-    HeardPeer &peer = m_all[machine.machine];
+    HeardPeer &peer = m_peers[machine.machine];
     const std::string stateBefore = peer.status.state;
     peer.status = message.status;
     peer.heardAt = m_self.clock.now();
     peer.incarnation = machine.incarnation;
     peer.expiredAt.reset();
     if (message.detail) {
-        const QDateTime saidAt = writtenAt.isValid() && writtenAt < wall ? writtenAt : wall;
-        peer.detailAt = peer.heardAt - std::chrono::milliseconds(saidAt.msecsTo(wall));
-        peer.detail = detailFromCbor(*message.detail, text(machine.machine), saidAt);
+        const QDateTime sentAt = writtenAt.isValid() && writtenAt < wall ? writtenAt : wall;
+        peer.detailAt = peer.heardAt - std::chrono::milliseconds(sentAt.msecsTo(wall));
+        peer.detail = detailFromCbor(*message.detail, text(machine.machine), sentAt);
         if (peer.detail.clockMs > 0)
             peer.clock.record(peer.detail.clockMs, peer.heardAt);
         compareAccess(machine.machine, peer.detail);
         Q_EMIT detailHeard(machine.machine);
     }
-    if (peer.status.state != stateBefore || (m_areOnEtcd && !wasUp))
+    if (peer.status.state != stateBefore || (m_usesEtcd && !wasUp))
         Q_EMIT changed(machine.machine);
     Q_EMIT heard(machine.machine);
 }
 
 void Peers::expire(const NodeId &machine)
 {
-    const auto known = m_all.find(machine);
-    if (known == m_all.end())
+    const auto known = m_peers.find(machine);
+    if (known == m_peers.end())
         return;
     if (known->second.detail.isLeaving)
-        m_all.erase(known);
+        m_peers.erase(known);
     else
         known->second.expiredAt = m_self.clock.now();
     Q_EMIT changed(machine);
@@ -145,8 +145,8 @@ void Peers::expire(const NodeId &machine)
 
 void Peers::look()
 {
-    lookAtStrangers();
-    lookAtPreference();
+    checkNonMembers();
+    checkPreferredNames();
     checkMissedApply();
     // A machine that is down or was removed lets nobody in, and says nothing that would end its
     // alarm.
@@ -161,7 +161,7 @@ void Peers::checkMissedApply()
 {
     const std::optional<Revision> own = m_self.revisionNow();
     QString source;
-    for (const auto &[id, heard] : m_all) {
+    for (const auto &[id, heard] : m_peers) {
         const std::optional<Revision> &other = heard.detail.revision;
         if (own && other && counts({id, heard.incarnation})
             && hasMissedApply(*own, other->after(m_self.clock.now() - *heard.detailAt)))
@@ -174,7 +174,7 @@ void Peers::checkMissedApply()
 
 void Peers::compareAccess()
 {
-    for (const auto &[machine, heard] : m_all)
+    for (const auto &[machine, heard] : m_peers)
         compareAccess(machine, heard.detail);
 }
 
@@ -193,7 +193,7 @@ void Peers::compareAccess(const NodeId &machine, const PeerDetail &detail)
 
 /// `cluster.prefer` may name machines by ids that the file does not tell. Once all are known, or
 /// enough time has passed for them to come, the master says which name fits none.
-void Peers::lookAtPreference()
+void Peers::checkPreferredNames()
 {
     const QString code = u"unknown-preference"_s;
     const QStringList &unseen = m_self.config.cluster.preferredUnseen;
@@ -202,41 +202,41 @@ void Peers::lookAtPreference()
     QStringList ids{m_self.id()};
     for (const mesh::PeerView &peer : machines())
         ids += text(peer.id);
-    const bool areAllKnown = m_areOnEtcd
-        ? m_self.clock.now() - m_self.startedAt > kMachinesComeWithin
+    const bool areAllKnown = m_usesEtcd
+        ? m_self.clock.now() - m_self.startedAt > kEtcdDiscoveryPeriod
         : m_mesh.roster().complete;
-    QStringList strangers;
+    QStringList unknownNames;
     for (const QString &name : unseen) {
         if (!ids.contains(name, Qt::CaseInsensitive))
-            strangers += quoted(name);
+            unknownNames += quoted(name);
     }
     ids.removeAll(QString());
     ids.sort();
-    const bool isLeading = m_election.situation().role == election::Role::Master;
-    m_alarms.set(!strangers.isEmpty() && areAllKnown && isLeading, code, m_self.id(),
+    const bool isMaster = m_election.situation().role == election::Role::Master;
+    m_alarms.set(!unknownNames.isEmpty() && areAllKnown && isMaster, code, m_self.id(),
         u"cluster.prefer names %1, but the machines are called %2: correct it in every file, then "
-        u"run 'clustd reload' on each"_s.arg(strangers.join(u" and "_s), ids.join(u", "_s)));
+        u"run 'clustd reload' on each"_s.arg(unknownNames.join(u" and "_s), ids.join(u", "_s)));
 }
 
 /// S5: a machine that holds the secret without being named is either forgotten in a file or not
 /// ours.
-void Peers::lookAtStrangers()
+void Peers::checkNonMembers()
 {
     std::map<NodeId, QString> linked;
     for (const mesh::PeerView &peer : m_mesh.peers()) {
         const bool isLinked
             = peer.state == mesh::LinkState::Up || peer.state == mesh::LinkState::Suspect;
-        if (isLinked && isStranger({peer.id, peer.incarnation}))
+        if (isLinked && isNonMember({peer.id, peer.incarnation}))
             linked[peer.id] = peer.uri.toString();
     }
     const QString code = u"unknown-machine"_s;
-    m_strangers.look(
+    m_nonMemberWatch.look(
         linked,
         [this](const NodeId &id) {
-            return isStranger({id, {}});
+            return isNonMember({id, {}});
         },
         m_self.clock.now());
-    const std::vector<NodeId> troubles = m_strangers.troubles();
+    const std::vector<NodeId> troubles = m_nonMemberWatch.troubles();
     m_alarms.clearWhere(code, [&troubles](const QString &name) {
         return std::find(troubles.begin(), troubles.end(), NodeId{name.toStdString()})
             == troubles.end();

@@ -21,7 +21,7 @@ public:
     Peers(const OwnMachine &self, const mesh::Mesh &mesh, const mastership::ElectionLoop &election,
         Alarms &alarms);
 
-    [[nodiscard]] const std::map<NodeId, HeardPeer> &all() const { return m_all; }
+    [[nodiscard]] const std::map<NodeId, HeardPeer> &all() const { return m_peers; }
     /// Null: it has said nothing yet.
     [[nodiscard]] const HeardPeer *find(const NodeId &machine) const;
     [[nodiscard]] bool isUp(const NodeId &machine) const;
@@ -56,10 +56,10 @@ Q_SIGNALS:
     void changed(const clustd::NodeId &machine);
 
 private:
-    [[nodiscard]] bool isStranger(const election::NodeIncarnation &machine) const;
+    [[nodiscard]] bool isNonMember(const election::NodeIncarnation &machine) const;
     [[nodiscard]] std::vector<mesh::PeerView> machinesOnEtcd() const;
-    void lookAtStrangers();
-    void lookAtPreference();
+    void checkNonMembers();
+    void checkPreferredNames();
     void checkMissedApply();
     void compareAccess(const NodeId &machine, const PeerDetail &detail);
 
@@ -67,9 +67,9 @@ private:
     const mesh::Mesh &m_mesh;
     const mastership::ElectionLoop &m_election;
     Alarms &m_alarms;
-    const bool m_areOnEtcd; ///< They have no links with each other
-    std::map<NodeId, HeardPeer> m_all;
-    StrangerWatch m_strangers;
+    const bool m_usesEtcd; ///< They have no links with each other
+    std::map<NodeId, HeardPeer> m_peers;
+    StrangerWatch m_nonMemberWatch;
 };
 
 } // namespace clustd::node

@@ -19,22 +19,22 @@ constexpr int kProbeRetriesMax = 6;
 
 void ProbeSchedule::setAddressCount(std::size_t count)
 {
-    m_count = std::max<std::size_t>(1, count);
-    m_index = 0;
+    m_addressCount = std::max<std::size_t>(1, count);
+    m_addressIndex = 0;
     m_slowAttempts = 0;
 }
 
 bool ProbeSchedule::setActiveTerm(std::uint64_t term, Instant now)
 {
-    if (term == m_term)
+    if (term == m_activeTerm)
         return false;
     // A move that follows an unanswered one continues the same downtime.
-    if (std::exchange(m_term, term) != 0 && !m_answeredAt) {
+    if (std::exchange(m_activeTerm, term) != 0 && !m_answeredAt) {
         m_answeredAt = now;
         m_longestGap = {};
     }
     m_termChangedAt = now;
-    m_index = 0;
+    m_addressIndex = 0;
     m_slowAttempts = 0;
     return true;
 }
@@ -45,14 +45,14 @@ void ProbeSchedule::interrupt()
     m_slowAttempts = 0;
 }
 
-bool ProbeSchedule::isMoving(Instant now) const
+bool ProbeSchedule::isAddressMoving(Instant now) const
 {
     return now - m_termChangedAt < kProbeFastPeriod;
 }
 
 Duration ProbeSchedule::recordAttempt(Instant now)
 {
-    if (isMoving(now))
+    if (isAddressMoving(now))
         return kProbeFastInterval;
     if (m_slowAttempts == 0)
         m_firstSlowAttemptAt = now;
@@ -65,21 +65,23 @@ Duration ProbeSchedule::recordAnswer(Instant now)
     m_slowAttempts = 0;
     if (m_answeredAt)
         m_longestGap = std::max(m_longestGap, now - *std::exchange(m_answeredAt, now));
-    if (m_term == 0) // The previous master still has the address, or the next one has it already.
-        return isMoving(now) ? kProbeFastInterval : kProbeRetryInterval;
+    if (m_activeTerm
+        == 0) // The previous master still has the address, or the next one has it already.
+        return isAddressMoving(now) ? kProbeFastInterval : kProbeRetryInterval;
     if (m_answeredAt)
-        m_result = {m_term, m_longestGap / 1ms};
-    else if (m_result.term != m_term)
-        m_result = {m_term, std::nullopt};
+        m_result = {m_activeTerm, m_longestGap / 1ms};
+    else if (m_result.term != m_activeTerm)
+        m_result = {m_activeTerm, std::nullopt};
     m_answeredAt.reset();
-    m_index = (m_index + 1) % m_count;
-    return m_index == 0 ? kProbeRoundInterval : kProbeFastInterval;
+    m_addressIndex = (m_addressIndex + 1) % m_addressCount;
+    return m_addressIndex == 0 ? kProbeRoundInterval : kProbeFastInterval;
 }
 
 std::optional<Instant> ProbeSchedule::silentSince() const
 {
-    return m_term != 0 && m_slowAttempts > kProbeRetriesMax ? std::optional(m_firstSlowAttemptAt)
-                                                            : std::nullopt;
+    return m_activeTerm != 0 && m_slowAttempts > kProbeRetriesMax
+        ? std::optional(m_firstSlowAttemptAt)
+        : std::nullopt;
 }
 
 } // namespace clustd::node

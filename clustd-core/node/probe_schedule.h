@@ -27,18 +27,18 @@ public:
     /// Records that the current address has answered, and returns the time until the next attempt.
     [[nodiscard]] Duration recordAnswer(Instant now);
 
-    [[nodiscard]] std::size_t addressIndex() const { return m_index; }
+    [[nodiscard]] std::size_t addressIndex() const { return m_addressIndex; }
     /// Returns since when the current address of an active master has been silent, once that has
     /// lasted too long to be a lost packet or a stall of this machine.
     [[nodiscard]] std::optional<Instant> silentSince() const;
     [[nodiscard]] const control::ProbeRow &result() const { return m_result; }
 
 private:
-    [[nodiscard]] bool isMoving(Instant now) const;
+    [[nodiscard]] bool isAddressMoving(Instant now) const;
 
-    std::size_t m_count = 1;
-    std::size_t m_index = 0;
-    std::uint64_t m_term = 0;
+    std::size_t m_addressCount = 1;
+    std::size_t m_addressIndex = 0;
+    std::uint64_t m_activeTerm = 0;
     Instant m_termChangedAt{};
     /// While a move is measured: its start, or the latest answer since then.
     std::optional<Instant> m_answeredAt;

@@ -13,25 +13,25 @@ namespace {
 struct FailureSearch
 {
     const Reach &reach;
-    const QStringList &able;
+    const QStringList &eligible;
     QStringList down = {};
     int triesLeft = 2000;
 
     /// Whether @p more of the present machines, from number @p first on, may fail too.
-    bool survives(int more, qsizetype first)
+    bool survivesFailures(int more, qsizetype first)
     {
         if (more == 0) {
             return triesLeft-- > 0
-                && std::any_of(able.begin(), able.end(),
+                && std::any_of(eligible.begin(), eligible.end(),
                     [this](const QString &one) { return reach.hasMajority(one, down); });
         }
         for (qsizetype i = first; i < reach.present.size(); ++i) {
             // One that does not vote matters only as one of the first that could serve.
             const QString &machine = reach.present[i];
-            if (!reach.voters.contains(machine) && !able.contains(machine))
+            if (!reach.voters.contains(machine) && !eligible.contains(machine))
                 continue;
             down.append(machine);
-            const bool isSurvived = survives(more - 1, i + 1);
+            const bool isSurvived = survivesFailures(more - 1, i + 1);
             down.removeLast();
             if (!isSurvived)
                 return false;
@@ -74,18 +74,18 @@ bool Reach::hasMajority(const QString &machine, const QStringList &down) const
         >= majority;
 }
 
-int Reach::tolerance(const QStringList &able, int most) const
+int Reach::tolerance(const QStringList &eligible, int limit) const
 {
     // Of machines that only stand by, one more than may fail is as good as all of them.
     QStringList counted;
     int standbys = 0;
-    for (const QString &machine : able) {
-        if (voters.contains(machine) || standbys++ <= most)
+    for (const QString &machine : eligible) {
+        if (voters.contains(machine) || standbys++ <= limit)
             counted.append(machine);
     }
     FailureSearch search{*this, counted};
     int lost = 0;
-    while (lost < most && search.survives(lost + 1, 0))
+    while (lost < limit && search.survivesFailures(lost + 1, 0))
         ++lost;
     return lost;
 }

@@ -26,7 +26,7 @@ struct Reach
     [[nodiscard]] bool hasMajority(const QString &machine, const QStringList &down) const;
     /// How many machines may fail, whichever they are, so that one of @p able still has a majority.
     /// @param most no more is looked for
-    [[nodiscard]] int tolerance(const QStringList &able, int most) const;
+    [[nodiscard]] int tolerance(const QStringList &eligible, int limit) const;
 };
 
 } // namespace clustd::node

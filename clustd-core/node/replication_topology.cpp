@@ -10,17 +10,17 @@ namespace clustd::node {
 
 void ReplicationTopology::forget()
 {
-    m_told = {};
+    m_sentTopology = {};
     m_hasSeenRivals = false;
-    m_services.tell(m_told);
+    m_services.tell(m_sentTopology);
 }
 
 bool ReplicationTopology::note(const election::Situation &situation)
 {
     m_hasSeenRivals = m_hasSeenRivals || situation.hasRivals;
-    const bool isTokenNews
-        = situation.masterToken != Term{} && situation.masterToken != m_told.token;
-    return isTokenNews || situation.aloneSince != m_told.aloneSince;
+    const bool hasTokenChanged
+        = situation.masterToken != Term{} && situation.masterToken != m_sentTopology.token;
+    return hasTokenChanged || situation.aloneSince != m_sentTopology.aloneSince;
 }
 
 void ReplicationTopology::sendCommitRule(const election::Situation &situation)
@@ -65,7 +65,7 @@ void ReplicationTopology::tell()
             hasData = hasData || driver.name == m_self.dataDriver()->name;
         }
         // D9: it still leads the former data.
-        hasData = hasData && !(known->detail.hasNewData && m_told.master.isEmpty());
+        hasData = hasData && !(known->detail.hasNewData && m_sentTopology.master.isEmpty());
     }
     if (!hasData)
         return;
@@ -77,7 +77,7 @@ void ReplicationTopology::tell()
         if (!member.isWitness && view.set->contains(member.id))
             topology.machines += text(member.id);
     }
-    if (std::exchange(m_told, topology) != topology)
+    if (std::exchange(m_sentTopology, topology) != topology)
         m_services.tell(topology);
 }
 

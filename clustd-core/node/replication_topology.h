@@ -35,7 +35,7 @@ private:
     const Peers &m_peers;
     const mastership::ElectionLoop &m_election;
     mastership::Services &m_services;
-    drivers::Topology m_told;
+    drivers::Topology m_sentTopology;
     /// Empty until a rule has been sent. The drivers may still have one from an earlier daemon.
     std::optional<election::SharedCommitRule> m_sentRule;
     bool m_hasSeenRivals = false;

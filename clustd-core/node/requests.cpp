@@ -19,7 +19,7 @@ using Collaborators = Requests::Collaborators;
 void rebuild(const Collaborators &parts, const std::optional<QString> &master,
     const serving::Asker &asker, const serving::Reply &reply)
 {
-    const OwnMachine &self = parts.facts.self;
+    const OwnMachine &self = parts.sources.self;
     const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
     if (driver == nullptr || !driver->type->data(driver->own)->canRebuild)
         return refuse(
@@ -85,7 +85,7 @@ void Requests::testNotify(serving::Reply reply)
     };
     if (m_parts.notifications.test(status(), answer))
         return;
-    const QString self = m_parts.facts.self.id();
+    const QString self = m_parts.sources.self.id();
     if (m_parts.notifications.readiness() == notify::Readiness::None)
         refuse(reply, u"refused"_s,
             u"the configuration of %1 has no 'notify'; add it and run 'clustd reload'"_s.arg(self));

@@ -16,7 +16,7 @@ class Requests final : public serving::ControlBackend
 public:
     struct Collaborators
     {
-        const ViewSources &facts;
+        const ViewSources &sources;
         const ClusterView &clusterView;
         const Explanations &explanations;
         EventLog &events;
@@ -37,7 +37,7 @@ public:
 
     [[nodiscard]] bool counts(const election::NodeIncarnation &machine) const override
     {
-        return m_parts.facts.peers.counts(machine);
+        return m_parts.sources.peers.counts(machine);
     }
     [[nodiscard]] control::ClusterStatus status() const override
     {
@@ -64,7 +64,7 @@ public:
         const serving::Asker &asker, std::chrono::milliseconds timeout,
         const serving::Reply &reply) override
     {
-        EtcdFleet *fleet = m_parts.facts.fleet.get();
+        EtcdFleet *fleet = m_parts.sources.fleet.get();
         return fleet != nullptr && fleet->ask(machine, request, asker, timeout, reply);
     }
 

@@ -11,7 +11,7 @@ using election::Phase;
 namespace {
 
 /// What is said later is the last word of something else.
-constexpr Duration kSaidWithin = 10s;
+constexpr Duration kTenureEndReportPeriod = 10s;
 
 const char *causeOf(EventKind loss)
 {
@@ -32,13 +32,13 @@ void RoleChange::note(const election::Situation &situation)
     if (before == Phase::Active)
         m_gap = Gap{m_self, m_failingSince.value_or(now), {}};
     if (before == Phase::None) {
-        m_endedAt.reset();
-        m_end = {};
+        m_tenureEndedAt.reset();
+        m_tenureEnd = {};
     }
     if (m_phase == Phase::None) {
-        m_endedAt = now;
+        m_tenureEndedAt = now;
         if (m_gap && m_gap->from == m_self)
-            m_gap->end = m_end;
+            m_gap->end = m_tenureEnd;
     }
     if (m_phase == Phase::Active)
         m_gap.reset();
@@ -47,17 +47,17 @@ void RoleChange::note(const election::Situation &situation)
 
 void RoleChange::noteOrder(const QString &by, const QString &reason)
 {
-    m_end.by = by.toStdString();
-    m_end.reason = reason.toStdString();
+    m_tenureEnd.by = by.toStdString();
+    m_tenureEnd.reason = reason.toStdString();
 }
 
 void RoleChange::noteStop(const election::ServiceCommand &command)
 {
     using Kind = election::ServiceCommand::Kind;
     if (command.kind == Kind::Stop)
-        m_end.cause = command.reason;
-    else if (command.kind == Kind::Fence && m_end.cause.empty())
-        m_end.cause = "fenced";
+        m_tenureEnd.cause = command.reason;
+    else if (command.kind == Kind::Fence && m_tenureEnd.cause.empty())
+        m_tenureEnd.cause = "fenced";
 }
 
 void RoleChange::noteService(bool isFailing)
@@ -71,9 +71,9 @@ void RoleChange::noteService(bool isFailing)
 std::optional<election::MandateEnd> RoleChange::lastEnd() const
 {
     const Instant now = m_clock.now();
-    if (!m_endedAt || now - *m_endedAt > kSaidWithin)
+    if (!m_tenureEndedAt || now - *m_tenureEndedAt > kTenureEndReportPeriod)
         return std::nullopt;
-    election::MandateEnd end = m_end;
+    election::MandateEnd end = m_tenureEnd;
     if (m_gap)
         end.unserved = now - m_gap->since;
     return end;
@@ -91,7 +91,7 @@ void RoleChange::noteLoss(const NodeId &master, EventKind kind, Instant since)
         m_gap = Gap{master, since, {causeOf(kind), {}, {}, {}}};
 }
 
-void RoleChange::noteServed(const NodeId &master, Instant at)
+void RoleChange::recordServedUntil(const NodeId &master, Instant at)
 {
     if (!m_gap || m_gap->since < at)
         m_gap = Gap{master, at, {causeOf(EventKind::MasterLost), {}, {}, {}}};

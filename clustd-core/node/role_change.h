@@ -44,9 +44,9 @@ public:
     /// @param kind MasterLost, MasterReleased or MasterDied
     /// @param since when it was last known to serve
     void noteLoss(const NodeId &master, EventKind kind, Instant since);
-    void noteOtherActive() { m_gap.reset(); }
+    void recordOtherMasterActive() { m_gap.reset(); }
     /// Another machine has heard @p master serve until @p at, while this one did not.
-    void noteServed(const NodeId &master, Instant at);
+    void recordServedUntil(const NodeId &master, Instant at);
 
     /// The detail of the event `active`, now.
     [[nodiscard]] QCborMap detail() const;
@@ -65,8 +65,8 @@ private:
     const Clock &m_clock;
     election::Phase m_phase = election::Phase::None;
     std::optional<Instant> m_failingSince;
-    election::MandateEnd m_end; ///< Of the present mandate, as far as it is known
-    std::optional<Instant> m_endedAt; ///< Of the last one
+    election::MandateEnd m_tenureEnd; ///< Of the present mandate, as far as it is known
+    std::optional<Instant> m_tenureEndedAt; ///< Of the last one
     std::optional<Gap> m_gap;
 };
 

@@ -9,7 +9,7 @@ namespace clustd::node {
 bool RoleHistory::note(const election::Situation &situation)
 {
     if (situation.master)
-        m_known = situation.master;
+        m_lastKnownMaster = situation.master;
     if (situation.master == m_master && m_since.isValid())
         return false;
     m_master = situation.master;
@@ -38,7 +38,7 @@ std::chrono::seconds RoleHistory::servedFor() const
 
 QString RoleHistory::lastKnown() const
 {
-    return m_known ? QString::fromStdString(m_known->value()) : QString();
+    return m_lastKnownMaster ? QString::fromStdString(m_lastKnownMaster->value()) : QString();
 }
 
 } // namespace clustd::node

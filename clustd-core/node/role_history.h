@@ -35,7 +35,7 @@ public:
 private:
     const OwnMachine &m_self;
     std::optional<NodeId> m_master;
-    std::optional<NodeId> m_known;
+    std::optional<NodeId> m_lastKnownMaster;
     QDateTime m_since;
 };
 

@@ -16,14 +16,15 @@ using election::Phase;
 
 RoleOrders::RoleOrders(const Collaborators &parts)
     : m_parts(parts)
-    , m_isMaintained(parts.settings.isMaintained())
+    , m_isInMaintenance(parts.settings.isInMaintenance())
 {
     connect(&parts.peers, &Peers::changed, this, [this](const NodeId &machine) {
         const HeardPeer *known = m_parts.peers.find(machine);
         if (known != nullptr && known->status.state == "active")
             m_switchover.noteActive(text(machine), known->status.term);
     });
-    connect(&parts.events.journal(), &storage::Journal::grown, this, &RoleOrders::watchOthers);
+    connect(&parts.events.journal(), &storage::Journal::grown, this,
+        &RoleOrders::checkSuccessorFailure);
 }
 
 // ---- the role is to move
@@ -35,7 +36,7 @@ void RoleOrders::switchover(const serving::SwitchoverRequest &request, serving::
         return handOver(request, std::move(reply), view.token);
     const std::optional<NodeId> master = m_parts.peers.master(view);
     if (!master && request.acceptsLoss)
-        return standWithLoss(request, std::move(reply));
+        return campaignAcceptingLoss(request, std::move(reply));
     if (!master)
         return refuse(reply, u"no-master"_s, u"there is no master to hand over"_s);
     wire::ResponseError error{u"not-master"_s, u"the master is %1"_s.arg(text(*master)), {}};
@@ -54,7 +55,7 @@ void RoleOrders::handOver(
     if (to && request.to != self && m_parts.peers.find(*to) == nullptr)
         return refuse(
             reply, u"not-found"_s, u"there is no machine '%1' in this cluster"_s.arg(request.to));
-    if (refuseIfOutOfReach(to, reply))
+    if (refuseIfUnreachable(to, reply))
         return;
     election::HandOverAsked asked{0, HandOverReason::Switchover, to};
     asked.isTrial = request.dryRun;
@@ -88,21 +89,23 @@ void RoleOrders::handOver(
 
 /// The election goes on counting a machine for a moment after its connection has ended. People know
 /// better by then, from `status`, and their order must not stop a service that nobody can take.
-bool RoleOrders::refuseIfOutOfReach(
+bool RoleOrders::refuseIfUnreachable(
     const std::optional<NodeId> &to, const serving::Reply &reply) const
 {
-    const auto isThere = [this](const NodeId &machine) {
+    const auto isReachable = [this](const NodeId &machine) {
         return machine == m_parts.self.nodeId() || m_parts.peers.isUp(machine);
     };
     const election::View view = m_parts.election.view();
-    const auto there = std::count_if(view.heardVoters.begin(), view.heardVoters.end(), isThere);
-    if (to && !isThere(*to)) {
+    const auto reachableVoters
+        = std::count_if(view.heardVoters.begin(), view.heardVoters.end(), isReachable);
+    if (to && !isReachable(*to)) {
         refuse(reply, u"refused"_s, u"%1 is not reachable"_s.arg(text(*to)));
         return true;
     }
-    if (view.set && std::cmp_less(there, view.set->majority())) {
+    if (view.set && std::cmp_less(reachableVoters, view.set->majority())) {
         refuse(reply, u"no-quorum"_s,
-            u"this machine reaches %1 of %2 voters, too few to elect another master"_s.arg(there)
+            u"this machine reaches %1 of %2 voters, too few to elect another master"_s
+                .arg(reachableVoters)
                 .arg(view.set->size()));
         return true;
     }
@@ -110,7 +113,8 @@ bool RoleOrders::refuseIfOutOfReach(
 }
 
 /// D6: nobody can be elected, since the newest data are gone.
-void RoleOrders::standWithLoss(const serving::SwitchoverRequest &request, serving::Reply reply)
+void RoleOrders::campaignAcceptingLoss(
+    const serving::SwitchoverRequest &request, serving::Reply reply)
 {
     if (request.to != m_parts.self.id()) {
         // It decides there, and the control server passes it on.
@@ -125,9 +129,9 @@ void RoleOrders::standWithLoss(const serving::SwitchoverRequest &request, servin
     }
     if (m_switchover.isUnderWay())
         return refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
-    constexpr int kTimes = 10; // As long as the machines that vote need to be heard again
+    constexpr int kFailoverPeriods = 10; // As long as the machines that vote need to be heard again
     const Instant now = m_parts.self.clock.now();
-    const Instant until = now + kTimes * m_parts.self.config.timing.failoverWithin;
+    const Instant until = now + kFailoverPeriods * m_parts.self.config.timing.failoverWithin;
     m_parts.suitability.acceptLoss(until);
     m_parts.events.record(EventKind::SwitchoverRequested,
         {{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason},
@@ -148,7 +152,7 @@ void RoleOrders::note(const election::Situation &situation)
 }
 
 /// What failed where the role was to go: the journal knows it sooner than anything else here.
-void RoleOrders::watchOthers()
+void RoleOrders::checkSuccessorFailure()
 {
     if (!m_switchover.isUnderWay())
         return;
@@ -168,10 +172,11 @@ void RoleOrders::maintenance(
     const serving::MaintenanceRequest &request, const serving::Reply &reply)
 {
     const election::Situation situation = m_parts.election.situation();
-    const bool isOnItsWay = situation.phase == Phase::Stopping || situation.phase == Phase::Fencing;
-    if (!request.on || situation.role != election::Role::Master || isOnItsWay)
+    const bool isSteppingDown
+        = situation.phase == Phase::Stopping || situation.phase == Phase::Fencing;
+    if (!request.on || situation.role != election::Role::Master || isSteppingDown)
         return setMaintenance(request, reply);
-    if (refuseIfOutOfReach(std::nullopt, reply))
+    if (refuseIfUnreachable(std::nullopt, reply))
         return;
     // The role goes first: a master that may not be master would be a contradiction for everyone
     // who looks.
@@ -192,9 +197,9 @@ void RoleOrders::setMaintenance(
         settings.maintenance = {request.on, until, request.reason, request.asker,
             request.on && (request.isDeparture || settings.maintenance.isDeparture)};
     });
-    m_isMaintained = request.on;
+    m_isInMaintenance = request.on;
     if (!request.on)
-        m_parts.failures.forgive();
+        m_parts.failures.clearFailures();
     QCborMap detail{{u"by"_s, request.asker}, {u"reason"_s, request.reason}};
     if (until.isValid())
         detail[u"until"_s] = until.toString(Qt::ISODateWithMs);
@@ -205,11 +210,12 @@ void RoleOrders::setMaintenance(
 
 void RoleOrders::look()
 {
-    const bool isMaintained = m_parts.settings.isMaintained();
-    if (std::exchange(m_isMaintained, isMaintained) != isMaintained) {
-        if (!isMaintained)
-            m_parts.failures.forgive();
-        m_parts.events.record(isMaintained ? EventKind::MaintenanceOn : EventKind::MaintenanceOff,
+    const bool isInMaintenance = m_parts.settings.isInMaintenance();
+    if (std::exchange(m_isInMaintenance, isInMaintenance) != isInMaintenance) {
+        if (!isInMaintenance)
+            m_parts.failures.clearFailures();
+        m_parts.events.record(
+            isInMaintenance ? EventKind::MaintenanceOn : EventKind::MaintenanceOff,
             {{u"reason"_s, u"time is over"_s}});
     }
     m_switchover.giveUpIfDue(m_parts.self.clock.now());

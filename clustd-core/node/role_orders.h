@@ -41,15 +41,15 @@ public:
 
 private:
     void handOver(const serving::SwitchoverRequest &request, serving::Reply reply, Term token);
-    [[nodiscard]] bool refuseIfOutOfReach(
+    [[nodiscard]] bool refuseIfUnreachable(
         const std::optional<NodeId> &to, const serving::Reply &reply) const;
-    void standWithLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
+    void campaignAcceptingLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
     void setMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
-    void watchOthers();
+    void checkSuccessorFailure();
 
     Collaborators m_parts;
     mastership::SwitchoverOrder m_switchover;
-    bool m_isMaintained; ///< As last seen
+    bool m_isInMaintenance; ///< As last seen
     election::Phase m_phase = election::Phase::None; ///< As last seen
 };
 

@@ -7,14 +7,14 @@ namespace clustd::node {
 using namespace std::chrono_literals;
 
 namespace {
-constexpr auto kDetailEvery = 5s;
+constexpr auto kDetailInterval = 5s;
 }
 
 StatusSender::StatusSender(
     const OwnMachine &self, mesh::Mesh &mesh, std::function<PeerDetail()> detail)
     : m_self(self)
     , m_mesh(mesh)
-    , m_make(std::move(detail))
+    , m_makeDetail(std::move(detail))
 {
 }
 
@@ -22,27 +22,27 @@ void StatusSender::send(const election::NodeIncarnation &to, const election::Nod
 {
     wire::NodeStatusMessage message{status, {}};
     const Instant now = m_self.clock.now();
-    const auto sent = m_sentAt.find(to.machine);
-    if (sent == m_sentAt.end() || now - sent->second >= kDetailEvery) {
+    const auto sent = m_detailSentAt.find(to.machine);
+    if (sent == m_detailSentAt.end() || now - sent->second >= kDetailInterval) {
         message.detail = detail(now);
         // The cached map may be a heartbeat old, so the time is added here.
         message.detail->insert(QLatin1StringView("clock_ms"), QDateTime::currentMSecsSinceEpoch());
     }
     if (m_mesh.send(to, message) && message.detail)
-        m_sentAt[to.machine] = now;
+        m_detailSentAt[to.machine] = now;
 }
 
 void StatusSender::renew()
 {
-    m_sentAt.clear();
+    m_detailSentAt.clear();
     m_detail.reset();
 }
 
 const QCborMap &StatusSender::detail(Instant now)
 {
-    if (!m_detail || now - m_madeAt >= m_self.config.timing.heartbeat) {
-        m_detail = toCbor(m_make(), QDateTime::currentDateTimeUtc());
-        m_madeAt = now;
+    if (!m_detail || now - m_detailMadeAt >= m_self.config.timing.heartbeat) {
+        m_detail = toCbor(m_makeDetail(), QDateTime::currentDateTimeUtc());
+        m_detailMadeAt = now;
     }
     return *m_detail;
 }

@@ -26,11 +26,11 @@ private:
 
     const OwnMachine &m_self;
     mesh::Mesh &m_mesh;
-    const std::function<PeerDetail()> m_make;
+    const std::function<PeerDetail()> m_makeDetail;
     std::optional<QCborMap>
         m_detail; ///< Made once for all machines that it is sent to in one round
-    Instant m_madeAt{};
-    std::map<NodeId, Instant> m_sentAt;
+    Instant m_detailMadeAt{};
+    std::map<NodeId, Instant> m_detailSentAt;
 };
 
 } // namespace clustd::node

@@ -9,12 +9,12 @@ namespace clustd::node {
 
 mastership::RoleSettings Suitability::now() const
 {
-    const storage::Settings &said = m_settings.now();
+    const storage::Settings &stored = m_settings.now();
     const QDateTime now = QDateTime::currentDateTimeUtc();
-    mastership::RoleSettings result{said.maintenance.holds(now), priority(),
-        m_self.config.cluster.failback, said.failures.isLate(now), said.pause.holds(now)};
+    mastership::RoleSettings result{stored.maintenance.holds(now), priority(),
+        m_self.config.cluster.failback, stored.failures.isLate(now), stored.pause.holds(now)};
     result.isDataDue = m_isDataDue;
-    result.isDeparting = result.maintenance && said.maintenance.isDeparture;
+    result.isDeparting = result.maintenance && stored.maintenance.isDeparture;
     result.isRestartDue = m_isRestartDue;
     result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter
         && !m_self.config.drivers.empty() && m_services.drivers().empty();
@@ -35,12 +35,12 @@ std::int64_t Suitability::priority() const
     const std::vector<control::DriverRow> drivers = m_services.drivers();
     const bool isDelayed = std::any_of(drivers.begin(), drivers.end(),
         [](const control::DriverRow &one) { return one.isDelayed; });
-    return m_comesLast || isDelayed ? config::kPriorityLowest : m_self.config.cluster.priority;
+    return m_isLastChoice || isDelayed ? config::kPriorityLowest : m_self.config.cluster.priority;
 }
 
-bool Suitability::setLast(bool comesLast)
+bool Suitability::setLast(bool isLastChoice)
 {
-    return std::exchange(m_comesLast, comesLast) != comesLast;
+    return std::exchange(m_isLastChoice, isLastChoice) != isLastChoice;
 }
 
 bool Suitability::setDataDue(bool isDue)

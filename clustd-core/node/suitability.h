@@ -25,7 +25,7 @@ public:
     [[nodiscard]] mastership::RoleSettings now() const;
     [[nodiscard]] std::int64_t priority() const;
     /// Whatever the file says of it (`cluster.avoid`). True: that is news.
-    bool setLast(bool comesLast);
+    bool setLast(bool isLastChoice);
     /// D9. True: that is news.
     bool setDataDue(bool isDue);
     /// J6. Returns whether the value has changed, as does the next.
@@ -39,7 +39,7 @@ private:
     const OwnMachine &m_self;
     const KeptSettings &m_settings;
     const mastership::Services &m_services;
-    bool m_comesLast = false;
+    bool m_isLastChoice = false;
     bool m_isDataDue = false;
     bool m_isRestartDue = false;
     bool m_isSynchronous = false;

@@ -21,11 +21,12 @@ namespace {
 /// Nothing: it has left already.
 std::optional<uid_t> userOf(const QLocalSocket &socket)
 {
-    ucred who{};
-    socklen_t size = sizeof who;
+    ucred credentials{};
+    socklen_t size = sizeof credentials;
     const bool isKnown
-        = ::getsockopt(int(socket.socketDescriptor()), SOL_SOCKET, SO_PEERCRED, &who, &size) == 0;
-    return isKnown ? std::optional(who.uid) : std::nullopt;
+        = ::getsockopt(int(socket.socketDescriptor()), SOL_SOCKET, SO_PEERCRED, &credentials, &size)
+        == 0;
+    return isKnown ? std::optional(credentials.uid) : std::nullopt;
 }
 
 /// Of others the name would have to be looked up, which can take long.
@@ -55,13 +56,13 @@ void LocalClients::accept()
 {
     while (QLocalSocket *socket = m_server.nextPendingConnection()) {
         const std::optional<uid_t> user = userOf(*socket);
-        const auto ofUser = std::count_if(m_clients.begin(), m_clients.end(),
+        const auto userConnections = std::count_if(m_clients.begin(), m_clients.end(),
             [&user](const auto &client) { return client.second.user == user; });
-        if (!user || ofUser >= kPerUserMax) {
+        if (!user || userConnections >= kConnectionsPerUserMax) {
             delete socket;
             continue;
         }
-        const mesh::ClientId id = m_next++;
+        const mesh::ClientId id = m_nextClientId++;
         auto *channel = new link::LocalChannel(
             socket, crypto::PeerRole::Admin, link::LocalChannel::kFromProgramMax, this);
         m_clients[id] = {channel, *user};

@@ -26,7 +26,7 @@ class LocalClients : public QObject
     Q_OBJECT
 public:
     /// The connections of one user, so that no other is kept out.
-    static constexpr int kPerUserMax = 16;
+    static constexpr int kConnectionsPerUserMax = 16;
 
     /// @param listening a Unix socket
     /// @param node the id of this machine, which each is told first
@@ -34,7 +34,10 @@ public:
     ~LocalClients() override;
 
     /// Whether @p client is one of these and not of the mesh.
-    [[nodiscard]] static bool owns(mesh::ClientId client) { return (client & kOwn) != 0; }
+    [[nodiscard]] static bool owns(mesh::ClientId client)
+    {
+        return (client & kLocalClientBit) != 0;
+    }
     /// False when it has left.
     bool send(mesh::ClientId client, const wire::Content &content);
     [[nodiscard]] qint64 queued(mesh::ClientId client) const;
@@ -45,7 +48,7 @@ Q_SIGNALS:
     void received(clustd::mesh::ClientId client, const clustd::wire::Content &content);
 
 private:
-    static constexpr mesh::ClientId kOwn = mesh::ClientId{1} << 63U;
+    static constexpr mesh::ClientId kLocalClientBit = mesh::ClientId{1} << 63U;
 
     struct Client
     {
@@ -58,7 +61,7 @@ private:
     const QString m_node;
     QLocalServer m_server;
     std::map<mesh::ClientId, Client> m_clients;
-    mesh::ClientId m_next = kOwn;
+    mesh::ClientId m_nextClientId = kLocalClientBit;
 };
 
 } // namespace clustd::serving

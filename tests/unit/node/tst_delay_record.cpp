@@ -15,8 +15,8 @@ struct Beats
     {
         beat.at += span;
         beat.seq += steps;
-        record.note(NodeId{"cm-2"}, beat, pace);
-        record.note(NodeId{"cm-3"}, beat, pace);
+        record.recordBeat(NodeId{"cm-2"}, beat, pace);
+        record.recordBeat(NodeId{"cm-3"}, beat, pace);
     }
 
     election::Pace pace{200ms, 1200ms};
@@ -36,7 +36,7 @@ private Q_SLOTS:
         Beats beats;
         for (const Duration span : {200ms, 200ms, 230ms, 170ms, 200ms, 200ms})
             beats.after(span);
-        beats.record.noteWrite(4ms);
+        beats.record.recordWrite(4ms);
         QCOMPARE(beats.record.row(1ms), (control::DelayRow{31'000, 4000, 1}));
     }
 

@@ -61,7 +61,7 @@ private Q_SLOTS:
         machine.clock.advance(std::chrono::minutes(1)); // It no longer expects to hear a master.
         p.requests.maintenance({true, u"cm-1"_s, 0, u"new disk"_s, u"admin/a"_s},
             [](const auto &answer) { QVERIFY(answer.has_value()); });
-        QVERIFY(!p.settings.isMaintained()); // Its time is over at once.
+        QVERIFY(!p.settings.isInMaintenance()); // Its time is over at once.
         p.role.look();
         QCOMPARE(machine.events(), (QStringList{u"maintenance-on"_s, u"maintenance-off"_s}));
     }
@@ -89,7 +89,7 @@ private Q_SLOTS:
         const QSignalSpy said(&p.policy, &mastership::PolicyLoop::selfChanged);
         p.failures.noteLoss();
         QCOMPARE(said.size(), 1);
-        p.failures.forgive();
+        p.failures.clearFailures();
         QCOMPARE(said.size(), 2);
     }
 
@@ -117,7 +117,7 @@ private Q_SLOTS:
     {
         const node::PartsByHand machine("{ \"maintenance\": ");
         QVERIFY(machine.parts.alarms.find(u"settings-lost"_s, u"cm-1"_s));
-        QVERIFY(!machine.parts.settings.isMaintained());
+        QVERIFY(!machine.parts.settings.isInMaintenance());
         QCOMPARE(machine.events(), (QStringList{u"alarm"_s}));
     }
 
@@ -135,7 +135,7 @@ private Q_SLOTS:
         node::Components &p = machine.parts;
         p.failures.noteUnhealthy();
         QVERIFY(p.suitability.now().wasUnhealthyLately);
-        p.failures.forgive();
+        p.failures.clearFailures();
         QVERIFY(!p.suitability.now().wasUnhealthyLately);
     }
 };

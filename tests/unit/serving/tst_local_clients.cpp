@@ -148,7 +148,7 @@ private Q_SLOTS:
         const QString path = temporary.filePath(u"control"_s);
         Daemon daemon(path);
         std::vector<std::unique_ptr<control::ControlClient>> clients;
-        for (int i = 0; i < LocalClients::kPerUserMax; ++i) {
+        for (int i = 0; i < LocalClients::kConnectionsPerUserMax; ++i) {
             clients.push_back(clientOf(path));
             QTRY_VERIFY(clients.back()->isUp());
         }
