@@ -31,8 +31,9 @@ bool isPrivateAddress(const QHostAddress &address)
     });
 }
 
-/// A machine may have no route to a private network that it is not part of, as a witness at another
-/// site does not. Silence then says nothing about the clients.
+/// Returns true if this machine should be able to reach @p address. A machine outside a private
+/// network, such as a witness at another site, may have no route to it. A failed probe would then
+/// say nothing about the clients.
 bool isWithinReach(const QHostAddress &address, const QList<QNetworkInterface> &interfaces)
 {
     if (!address.isGlobal())
@@ -188,8 +189,8 @@ void AddressProbe::closeAttempts(std::size_t keepCount)
     }
 }
 
-/// Returns true if only the way to the virtual IP can explain the silence: the master is alive, has
-/// the same addresses in its configuration, and reports that its driver works.
+/// Returns true if only the path to the virtual IP can explain the silence: the master is alive,
+/// has the same addresses in its configuration, and reports that its driver works.
 bool AddressProbe::isAddressAtFault(const Target &target, Instant silentSince) const
 {
     const HeardPeer *master = m_peers.find(m_master);

@@ -30,7 +30,7 @@ public:
 
     /// Reads the addresses from the configuration and the interfaces. Call it every second or so.
     void updateTargets();
-    /// Follows the master. Call it whenever the master or its state may have changed.
+    /// Starts or stops probing. Call it whenever the master or its state may have changed.
     void updateMaster();
 
     /// Returns what the probe saw, or nothing if this machine does not probe.

@@ -9,18 +9,19 @@
 
 namespace clustd::node {
 
-/// The troubles that this machine tells of: one for each code and machine that it is about.
+/// The alarms that this machine has raised. An alarm is identified by its code and by the machine
+/// that it concerns.
 /// Thread: the cluster thread.
 class Alarms : public QObject
 {
     Q_OBJECT
 public:
-    /// One that is raised again gets the new text, and is no news.
+    /// Raises or clears an alarm. Raising it again only updates its text and emits no signal.
     void set(bool isRaised, const QString &code, const QString &machine, const QString &what);
-    /// What the drivers of @p machine want people to put right by now. Several may have the same
-    /// trouble, which is one alarm.
+    /// Raises the alarms that the drivers of @p machine report in @p rows, and clears those that
+    /// they no longer report. Reports of several drivers with the same code become one alarm.
     void setOfDrivers(const std::vector<control::DriverRow> &rows, const QString &machine);
-    /// Clears those with @p code for whose machine @p isOver is true.
+    /// Clears each alarm with @p code for whose machine @p isOver returns true.
     template <typename Predicate> void clearWhere(const QString &code, Predicate isOver)
     {
         for (const control::AlarmRow &alarm : rows()) {
@@ -29,10 +30,11 @@ public:
         }
     }
 
-    /// What was printed, of one that is raised; for admins alone.
+    /// Attaches a program's output to an alarm, if that alarm is raised. Only admins see the
+    /// output.
     void setOutput(const QString &code, const QString &machine, const QString &output);
 
-    /// What it says; null: it is not raised.
+    /// Returns the text of the alarm, or null if it is not raised.
     [[nodiscard]] const QString *find(const QString &code, const QString &machine) const;
     [[nodiscard]] std::vector<control::AlarmRow> rows() const;
 
@@ -41,8 +43,9 @@ Q_SIGNALS:
     void cleared(const clustd::control::AlarmRow &alarm);
 
 private:
-    std::map<std::pair<QString, QString>, control::AlarmRow> m_alarms; ///< By code and machine
-    std::map<QString, QStringList> m_driverAlarmTexts; ///< By code
+    /// The key is the alarm code and the machine.
+    std::map<std::pair<QString, QString>, control::AlarmRow> m_alarms;
+    std::map<QString, QStringList> m_driverAlarmTexts; ///< The key is the alarm code.
 };
 
 } // namespace clustd::node

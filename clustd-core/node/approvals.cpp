@@ -15,7 +15,7 @@ using serving::ApprovalRequest;
 
 namespace {
 
-/// Shorter than the time for which a client or a forwarding machine waits.
+/// This is shorter than the time for which a client or a forwarding machine waits.
 constexpr Duration kApprovalTimeout = 3500ms;
 constexpr std::chrono::milliseconds kApprovalRetryInterval = 50ms;
 
@@ -109,7 +109,7 @@ void Approvals::replyWithDecision(const election::Approval &approval)
         {u"done"_s, approval.isDone}, {u"waits_for"_s, text(approval.why)}});
 }
 
-// ---- names
+// ---- names and roles of joining hosts
 
 QString Approvals::hostOf(const QString &name) const
 {

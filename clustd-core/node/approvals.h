@@ -12,7 +12,8 @@
 
 namespace clustd::node {
 
-/// J4: obtains the master's approval for a command, and gives it while this machine is master.
+/// Obtains the master's approval for a membership command (J4: one command at a time). While this
+/// machine is master, it also makes those decisions.
 ///
 /// Thread: the cluster thread.
 /// Errors: `refused` is final. `busy` and `no-master` mean that no decision came in time.
@@ -21,7 +22,7 @@ namespace clustd::node {
 class Approvals
 {
 public:
-    /// All outlive this object. @p control is not used before the first call.
+    /// All arguments must outlive this object. The constructor does not use @p control.
     Approvals(const OwnMachine &self, const DriverRollout &rollout,
         mastership::ElectionLoop &election, serving::ControlServer &control);
 
@@ -29,11 +30,11 @@ public:
     void obtain(const serving::ApprovalRequest &request, const serving::Reply &reply);
     /// Asks the master once.
     void askOnce(const serving::ApprovalRequest &request, const serving::Reply &reply);
-    /// Decides as the master.
+    /// Approves or refuses @p request. Fails with `no-master` unless this machine is master.
     void decide(const serving::ApprovalRequest &request, const serving::Reply &reply);
 
-    /// J3: why a host with @p addresses may not take @p name according to this machine's
-    /// configuration; empty if it may.
+    /// Returns why this machine's configuration forbids a host with @p addresses to take @p name,
+    /// or an empty string (J3: a replacement is a new machine).
     [[nodiscard]] QString nameRefusal(const QString &name, const QStringList &addresses) const;
     /// Whether this machine's configuration has an entry for @p name.
     [[nodiscard]] bool isListed(const QString &name) const { return !hostOf(name).isEmpty(); }
@@ -52,8 +53,9 @@ private:
     mastership::ElectionLoop &m_election;
     serving::ControlServer &m_control;
     election::NameClaims m_nameClaims;
-    std::deque<serving::Reply> m_pendingReplies; ///< The election answers them in this order.
-    QObject m_context; ///< Ends timers and connections with this object.
+    /// The election decides the requests in this order.
+    std::deque<serving::Reply> m_pendingReplies;
+    QObject m_context; ///< Limits timers and connections to the lifetime of this object.
 };
 
 } // namespace clustd::node

@@ -52,7 +52,7 @@ election::WantedChanged wantedMachines(const OwnMachine &self, const mesh::Mesh:
         add(*machine.id, machine.role);
     }
     if (roster.complete) {
-        // In the order of a VoterSet, so that equal wishes are equal lists.
+        // VoterSet sorts the members, so that equal sets compare as equal lists.
         wanted.wanted = election::VoterSet({}, std::move(members)).members();
     }
     return wanted;

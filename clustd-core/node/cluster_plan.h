@@ -4,11 +4,12 @@
 #include "mesh/mesh.h"
 #include "node/own_machine.h"
 
-/// What the file means to mesh and election. Thread: any.
+/// Translates the configuration into the settings of the mesh and the election. Thread: any.
 namespace clustd::node {
 
 [[nodiscard]] mesh::MeshConfig meshConfig(const OwnMachine &self);
-/// @param roster with the ids that were learnt
+/// Returns the membership that the configuration asks for.
+/// @param roster the configured machines, with the ids that the mesh has learned so far
 [[nodiscard]] election::WantedChanged wantedMachines(
     const OwnMachine &self, const mesh::Mesh::Roster &roster);
 

@@ -59,7 +59,8 @@ control::SetRow setRow(const election::VoterSet &set)
     return row;
 }
 
-/// Beside an alarm, which says already which drivers do not work.
+/// Returns the output of all unhealthy drivers. It omits their names, because it is attached to an
+/// alarm that already lists them.
 QString outputOfFailedDrivers(const std::vector<control::DriverRow> &drivers)
 {
     QStringList outputs;
@@ -84,7 +85,7 @@ void fillMaintenance(control::NodeRow &row, const PeerDetail &detail)
         row.maintenanceOrder = {order.by, order.reason, isoText(order.until)};
 }
 
-/// Who stops the services when this process does not.
+/// Returns the mechanisms that stop the services if this process fails to do so.
 QStringList fencingChainOf(const OwnMachine &self)
 {
     QStringList chain{u"guard"_s, u"fencer"_s};
@@ -226,8 +227,8 @@ control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
     if (!heard.detail.role.isEmpty())
         row.role = heard.detail.role;
     if (row.state == u"unreachable") {
-        // What it ran when it was last heard may be stopped by now, or run elsewhere: nothing is
-        // claimed.
+        // The services that the peer last reported may have stopped or moved since, so the row
+        // shows none of them.
         row.healthy = false;
         row.drivers.clear();
         row.delays.reset();
@@ -236,7 +237,8 @@ control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
     return row;
 }
 
-/// Who is master, since when, and whether it serves. The table of machines says the same.
+/// Fills in which machine is master, since when, and whether it is active. The rows of the machines
+/// are adjusted to agree with that.
 void ClusterView::fillMaster(control::ClusterStatus &status, const election::View &view) const
 {
     const std::optional<NodeId> master = m_sources.peers.master(view);
@@ -256,40 +258,40 @@ void ClusterView::fillMaster(control::ClusterStatus &status, const election::Vie
         status.toleratedStallMs
             = config.timing.toleratedStall(status.suspends) / std::chrono::milliseconds(1);
     }
-    // Its own word is older than what a machine that was started since has seen.
+    // Prefer the time that the master reports. This machine may have started after the election.
     if (const HeardPeer *known = m_sources.peers.find(*master);
         known != nullptr && known->detail.masterSince.isValid())
         status.since = known->detail.masterSince.toString(Qt::ISODateWithMs);
     for (control::NodeRow &node : status.nodes) {
         if (node.id == status.master)
             status.active = node.state == u"active";
-        // Nobody is elected before the former master has stopped; its word of that is on its way.
+        // A master is elected only after the previous one has stopped, so this row is stale.
         else if (node.state == u"active" && status.election != u"naive")
             node.state = u"follower"_s;
     }
 }
 
-/// The election goes on counting a machine for a moment after its connection has ended.
+/// Returns true if the link to @p id is down. The election still counts such a machine briefly.
 bool ClusterView::isDisconnected(const NodeId &id) const
 {
     return m_sources.lookout.isOfQuorum() && id != m_sources.self.nodeId()
         && !m_sources.peers.isUp(id);
 }
 
-/// Whether anybody is served, as far as this machine can tell.
+/// Fills in the current outage, if this machine knows of one.
 void ClusterView::fillOutage(control::ClusterStatus &status) const
 {
     if (!status.master)
         status.hearsay = m_sources.lookout.hearsay();
     status.outage = m_sources.lookout.outage();
-    // That the master is active is known a moment before its word that the outage is over.
+    // The master's active state arrives shortly before its report that the outage is over.
     const bool isOver = status.outage && status.active && status.outage->failedOn.isEmpty();
     if (isOver || control::isCutOff(status))
         status.outage.reset();
 }
 
-/// D3: how many more copies of @p driver's data may be lost before commits wait for one. Of two
-/// machines with data the last goes on alone (D4).
+/// Returns how many more replicas of @p driver's data may fail before commits block (D3: a commit
+/// needs a majority). With two data machines, the remaining one commits alone (D4).
 static std::ptrdiff_t spareReplicaCount(
     const control::ClusterStatus &status, const election::VoterSet &set, const QString &driver)
 {
@@ -313,15 +315,15 @@ static std::ptrdiff_t spareReplicaCount(
     return machines > 2 ? usableReplicas - machines / 2 - 1 : machines;
 }
 
-/// How many more machines may fail before nobody serves: a majority of the voters must be left, and
-/// one on which the service has not failed.
+/// Fills in how many more machines may fail without an outage. A majority of the voters must
+/// remain, and so must one machine on which the service has not failed.
 void ClusterView::fillFailureTolerance(
     control::ClusterStatus &status, const election::View &view) const
 {
     const std::vector<election::Successor> succession = m_sources.election.succession();
     QStringList eligibleIds;
     for (const election::Successor &one : succession) {
-        // Such a replica would take over, but nobody knows when.
+        // A replica whose replay is blocked could become master, but only after an unknown delay.
         const bool isReplayBlocked = std::any_of(
             status.alarms.begin(), status.alarms.end(), [&one](const control::AlarmRow &alarm) {
                 return alarm.code == u"replay-held-up" && alarm.node == text(one.id);
@@ -330,8 +332,8 @@ void ClusterView::fillFailureTolerance(
             eligibleIds.append(text(one.id));
     }
     const std::ptrdiff_t eligibleCount = eligibleIds.size();
-    // A machine that has just started votes for nobody yet (V3), and a learner is no substitute for
-    // a voter that fails (J3).
+    // A machine that has just started does not vote yet (V3: quiet start), and a learner cannot
+    // replace a voter that fails (J3).
     const auto voting
         = std::count_if(view.heardVoters.begin(), view.heardVoters.end(), [&](const NodeId &id) {
               return !isDisconnected(id)
@@ -340,7 +342,7 @@ void ClusterView::fillFailureTolerance(
                           return node.id == text(id) && (node.state == u"starting" || node.learner);
                       });
           });
-    // Where etcd has the only vote, machines may fail as long as one is left that can serve.
+    // With etcd, machines do not vote, so all but one eligible machine may fail.
     const std::ptrdiff_t votes
         = m_sources.fleet ? eligibleCount : voting - std::ptrdiff_t(view.set->majority());
     status.canLose = int(std::clamp<std::ptrdiff_t>(
@@ -378,7 +380,7 @@ control::ClusterStatus ClusterView::status() const
     status.term = view.term.value();
     status.token = view.token.value();
     status.election = config::toText(m_sources.self.config.cluster.election);
-    // A witness's own file need not name the drivers.
+    // A witness's configuration need not list the drivers, so the peers' reports count too.
     status.keepsData = m_sources.self.dataDriver() != nullptr
         || std::ranges::any_of(
             m_sources.peers.all(), [](const auto &peer) { return peer.second.detail.keepsData; });
@@ -402,20 +404,20 @@ control::ClusterStatus ClusterView::status() const
     if (view.set) {
         status.quorum.voters = int(view.set->size());
         status.quorum.needed = int(view.set->majority());
-        // S3: while a change is under way the old set still counts, and the new one is where it
-        // leads.
+        // During a membership change, the old voter set still counts (S3: joint majorities). The
+        // new set is shown as the target.
         status.set = setRow(view.oldSet ? *view.oldSet : *view.set);
         if (view.oldSet)
             status.newSet = setRow(*view.set);
-        // D4
+        // A voter whose replica was lost is temporarily a witness in the voter set (D4).
         for (control::NodeRow &node : status.nodes) {
             const election::Member *member = view.set->find(NodeId{node.id.toStdString()});
             if (node.detail.isEmpty() && node.role == u"voter" && member && member->isWitness)
                 node.detail = u"its data lack confirmed writes"_s;
         }
     } else {
-        // Before the first start there is no set in force; what is wanted says how many it will
-        // take.
+        // There is no voter set before the first start, so the quorum is computed from the
+        // configuration.
         int voters = m_sources.self.config.cluster.role == MachineRole::Standby ? 0 : 1;
         for (const config::Machine &machine : m_sources.self.config.cluster.machines)
             voters += machine.role == MachineRole::Standby ? 0 : 1;
@@ -456,7 +458,7 @@ control::ClusterStatus ClusterView::status() const
             if (isKnown)
                 continue;
             status.alarms.push_back(alarm);
-            // "Our" and "this machine" in it are those of who says it.
+            // Name the sender, because "our" and "this machine" in the text refer to it.
             if (alarm.node != text(id))
                 status.alarms.back().text = u"%1 says: %2"_s.arg(text(id), alarm.text);
         }

@@ -7,13 +7,13 @@
 
 namespace clustd::node {
 
-/// What people see of the cluster from this machine, and what this machine says of itself to the
-/// others: made anew each time, from the facts of the other parts and nothing else.
+/// Builds the cluster status that users see on this machine, and the PeerDetail that this machine
+/// sends to its peers. It keeps no state: each result is computed from the other components.
 /// Thread: the cluster thread.
 class ClusterView
 {
 public:
-    /// @param facts, reasons outlive this
+    /// Both arguments must outlive this object.
     ClusterView(const ViewSources &sources, const Explanations &explanations)
         : m_sources(sources)
         , m_explanations(explanations)
@@ -21,9 +21,10 @@ public:
     }
 
     [[nodiscard]] control::ClusterStatus status() const;
-    /// "master cm-1 (term 7) ...": for the service manager and `clustd status`.
+    /// Returns a one-line summary, such as "master cm-1, term 7; ...", for the service manager and
+    /// `clustd status`.
     [[nodiscard]] QString line() const;
-    /// The links as this machine and the others see them.
+    /// Returns the links of this machine and the links that its peers report.
     [[nodiscard]] std::vector<control::LinkRow> links() const;
     [[nodiscard]] quint64 clusterNumber() const;
     [[nodiscard]] PeerDetail ownDetail() const;

@@ -113,7 +113,8 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , http(facts, clusterView, control, alarms, std::move(setup.httpPorts))
 {
     events.follow(election);
-    // At once: a master that hears late of a failure here would give the role back too early.
+    // Update the policy immediately. If the master learned late of a failure on this machine, it
+    // would fail back too early.
     QObject::connect(
         &settings, &KeptSettings::changed, &policy, [this] { policy.tell(suitability.now()); });
 }

@@ -15,11 +15,12 @@
 
 namespace clustd::node {
 
-/// The parts of one machine, in the order in which they are made: each may know those before it.
-/// Owner: Node, which joins them.
+/// The components of one daemon, in order of construction. Each may refer to earlier ones.
+/// Owner: Node, which connects their signals.
 struct Components
 {
-    /// Takes out of @p setup what it needs. @param stored the vote, as the state folder has it
+    /// Moves the resources that it needs out of @p setup.
+    /// @param stored the election state that was read from the state directory
     Components(Setup &setup, std::optional<election::DurableState> stored, const Clock &clock,
         FileOrders::ApplyConfig applyConfig);
 
@@ -29,7 +30,8 @@ struct Components
     EventLog events;
     KeptSettings settings;
     mesh::Mesh mesh;
-    /// Strangers who try again and again do not push last night's failover out of the journal.
+    /// Limits how often refused connections are reported, so that a non-member that keeps retrying
+    /// cannot push important events out of the journal.
     link::RefusalReports refusals{
         {std::chrono::minutes(1), std::chrono::minutes(10), std::chrono::hours(1)}};
     std::unique_ptr<mastership::Services> services;
@@ -44,7 +46,7 @@ struct Components
     AddressProbe probe;
     FailureMemory failures;
     notify::Notifications notifications;
-    std::unique_ptr<EtcdFleet> fleet; ///< Null: the machines elect one themselves
+    std::unique_ptr<EtcdFleet> fleet; ///< Null unless etcd elects the master.
 
     const ViewSources facts;
     Explanations explanations;
@@ -61,7 +63,8 @@ struct Components
     MembershipRequests membership;
     Joining joining;
     Requests requests;
-    std::unique_ptr<serving::LocalClients> localClients; ///< Null: they use the network
+    /// Null if there is no Unix socket. Local clients then connect over the network.
+    std::unique_ptr<serving::LocalClients> localClients;
     serving::ControlServer control;
     HttpFront http;
 };

@@ -20,7 +20,7 @@ void DelayRecord::recordBeat(const NodeId &from, const Beat &beat, const electio
         m_days.pop_front();
     Day &today = m_days.back();
     today.worstDelay = std::max(today.worstDelay, interval - pace.heartbeat);
-    // The answers of several machines cover the same time.
+    // Acknowledgements from several peers cover the same period, which must be counted only once.
     today.observedTime += beat.at - std::max(before.at, std::exchange(m_countedUntil, beat.at));
 }
 

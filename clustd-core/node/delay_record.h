@@ -8,9 +8,11 @@
 
 namespace clustd::node {
 
-/// How late heartbeats, or on the master their answers, have come in the last seven days. What
-/// holds up sender, network or receiver all shows as a longer interval between two of them. Knows
-/// no clock. Thread: any one.
+/// Records how late heartbeats have arrived in the last seven days. On the master, it records their
+/// acknowledgements instead. A stall of the sender, the network or the receiver all appear as a
+/// longer interval between two messages. The caller supplies the time.
+///
+/// Thread: any single thread.
 class DelayRecord
 {
 public:
@@ -21,16 +23,18 @@ public:
         Instant at;
     };
 
-    /// @param pace the master's. A silence longer than its promise is an outage with any value of
-    /// `failover_within`, and no delay.
+    /// Records a heartbeat or an acknowledgement.
+    /// @param pace the master's timing. An interval longer than its promise is ignored, because it
+    /// is an outage with any value of `failover_within`.
     void recordBeat(const NodeId &from, const Beat &beat, const election::Pace &pace);
     void recordWrite(Duration took) { m_lastWriteDuration = took; }
 
-    /// @param rtt the longest of this machine's links
+    /// Returns the statistics for the status.
+    /// @param rtt the longest round-trip time of this machine's links
     [[nodiscard]] control::DelayRow row(Duration rtt) const;
 
 private:
-    /// A day of heartbeats.
+    /// The statistics for 24 hours of observed heartbeats.
     struct Day
     {
         Duration observedTime{};
@@ -39,7 +43,7 @@ private:
 
     std::map<NodeId, Beat> m_lastBeats;
     Instant m_countedUntil{};
-    std::deque<Day> m_days; ///< The newest last
+    std::deque<Day> m_days; ///< The newest day is last.
     Duration m_lastWriteDuration{};
 };
 

@@ -8,21 +8,22 @@
 
 namespace clustd::node {
 
-/// Whether elections can rely on the disk of the state folder: a machine that cannot store a vote
-/// cannot renew a mandate or be elected again. Thread: the cluster thread.
+/// Checks that the disk of the state directory is reliable. A machine that cannot store its vote
+/// can neither renew its tenure as master nor be elected again. Thread: the cluster thread.
 class DiskHealth : public QObject
 {
     Q_OBJECT
 public:
-    /// @param store, alarms, clock outlive this @param machine whose disk it is
+    /// @p store, @p alarms and @p clock must outlive this object. @p machine is this machine's id.
     DiskHealth(storage::StateStore &store, Alarms &alarms, const QString &machine,
         const election::Timing &timing, const Clock &clock);
 
-    /// To be called every second or so.
+    /// Probes the disk when that is due, and emits changed() if the verdict has changed. Call it
+    /// about once a second.
     void look();
 
 Q_SIGNALS:
-    /// @param trouble why this machine cannot be master; empty: it can
+    /// @param trouble why the disk keeps this machine from being master; empty if the disk works
     void changed(const QString &trouble);
 
 private:
@@ -34,7 +35,7 @@ private:
     Duration m_writeDurationMax;
     const Clock &m_clock;
     storage::DiskWatch m_watch;
-    QString m_reportedTrouble; ///< What changed() said last
+    QString m_reportedTrouble; ///< The last argument of changed().
 };
 
 } // namespace clustd::node

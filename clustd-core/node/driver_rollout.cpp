@@ -54,12 +54,12 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
     if (!introducesNewData() && runOnConflict().isEmpty()) {
         if (!isRestartDue() || m_election.situation().mayRestart)
             return take();
-        // Taking turns is normal, and is worth an alarm only if it lasts.
+        // Waiting for the turn to restart is normal. Raise the alarm only if the wait is long.
         if (m_self.clock.now() < m_waitingSince + kRestartTurnAlarmDelay)
             return std::nullopt;
     }
     if (introducesNewData()) {
-        // They have come in without this machine, which only follows.
+        // The master was already elected with the new data, so this machine can simply follow it.
         if (masterPeer != nullptr && !masterPeer->detail.hasNewData
             && runsNewData(masterPeer->detail))
             return take();
@@ -81,7 +81,8 @@ bool DriverRollout::isDataDue() const
 {
     if (m_newDataAgreedAt == kNever)
         return false;
-    // The master steps down last: whoever has not heard all yet would stand with the former data.
+    // The master steps down last. Otherwise a machine that has not yet heard from all peers would
+    // campaign with the previous data.
     const bool isMaster = m_election.situation().phase == election::Phase::Active;
     return !isMaster
         || m_self.clock.now() >= m_newDataAgreedAt + 3 * m_self.config.timing.heartbeat;
@@ -126,7 +127,8 @@ bool DriverRollout::introducesNewData() const
         && (present == nullptr || dataPlaceOf(*present) != dataPlaceOf(*fresh));
 }
 
-/// As a machine does that was restarted with the file.
+/// Returns true if the peer already runs the new data driver, as it does after a restart with the
+/// new configuration.
 bool DriverRollout::runsNewData(const PeerDetail &detail) const
 {
     const drivers::DriverConfig &fresh = *dataDriverOf(*m_waitingDrivers);
@@ -152,7 +154,8 @@ QStringList DriverRollout::machinesWithoutNewData() const
     return missing;
 }
 
-/// What is for the master alone, by either file, stops elsewhere before it starts here.
+/// Returns why a changed `run_on` must wait, or an empty string. A driver that either configuration
+/// restricts to the master must stop on the other machines before it starts here.
 QString DriverRollout::runOnConflict() const
 {
     const std::optional<NodeId> master = m_election.situation().master;
@@ -177,7 +180,8 @@ QString DriverRollout::runOnConflict() const
     return {};
 }
 
-/// Restarts wait for nobody, so the master says where files have been left like that.
+/// Raises `drivers-mismatch` on the master if a peer has a different `run_on`. This can happen
+/// because a daemon that restarts applies its configuration without waiting for its peers.
 void DriverRollout::checkRunOnMismatch()
 {
     const QString code = u"drivers-mismatch"_s;

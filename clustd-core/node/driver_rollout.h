@@ -9,13 +9,13 @@
 
 namespace clustd::node {
 
-/// When the drivers of a file that was reloaded come into force. Files are reloaded one machine
-/// after the other, and most changes are this machine's own business. Three kinds wait for the
-/// others:
+/// Decides when the drivers of a reloaded configuration take effect. Machines reload one at a time,
+/// and most changes affect only the local machine. Three kinds of change wait for the peers:
 ///
-/// - other data than before (D9), until all machines have such a file and nobody is master;
-/// - another `run_on`, until the service has stopped where it must not run beside this machine's;
-/// - a restart of the database server, until it is this machine's turn (J6).
+/// - A different database or data directory (D9) waits until all machines have that configuration
+///   and there is no master.
+/// - A different `run_on` waits until the service has stopped on the conflicting machines.
+/// - A restart of the database server waits for this machine's turn (J6: one server at a time).
 ///
 /// Thread: the cluster thread.
 class DriverRollout
@@ -23,28 +23,28 @@ class DriverRollout
 public:
     using Drivers = std::vector<drivers::DriverConfig>;
 
-    /// All outlive this.
+    /// All references must outlive this object.
     DriverRollout(const OwnMachine &self, const Peers &peers,
         const mastership::ElectionLoop &election, Alarms &alarms);
 
-    /// The file has @p fresh from now on; those that waited are forgotten.
+    /// Records @p fresh as the configured drivers. They replace any drivers that were waiting.
     void want(const Drivers &fresh);
-    /// The drivers of the configuration that was accepted last, whether they wait or not.
+    /// Returns the drivers of the last accepted configuration, even if they are still waiting.
     [[nodiscard]] const Drivers &wanted() const
     {
         return m_waitingDrivers ? *m_waitingDrivers : m_self.config.drivers;
     }
-    /// What they wait for, for people; empty: nothing waits.
+    /// Returns a message that explains what the new drivers wait for; empty if none are waiting.
     [[nodiscard]] QString waitText() const;
-    /// The drivers that need not wait any more, once. To be called when a machine was heard, and
-    /// every second or so.
+    /// Returns the waiting drivers, once, as soon as they may take effect. Call it when a peer's
+    /// status arrives, and about once a second.
     [[nodiscard]] std::optional<Drivers> look();
-    /// The same, whatever they wait for.
+    /// Returns the waiting drivers and ends their wait unconditionally.
     [[nodiscard]] std::optional<Drivers> take();
 
     /// See mastership::RoleSettings::isDataDue.
     [[nodiscard]] bool isDataDue() const;
-    /// Whether the waiting drivers would restart the server that keeps the data.
+    /// Whether the waiting drivers would restart the database server.
     [[nodiscard]] bool isRestartDue() const;
     /// See PeerDetail::hasNewData.
     [[nodiscard]] bool hasNewData() const { return m_hasNewData; }
@@ -61,8 +61,8 @@ private:
     const mastership::ElectionLoop &m_election;
     Alarms &m_alarms;
     std::optional<Drivers> m_waitingDrivers;
-    Instant m_newDataAgreedAt
-        = kNever; ///< Since when all machines have the new data in their files
+    /// Since when all machines have had the new data in their configurations.
+    Instant m_newDataAgreedAt = kNever;
     Instant m_waitingSince{};
     bool m_hasNewData = false;
 };

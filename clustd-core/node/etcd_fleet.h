@@ -15,36 +15,40 @@
 
 namespace clustd::node {
 
-/// The way to the other machines where etcd decides who is master. They have no links with each
-/// other: what they say of themselves and hear of the others goes through its servers, and orders
-/// through the ports for clients. Thread: the cluster thread.
+/// Communicates with the other machines when etcd elects the master. The machines then have no
+/// links to each other: they exchange their status through etcd, and forward requests through the
+/// client ports. Thread: the cluster thread.
 class EtcdFleet : public QObject
 {
     Q_OBJECT
 public:
-    /// All outlive this.
+    /// All references must outlive this object.
     EtcdFleet(const OwnMachine &self, mastership::ElectionLoop &election, Peers &peers,
         EventLog &events, Alarms &alarms);
 
-    /// @param port at which clients reach this machine
-    /// @param detail what this machine says of itself. Errors: Config, System.
+    /// Sets up the connection to etcd. Errors: Config, System.
+    /// @param port the port at which clients reach this machine
+    /// @param detail returns the PeerDetail that this machine publishes
     [[nodiscard]] Result<void> connectTo(
         const config::Etcd &etcd, quint16 port, std::function<PeerDetail()> detail);
     void begin() { m_register->begin(); }
-    /// What opens the servers is other than before. Other servers need a restart. True: taken over.
+    /// Applies changed etcd credentials, and returns true if it did. A change of the endpoints or
+    /// the prefix needs a restart.
     bool renew(const config::Etcd &fresh);
-    /// Something of what this machine says of itself has changed.
+    /// Schedules the publication of this machine's status, because it has changed.
     void publishSoon();
-    /// The others need not miss it.
+    /// Marks this machine as leaving on purpose, so that its peers do not report it as missing.
     void leave() { m_isLeaving = true; }
-    /// Nothing is told any more.
+    /// Stops publishing this machine's status.
     void end() { m_hasLeft = true; }
-    /// Whether etcd will go on writing, and its certificates hold. To be called every second or so.
+    /// Raises alarms if etcd is nearly full or a certificate expires soon. Call it about once a
+    /// second.
     void look();
 
-    [[nodiscard]] QUrl address() const { return m_address; } ///< Of this machine, for the others
+    /// Returns the address at which the other machines reach this one.
+    [[nodiscard]] QUrl address() const { return m_address; }
     [[nodiscard]] control::LinkRow link() const;
-    /// See ControlBackend.
+    /// Forwards a request to @p machine. See ControlBackend::askElsewhere().
     [[nodiscard]] bool ask(const QString &machine, const wire::Request &request,
         const serving::Asker &asker, std::chrono::milliseconds timeout,
         const serving::Reply &reply);
@@ -62,11 +66,11 @@ private:
     Alarms &m_alarms;
     std::function<PeerDetail()> m_detail;
     std::unique_ptr<etcd::EtcdRegister> m_register;
-    std::optional<election::NodeStatus> m_status; ///< What the others are to know there
-    QTimer m_publish; ///< What changes at the same time is told together
+    std::optional<election::NodeStatus> m_status; ///< The election status to publish in etcd.
+    QTimer m_publish; ///< Combines simultaneous changes into one write to etcd.
     QUrl m_address;
-    std::optional<crypto::ClusterKeys> m_keys; ///< For orders
-    Instant m_lookAt = Instant::min(); ///< When to look again; only the master does
+    std::optional<crypto::ClusterKeys> m_keys; ///< The keys that authenticate forwarded requests.
+    Instant m_lookAt = Instant::min(); ///< When the master next checks the etcd servers.
     bool m_isLeaving = false;
     bool m_hasLeft = false;
 };

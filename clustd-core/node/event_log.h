@@ -13,29 +13,30 @@
 
 namespace clustd::node {
 
-/// Writes down what happens on this machine, its alarms too. Thread: the cluster thread.
+/// Writes this machine's events, including its alarms, to the journal. Thread: the cluster thread.
 class EventLog : public QObject
 {
     Q_OBJECT
 public:
-    /// @param alarms outlives this
+    /// @p alarms must outlive this object.
     EventLog(std::unique_ptr<storage::Journal> journal, Alarms &alarms);
-    /// Events that name no term are of that of @p election, which outlives this.
+    /// Makes events without an explicit term use the current term of @p election, which must
+    /// outlive this object.
     void follow(const mastership::ElectionLoop &election) { m_election = &election; }
 
     [[nodiscard]] storage::Journal &journal() const { return *m_journal; }
 
     void record(EventKind kind, QCborMap detail = {}, std::optional<Term> term = {});
-    /// By its name, as the drivers tell it.
+    /// Records an event by its name, which is how drivers report events.
     void record(const QString &event, const QCborMap &detail, std::optional<Term> term = {});
 
 Q_SIGNALS:
-    /// @p event is the journal's newest.
+    /// Emitted after @p event has been appended to the journal.
     void recorded(const QString &event);
 
 private:
     std::unique_ptr<storage::Journal> m_journal;
-    const mastership::ElectionLoop *m_election = nullptr; ///< Nothing yet
+    const mastership::ElectionLoop *m_election = nullptr; ///< Null until follow() is called.
 };
 
 } // namespace clustd::node

@@ -7,7 +7,8 @@
 
 namespace clustd::node {
 
-/// Why it is so: who is master and since when, what led to an event, and who would be master else.
+/// Produces explanations for users: why a machine is master, what led to an event, and which
+/// machine would be master if others failed.
 /// Thread: the cluster thread.
 class Explanations
 {
@@ -19,35 +20,39 @@ public:
     {
     }
 
-    /// For explain(): the newest few are kept.
+    /// Records a decision of the election for explain(). Only the most recent few are kept.
     void noteDecision(const election::Notice &notice);
 
-    /// Why somebody, or nobody, is master, in one line.
+    /// Returns one line that explains why the current master was elected, or why there is none.
     [[nodiscard]] QString why(
         const election::View &view, const control::ClusterStatus &status) const;
-    /// See ControlBackend, as for the next one.
+    /// See ControlBackend for explain() and whatIf().
     [[nodiscard]] QStringList explain(
         std::optional<quint64> seq, const control::ClusterStatus &status) const;
     [[nodiscard]] WhatIf whatIf(const QStringList &down) const;
-    /// @p why the role cannot move, as the election says it, and what is known of the machines.
+    /// Returns the message for a refused switchover: the election's reason @p why, and what is
+    /// known about the machines.
     [[nodiscard]] QString noHandOver(
         const std::string &why, const std::optional<NodeId> &to = {}) const;
 
 private:
     struct Follower : WhatIf
     {
-        bool isForWantOfMeans = false; ///< Nobody, as those that are left cannot run the service
+        /// True if there would be no master because no remaining machine can run the service.
+        bool isForWantOfMeans = false;
     };
-    /// Who would be master without @p down if people want it so, also during a pause.
+    /// Returns which machine would be master without the machines in @p down. A pause is ignored,
+    /// as it is when an operator requests the change.
     [[nodiscard]] Follower followerWithout(const QStringList &down) const;
-    /// "cm-2 cannot run the service: there is no interface eth0 ..."
+    /// Returns why @p machine cannot be master, such as "cm-2 cannot run the service: there is no
+    /// interface eth0 ...".
     [[nodiscard]] QString unable(const NodeId &machine, const HeardPeer &heard) const;
     [[nodiscard]] QString causeOfChange(const QString &master) const;
 
-    /// What causeOfChange() last found.
+    /// The cached result of causeOfChange().
     struct Cause
     {
-        quint64 upTo = 0; ///< Number of the newest event then
+        quint64 upTo = 0; ///< Sequence number of the newest event when the result was computed.
         QString master;
         QString text;
     };

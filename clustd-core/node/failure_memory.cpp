@@ -29,8 +29,8 @@ void FailureMemory::recall(const storage::Journal &journal)
             continue;
         const EventKind kind = control::kindOf(*it);
         const QDateTime time = QDateTime::fromString(it->time, Qt::ISODateWithMs);
-        // A daemon that sees its guard die begins to stop by force, and may be killed before it has
-        // kept what that means.
+        // A daemon whose guard dies starts fencing, and may be killed before it has stored the
+        // failure. Skip a fencing event whose failure was not stored.
         const QDateTime noted = m_settings.now().failures.until();
         if (kind == EventKind::Fencing && !(noted.isValid() && noted >= time))
             continue;

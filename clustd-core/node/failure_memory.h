@@ -7,12 +7,12 @@
 
 namespace clustd::node {
 
-/// What failures of the service on this machine have taught: kept over restarts, and told to
-/// people. Thread: the cluster thread.
+/// Records failures of the service on this machine, which delay failback. The record survives
+/// restarts. Thread: the cluster thread.
 class FailureMemory
 {
 public:
-    /// All outlive this.
+    /// All references must outlive this object.
     FailureMemory(const OwnMachine &self, KeptSettings &settings, const RoleHistory &history)
         : m_self(self)
         , m_settings(settings)
@@ -20,17 +20,19 @@ public:
     {
     }
 
-    /// Restarting the service here did not help.
+    /// Records that the service failed here and that restarting it did not help.
     void noteUnhealthy();
-    /// The lease ran out while this machine served.
+    /// Records that the lease expired while this machine was the active master.
     void noteLoss() { noteLoss(m_history.servedFor()); }
-    /// The run of clustd before this one may have ended while this machine served: killed, or with
-    /// the machine.
+    /// Records a failure if @p journal shows that the previous daemon was killed, or the machine
+    /// crashed, while it was the active master.
     void recall(const storage::Journal &journal);
-    /// Whoever ends a maintenance has put the machine right, or believes so.
+    /// Forgets all failures. The end of maintenance implies that the operator has repaired the
+    /// machine.
     void clearFailures();
 
-    /// Says why the role does not come back here: else it looks as if `failback` had no effect.
+    /// Updates the alarm `failback-waits`, which explains why this machine does not become master
+    /// again. Without it, `failback` would seem to have no effect.
     void tell(const Peers &peers, const std::optional<NodeId> &master, std::int64_t priority,
         Alarms &alarms) const;
 

@@ -12,7 +12,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Who waits for a reload is not to wait for an agent that hangs.
+/// Limits how long a reload waits for the preflight check, because an agent may hang.
 constexpr std::chrono::seconds kPreflightTimeout{3};
 
 } // namespace
@@ -67,7 +67,7 @@ void FileOrders::handleConfigRead(const Result<FreshConfig> &fresh)
     m_services.examineFresh(fresh->config.drivers);
 }
 
-/// @param lacks empty: nothing, or nobody knows
+/// @param problems empty if the check found none or has timed out
 void FileOrders::handlePreflightResult(const QString &problems)
 {
     const std::optional<FreshConfig> fresh = std::exchange(m_configUnderPreflight, std::nullopt);
@@ -84,7 +84,7 @@ void FileOrders::finishReload(const Result<QStringList> &result)
 {
     if (!result && !m_pendingReloads.front().isDryRun)
         m_events.record(EventKind::ConfigRefused, {{u"text"_s, result.error().text()}});
-    // The order stays in the queue during this call, so a reload from within it only waits.
+    // The request stays queued during the callback, so a reload from within it is only enqueued.
     m_pendingReloads.front().onFinished(result);
     m_pendingReloads.pop_front();
     if (!m_pendingReloads.empty())
@@ -95,7 +95,7 @@ QStringList FileOrders::acceptConfig(const FreshConfig &fresh)
 {
     QStringList lines;
     bool needsRestart = false;
-    // Drivers that wait for their turn have been reloaded already.
+    // Compare with the drivers of the last reload, even if they have not taken effect yet.
     config::Config accepted = m_self.config;
     accepted.drivers = m_rollout.wanted();
     for (const config::Difference &difference : config::configDifferences(accepted, fresh.config)) {

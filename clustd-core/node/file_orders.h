@@ -14,26 +14,27 @@
 
 namespace clustd::node {
 
-/// The file is to be read again: says what has changed, and sees to it that a master does not get
-/// drivers that could not run here. Thread: the cluster thread.
+/// Handles requests to reload the configuration, and reports what has changed. On the active
+/// master, it refuses new drivers that fail their preflight check. Thread: the cluster thread.
 class FileOrders : public QObject
 {
     Q_OBJECT
 public:
     using Reread = decltype(Setup::reread);
-    /// Takes over what can be while all runs. True: something else needs a restart, as a line for
-    /// people may say.
+    /// Applies the settings that can change at run time, and may add messages to @p lines. Returns
+    /// true if another change needs a restart.
     using ApplyConfig = std::function<bool(const config::Config &fresh, QStringList &lines)>;
-    /// What has changed, as a person reads it. Errors: Config, Refused.
+    /// Receives one readable line for each change. Errors: Config, Refused.
     using ReloadHandler = std::function<void(const Result<QStringList> &)>;
 
-    /// All outlive this.
+    /// All references must outlive this object.
     FileOrders(const OwnMachine &self, const DriverRollout &rollout, mastership::Services &services,
         EventLog &events, Alarms &alarms, Reread reread, ApplyConfig apply);
 
-    /// Reloads run one at a time and never block. @p then is called once, possibly at once.
+    /// Reloads run one at a time and never block. @p onFinished is called once, possibly before
+    /// this function returns.
     void reload(bool isDryRun, ReloadHandler onFinished);
-    /// To be called every second or so.
+    /// Ends a preflight check that has timed out. Call it about once a second.
     void look();
 
 private:
@@ -56,8 +57,8 @@ private:
     Alarms &m_alarms;
     const Reread m_reread;
     const ApplyConfig m_applyConfig;
-    std::deque<PendingReload> m_pendingReloads; ///< The first one is under way
-    /// Set while the preflight check of its drivers runs, at most until m_giveUpAt.
+    std::deque<PendingReload> m_pendingReloads; ///< The first reload is in progress.
+    /// Set while the preflight check of the new drivers runs, at most until m_preflightDeadline.
     std::optional<FreshConfig> m_configUnderPreflight;
     Instant m_preflightDeadline{};
 };

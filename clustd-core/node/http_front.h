@@ -10,25 +10,25 @@
 
 namespace clustd::node {
 
-/// What load balancers, Prometheus and web pages are told of this machine. Thread: the cluster
-/// thread.
+/// Provides this machine's state over HTTP to load balancers, Prometheus and web pages.
+/// Thread: the cluster thread.
 class HttpFront : public QObject, public http::Backend
 {
     Q_OBJECT
 public:
-    /// All outlive this.
+    /// All references must outlive this object.
     HttpFront(const ViewSources &facts, const ClusterView &clusterView,
         const serving::ControlServer &control, Alarms &alarms, http::OpenPorts ports);
     ~HttpFront() override;
 
-    /// By the configuration as it is now.
+    /// Starts or reconfigures the HTTP server according to the current configuration.
     void serve();
-    /// With each step of the election.
+    /// Passes the current role to the HTTP server. Call it after each step of the election.
     void publish();
-    /// An event of this machine.
+    /// Counts an event of this machine for the metrics.
     void count(const control::EventEntry &entry) { m_server.count(entry); }
     void countRefused(const QString &reason, int count) { m_server.countRefused(reason, count); }
-    /// To be called every second or so.
+    /// Retries listening on a port that was in use. Call it about once a second.
     void look();
 
     [[nodiscard]] control::ClusterStatus clusterStatus() const override;
@@ -45,8 +45,9 @@ private:
     const serving::ControlServer &m_control;
     Alarms &m_alarms;
     http::Server m_server;
-    std::optional<Instant> m_dueAt; ///< A port was not free, and is tried again then
-    bool m_isRecovering = true; ///< As last seen
+    std::optional<Instant> m_dueAt; ///< When to retry listening on a port that was in use.
+    /// True until the election is first seen to have recovered its state.
+    bool m_isRecovering = true;
 };
 
 } // namespace clustd::node

@@ -16,14 +16,15 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Far below what a client takes in one message.
+/// This limit is far below the largest message that a client accepts.
 constexpr qsizetype kConfigBytesMax = 256 * 1024;
 constexpr qsizetype kAdmissionLengthMax = 512;
 constexpr qsizetype kForwardedAdmissionsMax = 1024;
 constexpr std::chrono::milliseconds kPortProbeTimeout{1500};
 const QString kTokenUsedMessage = u"this join token was already used or has expired"_s;
 
-/// Hosts that were cloned have the same name. Empty: nobody runs under @p id.
+/// Returns an error message if a machine named @p id is already running, or an empty string. This
+/// happens with cloned hosts, which share a name.
 QString duplicateNameRefusal(const QString &id, const control::ClusterStatus &cluster)
 {
     for (const control::NodeRow &row : cluster.nodes) {
@@ -146,7 +147,7 @@ void Joining::sendConfig(const QString &invitation, const serving::Joiner &joine
         return refuse(reply, u"forbidden"_s, kTokenUsedMessage);
     const std::string name = invitation.toStdString();
     const bool isFirst = m_invitations.find(name, m_self.clock.now())->user.empty();
-    // From here on nobody else gets it by this name, whether the answer arrives or not.
+    // From now on only this host can use the join token, even if the reply is lost.
     m_invitations.bind(name, joiner.nonce.toStdString());
     const QString address = joinerAddress(invitation);
     if (isFirst) {
@@ -211,7 +212,8 @@ void Joining::hear(const QCborMap &detail)
 {
     const QCborArray lines
         = m_forwardAdmission ? detail.value(u"admissions"_s).toArray() : QCborArray();
-    // The lines are not verified here, so false ones must not keep out the true ones for ever.
+    // Admissions are not verified here. Empty a full set from time to time, so that forged
+    // admissions cannot block valid ones forever.
     if (m_forwardedAdmissions.size() >= kForwardedAdmissionsMax
         && m_self.clock.now() >= m_forwardedResetAllowedAt) {
         m_forwardedAdmissions.clear();

@@ -16,29 +16,30 @@
 
 namespace clustd::node {
 
-/// How another machine gets the configuration, and how all hear that it has joined or left:
-/// docs/PROTOCOL.md, Joining. Thread: the cluster thread.
+/// Gives the configuration to joining machines, and spreads the admissions: signed records that a
+/// machine has joined or left. See docs/PROTOCOL.md, Joining. Thread: the cluster thread.
 class Joining
 {
 public:
-    /// All outlive this, but for @p setup.
+    /// All arguments except @p setup must outlive this object.
     Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events, Approvals &approvals,
         const Setup &setup);
 
-    /// Whether a machine may come under @p name.
+    /// Whether @p name identifies a valid join token.
     [[nodiscard]] bool isInvited(const std::string &name) const;
     void invite(
         const serving::Invited &invited, const serving::Asker &asker, const serving::Reply &reply);
     void join(const QString &invitation, const serving::Joiner &joiner,
         const control::ClusterStatus &cluster, const serving::Reply &reply);
 
-    /// What this machine tells the others.
+    /// Returns the admissions that this machine sends to its peers.
     [[nodiscard]] const QStringList &admissions() const { return m_admissions; }
-    /// False: they are the same as before.
+    /// Replaces this machine's admissions. Returns true if they have changed.
     bool setAdmissions(const QStringList &lines, bool hasKey);
-    /// From any machine with the secret, strangers too: the runner believes only what is signed.
+    /// Forwards the new admissions in a peer's status to the runner. The peer may be a non-member
+    /// that has the cluster secret, because the runner accepts only signed admissions.
     void hear(const QCborMap &detail);
-    /// S7: says that nobody can take over yet, where the cluster is meant to grow.
+    /// Updates the alarm `single-voter`: a cluster that is meant to grow cannot fail over yet (S7).
     void tell(const election::View &view, Alarms &alarms) const;
 
 private:
@@ -50,9 +51,10 @@ private:
     [[nodiscard]] bool isInvitationUsable(
         const QString &invitation, const serving::Joiner &joiner) const;
     [[nodiscard]] QString joinerAddress(const QString &invitation) const;
-    /// Empty: it can join.
+    /// Returns why the joining host cannot be given @p loaded, or an empty string if it can.
     [[nodiscard]] QString configRefusal(const config::Loaded &loaded, bool mayBeUnlisted) const;
-    /// Answers with @p data and `closed`: those of @p ports to which no connection can be made.
+    /// Replies with @p data plus the field `closed`, which lists the @p ports that accept no
+    /// connection.
     void probePortsAndReply(const QString &host, const QList<quint16> &ports, const QCborMap &data,
         const serving::Reply &reply);
 
@@ -65,9 +67,10 @@ private:
     serving::Invitations m_invitations;
     QStringList m_admissions;
     QSet<QString> m_forwardedAdmissions;
-    Instant m_forwardedResetAllowedAt = Instant::min(); ///< A full set is emptied no sooner.
+    /// The earliest time at which a full m_forwardedAdmissions may be emptied.
+    Instant m_forwardedResetAllowedAt = Instant::min();
     bool m_hasAdmissionKey = false;
-    QObject m_probeParent; ///< Their parent
+    QObject m_probeParent; ///< The parent of the timers and sockets that probe ports.
 };
 
 } // namespace clustd::node

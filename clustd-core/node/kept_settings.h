@@ -7,18 +7,19 @@
 
 namespace clustd::node {
 
-/// What people said of this machine and of the cluster, and what its own failures have taught, as
-/// it is kept over restarts. Thread: the cluster thread.
+/// The run-time settings that survive restarts: maintenance, the cluster's pause, and the record of
+/// this machine's failures. Thread: the cluster thread.
 class KeptSettings : public QObject
 {
     Q_OBJECT
 public:
-    /// Reads them; what cannot be read is an alarm of @p machine, and the defaults hold.
-    /// @param store, alarms, clock outlive this
+    /// Loads the settings. If they are unreadable, it raises an alarm for @p machine and uses the
+    /// defaults. @p store, @p alarms and @p clock must outlive this object.
     KeptSettings(
         storage::StateStore &store, Alarms &alarms, const Clock &clock, const QString &machine);
 
-    /// If the wall clock has been stepped, all expiry times have been shifted by the same amount.
+    /// Returns the current settings. If the wall clock has been stepped, it first shifts all expiry
+    /// times by the same amount.
     [[nodiscard]] const storage::Settings &now() const
     {
         adjustForClockStep();
@@ -33,7 +34,7 @@ public:
         return now().pause.holds(QDateTime::currentDateTimeUtc());
     }
 
-    /// Calls @p change with the settings, and stores what it makes of them.
+    /// Calls @p change to modify the settings, then stores them and emits changed().
     template <typename Change> void change(Change change)
     {
         adjustForClockStep();
@@ -54,7 +55,7 @@ private:
     const Clock &m_clock;
     mutable storage::Settings m_settings;
     mutable qint64 m_wallClockOffsetMs; ///< Wall clock minus cluster clock, at the last adjustment.
-    bool m_isUnsaved = false; ///< The last write failed
+    bool m_isUnsaved = false; ///< True if the last write failed.
 };
 
 } // namespace clustd::node

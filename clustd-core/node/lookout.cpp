@@ -13,13 +13,13 @@ using election::Phase;
 
 namespace {
 
-constexpr int kMissedHeartbeatsMax
-    = 3; ///< Then a machine is not heard any more, as in the election
+/// After this many missed heartbeats a machine counts as silent, as it does in the election.
+constexpr int kMissedHeartbeatsMax = 3;
 
-/// The moment that lies @p ms before @p peer's detail.
+/// Returns the instant @p ms milliseconds before @p peer sent its last PeerDetail.
 Instant instantBeforeDetail(const HeardPeer &peer, std::int64_t ms)
 {
-    constexpr std::int64_t kAgoMsMax = 400LL * 24 * 3600 * 1000; // More would overflow.
+    constexpr std::int64_t kAgoMsMax = 400LL * 24 * 3600 * 1000; // A larger value could overflow.
     return peer.detailAt.value_or(peer.heardAt)
         - std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, kAgoMsMax));
 }
@@ -58,7 +58,7 @@ void Lookout::noteBeat(const NodeId &from, Term term, std::uint64_t seq)
         m_phase == Phase::None ? paceOf(*peer) : election::Pace{own.heartbeat, own.promise});
 }
 
-// ---- since when nobody is served
+// ---- outage tracking
 
 bool Lookout::look()
 {
@@ -67,14 +67,14 @@ bool Lookout::look()
     m_hasPassedChecks = m_hasPassedChecks && m_phase != Phase::None;
     const HeardPeer *master = situation.master ? m_peers.find(*situation.master) : nullptr;
     const bool isOtherActive = master != nullptr && master->status.state == "active";
-    // Also one that this machine had lost for a while: it has served all along.
+    // This includes a master that this machine lost sight of for a while: it was active throughout.
     if (isOtherActive)
         m_change.recordOtherMasterActive();
     updateOutageFromGap();
     if (m_phase != Phase::None) {
         updateOutageAsMaster(m_phase);
     } else if (master != nullptr) {
-        // What it said as a follower is not the word of a master.
+        // Ignore a PeerDetail that the master sent while it was still a follower.
         if (master->detail.masterSince.isValid())
             adoptOutageFrom(*master, isOtherActive);
     } else if (const std::optional<NodeId> other = peerThatHearsMaster()) {
@@ -85,7 +85,7 @@ bool Lookout::look()
         adoptOutageFrom(peer, true);
     }
     const bool hasOutageChanged = std::exchange(m_reportedOutage, m_outage) != m_outage;
-    // On etcd each word goes to all machines, and only the master's counts.
+    // With etcd, every status goes to all machines and only the master's outage report is used.
     const bool isWorthReporting = isOfQuorum() || m_phase != Phase::None;
     return updateSight() || (isWorthReporting && (hasOutageChanged || hasPhaseChanged));
 }
@@ -128,15 +128,17 @@ void Lookout::updateOutageAsMaster(Phase phase)
 {
     if (!m_outage)
         return;
-    // A service that has just failed elsewhere has to show that it works here.
+    // If the service has just failed on another machine, the outage lasts until it passes its
+    // health checks here.
     const bool isTrusted = m_hasPassedChecks || m_outage->failedOn.isEmpty();
     if (phase == Phase::Active && isTrusted && !m_policy.policy().service().isFailing()) {
         m_outage.reset();
         return;
     }
+    // If the master changes again, this period counts as part of that downtime.
     if (phase == Phase::Active && !isTrusted)
-        m_change.noteService(true); // Should the role move on, this time belongs to that gap.
-    // The role may have come before the name of the driver.
+        m_change.noteService(true);
+    // This machine may have become master before it learned which driver failed.
     const HeardPeer *previousMaster = m_outage->driver.isEmpty()
         ? m_peers.find(NodeId{m_outage->failedOn.toStdString()})
         : nullptr;
@@ -146,7 +148,7 @@ void Lookout::updateOutageAsMaster(Phase phase)
 
 void Lookout::adoptOutageFrom(const HeardPeer &peer, bool isActive)
 {
-    constexpr Duration kSameOutageTolerance = 500ms; // Words take their time.
+    constexpr Duration kSameOutageTolerance = 500ms; // Allows for the transit time of a report.
     const std::optional<control::OutageRow> &reported = peer.detail.outage;
     if (!reported) {
         if (isActive)
@@ -174,7 +176,7 @@ std::optional<control::OutageRow> Lookout::outage() const
         (m_self.clock.now() - m_outage->since) / 1ms, m_outage->failedOn, m_outage->driver};
 }
 
-// ---- who hears whom
+// ---- connectivity between the machines
 
 Sight Lookout::sight(const election::View &view) const
 {
@@ -208,7 +210,8 @@ bool Lookout::updateSight()
     const Sight before = std::exchange(m_reportedSight, sight(m_election.view()));
     if (before.unheard != m_reportedSight.unheard || before.master != m_reportedSight.master)
         return true;
-    // A machine that does not hear the master learns from the others until when that has served.
+    // Keep reporting while a peer cannot hear the master. That peer learns from these reports until
+    // when the master was active.
     const auto missesMaster = [this](const auto &entry) {
         const std::optional<Sight> &sight = entry.second.detail.sight;
         return sight && sight->unheard.contains(m_reportedSight.master) && m_peers.isUp(entry.first)
@@ -226,13 +229,13 @@ std::optional<NodeId> Lookout::peerThatHearsMaster() const
     const Instant now = m_self.clock.now();
     for (const auto &[id, peer] : m_peers.all()) {
         const std::optional<Sight> &sight = peer.detail.sight;
-        // It repeats that with each heartbeat, see lookAtSight().
+        // The peer repeats its report at each heartbeat interval; see updateSight().
         const bool isFresh = peer.detailAt
             && now - *peer.detailAt <= kMissedHeartbeatsMax * paceOf(peer).heartbeat;
         if (!sight || !isFresh || !peer.status.master || text(*peer.status.master) != sight->master
             || peer.status.term < situation.term || sight->master == m_self.id())
             continue;
-        // Of one that was heard just now, this machine knows as much.
+        // If this machine has just heard that master itself, the peer's report adds nothing.
         const HeardPeer *master = m_peers.find(*peer.status.master);
         if (master == nullptr
             || now - master->heardAt > kMissedHeartbeatsMax * paceOf(*master).heartbeat)
@@ -256,10 +259,10 @@ Reach Lookout::reach(const election::View &view) const
     for (const election::Member &member : view.set->members())
         reach.voters.insert(text(member.id));
 
-    // Whom each machine does not hear, of those that this one can ask.
+    // For each machine that this one can reach, collect the voters that it does not hear.
     const QStringList ownUnheard = sight(view).unheard;
     std::map<QString, QStringList> unheard{{m_self.id(), ownUnheard}};
-    QStringList heardIndirectly; // Heard by others alone
+    QStringList heardIndirectly; // Machines that only the peers hear.
     for (const auto &[id, peer] : m_peers.all()) {
         if (!m_peers.isUp(id) || ownUnheard.contains(text(id)))
             continue;

@@ -8,30 +8,37 @@
 
 namespace clustd::node {
 
-/// What the cluster goes through, as opposed to what this machine does: who hears whom, whether
-/// there is a master that only this machine misses, and since when nobody is served. For people
-/// alone; no decision rests on it. The master's word counts, else that of a machine that hears it.
+/// Observes the cluster as a whole: which machines hear each other, whether there is a master that
+/// only this machine cannot hear, and since when the service has been down. The results are only
+/// displayed; no decision depends on them. The master's report takes precedence, followed by that
+/// of a machine that hears the master.
 ///
 /// Thread: the cluster thread.
 class Lookout
 {
 public:
-    /// All outlive this.
+    /// All references must outlive this object.
     Lookout(const OwnMachine &self, const Peers &peers, const mastership::ElectionLoop &election,
         const mastership::PolicyLoop &policy, RoleChange &change);
 
-    /// With each step of the election, and after noteReport(). True: the others are to be told.
+    /// Updates the observations. Call it after each step of the election and after noteReport().
+    /// Returns true if the peers should be sent a new status.
     [[nodiscard]] bool look();
+    /// Records a passed health check or a driver failure on this machine.
     void noteReport(const mastership::ServiceReport &report);
+    /// Records the arrival of a heartbeat or an acknowledgement, for the delay statistics.
     void noteBeat(const NodeId &from, Term term, std::uint64_t seq);
+    /// Records how long it took to store the election state.
     void noteWrite(Duration took) { m_delays.recordWrite(took); }
 
-    /// Adds what the others need for the same.
+    /// Adds this machine's observations to @p detail, for the Lookout of each peer.
     void addToDetail(PeerDetail &detail, const election::View &view) const;
     [[nodiscard]] std::optional<control::OutageRow> outage() const;
+    /// Returns the master that a peer hears although this machine does not, if there is one.
     [[nodiscard]] std::optional<control::HearsayRow> hearsay() const;
-    /// Only for a quorum election that has a voter set.
+    /// Returns the connectivity between the machines. Requires a quorum election with a voter set.
     [[nodiscard]] Reach reach(const election::View &view) const;
+    /// Whether the cluster uses the quorum election.
     [[nodiscard]] bool isOfQuorum() const;
 
 private:
@@ -52,7 +59,7 @@ private:
     [[nodiscard]] bool updateSight();
     [[nodiscard]] Sight sight(const election::View &view) const;
     [[nodiscard]] election::Pace paceOf(const HeardPeer &peer) const;
-    /// A machine that hears a master which this one does not; nothing: there is none.
+    /// Returns a peer that hears a master which this machine does not hear, if there is one.
     [[nodiscard]] std::optional<NodeId> peerThatHearsMaster() const;
 
     const OwnMachine &m_self;
@@ -64,8 +71,10 @@ private:
     std::optional<Outage> m_outage;
     std::optional<Outage> m_reportedOutage;
     election::Phase m_phase = election::Phase::None;
-    bool m_hasPassedChecks = false; ///< The service has passed its checks in the present mandate
-    Instant m_handledGapSince{}; ///< Of the last gap whose cause was looked at
+    /// True once the service has passed its health checks in the current tenure as master.
+    bool m_hasPassedChecks = false;
+    /// The start of the last downtime whose cause was recorded in m_outage.
+    Instant m_handledGapSince{};
     Sight m_reportedSight;
     Instant m_sightUpdatedAt{};
 };

@@ -17,7 +17,7 @@ using serving::ApprovalRequest;
 namespace {
 
 constexpr Duration kReleaseServicesPeriod = 2min;
-/// `clustd apply` reaches the machines one after the other, and their servers restart in turn.
+/// `clustd apply` reaches one machine at a time, and the database servers restart in turn.
 constexpr Duration kSynchronousAlarmDelay = 30s;
 
 } // namespace
@@ -27,7 +27,8 @@ void MembershipRequests::maintenance(
 {
     if (!request.on || m_parts.sources.settings.isInMaintenance())
         return m_parts.role.maintenance(request, reply);
-    // Without a master the command still works. A master that cannot hand over refuses by itself.
+    // The command also works without a master. If this machine is a master that cannot hand over,
+    // RoleOrders refuses the command.
     m_parts.approvals.obtain({ApprovalRequest::Command::Maintenance, m_parts.sources.self.id()},
         [this, request, reply](const auto &answer) {
             if (!answer && answer.error().code == u"busy")
@@ -43,7 +44,8 @@ bool MembershipRequests::isDeparting() const
         && m_parts.sources.settings.now().maintenance.isDeparture;
 }
 
-/// J1: the voter set decides. The configuration can only keep a machine from being last.
+/// Returns true if this is the cluster's last machine. The voter set decides (J1); the
+/// configuration can only turn the answer to false.
 bool MembershipRequests::isLastMachine(bool isForced) const
 {
     const OwnMachine &self = m_parts.sources.self;
@@ -85,7 +87,7 @@ void MembershipRequests::leave(const serving::LeaveRequest &request, const servi
         return reply(departureReply({}, true));
     const ApprovalRequest asked{ApprovalRequest::Command::Leave, self.id(), request.isDryRun};
     if (isDeparting()) {
-        // From here on nothing is refused. What is not done yet is unfinished.
+        // The departure has begun, so it is no longer refused. The reply reports what it waits for.
         m_parts.approvals.askOnce(
             {asked.command, asked.id, true}, [this, reply](const auto &answer) {
                 reply(departureReply(

@@ -20,7 +20,7 @@ public:
         Approvals &approvals;
         RoleOrders &role;
     };
-    /// All outlive this object.
+    /// All references must outlive this object.
     explicit MembershipRequests(const Collaborators &parts)
         : m_parts(parts)
     {
@@ -29,12 +29,13 @@ public:
     void maintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
     /// Begins the departure, or reports its progress. See docs/PROTOCOL.md, Joining.
     void leave(const serving::LeaveRequest &request, const serving::Reply &reply);
-    /// Lets the services run on if the daemon is stopped soon. Until then it changes nothing.
+    /// Arranges for the services to keep running if the daemon is stopped soon. Nothing changes
+    /// before that stop.
     void letGo(const serving::Asker &asker, const serving::Reply &reply);
-    /// Whether a daemon that stops now is to leave its services running.
+    /// Whether the daemon should leave its services running if it stops now.
     [[nodiscard]] bool releasesServices() const;
 
-    /// To be called about once a second.
+    /// Updates `leave-unfinished` and `synchronous-differs`. Call it about once a second.
     void updateAlarms();
 
 private:

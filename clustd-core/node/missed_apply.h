@@ -24,7 +24,7 @@ struct Revision
             Field("age_ms", &Revision::ageMs), Field("applied", &Revision::isApplied));
     }
 
-    /// This revision as it is @p span later.
+    /// Returns this revision with its age increased by @p span.
     [[nodiscard]] Revision after(Duration span) const;
 
     friend bool operator==(const Revision &, const Revision &) = default;
@@ -33,8 +33,8 @@ struct Revision
 /// The time that an apply may take to get from one machine to the last.
 inline constexpr std::chrono::milliseconds kApplyGrace{15'000};
 
-/// True if another machine runs a different configuration that an apply brought it after this
-/// machine's last change. Files that differ for any other reason may be meant to differ.
+/// Returns true if another machine has a different configuration that it received from `clustd
+/// apply` after this machine's last change. Other differences may be intentional.
 [[nodiscard]] bool hasMissedApply(const Revision &own, const Revision &other);
 
 } // namespace clustd::node

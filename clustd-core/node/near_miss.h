@@ -12,7 +12,7 @@ namespace clustd::node {
 class NearMiss
 {
 public:
-    /// For how long the alarm stays after the last near miss.
+    /// How long the alarm stays raised after the last near miss.
     static constexpr Duration kShownFor = std::chrono::hours(1);
 
     explicit NearMiss(const election::Timing &timing)
@@ -20,7 +20,7 @@ public:
     {
     }
 
-    /// The lease of @p token has been renewed until @p deadline.
+    /// Records that the lease with the fencing token @p token was renewed until @p deadline.
     void recordRenewal(Term token, Instant deadline, bool isSuspendable, Instant now);
     /// The text of the alarm `near-miss`; empty if there is none.
     [[nodiscard]] QString alarmText(Instant now) const;

@@ -13,7 +13,7 @@ const drivers::DriverConfig *dataDriverOf(const std::vector<drivers::DriverConfi
     return found == drivers.end() ? nullptr : &*found;
 }
 
-/// Where a type knows no folder of its data, the name has to do.
+/// If the driver type has no data directory, the driver's name identifies the data.
 std::uint64_t dataPlaceOf(const drivers::DriverConfig &driver)
 {
     QString place = driver.name;

@@ -9,25 +9,28 @@
 
 namespace clustd::node {
 
-/// The driver whose service replicates its data itself; null: there is none.
+/// Returns the driver whose service replicates its own data, or null if there is none.
 [[nodiscard]] const drivers::DriverConfig *dataDriverOf(
     const std::vector<drivers::DriverConfig> &drivers);
-/// See election::DataRules::place.
+/// Returns a hash that identifies the driver's data. See election::DataRules::place.
 [[nodiscard]] std::uint64_t dataPlaceOf(const drivers::DriverConfig &driver);
 
-/// What all parts know of their own machine. Owner: Node, which alone changes it.
+/// The facts about this machine that all components share. Owner: Node, which alone changes them.
 struct OwnMachine
 {
-    config::Config
-        config; ///< In force: of what a reload has changed, only what takes effect at once
+    /// The configuration in effect. A reload updates only the keys that need no restart.
+    config::Config config;
     Incarnation incarnation;
     const Clock &clock;
     QString version;
-    Instant startedAt{}; ///< V3 counts from here
-    bool advise = false; ///< Runs no driver and logs what it would do
-    bool hasServiceManager = false; ///< It runs `clustd fence` if guard and fencer are gone
-    QMap<QString, QString> instances; ///< As control::ClusterStatus has them
-    std::optional<Revision> revision = {}; ///< With age 0; nothing: not known yet
+    /// The start of the daemon, and of the period in which it does not vote (V3: quiet start).
+    Instant startedAt{};
+    bool advise = false; ///< If true, the daemon runs no drivers and only logs what it would do.
+    /// True if a service manager runs `clustd fence` when both the guard and the fencer have died.
+    bool hasServiceManager = false;
+    QMap<QString, QString> instances; ///< See control::ClusterStatus::instances.
+    /// The configuration's revision as of `revisedAt`. Empty until it is known.
+    std::optional<Revision> revision = {};
     Instant revisedAt{};
 
     [[nodiscard]] std::optional<Revision> revisionNow() const

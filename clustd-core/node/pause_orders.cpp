@@ -13,7 +13,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Less than what a command waits for its answer.
+/// This is shorter than the time for which a client waits for the reply.
 constexpr std::chrono::seconds kPauseConfirmationTimeout{3};
 
 } // namespace
@@ -69,8 +69,8 @@ void PauseOrders::resume(const serving::Asker &asker, serving::Reply reply)
     const bool isMaster = view.role == election::Role::Master;
     if (const std::optional<NodeId> master = m_peers.master(view); !isMaster && master)
         return refuse(reply, master, u"the master is %1"_s.arg(text(*master)));
-    // Without a master nobody could make the newer word, and a paused cluster elects none: any
-    // machine may then resume, one number further in the term of the pause.
+    // A paused cluster elects no master, so without one nobody could end the pause. In that case
+    // any machine may resume, using the next sequence number in the term of the pause.
     m_settings.change([&](storage::Settings &settings) {
         settings.pause = settings.pause.next(isMaster ? view.token : settings.pause.term);
     });
@@ -98,7 +98,8 @@ void PauseOrders::publishState()
 void PauseOrders::adoptPeerPause(const NodeId &machine)
 {
     const storage::Pause &pause = m_peers.find(machine)->detail.pause;
-    // A term that no election reaches is damage; believed, it would outdo every later pause.
+    // A term or sequence number that no election could reach is corrupt. If it were accepted, it
+    // would override every later pause.
     const std::uint64_t term = m_election.situation().term.value();
     const bool isDamaged
         = pause.term.value() > term + election::kTermJumpMax || pause.n > election::kTermJumpMax;
@@ -133,9 +134,10 @@ void PauseOrders::answer()
     QCborMap answer{{u"paused"_s, m_isPaused}};
     if (!unconfirmed.isEmpty())
         answer[u"unconfirmed"_s] = unconfirmed;
-    // What has begun is finished. Whoever is told 'paused' stops things by hand, and they stay so.
+    // Wait for a restart in progress. An operator who sees 'paused' may stop services by hand, and
+    // they must then stay stopped.
     const bool isBusy = m_isPaused && m_policy.policy().service().isRestarting();
-    // Taken out first: an answer may end a link, and that leads here again.
+    // Empty the list first, because a reply may close a link, which calls this function again.
     for (PendingReply &pending : std::exchange(m_pendingReplies, {})) {
         if ((unconfirmed.isEmpty() && !isBusy) || now >= pending.deadline)
             pending.reply(answer);

@@ -10,13 +10,14 @@
 
 namespace clustd::node {
 
-/// C4, the pause of the cluster: said by a person to the master, passed on from machine to machine,
-/// until a person or its time ends it. Thread: the cluster thread.
+/// Manages the pause of the cluster (C4: no elections and no restarts). An operator requests it on
+/// the master, and the machines pass it on to each other. It lasts until it is resumed or expires.
+/// Thread: the cluster thread.
 class PauseOrders : public QObject
 {
     Q_OBJECT
 public:
-    /// All outlive this.
+    /// All references must outlive this object.
     PauseOrders(const OwnMachine &self, KeptSettings &settings, Peers &peers,
         const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
         EventLog &events);
@@ -26,13 +27,14 @@ public:
     void pause(const serving::PauseRequest &request, serving::Reply reply);
     void resume(const serving::Asker &asker, serving::Reply reply);
 
-    /// Ends it when its time is over, and answers who waits. To be called every second or so.
+    /// Ends an expired pause and sends the replies that are due. Call it about once a second.
     void look();
-    /// Answers those who wait for the others to know.
+    /// Replies to the pending requests once all reachable peers have confirmed the new state, or
+    /// after a timeout.
     void answer();
 
 Q_SIGNALS:
-    /// Also when only its reason or its end is other than before.
+    /// Emitted when the pause begins or ends, and when its reason or expiry time changes.
     void changed(bool isOn);
 
 private:
@@ -42,7 +44,8 @@ private:
     void refuse(
         const serving::Reply &reply, const std::optional<NodeId> &master, const QString &why);
 
-    /// A person who is told 'paused' relies on it at once, so the others must know first.
+    /// A reply that is held back until the peers know of the change, because an operator relies on
+    /// 'paused' immediately.
     struct PendingReply
     {
         serving::Reply reply;

@@ -13,16 +13,17 @@
 #include <optional>
 #include <vector>
 
-/// The `detail` map of NodeStatus: what machines tell each other for people, and the pause. Never
-/// heard in a vote.
+/// The `detail` map of NodeStatus. It carries the pause and the information that machines exchange
+/// for display. It never affects a vote.
 namespace clustd::node {
 
-/// Whom a machine hears, by the measure of the election: far sooner than a link is given up.
+/// Which machines the sender hears, by the election's timeouts. These are much shorter than the
+/// timeout of a link.
 struct Sight
 {
-    QStringList unheard; ///< Voters
-    QString master; ///< Whose heartbeats it hears; empty: nobody's
-    std::int64_t heartbeatMsAgo = 0; ///< The last of them
+    QStringList unheard; ///< The voters that the sender does not hear.
+    QString master; ///< The master whose heartbeats the sender hears; empty if there is none.
+    std::int64_t heartbeatMsAgo = 0; ///< The age of that master's last heartbeat.
 
     [[nodiscard]] static constexpr auto fields()
     {
@@ -40,33 +41,42 @@ struct PeerDetail
     QString role;
     bool isHealthy = true;
     bool isInMaintenance = false;
-    storage::Maintenance maintenance; ///< Who ordered it; `on` may differ once it is over
+    /// Who requested maintenance, why and until when. Its `on` may still be set after it has
+    /// expired.
+    storage::Maintenance maintenance;
     QStringList fencing; ///< See control::NodeRow
     QString version;
     std::int64_t uptimeSeconds = 0;
     std::vector<control::DriverRow> drivers;
-    std::vector<control::LinkRow> links; ///< From the sender's side; `from` is the sender
+    std::vector<control::LinkRow> links; ///< The sender's own links; `from` is always the sender.
     std::vector<control::AlarmRow> alarms;
-    bool isLeaving = false; ///< On purpose: nobody need miss it
+    /// True if the sender stops on purpose, so that its peers do not report it as missing.
+    bool isLeaving = false;
     bool usesOldKey = false;
-    bool hasNewData = false; ///< D9: its file names data that have not been elected with yet
+    /// True if the sender's configuration names new data with which no master has been elected yet
+    /// (D9).
+    bool hasNewData = false;
     bool areCommitsProtected = false; ///< See election::Situation.
-    bool isSuspendable = false; ///< U1: the service runs there and could be suspended.
+    /// True if the service runs on the sender and can be suspended instead of fenced (U1).
+    bool isSuspendable = false;
     bool keepsData = false; ///< See control::ClusterStatus.
     /// The sender's wall clock when it sent the message, in milliseconds since 1970; 0: not sent.
     std::int64_t clockMs = 0;
-    QStringList admissions; ///< See Joining
+    QStringList admissions; ///< Signed records of machines that joined or left. See Joining.
     QByteArray accessHash; ///< First 8 bytes of SHA-256 over the sorted revoked list
-    std::optional<Revision> revision; ///< Nothing: an earlier release
+    /// The revision of the sender's configuration. Empty if the sender runs an earlier release.
+    std::optional<Revision> revision;
     storage::Pause pause;
     notify::Readiness notify = notify::Readiness::None;
-    QDateTime masterSince; ///< Since when the sender is master; invalid: it is not
-    std::optional<Sight> sight; ///< Nothing: no quorum election, or an earlier release
-    std::optional<control::DelayRow> delays; ///< The same
+    QDateTime masterSince; ///< Since when the sender has been master; invalid if it is not master.
+    /// Empty if there is no quorum election or the sender runs an earlier release.
+    std::optional<Sight> sight;
+    /// Heartbeat delays. Empty in the same cases as `sight`.
+    std::optional<control::DelayRow> delays;
     std::optional<control::OutageRow> outage;
     std::optional<control::ProbeRow> probe;
 
-    /// Those that travel as they are.
+    /// Lists the members that are serialized without conversion.
     [[nodiscard]] static constexpr auto fields()
     {
         using control::Field;
@@ -94,25 +104,26 @@ struct PeerDetail
 };
 
 [[nodiscard]] QCborMap toCbor(const PeerDetail &detail, const QDateTime &now);
-/// Takes what has the right type and leaves the rest at its default: it comes from an authenticated
-/// machine, maybe of another release, and nothing that is decided hangs on it.
-/// @param sender fills `from` of the links.
+/// Parses a peer's detail map. A field of the wrong type keeps its default: the sender is
+/// authenticated but may run another release, and no decision depends on the result.
+/// @param sender becomes `from` in each link
 [[nodiscard]] PeerDetail detailFromCbor(
     const QCborMap &map, const QString &sender, const QDateTime &now);
 
-/// First 8 bytes of SHA-256 over the sorted revoked list, a newline after each.
+/// Returns the first 8 bytes of SHA-256 over the sorted @p revoked entries, each followed by a
+/// newline.
 [[nodiscard]] QByteArray accessHash(const QStringList &revoked);
 
-/// What one machine last said of itself.
+/// The latest status that was received from one peer.
 struct HeardPeer
 {
     election::NodeStatus status;
     PeerDetail detail;
     Instant heardAt{};
-    Instant heartbeatAt{}; ///< Of a master: the last one
-    std::optional<Instant> detailAt; ///< When `detail` was heard; nothing: not yet
+    Instant heartbeatAt{}; ///< When the peer's last heartbeat as master arrived.
+    std::optional<Instant> detailAt; ///< When `detail` was received; empty if none has arrived yet.
     Incarnation incarnation;
-    std::optional<Instant> expiredAt; ///< The peer's word has expired on etcd
+    std::optional<Instant> expiredAt; ///< When the peer's entry in etcd expired, if it has.
     ClockOffset clock;
 };
 

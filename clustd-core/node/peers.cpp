@@ -12,9 +12,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// A fleet changes daily: who is gone for so long is no trouble any more.
+/// How long a machine stays listed after its etcd entry has expired. Fleets change daily, so a
+/// longer absence is not treated as a problem.
 constexpr auto kExpiredPeerRetention = 1h;
-constexpr auto kEtcdDiscoveryPeriod = 1min; ///< Where etcd alone knows them
+/// The time after this daemon's start within which all machines should have registered in etcd.
+constexpr auto kEtcdDiscoveryPeriod = 1min;
 
 } // namespace
 
@@ -42,7 +44,7 @@ bool Peers::isUp(const NodeId &machine) const
     return known != nullptr && !known->expiredAt;
 }
 
-/// S5: neither the file nor the election names it.
+/// Returns true if neither the configuration nor the election lists @p machine (S5: members only).
 bool Peers::isNonMember(const election::NodeIncarnation &machine) const
 {
     const std::vector<mesh::MachineAddress> machines = m_mesh.roster().machines;
@@ -80,8 +82,8 @@ std::vector<mesh::PeerView> Peers::machinesOnEtcd() const
     return machines;
 }
 
-/// Between the first status of a master and its first heartbeat it is known as one already; but who
-/// has no state yet follows nobody (V4).
+/// A new master is recognized by its first status, before its first heartbeat arrives. The
+/// exception is a machine that is recovering lost state, which follows no master (V4).
 std::optional<NodeId> Peers::master(const election::View &view) const
 {
     if (view.master)
@@ -105,7 +107,7 @@ void Peers::take(const election::NodeIncarnation &machine, const wire::NodeStatu
     const QDateTime &writtenAt)
 {
     if (!counts(machine)) {
-        // S5: nothing that a stranger says of itself or others is shown, taken over or passed on.
+        // A non-member's status is never shown, adopted or forwarded (S5: members only).
         m_peers.erase(machine.machine);
         return;
     }
@@ -148,15 +150,15 @@ void Peers::look()
     checkNonMembers();
     checkPreferredNames();
     checkMissedApply();
-    // A machine that is down or was removed lets nobody in, and says nothing that would end its
-    // alarm.
+    // Clear the alarm for a machine that is down or was removed. It accepts no clients, and it
+    // sends no status that could clear the alarm.
     m_alarms.clearWhere(u"access-mismatch"_s, [this](const QString &name) {
         const NodeId machine{name.toStdString()};
         return !(isUp(machine) && counts({machine, {}}));
     });
 }
 
-/// A machine that is down still counts: the apply that it reported was missed all the same.
+/// Peers that are down count too, because an apply that they reported was still missed.
 void Peers::checkMissedApply()
 {
     const std::optional<Revision> own = m_self.revisionNow();
@@ -191,8 +193,8 @@ void Peers::compareAccess(const NodeId &machine, const PeerDetail &detail)
     }
 }
 
-/// `cluster.prefer` may name machines by ids that the file does not tell. Once all are known, or
-/// enough time has passed for them to come, the master says which name fits none.
+/// `cluster.prefer` may contain ids that the configuration does not list. Once all machines are
+/// known, or have had enough time to appear, the master raises an alarm for names that match none.
 void Peers::checkPreferredNames()
 {
     const QString code = u"unknown-preference"_s;
@@ -218,8 +220,8 @@ void Peers::checkPreferredNames()
         u"run 'clustd reload' on each"_s.arg(unknownNames.join(u" and "_s), ids.join(u", "_s)));
 }
 
-/// S5: a machine that holds the secret without being named is either forgotten in a file or not
-/// ours.
+/// Raises an alarm for each connected non-member that has the cluster secret (S5). Such a machine
+/// is either missing from the configuration or does not belong to this cluster.
 void Peers::checkNonMembers()
 {
     std::map<NodeId, QString> linked;

@@ -11,48 +11,49 @@
 
 namespace clustd::node {
 
-/// What the other machines say of themselves, over their links or through etcd, and who of them is
-/// there. Thread: the cluster thread.
+/// Keeps the latest status of each other machine, received over its link or through etcd, and
+/// tracks which machines are reachable. Thread: the cluster thread.
 class Peers : public QObject
 {
     Q_OBJECT
 public:
-    /// All outlive this.
+    /// All references must outlive this object.
     Peers(const OwnMachine &self, const mesh::Mesh &mesh, const mastership::ElectionLoop &election,
         Alarms &alarms);
 
     [[nodiscard]] const std::map<NodeId, HeardPeer> &all() const { return m_peers; }
-    /// Null: it has said nothing yet.
+    /// Returns the latest status of @p machine, or null if it has sent none.
     [[nodiscard]] const HeardPeer *find(const NodeId &machine) const;
     [[nodiscard]] bool isUp(const NodeId &machine) const;
-    /// S5
+    /// Whether the election treats @p machine as a member (S5: only members are listened to).
     [[nodiscard]] bool counts(const election::NodeIncarnation &machine) const
     {
         return m_election.counts(machine);
     }
-    /// Those of the file and those of this cluster, with what is known of the way to them.
+    /// Returns the configured machines and the other members, with the state of the link to each.
     [[nodiscard]] std::vector<mesh::PeerView> machines() const;
-    /// Whom people and their orders go by.
+    /// Returns the master that is shown to users and to which their requests are directed.
     [[nodiscard]] std::optional<NodeId> master(const election::View &view) const;
 
-    /// @param writtenAt by the clock of the sender; invalid: now
+    /// Records a status message from @p machine.
+    /// @param writtenAt when it was sent, by the sender's clock; invalid means now
     void take(const election::NodeIncarnation &machine, const wire::NodeStatusMessage &message,
         const QDateTime &writtenAt = {});
     void noteHeartbeat(const NodeId &machine);
-    /// The machine's word has expired on etcd.
+    /// Records that the entry of @p machine in etcd has expired.
     void expire(const NodeId &machine);
 
-    /// To be called every second or so.
+    /// Updates the alarms about peers. Call it about once a second.
     void look();
-    /// Compares `access.revoked` with that of the others, after a reload.
+    /// Compares `access.revoked` with each peer's list. Call it after a reload.
     void compareAccess();
 
 Q_SIGNALS:
-    /// The machine counts, and has said something.
+    /// Emitted for each status message from a member.
     void heard(const clustd::NodeId &machine);
-    /// With what people see of it, and the pause; before heard().
+    /// Emitted before heard() if the message contains a PeerDetail.
     void detailHeard(const clustd::NodeId &machine);
-    /// The machine has another state than before, or is there again, or no longer.
+    /// Emitted when the state of @p machine changes, or when its etcd entry appears or expires.
     void changed(const clustd::NodeId &machine);
 
 private:
@@ -67,7 +68,7 @@ private:
     const mesh::Mesh &m_mesh;
     const mastership::ElectionLoop &m_election;
     Alarms &m_alarms;
-    const bool m_usesEtcd; ///< They have no links with each other
+    const bool m_usesEtcd; ///< If true, the machines have no links to each other.
     std::map<NodeId, HeardPeer> m_peers;
     StrangerWatch m_nonMemberWatch;
 };

@@ -28,7 +28,7 @@ bool ProbeSchedule::setActiveTerm(std::uint64_t term, Instant now)
 {
     if (term == m_activeTerm)
         return false;
-    // A move that follows an unanswered one continues the same downtime.
+    // If the master changes again before the address has answered, the same downtime continues.
     if (std::exchange(m_activeTerm, term) != 0 && !m_answeredAt) {
         m_answeredAt = now;
         m_longestGap = {};

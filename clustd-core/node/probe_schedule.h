@@ -19,7 +19,7 @@ public:
     void setAddressCount(std::size_t count);
     /// Records which term's master is active, or 0 if none is. Returns true if that has changed.
     bool setActiveTerm(std::uint64_t term, Instant now);
-    /// Stops measuring the current move, because this machine does not probe for a while.
+    /// Stops measuring the current downtime, because this machine stops probing.
     void interrupt();
 
     /// Records that an attempt was started, and returns the time until the next one.
@@ -40,10 +40,10 @@ private:
     std::size_t m_addressIndex = 0;
     std::uint64_t m_activeTerm = 0;
     Instant m_termChangedAt{};
-    /// While a move is measured: its start, or the latest answer since then.
+    /// Set while downtime is measured: when the master changed, or the latest answer since then.
     std::optional<Instant> m_answeredAt;
     Duration m_longestGap{};
-    int m_slowAttempts = 0; ///< Unanswered attempts at the slow pace.
+    int m_slowAttempts = 0; ///< Unanswered attempts at the retry interval.
     Instant m_firstSlowAttemptAt{};
     control::ProbeRow m_result;
 };

@@ -8,8 +8,9 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Tries every way in which machines may fail. The thread that renews the lease does this, so it
-/// gives up after some, and then promises nothing.
+/// Tries every combination of machine failures. It runs on the thread that renews the lease, so it
+/// gives up after a fixed number of combinations and then reports that the failures are not
+/// survived.
 struct FailureSearch
 {
     const Reach &reach;
@@ -17,7 +18,8 @@ struct FailureSearch
     QStringList down = {};
     int triesLeft = 2000;
 
-    /// Whether @p more of the present machines, from number @p first on, may fail too.
+    /// Whether a master can still be elected if any @p more of the present machines, from index
+    /// @p first on, fail too.
     bool survivesFailures(int more, qsizetype first)
     {
         if (more == 0) {
@@ -26,7 +28,7 @@ struct FailureSearch
                     [this](const QString &one) { return reach.hasMajority(one, down); });
         }
         for (qsizetype i = first; i < reach.present.size(); ++i) {
-            // One that does not vote matters only as one of the first that could serve.
+            // The failure of a non-voter matters only if it is one of the eligible machines.
             const QString &machine = reach.present[i];
             if (!reach.voters.contains(machine) && !eligible.contains(machine))
                 continue;
@@ -76,7 +78,7 @@ bool Reach::hasMajority(const QString &machine, const QStringList &down) const
 
 int Reach::tolerance(const QStringList &eligible, int limit) const
 {
-    // Of machines that only stand by, one more than may fail is as good as all of them.
+    // Standbys are interchangeable, so it is enough to consider one more of them than may fail.
     QStringList counted;
     int standbys = 0;
     for (const QString &machine : eligible) {

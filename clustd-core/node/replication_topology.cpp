@@ -39,12 +39,12 @@ void ReplicationTopology::sendCommitRule(const election::Situation &situation)
 
 void ReplicationTopology::tell()
 {
-    // Only where there are any data: it copies a good deal.
+    // Return early without a data driver, because building the topology copies a lot.
     if (m_self.isWitness() || m_self.dataDriver() == nullptr)
         return;
     const election::View view = m_election.view();
     if (!view.master || !view.set)
-        return; // Until there is another one, nothing changes.
+        return; // The drivers keep the last topology until there is a new master.
     const NodeId &master = view.master->machine;
     drivers::Topology topology;
     topology.master = text(master);
@@ -64,7 +64,7 @@ void ReplicationTopology::tell()
             topology.written = std::max(topology.written, driver.writtenBytes.value_or(0));
             hasData = hasData || driver.name == m_self.dataDriver()->name;
         }
-        // D9: it still leads the former data.
+        // Do not start to follow a master that was elected with the previous data (D9).
         hasData = hasData && !(known->detail.hasNewData && m_sentTopology.master.isEmpty());
     }
     if (!hasData)
@@ -72,7 +72,8 @@ void ReplicationTopology::tell()
     const election::WantedMembers members = wantedMachines(m_self, m_mesh.roster()).wanted;
     if (!members)
         return;
-    // D4: one may be a witness only for now.
+    // Use the configured roles, because the voter set may make a data machine a temporary witness
+    // (D4).
     for (const election::Member &member : *members) {
         if (!member.isWitness && view.set->contains(member.id))
             topology.machines += text(member.id);

@@ -5,11 +5,11 @@
 
 namespace clustd::node {
 
-/// Tells drivers that replicate data whom to follow. Thread: the cluster thread.
+/// Tells the drivers that replicate data which master to follow. Thread: the cluster thread.
 class ReplicationTopology
 {
 public:
-    /// All outlive this.
+    /// All references must outlive this object.
     ReplicationTopology(const OwnMachine &self, const mesh::Mesh &mesh, const Peers &peers,
         const mastership::ElectionLoop &election, mastership::Services &services)
         : m_self(self)
@@ -20,13 +20,15 @@ public:
     {
     }
 
-    /// With each step of the election. True: tell() has news.
+    /// Call it after each step of the election. Returns true if tell() has a change to send.
     [[nodiscard]] bool note(const election::Situation &situation);
     /// Sends the commit rule to the drivers if it has changed. They must have it before they start.
     void sendCommitRule(const election::Situation &situation);
-    /// D9: whoever led the former data is nobody to follow for those that come.
+    /// Clears the topology, so that drivers with new data do not follow the master of the previous
+    /// data (D9).
     void forget();
-    /// To be called every second or so, too.
+    /// Sends the topology to the drivers if it has changed. Call it when note() returns true, and
+    /// about once a second.
     void tell();
 
 private:

@@ -40,7 +40,8 @@ void letGo(const Collaborators &parts, const std::optional<QString> & /*master*/
     parts.membership.letGo(asker, reply);
 }
 
-/// What one machine does by itself, by the names that clients use (docs/PROTOCOL.md).
+/// Returns the handlers of the requests that a machine carries out locally, by request name
+/// (docs/PROTOCOL.md).
 const QHash<QString, decltype(&rebuild)> &machineOrders()
 {
     static const QHash<QString, decltype(&rebuild)> orders{

@@ -9,8 +9,8 @@
 
 namespace clustd::node {
 
-/// What clients ask, and which part answers. The control server has checked the role of the asker
-/// and the shape of the request. Thread: the cluster thread.
+/// Routes each client request to the component that handles it. The control server has already
+/// checked the client's role and the format of the request. Thread: the cluster thread.
 class Requests final : public serving::ControlBackend
 {
 public:
@@ -29,7 +29,7 @@ public:
         Approvals &approvals;
         MembershipRequests &membership;
     };
-    /// All outlive this.
+    /// All references must outlive this object.
     explicit Requests(const Collaborators &parts)
         : m_parts(parts)
     {

@@ -10,7 +10,8 @@ using election::Phase;
 
 namespace {
 
-/// What is said later is the last word of something else.
+/// How long the end of a tenure as master is reported. A later report would be attributed to an
+/// unrelated change.
 constexpr Duration kTenureEndReportPeriod = 10s;
 
 const char *causeOf(EventKind loss)
@@ -28,7 +29,7 @@ void RoleChange::note(const election::Situation &situation)
     if (before == m_phase)
         return;
     const Instant now = m_clock.now();
-    // Of one that never got so far, the gap before it goes on.
+    // Downtime starts only if this master was active. Otherwise the earlier downtime continues.
     if (before == Phase::Active)
         m_gap = Gap{m_self, m_failingSince.value_or(now), {}};
     if (before == Phase::None) {

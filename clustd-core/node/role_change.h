@@ -11,15 +11,15 @@
 
 namespace clustd::node {
 
-/// Why the role comes to this machine, and since when nobody serves: what the event `active` says.
-/// A master that has stopped tells its successor, in its last word; of one that is lost, only its
-/// last heartbeat is known.
+/// Tracks why the master changes and since when the service has been down, for the event `active`.
+/// A master that steps down sends both to its successor in its final message. For a master that was
+/// lost, only the time of its last heartbeat is known.
 ///
 /// Thread: the cluster thread.
 class RoleChange
 {
 public:
-    /// @param clock outlives this
+    /// @p clock must outlive this object.
     RoleChange(NodeId self, const Clock &clock)
         : m_self(std::move(self))
         , m_clock(clock)
@@ -28,33 +28,36 @@ public:
 
     // ---- this machine as master
 
-    /// With each step of the election.
+    /// Tracks this machine's phase as master. Call it after each step of the election.
     void note(const election::Situation &situation);
-    /// A person has asked for what comes next.
+    /// Records which operator requested the coming step-down, and why.
     void noteOrder(const QString &by, const QString &reason);
+    /// Records the cause that @p command gives for stopping or fencing the service.
     void noteStop(const election::ServiceCommand &command);
-    /// The service has failed here, or works again.
+    /// Records that the service has failed on this machine, or works again.
     void noteService(bool isFailing);
-    /// What the last word of a mandate says; nothing: none has just ended.
+    /// Returns how this machine's tenure as master ended, or nothing unless it has just ended.
     [[nodiscard]] std::optional<election::MandateEnd> lastEnd() const;
 
-    // ---- the others
+    // ---- another machine as master
 
+    /// Records the final message of @p master, which says why it has stepped down.
     void noteEnd(const NodeId &master, const election::MandateEnd &end);
+    /// Records that @p master was lost.
     /// @param kind MasterLost, MasterReleased or MasterDied
-    /// @param since when it was last known to serve
+    /// @param since when that master was last known to be active
     void noteLoss(const NodeId &master, EventKind kind, Instant since);
     void recordOtherMasterActive() { m_gap.reset(); }
-    /// Another machine has heard @p master serve until @p at, while this one did not.
+    /// Records that a peer heard @p master as active until @p at, although this machine did not.
     void recordServedUntil(const NodeId &master, Instant at);
 
-    /// The detail of the event `active`, now.
+    /// Returns the detail for an `active` event that is recorded now.
     [[nodiscard]] QCborMap detail() const;
 
-    /// Nobody serves.
+    /// A period of downtime, in which no master is active.
     struct Gap
     {
-        NodeId from; ///< Who served last
+        NodeId from; ///< The last active master.
         Instant since;
         election::MandateEnd end;
     };
@@ -65,8 +68,9 @@ private:
     const Clock &m_clock;
     election::Phase m_phase = election::Phase::None;
     std::optional<Instant> m_failingSince;
-    election::MandateEnd m_tenureEnd; ///< Of the present mandate, as far as it is known
-    std::optional<Instant> m_tenureEndedAt; ///< Of the last one
+    /// Why the current tenure as master ends, as far as that is known.
+    election::MandateEnd m_tenureEnd;
+    std::optional<Instant> m_tenureEndedAt; ///< When this machine's last tenure as master ended.
     std::optional<Gap> m_gap;
 };
 

@@ -10,26 +10,26 @@
 
 namespace clustd::node {
 
-/// Who is master as seen from here, and since when. Thread: the cluster thread.
+/// Tracks which machine this one sees as master, and since when. Thread: the cluster thread.
 class RoleHistory
 {
 public:
-    /// @param self outlives this
+    /// @p self must outlive this object.
     explicit RoleHistory(const OwnMachine &self)
         : m_self(self)
     {
     }
 
-    /// With each step of the election. True: another one is master, or nobody.
+    /// Call it after each step of the election. Returns true if the master has changed or was lost.
     bool note(const election::Situation &situation);
-    /// This machine is master since the last time that @p journal says so.
+    /// Restores this machine as master, since its last election that @p journal records.
     void recall(const storage::Journal &journal);
 
-    /// The beginning of the present master, or of having none.
+    /// Returns since when the current master has been master, or since when there has been none.
     [[nodiscard]] const QDateTime &since() const { return m_since; }
-    /// This machine as master, until now.
+    /// Returns how long this machine has been master, or zero if it is not master.
     [[nodiscard]] std::chrono::seconds servedFor() const;
-    /// The last master, also while there is none; empty: none is known.
+    /// Returns the most recent master, even if there is none now; empty if none is known.
     [[nodiscard]] QString lastKnown() const;
 
 private:

@@ -27,7 +27,7 @@ RoleOrders::RoleOrders(const Collaborators &parts)
         &RoleOrders::checkSuccessorFailure);
 }
 
-// ---- the role is to move
+// ---- switchover
 
 void RoleOrders::switchover(const serving::SwitchoverRequest &request, serving::Reply reply)
 {
@@ -69,7 +69,8 @@ void RoleOrders::handOver(
         });
         return;
     }
-    // Who does not wait for its end hears whether it has begun, however long the drivers prepare.
+    // A client that does not wait for completion still learns whether the switchover has begun,
+    // however long the drivers take to prepare.
     const Instant giveUpAt = request.waitMs > 0
         ? m_parts.self.clock.now() + std::chrono::milliseconds(request.waitMs)
         : Instant::max();
@@ -78,7 +79,7 @@ void RoleOrders::handOver(
     m_parts.policy.askHandOver(asked, [this, to, request](const election::Answer &answer) {
         if (!answer.accepted)
             return m_switchover.fail(u"refused"_s, m_parts.explanations.noHandOver(answer.why, to));
-        // Before what comes of it; an order that was refused is no cause of anything.
+        // Record the request before the events that it causes, but only if it was accepted.
         m_parts.change.noteOrder(request.asker, request.reason);
         m_parts.events.record(EventKind::SwitchoverRequested,
             {{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason}});
@@ -87,8 +88,9 @@ void RoleOrders::handOver(
     });
 }
 
-/// The election goes on counting a machine for a moment after its connection has ended. People know
-/// better by then, from `status`, and their order must not stop a service that nobody can take.
+/// Refuses the request and returns true if the target or a majority is unreachable. The election
+/// still counts a machine briefly after its link has closed, although `status` already shows it as
+/// down. A request in that period must not stop a service that no other machine can start.
 bool RoleOrders::refuseIfUnreachable(
     const std::optional<NodeId> &to, const serving::Reply &reply) const
 {
@@ -112,12 +114,14 @@ bool RoleOrders::refuseIfUnreachable(
     return false;
 }
 
-/// D6: nobody can be elected, since the newest data are gone.
+/// Handles a switchover that accepts data loss. No machine can be elected otherwise, because the
+/// newest data are gone (D6).
 void RoleOrders::campaignAcceptingLoss(
     const serving::SwitchoverRequest &request, serving::Reply reply)
 {
     if (request.to != m_parts.self.id()) {
-        // It decides there, and the control server passes it on.
+        // The target machine decides. This error makes the control server forward the request to
+        // it.
         wire::ResponseError error{u"not-master"_s, u"there is no master"_s, {}};
         error.detail[u"master"_s] = request.to;
         reply(tl::unexpected(error));
@@ -129,7 +133,7 @@ void RoleOrders::campaignAcceptingLoss(
     }
     if (m_switchover.isUnderWay())
         return refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
-    constexpr int kFailoverPeriods = 10; // As long as the machines that vote need to be heard again
+    constexpr int kFailoverPeriods = 10; // Long enough to hear from the voters again.
     const Instant now = m_parts.self.clock.now();
     const Instant until = now + kFailoverPeriods * m_parts.self.config.timing.failoverWithin;
     m_parts.suitability.acceptLoss(until);
@@ -151,7 +155,8 @@ void RoleOrders::note(const election::Situation &situation)
         m_switchover.noteActiveHere(situation.token, m_parts.self.clock.now());
 }
 
-/// What failed where the role was to go: the journal knows it sooner than anything else here.
+/// Detects that the service has failed on the new master during a switchover. The journal is the
+/// first component on this machine to learn of that.
 void RoleOrders::checkSuccessorFailure()
 {
     if (!m_switchover.isUnderWay())
@@ -166,7 +171,7 @@ void RoleOrders::checkSuccessorFailure()
     }
 }
 
-// ---- this machine is not to have it
+// ---- maintenance
 
 void RoleOrders::maintenance(
     const serving::MaintenanceRequest &request, const serving::Reply &reply)
@@ -178,8 +183,7 @@ void RoleOrders::maintenance(
         return setMaintenance(request, reply);
     if (refuseIfUnreachable(std::nullopt, reply))
         return;
-    // The role goes first: a master that may not be master would be a contradiction for everyone
-    // who looks.
+    // Hand over first, so that the status never shows a master that is in maintenance.
     m_parts.policy.askHandOver({0, HandOverReason::Maintenance, {}},
         [this, request, reply](const election::Answer &answer) {
             if (!answer.accepted)
@@ -221,7 +225,7 @@ void RoleOrders::look()
     m_switchover.giveUpIfDue(m_parts.self.clock.now());
 }
 
-// ---- others are gone for good
+// ---- recovery without machines that are permanently lost
 
 void RoleOrders::adopt(
     const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply)

@@ -8,8 +8,9 @@
 
 namespace clustd::node {
 
-/// What people order of the role: to move it, to keep a machine out of it, to do without machines
-/// that are gone. Each order from its word to its end. Thread: the cluster thread.
+/// Carries out the operator requests that affect which machine is master: `switchover`,
+/// `maintenance` and `adopt`. It tracks each request until it is complete. Thread: the cluster
+/// thread.
 class RoleOrders : public QObject
 {
     Q_OBJECT
@@ -27,16 +28,18 @@ public:
         mastership::ElectionLoop &election;
         mastership::PolicyLoop &policy;
     };
-    /// All outlive this.
+    /// All references must outlive this object.
     explicit RoleOrders(const Collaborators &parts);
 
     void switchover(const serving::SwitchoverRequest &request, serving::Reply reply);
     void maintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
     void adopt(const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply);
 
-    /// With each step of the election.
+    /// Notices when this machine becomes the active master. Call it after each step of the
+    /// election.
     void note(const election::Situation &situation);
-    /// Ends what is over. To be called every second or so.
+    /// Handles the expiry of maintenance and the timeout of a switchover. Call it about once a
+    /// second.
     void look();
 
 private:
@@ -49,8 +52,8 @@ private:
 
     Collaborators m_parts;
     mastership::SwitchoverOrder m_switchover;
-    bool m_isInMaintenance; ///< As last seen
-    election::Phase m_phase = election::Phase::None; ///< As last seen
+    bool m_isInMaintenance; ///< The value at the last check, to detect changes.
+    election::Phase m_phase = election::Phase::None; ///< The phase at the last election step.
 };
 
 } // namespace clustd::node

@@ -16,56 +16,63 @@
 
 namespace clustd::node {
 
-/// What a machine that joins is given.
+/// The data that a joining machine receives.
 struct Handout
 {
-    config::Loaded loaded; ///< The configuration that was last read, as that host would read it
-    QStringList admissions = {}; ///< See runner/admissions.h, as for the next
+    /// The most recently read configuration, as the joining host would interpret it.
+    config::Loaded loaded;
+    QStringList admissions = {}; ///< See runner/admissions.h for the admissions and the seal.
     QByteArray seal = {};
 };
 
-/// A configuration that was read for a reload and is not in force yet.
+/// A configuration that was read for a reload and has not taken effect yet.
 struct FreshConfig
 {
     using Handler = std::function<void(const Result<FreshConfig> &)>;
 
     config::Config config;
-    /// To be called just before the node applies it, and before the next read. Not after a dry run.
+    /// Call it just before the node applies this configuration, and before the next read. Do not
+    /// call it after a dry run.
     std::function<void()> accept;
 };
 
-/// What a Node is made from.
+/// The configuration and resources from which a Node is constructed.
 struct Setup
 {
     config::Config config;
     Incarnation incarnation;
-    /// G3: former incarnations of this machine that the guard has cleaned up after
+    /// Previous incarnations of this machine whose services the guard has fenced (G3).
     std::vector<Incarnation> deadIncarnations;
-    /// This process goes on as that incarnation, whose daemon has died or hung. Errors of
-    /// Node::start(): System, where it cannot.
+    /// If set, this process continues that incarnation, whose daemon has died or hung.
+    /// Node::start() fails with a System error if that is not possible.
     std::optional<election::IncarnationMemory> resumed;
-    QString lastEnd; ///< How that one ended
-    /// Keeps what the next process would go on with, before this returns; null: nobody does.
+    QString lastEnd; ///< How the daemon of the resumed incarnation ended.
+    /// Synchronously stores the state that a replacement process would resume from. May be null.
     std::function<void(const election::IncarnationMemory &)> remember;
     std::unique_ptr<mastership::Services> services;
-    std::unique_ptr<storage::StateStore> store; ///< Holds the lock of the state folder
+    std::unique_ptr<storage::StateStore> store; ///< Holds the lock on the state directory.
     std::unique_ptr<storage::Journal> journal;
-    /// Makes what notifies people, each time that `notify:` has changed.
+    /// Creates the sender of notifications. It is called again whenever `notify:` changes.
     std::function<std::unique_ptr<notify::Sender>()> makeSender;
-    Descriptor localSocket; ///< For programs of this machine; not open: they use the network
-    http::OpenPorts httpPorts; ///< Of `http:`, where somebody keeps them open
-    bool hasServiceManager = false; ///< See OwnMachine, as for the next
+    /// The listening Unix socket for local clients. If it is not open, they connect over the
+    /// network.
+    Descriptor localSocket;
+    /// The listening sockets for `http:`, if another process keeps them open.
+    http::OpenPorts httpPorts;
+    bool hasServiceManager = false; ///< See OwnMachine for this member and for `advise`.
     bool advise = false;
-    QString configTrouble; ///< Why an older configuration than the file's is in force
+    /// Why an older configuration is in effect instead of the file's; empty if the file's is.
+    QString configTrouble;
     QString version;
-    /// Reads the configuration without blocking and calls @p then once. Only one read is under way
-    /// at a time. Null: there is no file.
+    /// Reads the configuration without blocking and calls @p then once. Only one read runs at a
+    /// time. Null if there is no configuration file.
     std::function<void(bool isDryRun, FreshConfig::Handler then)> reread;
-    /// Calls @p then once, without blocking. Null: no machine can join.
+    /// Prepares the Handout for a joining host without blocking, and calls @p then once. If it is
+    /// null, no machine can join.
     std::function<void(
         const config::Host &, const QString &nonce, std::function<void(const Handout &)> then)>
         handout;
-    /// Passes on an admission that another machine has told. Null: nobody could verify it.
+    /// Forwards an admission from a peer for verification. Null if nothing can verify it.
     std::function<void(const QString &)> admit;
 };
 

@@ -9,16 +9,16 @@
 
 namespace clustd::node {
 
-/// Sends the election's status, and with it what people see of this machine: seldom, and at once
-/// when that has changed. Thread: the cluster thread.
+/// Sends the election's status to the peers. It attaches this machine's PeerDetail every few
+/// seconds, and immediately after a change. Thread: the cluster thread.
 class StatusSender
 {
 public:
-    /// All outlive this. @param detail what this machine says of itself
+    /// @p self and @p mesh must outlive this object. @p detail builds this machine's PeerDetail.
     StatusSender(const OwnMachine &self, mesh::Mesh &mesh, std::function<PeerDetail()> detail);
 
     void send(const election::NodeIncarnation &to, const election::NodeStatus &status);
-    /// The next status of each machine carries it.
+    /// Makes the next status to each peer carry a newly built PeerDetail.
     void renew();
 
 private:
@@ -27,8 +27,8 @@ private:
     const OwnMachine &m_self;
     mesh::Mesh &m_mesh;
     const std::function<PeerDetail()> m_makeDetail;
-    std::optional<QCborMap>
-        m_detail; ///< Made once for all machines that it is sent to in one round
+    /// Cached for one heartbeat interval, so that it is built once for all peers.
+    std::optional<QCborMap> m_detail;
     Instant m_detailMadeAt{};
     std::map<NodeId, Instant> m_detailSentAt;
 };

@@ -7,12 +7,12 @@
 
 namespace clustd::node {
 
-/// How suited this machine is for the role: by its file, by people's orders, by its own past and by
-/// its data. Thread: the cluster thread.
+/// Determines how suitable this machine is as master, from its configuration, operator requests,
+/// its past failures and the state of its data. Thread: the cluster thread.
 class Suitability
 {
 public:
-    /// All outlive this.
+    /// All references must outlive this object.
     Suitability(
         const OwnMachine &self, const KeptSettings &settings, const mastership::Services &services)
         : m_self(self)
@@ -21,18 +21,21 @@ public:
     {
     }
 
-    /// To be told to the policy of the role, whenever something of it may have changed.
+    /// Returns the current settings. Pass them to the mastership policy whenever one may have
+    /// changed.
     [[nodiscard]] mastership::RoleSettings now() const;
     [[nodiscard]] std::int64_t priority() const;
-    /// Whatever the file says of it (`cluster.avoid`). True: that is news.
+    /// Gives this machine the lowest priority, overriding the configured one (`cluster.avoid`).
+    /// Returns true if the value has changed, as do the other setters.
     bool setLast(bool isLastChoice);
-    /// D9. True: that is news.
+    /// Sets whether all machines are configured with new data that should now take effect (D9).
     bool setDataDue(bool isDue);
-    /// J6. Returns whether the value has changed, as does the next.
+    /// Sets whether the database server waits for its turn to restart (J6).
     bool setRestartDue(bool isDue);
-    /// J1: whether the voter set makes replication synchronous.
+    /// Sets whether the voter set makes replication synchronous (J1: committed state decides).
     bool setSynchronous(bool isSynchronous);
-    /// D6, by a person's word.
+    /// Lets this machine campaign despite its replication lag until @p until, because an operator
+    /// has accepted the data loss (D6).
     void acceptLoss(Instant until) { m_lossAcceptedUntil = until; }
 
 private:

@@ -15,7 +15,7 @@
 
 namespace clustd::node {
 
-/// What the picture of a machine is made from: each part owns its own, and none is changed here.
+/// Read-only references to the components from which the status and the explanations are built.
 struct ViewSources
 {
     const OwnMachine &self;
@@ -31,7 +31,7 @@ struct ViewSources
     const Alarms &alarms;
     const notify::Notifications &notifications;
     const storage::Journal &journal;
-    const std::unique_ptr<EtcdFleet> &fleet; ///< Null: the machines elect one themselves
+    const std::unique_ptr<EtcdFleet> &fleet; ///< Null unless etcd elects the master.
     const AddressProbe &probe;
 };
 

@@ -18,7 +18,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Nothing: it has left already.
+/// Returns the user id of the connected process, or nothing if it has already disconnected.
 std::optional<uid_t> userOf(const QLocalSocket &socket)
 {
     ucred credentials{};
@@ -29,7 +29,7 @@ std::optional<uid_t> userOf(const QLocalSocket &socket)
     return isKnown ? std::optional(credentials.uid) : std::nullopt;
 }
 
-/// Of others the name would have to be looked up, which can take long.
+/// Other users are named by their uid, because looking up a user name can block for a long time.
 QString nameOf(uid_t user)
 {
     return user == 0 || user == ::geteuid() ? u"cli"_s : u"uid-%1"_s.arg(user);
@@ -47,7 +47,7 @@ LocalClients::LocalClients(Descriptor listening, QString node, QObject *parent)
             qUtf8Printable(m_server.errorString()));
         return;
     }
-    static_cast<void>(listening.release()); // The server closes it.
+    static_cast<void>(listening.release()); // m_server now owns the descriptor.
 }
 
 LocalClients::~LocalClients() = default;
@@ -91,7 +91,7 @@ bool LocalClients::send(mesh::ClientId client, const wire::Content &content)
     if (found == m_clients.end())
         return false;
     if (found->second.channel->queuedBytes() > link::kQueueMaxToClient) {
-        drop(client); // It does not read.
+        drop(client); // The client has stopped reading.
         return false;
     }
     return found->second.channel->send(content);

@@ -17,28 +17,28 @@ class LocalChannel;
 
 namespace clustd::serving {
 
-/// Programs of this machine that speak to the daemon over its Unix socket. Whoever may open that is
-/// an admin.
+/// Serves local programs that connect to the daemon's Unix socket. Every user who may open that
+/// socket is an admin.
 ///
 /// Thread: the cluster thread. Owner: ControlServer.
 class LocalClients : public QObject
 {
     Q_OBJECT
 public:
-    /// The connections of one user, so that no other is kept out.
+    /// Limits the connections of each user, so that one user cannot lock out the others.
     static constexpr int kConnectionsPerUserMax = 16;
 
-    /// @param listening a Unix socket
-    /// @param node the id of this machine, which each is told first
+    /// @param listening a listening Unix socket
+    /// @param node the id of this machine, which is sent to each client in the first message
     LocalClients(Descriptor listening, QString node, QObject *parent = nullptr);
     ~LocalClients() override;
 
-    /// Whether @p client is one of these and not of the mesh.
+    /// Whether @p client is the id of a local client and not of a mesh client.
     [[nodiscard]] static bool owns(mesh::ClientId client)
     {
         return (client & kLocalClientBit) != 0;
     }
-    /// False when it has left.
+    /// Returns false if the client has disconnected or was dropped.
     bool send(mesh::ClientId client, const wire::Content &content);
     [[nodiscard]] qint64 queued(mesh::ClientId client) const;
 
@@ -52,7 +52,7 @@ private:
 
     struct Client
     {
-        link::LocalChannel *channel = nullptr; ///< Child
+        link::LocalChannel *channel = nullptr; ///< A QObject child of LocalClients.
         uid_t user = 0;
     };
     void accept();
