@@ -1,6 +1,5 @@
 #include "daemon.h"
 
-#include "commands/command.h"
 #include "runner/daemon_process.h"
 #include "runner/remote/remote_sender.h"
 #include "runner/remote/remote_services.h"

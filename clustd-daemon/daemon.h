@@ -1,6 +1,6 @@
 #pragma once
 
-#include "commands/command.h"
+#include "exit_code.h"
 #include "node/node.h"
 #include "runner/messages.h"
 #include "runner/remote/runner_line.h"

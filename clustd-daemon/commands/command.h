@@ -1,5 +1,7 @@
 #pragma once
 
+#include "exit_code.h"
+
 #include <QCommandLineOption>
 #include <QList>
 #include <QString>
@@ -9,19 +11,6 @@
 namespace clustd::daemon {
 
 class Arguments;
-
-/// How a program of ours ends; scripts rely on these numbers (docs/COMMANDS.md).
-enum class ExitCode {
-    Done = 0,
-    Failed = 1,
-    Usage = 2,
-    Config = 3,
-    Unreachable = 4,
-    Forbidden = 5,
-    NoMaster = 6,
-    TimedOut = 7,
-    Degraded = 8
-};
 
 /// One word after `clustd`, as a value: what it is called, what it takes, what it does.
 ///

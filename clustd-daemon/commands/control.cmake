@@ -23,7 +23,6 @@ target_sources(clustd_daemon PRIVATE
     commands/if_needed.cpp
     commands/init.cpp
     commands/init_answers.cpp
-    commands/instance_conflicts.cpp
     commands/invite.cpp
     commands/is_master.cpp
     commands/join.cpp

@@ -6,8 +6,8 @@
 #include "control/majority_finder.h"
 #include "crypto/cluster_secret.h"
 #include "output.h"
+#include "own_software.h"
 #include "runner/control_socket.h"
-#include "version.h"
 
 #include <QCborArray>
 #include <QEventLoop>
@@ -69,11 +69,6 @@ std::optional<Error> whyUserMayNotAsk(const Arguments &arguments)
         isDenied ? u"this user cannot read it"_s
                  : u"this user cannot read the secret that it names"_s,
         u"run this as root or as a member of the group clustd, or give --connect and --token-file"_s};
-}
-
-QString ownSoftware()
-{
-    return QStringLiteral("clustd " CLUSTD_VERSION);
 }
 
 QUrl ownUri(const config::Server &server)

@@ -91,8 +91,6 @@ private:
 
 /// Where this user can use neither the daemon's socket nor the secret: says who may ask.
 [[nodiscard]] std::optional<Error> whyUserMayNotAsk(const Arguments &arguments);
-/// "clustd 0.1.0"
-[[nodiscard]] QString ownSoftware();
 
 /// What the daemon of @p server listens on, seen from its own machine.
 [[nodiscard]] QUrl ownUri(const config::Server &server);

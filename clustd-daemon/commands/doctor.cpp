@@ -2,13 +2,13 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
 #include "commands/doctor_checks.h"
-#include "commands/instance_conflicts.h"
 #include "commands/load_config.h"
 #include "commands/own_daemon.h"
 #include "commands/text_table.h"
 #include "config/config_text.h"
 #include "output.h"
 #include "process_context.h"
+#include "runner/instance_conflicts.h"
 
 #include <QCborArray>
 #include <QJsonArray>

@@ -2,7 +2,6 @@
 
 #include "commands/doctor_checks.h"
 #include "commands/if_needed.h"
-#include "commands/instance_conflicts.h"
 #include "commands/load_config.h"
 #include "commands/provisioning_support.h"
 #include "commands/questions.h"
@@ -10,6 +9,7 @@
 #include "provisioning/keepalived.h"
 #include "provisioning/system_unit.h"
 #include "runner/control_socket.h"
+#include "runner/instance_conflicts.h"
 
 namespace clustd::daemon {
 

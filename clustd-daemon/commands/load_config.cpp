@@ -5,7 +5,6 @@
 #include "output.h"
 #include "storage/journal_file.h"
 #include "storage/vote_store.h"
-#include "util/log_categories.h"
 #include "util/trusted_file.h"
 
 namespace clustd::daemon {
@@ -95,12 +94,6 @@ void printFaults(const config::Loaded &loaded)
 {
     for (const yaml::Finding &fault : loaded.findings.faults)
         printError(fault.text(loaded.file));
-}
-
-void logWarnings(const config::Loaded &loaded)
-{
-    for (const yaml::Finding &warning : loaded.findings.warnings)
-        qCWarning(lcConfig).noquote() << warning.text(loaded.file);
 }
 
 void printWarnings(const config::Loaded &loaded)

@@ -42,9 +42,6 @@ void refuse(const config::Loaded &loaded, const Arguments &arguments);
 /// Prints every fault of @p loaded to standard error, one a line, "file:line: key: what; remedy".
 void printFaults(const config::Loaded &loaded);
 
-/// Into the log, for a daemon that starts or reads its file again.
-void logWarnings(const config::Loaded &loaded);
-
 /// Prints every warning to standard error: "file:line: warning: key: what; remedy".
 void printWarnings(const config::Loaded &loaded);
 

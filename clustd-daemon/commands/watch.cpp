@@ -3,6 +3,7 @@
 #include "commands/status_board.h"
 #include "control/majority_finder.h"
 #include "output.h"
+#include "own_software.h"
 #include "reader_watch.h"
 #include "signal_watcher.h"
 #include "terminal.h"

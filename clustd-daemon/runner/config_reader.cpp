@@ -1,8 +1,8 @@
 #include "runner/config_reader.h"
 
-#include "commands/instance_conflicts.h"
 #include "config/config_keys.h"
 #include "drivers/chain/former_run.h"
+#include "runner/instance_conflicts.h"
 
 #include <utility>
 

@@ -1,9 +1,9 @@
 #include "runner/other_instances.h"
 
-#include "commands/control_session.h"
 #include "config/config_loader.h"
 #include "config/instance.h"
 #include "control/verdict.h"
+#include "own_software.h"
 #include "runner/control_socket.h"
 
 #include <QFileInfo>

@@ -1,4 +1,4 @@
-#include "commands/instance_conflicts.h"
+#include "runner/instance_conflicts.h"
 
 #include "config/instance.h"
 #include "runner/control_socket.h"
