@@ -323,40 +323,62 @@ void MachineDrivers::reassert()
 
 void MachineDrivers::tell(const DriverOrder &order)
 {
-    if (const auto *election = std::get_if<AwaitElection>(&order)) {
-        m_election = *election;
-        return startOutsideRole(RunOn::Others);
-    }
-    const auto *pause = std::get_if<Pause>(&order);
-    if (pause && std::exchange(m_pause, *pause).isOn == pause->isOn)
-        return;
-    if (const auto *topology = std::get_if<Topology>(&order))
-        m_topology = *topology;
-    if (const auto *rule = std::get_if<CommitRule>(&order))
-        m_commitRule = *rule;
-    for (const std::unique_ptr<ManagedDriver> &managed : m_list.all()) {
-        Driver &driver = managed->driver();
-        if (pause)
-            driver.setPaused(pause->isOn);
-        else if (std::holds_alternative<LetGo>(order))
-            managed->letGo();
-        else if (managed->isLeaving() && std::holds_alternative<ReadData>(order))
-            continue; // D9: those of its successor count.
-        else if (const auto *read = std::get_if<ReadData>(&order))
-            driver.readData([this, askedAt = read->askedAt](const DataCopy &copy) {
-                say(DataReported{{{copy.token, copy.offset}, copy.isWhole, askedAt, copy.origin,
-                    copy.isReplicating}});
-            });
-        else
-            driver.take(order);
-    }
-    if (pause && !pause->isOn)
-        reassert();
-    if (std::holds_alternative<PrepareStop>(order))
-        prepareStop();
+    std::visit([this](const auto &command) { handle(command); }, order);
 }
 
-void MachineDrivers::prepareStop()
+void MachineDrivers::sendToDrivers(const DriverOrder &order)
+{
+    for (const std::unique_ptr<ManagedDriver> &managed : m_list.all())
+        managed->driver().take(order);
+}
+
+void MachineDrivers::handle(const Topology &topology)
+{
+    m_topology = topology;
+    sendToDrivers(topology);
+}
+
+void MachineDrivers::handle(const CommitRule &rule)
+{
+    m_commitRule = rule;
+    sendToDrivers(rule);
+}
+
+void MachineDrivers::handle(const AwaitElection &election)
+{
+    m_election = election;
+    startOutsideRole(RunOn::Others);
+}
+
+void MachineDrivers::handle(const Pause &pause)
+{
+    if (std::exchange(m_pause, pause).isOn == pause.isOn)
+        return;
+    for (const std::unique_ptr<ManagedDriver> &managed : m_list.all())
+        managed->driver().setPaused(pause.isOn);
+    if (!pause.isOn)
+        reassert();
+}
+
+void MachineDrivers::handle(const LetGo &)
+{
+    for (const std::unique_ptr<ManagedDriver> &managed : m_list.all())
+        managed->letGo();
+}
+
+void MachineDrivers::handle(const ReadData &read)
+{
+    for (const std::unique_ptr<ManagedDriver> &managed : m_list.all()) {
+        if (managed->isLeaving())
+            continue; // D9: only the data of the driver that replaces this one count.
+        managed->driver().readData([this, askedAt = read.askedAt](const DataCopy &copy) {
+            say(DataReported{{{copy.token, copy.offset}, copy.isWhole, askedAt, copy.origin,
+                copy.isReplicating}});
+        });
+    }
+}
+
+void MachineDrivers::handle(const PrepareStop &)
 {
     const auto busy = std::make_shared<std::size_t>(m_list.all().size() + 1);
     const auto answer = [this, busy] {

@@ -96,7 +96,18 @@ private:
     [[nodiscard]] std::vector<ManagedDriver *> activeDrivers() const;
     [[nodiscard]] Result<QList<QByteArray>> cgroupsOfService() const;
     void reportSuspendable();
-    void prepareStop();
+    // Commands for the chain, which never reach Driver::take().
+    void handle(const AwaitElection &election);
+    void handle(const Pause &pause);
+    void handle(const LetGo &);
+    void handle(const ReadData &read);
+    void handle(const PrepareStop &);
+    // Commands for each driver that are stored for drivers that a reload adds.
+    void handle(const Topology &topology);
+    void handle(const CommitRule &rule);
+    /// Any other command is for each driver, and is not stored.
+    template <typename Command> void handle(const Command &command) { sendToDrivers(command); }
+    void sendToDrivers(const DriverOrder &order);
     void onCleanedUp(RunOn place, bool isClean, const QString &why);
     void say(const ServiceReport &report) { Q_EMIT said(report); }
     void sayFailure(const QString &driver, const QString &why, bool hadStarted);
