@@ -174,9 +174,11 @@ void CopyFetch::copy()
     m_copyingSince = clusterNow();
     m_look.start(kProgressEvery);
     setProgress(control::CopyRow());
-    run(argv, isOwn ? u"copy"_s : u"pg_basebackup"_s, [this] { onCopied(); },
+    run(
+        argv, isOwn ? u"copy"_s : u"pg_basebackup"_s, [this] { onCopied(); },
         {"CLUSTD_DATA_DIR=" + QFile::encodeName(fresh),
-            "CLUSTD_MASTER_HOST=" + m_source.host.toUtf8()});
+            "CLUSTD_MASTER_HOST=" + m_source.host.toUtf8()},
+        !isOwn);
 }
 
 /// pg_basebackup removes what it has made when it fails, except for a whole copy with a page that
@@ -276,22 +278,23 @@ void CopyFetch::setProgress(const std::optional<control::CopyRow> &progress)
 }
 
 void CopyFetch::run(const QStringList &argv, const QString &what, const std::function<void()> &then,
-    const QList<QByteArray> &environment)
+    const QList<QByteArray> &environment, bool isPgBasebackup)
 {
     ChildSpec spec = m_spec(argv);
     spec.environment = withEnvironment(spec.environment, environment);
-    m_tool.start(spec, what, kCopyMost, [this, what, then](const Result<QStringList> &lines) {
-        if (m_isCancelled) {
-            end(false);
-        } else if (lines) {
-            then();
-        } else {
-            if (what == u"pg_basebackup")
-                noteDamage();
-            ++m_failures;
-            again({u"%1: %2"_s.arg(what, lines.error().text())});
-        }
-    });
+    m_tool.start(spec, what, kCopyMost,
+        [this, what, then, isPgBasebackup](const Result<QStringList> &lines) {
+            if (m_isCancelled) {
+                end(false);
+            } else if (lines) {
+                then();
+            } else {
+                if (isPgBasebackup)
+                    noteDamage();
+                ++m_failures;
+                again({u"%1: %2"_s.arg(what, lines.error().text())});
+            }
+        });
 }
 
 } // namespace clustd::drivers

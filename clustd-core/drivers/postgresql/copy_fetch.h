@@ -90,7 +90,7 @@ private:
     void askProgress();
     void setProgress(const std::optional<control::CopyRow> &progress);
     void run(const QStringList &argv, const QString &what, const std::function<void()> &then,
-        const QList<QByteArray> &environment = {});
+        const QList<QByteArray> &environment = {}, bool isPgBasebackup = false);
     void again(const RepairTrouble &trouble);
     void againAfter(const Error &error);
     void end(bool isFetched);
