@@ -21,42 +21,42 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr std::chrono::seconds kPlanWithin{30};
+constexpr std::chrono::seconds kLeftOverPlanTimeout{30};
 constexpr qsizetype kPathMax = 4096;
-const QString kVote = u"vote"_s;
+const QString kVoteFileName = u"vote"_s;
 
 /// The service manager's folder for this unit, whatever the file says; empty: there is none.
-QString unitsStateFolder()
+QString unitStateDirectory()
 {
     return qEnvironmentVariable("STATE_DIRECTORY").section(u':', 0, 0);
 }
 
 /// The file that names a `state_dir` which would not be found otherwise.
-QString signpostOf(const config::Config &config)
+QString stateDirPointerPath(const config::Config &config)
 {
-    const QString unit = unitsStateFolder();
+    const QString unit = unitStateDirectory();
     const QUrl &address = config.server.remoteAddress;
     return u"%1/.state-of-%2-%3"_s
         .arg(unit.isEmpty() ? QFileInfo(config.file).absolutePath() : unit, address.host())
         .arg(address.port());
 }
 
-void noteStateFolder(const config::Config &config)
+void recordStateDirectory(const config::Config &config)
 {
-    if (config.stateDir == unitsStateFolder()
+    if (config.stateDir == unitStateDirectory()
         || config::usualStateFolders(config).contains(config.stateDir)) {
-        QFile::remove(signpostOf(config));
+        QFile::remove(stateDirPointerPath(config));
         return;
     }
     // Where the folder is read-only, a changed state_dir counts as a lost one (V4).
-    QSaveFile file(signpostOf(config));
+    QSaveFile file(stateDirPointerPath(config));
     if (!QFileInfo(file.fileName()).isSymLink() && file.open(QIODevice::WriteOnly)
         && file.setPermissions(QFile::ReadOwner | QFile::WriteOwner)
         && file.write(QFile::encodeName(config.stateDir)) > 0)
         file.commit();
 }
 
-bool isInUse(const QString &planFolder)
+bool hasRunningGuard(const QString &planFolder)
 {
     const auto guard = guard::runningGuard(QFile::encodeName(planFolder).toStdString());
     return guard && guard->has_value();
@@ -67,8 +67,8 @@ bool isInUse(const QString &planFolder)
 bool moveState(const QDir &from, const QDir &to)
 {
     QStringList names = from.entryList(QDir::Files | QDir::NoSymLinks);
-    const bool hasVote = names.removeAll(kVote) > 0;
-    for (const QString &name : hasVote ? names + QStringList{kVote} : names) {
+    const bool hasVote = names.removeAll(kVoteFileName) > 0;
+    for (const QString &name : hasVote ? names + QStringList{kVoteFileName} : names) {
         if (!to.exists(name) && !QFile::copy(from.filePath(name), to.filePath(name)))
             return false;
     }
@@ -77,7 +77,7 @@ bool moveState(const QDir &from, const QDir &to)
     // A2: nobody must ever go on with the old vote.
     QFile::remove(from.filePath(QLatin1StringView(config::kKeptName)));
     QFile::remove(from.filePath(QLatin1StringView(drivers::kRunRecordName)));
-    return !hasVote || QFile::remove(from.filePath(kVote));
+    return !hasVote || QFile::remove(from.filePath(kVoteFileName));
 }
 
 /// A machine that has never voted may have run drivers all the same.
@@ -90,13 +90,14 @@ bool hasRunIn(const QString &folder)
 
 QString formerStateFolder(const config::Config &config)
 {
-    if (QFileInfo::exists(config.stateDir + u'/' + kVote))
+    if (QFileInfo::exists(config.stateDir + u'/' + kVoteFileName))
         return {};
-    const QByteArray noted = readTrustedFile(signpostOf(config), kPathMax).value_or(QByteArray());
-    for (const QString &folder : QStringList{QFile::decodeName(noted), unitsStateFolder()}
+    const QByteArray recorded
+        = readTrustedFile(stateDirPointerPath(config), kPathMax).value_or(QByteArray());
+    for (const QString &folder : QStringList{QFile::decodeName(recorded), unitStateDirectory()}
             + config::usualStateFolders(config)) {
         if (!folder.isEmpty() && config::isStateFolderOf(config, folder)
-            && (QFileInfo::exists(folder + u'/' + kVote)
+            && (QFileInfo::exists(folder + u'/' + kVoteFileName)
                 || (hasRunIn(folder) && !hasRunIn(config.stateDir))))
             return folder;
     }
@@ -112,18 +113,19 @@ bool takeFormerState(const config::Config &config)
     plans.removeAll(planDirectory(config));
     for (const QString &folder : std::as_const(plans)) {
         // Where one runs, it is another machine's, or it has the port and this start fails.
-        if (isInUse(folder))
+        if (hasRunningGuard(folder))
             return true;
         if (QFileInfo(folder).isDir()
-            && !guard::carryOutLeftOverPlan(QFile::encodeName(folder).toStdString(), kPlanWithin))
+            && !guard::carryOutLeftOverPlan(
+                QFile::encodeName(folder).toStdString(), kLeftOverPlanTimeout))
             return false;
     }
     if (!former.isEmpty()) {
-        const bool isDone = moveState(former, config.stateDir);
+        const bool isMoved = moveState(former, config.stateDir);
         qCWarning(lcDaemon).noquote() << u"the state of this machine was in %1 -> %2 %3"_s.arg(
-            former, isDone ? u"now in"_s : u"it cannot be moved to"_s, config.stateDir);
+            former, isMoved ? u"now in"_s : u"it cannot be moved to"_s, config.stateDir);
     }
-    noteStateFolder(config);
+    recordStateDirectory(config);
     return true;
 }
 

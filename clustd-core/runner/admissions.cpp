@@ -62,7 +62,7 @@ std::optional<JoinKey> JoinKey::readFrom(const QString &stateFolder)
     return fromText(readStateFile(stateFolder, kJoinKeyName));
 }
 
-QByteArray JoinKey::proof(const QByteArray &message) const
+QByteArray JoinKey::computeProof(const QByteArray &message) const
 {
     return QMessageAuthenticationCode::hash(message, m_text, QCryptographicHash::Sha256)
         .first(kProofBytes)
@@ -71,15 +71,16 @@ QByteArray JoinKey::proof(const QByteArray &message) const
 
 Admission JoinKey::sign(const config::MachineEntry &entry, quint64 number) const
 {
-    const QString said = u"%1 %2 %3 %4"_s.arg(entry.id, entry.uri.toString(),
+    const QString fields = u"%1 %2 %3 %4"_s.arg(entry.id, entry.uri.toString(),
         entry.role ? config::toText(*entry.role) : kGone, QString::number(number));
-    return {entry, number, said + u' ' + QString::fromLatin1(proof("admission " + said.toUtf8()))};
+    return {entry, number,
+        fields + u' ' + QString::fromLatin1(computeProof("admission " + fields.toUtf8()))};
 }
 
 std::optional<Admission> JoinKey::verify(const QString &line) const
 {
     // Nothing is read of it before it is known to be a root's.
-    const QByteArray own = proof("admission " + line.section(u' ', 0, -2).toUtf8());
+    const QByteArray own = computeProof("admission " + line.section(u' ', 0, -2).toUtf8());
     const QByteArray given = line.section(u' ', -1).toUtf8();
     if (given.size() != own.size()
         || CRYPTO_memcmp(given.constData(), own.constData(), std::size_t(own.size())) != 0)
@@ -98,7 +99,7 @@ std::optional<Admission> JoinKey::verify(const QString &line) const
 
 QByteArray JoinKey::seal(const QByteArray &yaml, const QStringList &admissions) const
 {
-    return proof(
+    return computeProof(
         "file " + QByteArray::number(yaml.size()) + ' ' + yaml + admissions.join(u'\n').toUtf8());
 }
 

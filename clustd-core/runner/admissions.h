@@ -47,7 +47,7 @@ public:
     friend bool operator==(const JoinKey &, const JoinKey &) = default;
 
 private:
-    [[nodiscard]] QByteArray proof(const QByteArray &message) const;
+    [[nodiscard]] QByteArray computeProof(const QByteArray &message) const;
 
     QByteArray m_text;
 };

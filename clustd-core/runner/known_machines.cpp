@@ -16,23 +16,23 @@ void KnownMachines::load(const config::Config &config)
     m_countMax = std::max(m_countMax, m_hosts.size() + 1);
 }
 
-std::optional<drivers::Topology> KnownMachines::confirm(drivers::Topology said) const
+std::optional<drivers::Topology> KnownMachines::confirm(drivers::Topology reported) const
 {
-    const bool areNames = (said.master.isEmpty() || isName(said.master))
-        && std::all_of(said.machines.begin(), said.machines.end(),
+    const bool areNamesValid = (reported.master.isEmpty() || isName(reported.master))
+        && std::all_of(reported.machines.begin(), reported.machines.end(),
             [](const QString &name) { return isName(name); });
-    if (!areNames || said.machines.size() > m_countMax)
+    if (!areNamesValid || reported.machines.size() > m_countMax)
         return std::nullopt;
     // The ids of others may stand in no file, so the address has to do. Behind that of this machine
     // there may be the daemon itself.
     const bool isKnown
-        = said.master == m_self ? said.host == m_ownHost : m_hosts.contains(said.host);
-    if (said.host.isEmpty() || !isKnown) {
-        said.master.clear();
-        said.host.clear();
-        said.token = {};
+        = reported.master == m_self ? reported.host == m_ownHost : m_hosts.contains(reported.host);
+    if (reported.host.isEmpty() || !isKnown) {
+        reported.master.clear();
+        reported.host.clear();
+        reported.token = {};
     }
-    return said;
+    return reported;
 }
 
 } // namespace clustd::runner

@@ -18,7 +18,7 @@ public:
 
     /// @p said, without a master that the file does not have: its data are not copied then.
     /// Nothing: no daemon would say this.
-    [[nodiscard]] std::optional<drivers::Topology> confirm(drivers::Topology said) const;
+    [[nodiscard]] std::optional<drivers::Topology> confirm(drivers::Topology reported) const;
 
 private:
     QString m_self;

@@ -15,7 +15,7 @@ ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &kept
     , m_services(services)
     , m_worker(worker)
     , m_latest{kept.latest(), drivers::runRecordOf(started.drivers, services.scope())}
-    , m_taken(started.drivers)
+    , m_driversInForce(started.drivers)
 {
     // The second parse fails if a file that the configuration names has vanished since the first.
     m_latest.loaded.config = m_latest.loaded.asFarAsRead = started;
@@ -23,16 +23,17 @@ ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &kept
 
 void ConfigReader::read(const runner::ReadConfig &request)
 {
-    m_next = request;
+    m_nextRequest = request;
     if (!m_isReading)
-        startNext();
+        startNextRead();
 }
 
-void ConfigReader::startNext()
+void ConfigReader::startNextRead()
 {
-    const runner::ReadConfig request = *std::exchange(m_next, std::nullopt);
+    const runner::ReadConfig request = *std::exchange(m_nextRequest, std::nullopt);
     std::vector<Drivers> replaced{m_services.configuredDrivers()};
-    if (const std::optional<Drivers> waiting = latestDrivers(); waiting && *waiting != m_taken)
+    if (const std::optional<Drivers> waiting = latestDrivers();
+        waiting && *waiting != m_driversInForce)
         replaced.push_back(*waiting);
     m_isReading = true;
     m_worker.run(
@@ -42,8 +43,8 @@ void ConfigReader::startNext()
         [this, request](const Reading &reading) {
             m_isReading = false;
             m_candidate = reading.loaded.config ? std::optional(reading) : std::nullopt;
-            if (m_next)
-                startNext();
+            if (m_nextRequest)
+                startNextRead();
             else
                 Q_EMIT fileRead(request, reading.loaded, reading.answer);
         });
@@ -94,7 +95,7 @@ bool ConfigReader::accept(Instant askedAt)
 
 void ConfigReader::recordDriversTaken()
 {
-    m_taken = m_latest.loaded.config->drivers;
+    m_driversInForce = m_latest.loaded.config->drivers;
     m_kept.noteDriversTaken();
 }
 
@@ -102,7 +103,7 @@ config::Config ConfigReader::inForce() const
 {
     config::Config config = *m_latest.loaded.config;
     config::takeKeys(config::KeyRow::AtStart, config, m_started);
-    config.drivers = m_taken;
+    config.drivers = m_driversInForce;
     return config;
 }
 

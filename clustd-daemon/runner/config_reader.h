@@ -65,16 +65,17 @@ private:
     [[nodiscard]] static Reading readFile(const runner::ReadConfig &request,
         const config::Loaded &latest, const std::vector<Drivers> &replaced,
         const drivers::ProcessScope &scope);
-    void startNext();
+    void startNextRead();
 
     const config::Config &m_started;
     const KeptConfig &m_kept;
     const runner::ServiceControl &m_services;
     Worker &m_worker;
     Reading m_latest;
-    Drivers m_taken; ///< Differs from the latest drivers while those wait for other machines
+    Drivers
+        m_driversInForce; ///< Differs from the latest drivers while those wait for other machines
     std::optional<Reading> m_candidate;
-    std::optional<runner::ReadConfig> m_next;
+    std::optional<runner::ReadConfig> m_nextRequest;
     bool m_isReading = false;
 };
 

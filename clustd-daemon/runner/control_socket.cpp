@@ -27,11 +27,11 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr int kWaitingMax = 64;
+constexpr int kListenBacklog = 64;
 const QString kGroup = u"clustd"_s;
 
 /// "control-1f2e3d4c-": the same for every way to write the path of @p file, which may be gone.
-QString nameBegin(const QString &file)
+QString socketNamePrefix(const QString &file)
 {
     const QFileInfo info(file);
     const QString path = info.dir().canonicalPath() + u'/' + info.fileName();
@@ -46,30 +46,30 @@ public:
     explicit GroupOfNewFiles(const QString &group)
     {
         if (const Result<drivers::Account> account = drivers::findAccount({}, group))
-            m_former = ::setfsgid(account->gid);
+            m_previousGid = ::setfsgid(account->gid);
     }
     ~GroupOfNewFiles()
     {
-        if (m_former >= 0)
-            ::setfsgid(gid_t(m_former));
+        if (m_previousGid >= 0)
+            ::setfsgid(gid_t(m_previousGid));
     }
     GroupOfNewFiles(const GroupOfNewFiles &) = delete;
     GroupOfNewFiles &operator=(const GroupOfNewFiles &) = delete;
 
 private:
-    int m_former = -1;
+    int m_previousGid = -1;
 };
 
 /// The guard above the runner that listens at @p path; 0: it is gone. Nothing: nobody listens, or
 /// one who is neither root, this user nor @p keeper, and could name any process as the guard.
-std::optional<pid_t> guardBehind(const QString &path, uid_t keeper)
+std::optional<pid_t> guardPidOfSocket(const QString &path, uid_t directoryOwner)
 {
     const Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     ucred runner{};
     socklen_t size = sizeof runner;
     if (!link::LocalAddress(path).connect(socket.get())
         || ::getsockopt(socket.get(), SOL_SOCKET, SO_PEERCRED, &runner, &size) != 0
-        || (runner.uid != 0 && runner.uid != ::geteuid() && runner.uid != keeper))
+        || (runner.uid != 0 && runner.uid != ::geteuid() && runner.uid != directoryOwner))
         return std::nullopt;
     const std::optional<guard::ProcessStat> stat = guard::readProcessStat(runner.pid);
     return stat && nameOf(stat->parent) == guard::kGuardName ? stat->parent : 0;
@@ -103,7 +103,7 @@ ControlSocket::~ControlSocket()
 void ControlSocket::open(const config::Config &config)
 {
     const QString runtime = runtimeDirectory();
-    m_path = (runtime.isEmpty() ? config.stateDir : runtime) + u'/' + nameBegin(config.file)
+    m_path = (runtime.isEmpty() ? config.stateDir : runtime) + u'/' + socketNamePrefix(config.file)
         + QString::fromStdString(config.cluster.id.value());
     QFile::remove(m_path); // Left by one that was killed
     const GroupOfNewFiles group(runtime.isEmpty() ? QString() : kGroup);
@@ -111,7 +111,7 @@ void ControlSocket::open(const config::Config &config)
     // Nobody connects before listen().
     if (link::LocalAddress(m_path).bind(socket.get())
         && ::chmod(QFile::encodeName(m_path).constData(), 0660) == 0
-        && ::listen(socket.get(), kWaitingMax) == 0)
+        && ::listen(socket.get(), kListenBacklog) == 0)
         m_socket = std::move(socket);
     else
         qCWarning(lcDaemon).noquote()
@@ -120,13 +120,13 @@ void ControlSocket::open(const config::Config &config)
 
 Descriptor ControlSocket::takeFrom(std::vector<Descriptor> &files)
 {
-    const auto is = [](const Descriptor &file, int option, int value) {
+    const auto hasOption = [](const Descriptor &file, int option, int value) {
         int answer = -1;
         socklen_t size = sizeof answer;
         return ::getsockopt(file.get(), SOL_SOCKET, option, &answer, &size) == 0 && answer == value;
     };
     const auto found = std::find_if(files.begin(), files.end(), [&](const Descriptor &file) {
-        return is(file, SO_DOMAIN, AF_UNIX) && is(file, SO_ACCEPTCONN, 1);
+        return hasOption(file, SO_DOMAIN, AF_UNIX) && hasOption(file, SO_ACCEPTCONN, 1);
     });
     if (found == files.end())
         return {};
@@ -138,34 +138,38 @@ Descriptor ControlSocket::takeFrom(std::vector<Descriptor> &files)
 std::optional<ControlSocket::Running> ControlSocket::find(const config::Config &config)
 {
     // A user who may not even see the file means the packaged unit's.
-    const QString begin = config.file.isEmpty() ? u"control-"_s : nameBegin(config.file);
-    const QString ofUnit = unitsRuntimeDirectory(config.file);
-    QStringList folders{runtimeDirectory(), ofUnit, config.stateDir, formerStateFolder(config)};
+    const QString begin = config.file.isEmpty() ? u"control-"_s : socketNamePrefix(config.file);
+    const QString unitRuntimeDirectory = unitsRuntimeDirectory(config.file);
+    QStringList folders{
+        runtimeDirectory(), unitRuntimeDirectory, config.stateDir, formerStateFolder(config)};
     if (!config.file.isEmpty()) { // The usual ones, if it does not say where any more
-        const QDir beside = QFileInfo(config.file).absoluteDir();
-        for (const QString &state : beside.entryList({u"state-*"_s}, QDir::Dirs))
-            folders += beside.filePath(state);
+        const QDir configDirectory = QFileInfo(config.file).absoluteDir();
+        for (const QString &state : configDirectory.entryList({u"state-*"_s}, QDir::Dirs))
+            folders += configDirectory.filePath(state);
     }
     folders.removeAll(QString());
     folders.removeDuplicates();
 
-    const QString named = qEnvironmentVariable("CLUSTD_ID");
-    const QString id = named.isEmpty() ? QString::fromStdString(config.cluster.id.value()) : named;
+    const QString idFromEnvironment = qEnvironmentVariable("CLUSTD_ID");
+    const QString id = idFromEnvironment.isEmpty()
+        ? QString::fromStdString(config.cluster.id.value())
+        : idFromEnvironment;
     std::vector<Running> found;
     for (const QString &folder : folders) {
-        const bool isManagers = folder == runtimeDirectory() || folder == ofUnit;
-        const uid_t keeper = isManagers ? ownerOf(folder) : 0;
+        const bool isRuntimeDirectory
+            = folder == runtimeDirectory() || folder == unitRuntimeDirectory;
+        const uid_t directoryOwner = isRuntimeDirectory ? ownerOf(folder) : 0;
         for (const QString &path : socketsIn(folder, begin)) {
-            const bool isMeant = path.endsWith(u'-' + id);
-            if (!named.isEmpty() && !isMeant)
+            const bool matchesId = path.endsWith(u'-' + id);
+            if (!idFromEnvironment.isEmpty() && !matchesId)
                 continue;
-            const std::optional<pid_t> guard = guardBehind(path, keeper);
+            const std::optional<pid_t> guard = guardPidOfSocket(path, directoryOwner);
             if (!guard)
                 continue;
             QUrl uri;
             uri.setScheme(u"unix"_s);
             uri.setPath(path);
-            if (isMeant)
+            if (matchesId)
                 return Running{uri, *guard};
             found.push_back({uri, *guard});
         }

@@ -18,7 +18,7 @@ namespace {
 
 /// All but that of @p file; as far as they can be read: one with errors may run with what it said
 /// before.
-std::vector<config::Config> othersBeside(const QString &file)
+std::vector<config::Config> otherInstanceConfigs(const QString &file)
 {
     std::vector<config::Config> others;
     const std::optional<config::Instance> own = config::Instance::ofFile(file);
@@ -46,14 +46,14 @@ void findUnknownInstances(const config::Loaded &loaded, yaml::Findings &findings
     for (const QString &name : loaded.asFarAsRead.cluster.avoid) {
         if (known.contains(name))
             continue;
-        const QString meant = nearestWord(name, known);
+        const QString suggestion = nearestWord(name, known);
         yaml::KeyReport(loaded.lines, findings)
             .warn(u"cluster.avoid"_s,
                 name == file.completeBaseName()
                     ? u"%1 is this instance itself"_s.arg(quoted(name))
                     : u"%1 is no instance of this machine: there is no %2"_s.arg(
                         quoted(name), file.absoluteDir().filePath(name + u".yml"_s)),
-                !meant.isEmpty()      ? u"did you mean '%1'?"_s.arg(meant)
+                !suggestion.isEmpty() ? u"did you mean '%1'?"_s.arg(suggestion)
                     : known.isEmpty() ? u"remove it, unless one of that name will follow"_s
                                       : u"use one of "_s + known.join(u", "_s));
     }
@@ -65,7 +65,7 @@ QList<yaml::Finding> conflictsWithOtherInstances(const config::Loaded &loaded)
 {
     yaml::Findings findings;
     if (isInstance(loaded)) {
-        for (const config::Config &other : othersBeside(loaded.asFarAsRead.file)) {
+        for (const config::Config &other : otherInstanceConfigs(loaded.asFarAsRead.file)) {
             for (const config::Claimed &one : config::claimedByBoth(loaded, other))
                 findings.warn(one.finding);
         }
@@ -79,14 +79,14 @@ std::optional<yaml::Finding> harmfulConflict(const config::Loaded &loaded, Again
     const QString own = loaded.asFarAsRead.file;
     if (against != Against::Running && !isInstance(loaded))
         return std::nullopt;
-    for (const config::Config &other : othersBeside(own)) {
+    for (const config::Config &other : otherInstanceConfigs(own)) {
         const QList<config::Claimed> claimed = config::claimedByBoth(loaded, other);
         const auto harmful = std::find_if(claimed.begin(), claimed.end(),
             [](const config::Claimed &one) { return one.isHarmful; });
-        const bool isMeant = against == Against::All
+        const bool isSelected = against == Against::All
             || (against == Against::Earlier && other.file < own)
             || (against == Against::Running && ControlSocket::find(other));
-        if (harmful != claimed.end() && isMeant)
+        if (harmful != claimed.end() && isSelected)
             return harmful->finding;
     }
     return std::nullopt;

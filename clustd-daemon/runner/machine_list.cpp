@@ -27,19 +27,19 @@ MachineList::MachineList(const config::Config &config, const KeptConfig &kept,
 
 void MachineList::admit(const QString &line)
 {
-    constexpr qsizetype kWaitingMost = 1024;
-    constexpr qsizetype kLengthMost = 512;
-    if (m_said.size() < kWaitingMost && line.size() <= kLengthMost)
-        m_said += line;
+    constexpr qsizetype kPendingLinesMax = 1024;
+    constexpr qsizetype kLineLengthMax = 512;
+    if (m_pendingLines.size() < kPendingLinesMax && line.size() <= kLineLengthMax)
+        m_pendingLines += line;
     follow();
 }
 
 void MachineList::follow()
 {
-    m_isDue = m_isBusy;
+    m_isRerunDue = m_isBusy;
     if (std::exchange(m_isBusy, true))
         return;
-    const auto tell = [this](const Outcome &outcome) {
+    const auto handleOutcome = [this](const Outcome &outcome) {
         m_isBusy = false;
         if (outcome.known) {
             m_host.setAlarm(u"admission-waits"_s, outcome.alarm);
@@ -47,76 +47,82 @@ void MachineList::follow()
         }
         if (outcome.isWritten)
             m_line.say(runner::Reload{});
-        if (m_isDue)
+        if (m_isRerunDue)
             follow();
     };
-    m_thread.start([this, tell, read = m_kept.latestYaml(), said = std::exchange(m_said, {})] {
+    m_thread.start([this, handleOutcome, loadedYaml = m_kept.latestYaml(),
+                       receivedLines = std::exchange(m_pendingLines, {})] {
         QMetaObject::invokeMethod(
-            &m_receiver, [tell, outcome = settle(read, said)] { tell(outcome); },
+            &m_receiver,
+            [handleOutcome, outcome = applyAdmissions(loadedYaml, receivedLines)] {
+                handleOutcome(outcome);
+            },
             Qt::QueuedConnection);
     });
 }
 
-MachineList::Outcome MachineList::settle(const QByteArray &read, const QStringList &said)
+MachineList::Outcome MachineList::applyAdmissions(
+    const QByteArray &loadedYaml, const QStringList &receivedLines)
 {
     const std::optional<JoinKey> key = JoinKey::readFrom(m_stateFolder);
     if (!key)
         return {};
-    for (const Admission &one : Admissions(*key, said).all())
-        m_heard.add(one);
+    for (const Admission &one : Admissions(*key, receivedLines).all())
+        m_receivedAdmissions.add(one);
     if (const auto own = key->verify(
             QString::fromUtf8(runner::readStateFile(m_stateFolder, runner::kDepartureName))))
-        m_heard.add(*own);
-    Admissions done = Admissions::readFrom(*key, m_stateFolder);
-    Admissions known = done;
-    const QByteArray stored = done.text();
-    QByteArray wanted = read;
+        m_receivedAdmissions.add(*own);
+    Admissions applied = Admissions::readFrom(*key, m_stateFolder);
+    Admissions known = applied;
+    const QByteArray stored = applied.text();
+    QByteArray wantedYaml = loadedYaml;
     QStringList changes;
-    QString trouble;
-    for (const Admission &one : m_heard.all()) {
+    QString problem;
+    for (const Admission &one : m_receivedAdmissions.all()) {
         if (!known.add(one))
             continue;
         // A file without its own machine would be refused.
-        const bool isOwnEnd = one.entry.id == m_self && !one.entry.role;
-        const Result<QByteArray> changed = isOwnEnd ? wanted : config::withEntry(wanted, one.entry);
-        if (changed && *changed == wanted) {
-            done.add(one);
+        const bool isOwnDeparture = one.entry.id == m_self && !one.entry.role;
+        const Result<QByteArray> changed
+            = isOwnDeparture ? wantedYaml : config::withEntry(wantedYaml, one.entry);
+        if (changed && *changed == wantedYaml) {
+            applied.add(one);
             continue;
         }
         changes += one.entry.role ? u"write '- %1'"_s.arg(config::entryText(one.entry))
                                   : u"remove "_s + one.entry.id;
-        trouble = changed ? trouble : changed.error().text();
-        wanted = changed.value_or(wanted);
+        problem = changed ? problem : changed.error().text();
+        wantedYaml = changed.value_or(wantedYaml);
     }
-    if (done.text() != stored) {
+    if (applied.text() != stored) {
         const QString path = m_stateFolder + u'/' + QLatin1StringView(runner::kAdmissionsName);
-        if (const Result<void> kept = replaceTrustedFile(path, done.text()); !kept)
+        if (const Result<void> kept = replaceTrustedFile(path, applied.text()); !kept)
             qCWarning(lcDaemon).noquote() << kept.error().text();
     }
-    if (trouble.isEmpty() && wanted != read)
-        trouble = write(read, wanted);
-    return {trouble.isEmpty() ? QString()
+    if (problem.isEmpty() && wantedYaml != loadedYaml)
+        problem = writeConfigFile(loadedYaml, wantedYaml);
+    return {problem.isEmpty() ? QString()
                               : u"%1. In cluster.machines: %2; then run 'clustd reload'"_s.arg(
-                                  trouble, changes.join(u", "_s)),
-        known.lines(), trouble.isEmpty() && wanted != read};
+                                  problem, changes.join(u", "_s)),
+        known.lines(), problem.isEmpty() && wantedYaml != loadedYaml};
 }
 
-QString MachineList::write(const QByteArray &read, const QByteArray &wanted)
+QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteArray &wantedYaml)
 {
     const config::Loaded now = config::loadConfig(m_file);
     // A reload would also apply what somebody is still working on.
-    if (now.yaml != read && now.yaml != m_written)
+    if (now.yaml != loadedYaml && now.yaml != m_writtenYaml)
         return m_file + u" was changed and not reloaded, so clustd leaves it alone"_s;
     if (!QFileInfo(m_file).permission(QFile::WriteOwner))
         return m_file + u" is read-only, so clustd leaves it alone"_s;
-    if (const config::Loaded fresh = config::parseConfig(wanted, m_file); !fresh.config)
+    if (const config::Loaded fresh = config::parseConfig(wantedYaml, m_file); !fresh.config)
         return u"with it the file would be refused: "_s + fresh.faultText().section(u'\n', 0, 0);
-    if (now.yaml != wanted) {
-        if (const Result<void> written = replaceTrustedFile(m_file, wanted); !written)
+    if (now.yaml != wantedYaml) {
+        if (const Result<void> written = replaceTrustedFile(m_file, wantedYaml); !written)
             return written.error().text();
         qCInfo(lcDaemon).noquote() << u"a machine has joined or leaves -> written to "_s + m_file;
     }
-    m_written = wanted;
+    m_writtenYaml = wantedYaml;
     return {};
 }
 

@@ -37,9 +37,11 @@ private:
         bool isWritten = false;
     };
     // In the other thread:
-    [[nodiscard]] Outcome settle(const QByteArray &read, const QStringList &said);
+    [[nodiscard]] Outcome applyAdmissions(
+        const QByteArray &loadedYaml, const QStringList &receivedLines);
     /// @return why the file cannot become @p wanted; empty: it has
-    [[nodiscard]] QString write(const QByteArray &read, const QByteArray &wanted);
+    [[nodiscard]] QString writeConfigFile(
+        const QByteArray &loadedYaml, const QByteArray &wantedYaml);
 
     const QString m_file;
     const QString m_stateFolder;
@@ -47,12 +49,12 @@ private:
     const KeptConfig &m_kept;
     runner::DaemonLine &m_line;
     runner::ServicesHost &m_host;
-    QStringList m_said; ///< By the daemon, and not looked at yet
+    QStringList m_pendingLines; ///< By the daemon, and not looked at yet
     bool m_isBusy = false;
-    bool m_isDue = false; ///< Once more, after that
+    bool m_isRerunDue = false; ///< Once more, after that
     // The other thread's:
-    runner::Admissions m_heard; ///< Since this process began
-    QByteArray m_written; ///< The file, while its reload is to come
+    runner::Admissions m_receivedAdmissions; ///< Since this process began
+    QByteArray m_writtenYaml; ///< The file, while its reload is to come
     QObject m_receiver;
     QThreadPool m_thread; ///< Last: it waits for its work
 };

@@ -17,11 +17,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto kAskAvoidedEvery = 2s;
-constexpr auto kListEvery = 30s;
-constexpr auto kAskFor = 1s;
+constexpr auto kAvoidedPollInterval = 2s;
+constexpr auto kInstanceListInterval = 30s;
+constexpr auto kInstanceQueryTimeout = 1s;
 /// This process is root, and strangers speak with that daemon.
-constexpr quint32 kAnswerMost = 1024 * 1024;
+constexpr quint32 kInstanceAnswerBytesMax = 1024 * 1024;
 
 } // namespace
 
@@ -31,8 +31,8 @@ OtherInstances::OtherInstances(
     , m_host(host)
     , m_worker(worker)
 {
-    m_look.setSingleShot(true);
-    connect(&m_look, &QTimer::timeout, this, &OtherInstances::look);
+    m_surveyTimer.setSingleShot(true);
+    connect(&m_surveyTimer, &QTimer::timeout, this, &OtherInstances::startSurvey);
 }
 
 void OtherInstances::follow(const config::Config &config)
@@ -41,18 +41,18 @@ void OtherInstances::follow(const config::Config &config)
     m_survey.file = config.file;
     m_survey.own = {config.cluster.avoid, config.cluster.failback.has_value()};
     m_survey.listedAt.reset();
-    m_look.stop();
+    m_surveyTimer.stop();
     m_clients.clear();
     m_masterOf.clear();
-    look();
+    startSurvey();
 }
 
 void OtherInstances::tell()
 {
-    m_line.say(m_told);
+    m_line.say(m_reported);
 }
 
-void OtherInstances::look()
+void OtherInstances::startSurvey()
 {
     QStringList connected;
     for (const auto &[name, client] : m_clients) {
@@ -69,9 +69,10 @@ void OtherInstances::look()
             if (reloads != m_reloads)
                 return;
             m_survey = survey;
-            m_look.start(survey.avoided.isEmpty() ? kListEvery : kAskAvoidedEvery);
+            m_surveyTimer.start(
+                survey.avoided.isEmpty() ? kInstanceListInterval : kAvoidedPollInterval);
             for (const QString &name : survey.avoided)
-                ask(name);
+                queryInstance(name);
             weigh();
         });
 }
@@ -80,7 +81,7 @@ void OtherInstances::Survey::update(const QStringList &connected)
 {
     const QDateTime changed = QFileInfo(QFileInfo(file).path()).lastModified();
     if (std::exchange(listedAt, changed) != changed) {
-        list();
+        listInstances();
         readAvoidance();
     }
     sockets.clear();
@@ -94,7 +95,7 @@ void OtherInstances::Survey::update(const QStringList &connected)
     }
 }
 
-void OtherInstances::Survey::list()
+void OtherInstances::Survey::listInstances()
 {
     const std::optional<config::Instance> self = config::Instance::ofFile(file);
     addresses.clear();
@@ -123,7 +124,7 @@ void OtherInstances::Survey::readAvoidance()
     }
     const config::AntiAffinity avoidance(self, files);
     avoided = avoidance.apartFrom();
-    stronger = avoidance.givesWayTo();
+    takingPrecedence = avoidance.givesWayTo();
 }
 
 QString OtherInstances::Survey::fileOf(const QString &name) const
@@ -131,7 +132,7 @@ QString OtherInstances::Survey::fileOf(const QString &name) const
     return QFileInfo(file).absolutePath() + u'/' + name + u".yml"_s;
 }
 
-void OtherInstances::ask(const QString &name)
+void OtherInstances::queryInstance(const QString &name)
 {
     std::unique_ptr<control::ControlClient> &client = m_clients[name];
     if (!client) {
@@ -142,11 +143,11 @@ void OtherInstances::ask(const QString &name)
         control::ControlClient::Setup setup;
         setup.uris.push_back(m_survey.sockets.value(name));
         setup.software = ownSoftware();
-        setup.hereMax = kAnswerMost;
+        setup.hereMax = kInstanceAnswerBytesMax;
         client = std::make_unique<control::ControlClient>(std::move(setup));
         client->open();
     }
-    const auto learn = [this, name](const control::ControlClient::Answer &answer) {
+    const auto handleAnswer = [this, name](const control::ControlClient::Answer &answer) {
         const auto status = answer ? std::optional(control::statusFromCbor(*answer)) : std::nullopt;
         if (status && *status && control::isActiveMaster(**status))
             m_masterOf.insert(name);
@@ -156,16 +157,16 @@ void OtherInstances::ask(const QString &name)
             std::exchange(m_clients[name], nullptr).release()->deleteLater();
         weigh();
     };
-    client->request(u"get_cluster"_s, {}, kAskFor, learn);
+    client->request(u"get_cluster"_s, {}, kInstanceQueryTimeout, handleAnswer);
 }
 
 void OtherInstances::weigh()
 {
-    const QStringList &counting = m_host.active() ? m_survey.stronger : m_survey.avoided;
-    const bool comesLast = std::any_of(counting.begin(), counting.end(),
+    const QStringList &relevant = m_host.active() ? m_survey.takingPrecedence : m_survey.avoided;
+    const bool comesLast = std::any_of(relevant.begin(), relevant.end(),
         [this](const QString &name) { return m_masterOf.contains(name); });
     const runner::Instances now{m_survey.addresses, comesLast};
-    if (std::exchange(m_told, now) != now)
+    if (std::exchange(m_reported, now) != now)
         tell();
 }
 

@@ -46,29 +46,29 @@ private:
         config::AvoidingFile own;
         std::optional<QDateTime> listedAt = {}; ///< The folder's time when its files were read
         QStringList avoided = {}; ///< config::AntiAffinity::apartFrom()
-        QStringList stronger = {}; ///< config::AntiAffinity::givesWayTo()
+        QStringList takingPrecedence = {}; ///< config::AntiAffinity::givesWayTo()
         QMap<QString, QString> addresses = {}; ///< As runner::Instances has them
         QMap<QString, QUrl> sockets = {}; ///< Of avoided instances that run and are not connected
 
         // These block, and run on the worker.
         void update(const QStringList &connected);
-        void list();
+        void listInstances();
         void readAvoidance();
         [[nodiscard]] QString fileOf(const QString &name) const;
     };
 
-    void look();
-    void ask(const QString &name);
+    void startSurvey();
+    void queryInstance(const QString &name);
 
     runner::DaemonLine &m_line;
     const runner::ServicesHost &m_host;
     Worker &m_worker;
     Survey m_survey;
     quint64 m_reloads = 0; ///< A survey from before the last reload is dropped
-    QTimer m_look;
+    QTimer m_surveyTimer;
     std::map<QString, std::unique_ptr<control::ControlClient>> m_clients; ///< Of avoided instances
     QSet<QString> m_masterOf; ///< Of avoided instances
-    runner::Instances m_told;
+    runner::Instances m_reported;
 };
 
 } // namespace clustd::daemon

@@ -14,10 +14,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto kStatEvery = 1s; ///< A lease bears that, where a password has just changed
-constexpr int kFailuresForgiven = 10; ///< A certificate and its key are written one after the other
-constexpr qint64 kCheckEveryS = 3600;
-const QString kInvalid = u"config-invalid"_s;
+constexpr auto kRenewalPollInterval = 1s; ///< A lease bears that, where a password has just changed
+constexpr int kReadFailuresMax = 10; ///< A certificate and its key are written one after the other
+constexpr qint64 kCertificateCheckIntervalSeconds = 3600;
+const QString kConfigInvalidAlarm = u"config-invalid"_s;
 
 /// Changes whenever one of them does; what is not there has no part in it.
 QByteArray stampOf(const QList<yaml::RenewedFile> &files)
@@ -44,8 +44,8 @@ RenewedFiles::RenewedFiles(
     , m_host(host)
     , m_worker(worker)
 {
-    m_look.setInterval(kStatEvery);
-    connect(&m_look, &QTimer::timeout, this, &RenewedFiles::look);
+    m_pollTimer.setInterval(kRenewalPollInterval);
+    connect(&m_pollTimer, &QTimer::timeout, this, &RenewedFiles::pollFiles);
 }
 
 void RenewedFiles::follow(const config::Config &config)
@@ -58,17 +58,17 @@ void RenewedFiles::follow(const config::Config &config)
     m_stamp.clear(); // One may have been renewed since it was read.
     m_failures = 0;
     if (m_files.isEmpty())
-        m_look.stop();
+        m_pollTimer.stop();
     else
-        m_look.start();
+        m_pollTimer.start();
     if (std::exchange(m_isRefused, false))
-        m_host.setAlarm(kInvalid, {});
+        m_host.setAlarm(kConfigInvalidAlarm, {});
     checkCertificates();
 }
 
-void RenewedFiles::look()
+void RenewedFiles::pollFiles()
 {
-    if (m_checkedAt.secsTo(QDateTime::currentDateTimeUtc()) >= kCheckEveryS)
+    if (m_checkedAt.secsTo(QDateTime::currentDateTimeUtc()) >= kCertificateCheckIntervalSeconds)
         checkCertificates();
     if (std::exchange(m_isReading, true))
         return;
@@ -87,12 +87,12 @@ void RenewedFiles::look()
 
 void RenewedFiles::onRead(const QByteArray &stamp, const Result<KeptConfig::Files> &files)
 {
-    if (!files && ++m_failures <= kFailuresForgiven)
+    if (!files && ++m_failures <= kReadFailuresMax)
         return;
     m_stamp = stamp;
     m_failures = 0;
     if (!files || m_isRefused)
-        m_host.setAlarm(kInvalid,
+        m_host.setAlarm(kConfigInvalidAlarm,
             files ? QString() : files.error().text() + u" (what was there before stays in use)"_s);
     m_isRefused = !files;
     if (files && m_kept.takeFiles(*files)) {

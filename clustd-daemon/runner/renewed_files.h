@@ -32,7 +32,7 @@ public:
     void follow(const config::Config &config);
 
 private:
-    void look();
+    void pollFiles();
     void onRead(const QByteArray &stamp, const Result<KeptConfig::Files> &files);
     void checkCertificates();
 
@@ -48,7 +48,7 @@ private:
     int m_failures = 0; ///< To read them, since they changed
     bool m_isRefused = false; ///< What was there before stays in use
     QDateTime m_checkedAt; ///< Whether a certificate ends soon
-    QTimer m_look;
+    QTimer m_pollTimer;
 };
 
 } // namespace clustd::daemon

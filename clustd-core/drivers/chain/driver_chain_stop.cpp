@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kSliceMin = 1ms;
+constexpr Duration kFenceTimeoutMin = 1ms;
 constexpr std::chrono::milliseconds kRetryPauseMin = 10ms;
 constexpr std::chrono::milliseconds kRetryPauseMax = 100ms;
 
@@ -34,16 +34,17 @@ void DriverChain::restart(const QStringList &names, const QString &reason)
     const auto first = std::find_if(all.begin(), all.end(), [&](const ManagedDriver *driver) {
         return driver->isVital() && names.contains(driver->name());
     });
-    const auto isMeant = [&](const ManagedDriver &driver) {
+    const auto needsRestart = [&](const ManagedDriver &driver) {
         const auto at = std::find(all.begin(), all.end(), &driver);
-        const bool isInTheWay = first != all.end() && !driver.isVital() && &driver == m_busy
+        const bool isBlockingRestart = first != all.end() && !driver.isVital() && &driver == m_busy
             && m_action == Action::Start;
-        const bool goesOn = driver.phase() == Phase::Started && !driver.driver().restsOnOthers();
-        return (at >= first && !goesOn) || names.contains(driver.name()) || isInTheWay;
+        const bool keepsRunning
+            = driver.phase() == Phase::Started && !driver.driver().restsOnOthers();
+        return (at >= first && !keepsRunning) || names.contains(driver.name()) || isBlockingRestart;
     };
     if (first != all.end())
         m_isHalted = false;
-    beginRestart(reason, isMeant);
+    beginRestart(reason, needsRestart);
 }
 
 /// False: that was said, as nothing is left of @p token.
@@ -54,8 +55,8 @@ bool DriverChain::isToStopFor(Term token)
     tellAwaited();
     if (!m_up)
         forgetFailures();
-    const bool isOfLater = m_up && !isGoingDown();
-    if (!isOfLater && isAnyToStop())
+    const bool isLaterTenureActive = m_up && !isGoingDown();
+    if (!isLaterTenureActive && isAnyToStop())
         return true;
     if (!m_up)
         m_roleSince.reset();
@@ -68,7 +69,7 @@ void DriverChain::forgetFailures()
 {
     endRestart();
     for (ManagedDriver *driver : drivers())
-        driver->forgetFailure();
+        driver->clearStartFailure();
 }
 
 void DriverChain::stop(Term token, const QString &reason)
@@ -275,8 +276,8 @@ QString DriverChain::brokenStops() const
 {
     QStringList broken;
     for (const ManagedDriver *driver : drivers()) {
-        if (!driver->brokenStop().isEmpty())
-            broken += driver->name() + u": "_s + driver->brokenStop();
+        if (!driver->lastStopError().isEmpty())
+            broken += driver->name() + u": "_s + driver->lastStopError();
     }
     return broken.join(u"; "_s);
 }
@@ -302,30 +303,30 @@ Duration DriverChain::forcedSlice() const
     const auto waiting = std::count_if(all.begin(), all.end(), [](const ManagedDriver *driver) {
         return driver->isActive() && driver->part != Part::Done;
     });
-    return std::max<Duration>((end - now) / std::max<std::ptrdiff_t>(waiting, 1), kSliceMin);
+    return std::max<Duration>((end - now) / std::max<std::ptrdiff_t>(waiting, 1), kFenceTimeoutMin);
 }
 
 void DriverChain::onDescended(ManagedDriver &driver, Action action, const Outcome &outcome)
 {
-    const bool isLenient = m_descent->kind == DescentKind::CleanUp && !driver.isActive();
+    const bool toleratesStopFailure = m_descent->kind == DescentKind::CleanUp && !driver.isActive();
     switch (action) {
     case Action::Start:
         return;
     case Action::Stop:
-        driver.noteStopTried(outcome);
+        driver.recordStopAttempt(outcome);
         if (!outcome.isOk) {
             qCWarning(lcDrivers).noquote()
                 << u"%1: %2 -> stop by force"_s.arg(driver.name(), outcome.why);
             begin(driver, Action::Fence);
-        } else if (isLenient) {
+        } else if (toleratesStopFailure) {
             begin(driver, Action::Sweep);
         } else {
             settle(driver, {});
         }
         return;
     case Action::Fence:
-        driver.noteStopTried(outcome);
-        if (isLenient)
+        driver.recordStopAttempt(outcome);
+        if (toleratesStopFailure)
             begin(driver, !outcome.isOk && driver.hasCheck() ? Action::Check : Action::Sweep);
         else
             settle(driver, outcome.why, outcome.output);
@@ -333,16 +334,16 @@ void DriverChain::onDescended(ManagedDriver &driver, Action action, const Outcom
     case Action::Check:
         if (!outcome.isOk)
             begin(driver, Action::Sweep);
-        else if (driver.stopFailure().isEmpty())
+        else if (driver.currentStopError().isEmpty())
             begin(driver, Action::Stop);
         else
-            settle(driver, u"is running although it must not; "_s + driver.stopFailure());
+            settle(driver, u"is running although it must not; "_s + driver.currentStopError());
         return;
     case Action::Sweep:
-        if (outcome.isOk && !driver.stopFailure().isEmpty())
+        if (outcome.isOk && !driver.currentStopError().isEmpty())
             qCWarning(lcDrivers).noquote()
                 << u"%1: %2; none of its processes is left -> considered stopped"_s.arg(
-                       driver.name(), driver.stopFailure());
+                       driver.name(), driver.currentStopError());
         settle(driver, outcome.why, outcome.output);
         return;
     }
@@ -352,9 +353,9 @@ void DriverChain::settle(ManagedDriver &driver, const QString &failure, const QS
 {
     driver.part = Part::Done;
     if (failure.isEmpty()) {
-        driver.noteStopped(m_descent->kind == DescentKind::Restart);
+        driver.recordStopped(m_descent->kind == DescentKind::Restart);
     } else {
-        driver.noteNotStopped(failure, output);
+        driver.recordStopFailed(failure, output);
         m_descent->failures += driver.name() + u": "_s + failure;
     }
 }
@@ -391,7 +392,7 @@ void DriverChain::finishDescent()
         const Term token = m_up->token;
         // Nothing is started over what still runs: restart() stops it first.
         for (ManagedDriver *driver : stuck) {
-            driver->noteInTheWay();
+            driver->recordBlockedStart();
             m_isHalted = m_isHalted || driver->isVital();
         }
         for (const ManagedDriver *driver : stuck)

@@ -16,7 +16,7 @@ DriverList::DriverList(
     , m_clock(clock)
 {
     for (std::unique_ptr<Driver> &driver : drivers) {
-        m_file.push_back(driver->config());
+        m_configured.push_back(driver->config());
         m_scope = driver->scope();
         add(std::move(driver));
     }
@@ -24,8 +24,8 @@ DriverList::DriverList(
 
 ManagedDriver &DriverList::add(std::unique_ptr<Driver> driver)
 {
-    m_all.push_back(std::make_unique<ManagedDriver>(std::move(driver), m_clock, this));
-    return *m_all.back();
+    m_drivers.push_back(std::make_unique<ManagedDriver>(std::move(driver), m_clock, this));
+    return *m_drivers.back();
 }
 
 RunOn DriverList::placeOf(const DriverConfig &driver) const
@@ -38,7 +38,7 @@ RunOn DriverList::placeOf(const DriverConfig &driver) const
 std::vector<ManagedDriver *> DriverList::at(RunOn place) const
 {
     std::vector<ManagedDriver *> result;
-    for (const std::unique_ptr<ManagedDriver> &driver : m_all) {
+    for (const std::unique_ptr<ManagedDriver> &driver : m_drivers) {
         if (placeOf(driver->config()) == place)
             result.push_back(driver.get());
     }
@@ -47,31 +47,35 @@ std::vector<ManagedDriver *> DriverList::at(RunOn place) const
 
 ManagedDriver *DriverList::find(const QString &name) const
 {
-    const auto found = std::find_if(
-        m_all.begin(), m_all.end(), [&name](const auto &driver) { return driver->name() == name; });
-    return found == m_all.end() ? nullptr : found->get();
+    const auto found = std::find_if(m_drivers.begin(), m_drivers.end(),
+        [&name](const auto &driver) { return driver->name() == name; });
+    return found == m_drivers.end() ? nullptr : found->get();
 }
 
 bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &scope)
 {
-    m_file = std::move(drivers);
+    m_configured = std::move(drivers);
     m_scope = scope;
-    for (const std::unique_ptr<ManagedDriver> &driver : m_all)
-        driver->setLeaving(std::none_of(m_file.begin(), m_file.end(),
-            [&driver](const DriverConfig &fresh) { return goesOn(driver->config(), fresh); }));
-    return std::any_of(m_file.begin(), m_file.end(), [this](const DriverConfig &fresh) {
-        const ManagedDriver *known = find(fresh.name);
-        return known == nullptr || known->isLeaving();
-    });
+    for (const std::unique_ptr<ManagedDriver> &driver : m_drivers)
+        driver->setLeaving(std::none_of(
+            m_configured.begin(), m_configured.end(), [&driver](const DriverConfig &configured) {
+                return goesOn(driver->config(), configured);
+            }));
+    return std::any_of(
+        m_configured.begin(), m_configured.end(), [this](const DriverConfig &configured) {
+            const ManagedDriver *existing = find(configured.name);
+            return existing == nullptr || existing->isLeaving();
+        });
 }
 
 /// Of what still runs at another place nothing, until that has let go of it.
-std::vector<DriverConfig> DriverList::fileAt(RunOn place) const
+std::vector<DriverConfig> DriverList::configuredAt(RunOn place) const
 {
     std::vector<DriverConfig> result;
-    for (const DriverConfig &driver : m_file) {
-        const ManagedDriver *known = find(driver.name);
-        if (placeOf(driver) == place && (known == nullptr || placeOf(known->config()) == place))
+    for (const DriverConfig &driver : m_configured) {
+        const ManagedDriver *existing = find(driver.name);
+        if (placeOf(driver) == place
+            && (existing == nullptr || placeOf(existing->config()) == place))
             result.push_back(driver);
     }
     return result;
@@ -80,66 +84,69 @@ std::vector<DriverConfig> DriverList::fileAt(RunOn place) const
 bool DriverList::isChangeDue(RunOn place) const
 {
     const std::vector<ManagedDriver *> here = at(place);
-    const std::vector<DriverConfig> file = fileAt(place);
+    const std::vector<DriverConfig> file = configuredAt(place);
     return !std::equal(here.begin(), here.end(), file.begin(), file.end(),
-        [](const ManagedDriver *driver, const DriverConfig &fresh) {
-            return driver->config() == fresh;
+        [](const ManagedDriver *driver, const DriverConfig &configured) {
+            return driver->config() == configured;
         });
 }
 
 bool DriverList::change(RunOn place)
 {
     std::vector<DriverConfig> added;
-    std::vector<bool> isKnown; // Where it has just been stopped, nothing of it can run.
-    for (const DriverConfig &fresh : fileAt(place)) {
-        ManagedDriver *known = find(fresh.name);
-        if (known != nullptr && !known->isLeaving()) {
-            known->adjust(fresh);
+    std::vector<bool> isKnownStopped; // Where it has just been stopped, nothing of it can run.
+    for (const DriverConfig &configured : configuredAt(place)) {
+        ManagedDriver *existing = find(configured.name);
+        if (existing != nullptr && !existing->isLeaving()) {
+            existing->adjust(configured);
             continue;
         }
-        added.push_back(fresh);
-        isKnown.push_back(
-            known != nullptr && !known->isUnknown() && !fresh.type->isAlsoStartedByOthers());
+        added.push_back(configured);
+        isKnownStopped.push_back(existing != nullptr && !existing->isUnknown()
+            && !configured.type->isAlsoStartedByOthers());
     }
-    const auto isGone = [this, place](const std::unique_ptr<ManagedDriver> &driver) {
+    const auto isRemoved = [this, place](const std::unique_ptr<ManagedDriver> &driver) {
         return driver->isLeaving() && placeOf(driver->config()) == place;
     };
-    for (const std::unique_ptr<ManagedDriver> &driver : m_all) {
-        if (!isGone(driver))
+    for (const std::unique_ptr<ManagedDriver> &driver : m_drivers) {
+        if (!isRemoved(driver))
             continue;
-        driver->retire();
-        for (const DriverConfig &fresh : added)
-            passOnNotes(driver->config(), fresh, m_scope);
+        driver->prepareForDeletion();
+        for (const DriverConfig &configured : added)
+            transferNotes(driver->config(), configured, m_scope);
     }
-    std::erase_if(m_all, isGone);
+    std::erase_if(m_drivers, isRemoved);
     for (std::size_t i = 0; i < added.size(); ++i) {
         ManagedDriver &driver = add(added[i].type->make(added[i], m_scope));
-        driver.setNew(isKnown[i]);
+        driver.setNew(isKnownStopped[i]);
         Q_EMIT this->added(&driver);
     }
-    sort();
-    return std::find(isKnown.begin(), isKnown.end(), false) != isKnown.end();
+    sortByConfiguration();
+    return std::find(isKnownStopped.begin(), isKnownStopped.end(), false) != isKnownStopped.end();
 }
 
-void DriverList::sort()
+void DriverList::sortByConfiguration()
 {
     const auto position = [this](const std::unique_ptr<ManagedDriver> &driver) {
-        return std::find_if(m_file.begin(), m_file.end(),
-            [&driver](const DriverConfig &fresh) { return fresh.name == driver->name(); });
+        return std::find_if(
+            m_configured.begin(), m_configured.end(), [&driver](const DriverConfig &configured) {
+                return configured.name == driver->name();
+            });
     };
-    std::stable_sort(m_all.begin(), m_all.end(),
+    std::stable_sort(m_drivers.begin(), m_drivers.end(),
         [&position](const auto &a, const auto &b) { return position(a) < position(b); });
 }
 
 Result<guard::FencePlan> DriverList::fencePlan(const Activation &activation) const
 {
     std::vector<DriverConfig> drivers;
-    for (const std::unique_ptr<ManagedDriver> &driver : m_all)
+    for (const std::unique_ptr<ManagedDriver> &driver : m_drivers)
         drivers.push_back(driver->config());
-    Result<guard::FencePlan> result = fencePlanOf(both(std::move(drivers), m_file), m_scope,
+    Result<guard::FencePlan> result = fencePlanOf(both(std::move(drivers), m_configured), m_scope,
         activation, [this](const DriverConfig &driver) -> const Driver * {
-            const ManagedDriver *known = find(driver.name);
-            return known != nullptr && known->config() == driver ? &known->driver() : nullptr;
+            const ManagedDriver *existing = find(driver.name);
+            return existing != nullptr && existing->config() == driver ? &existing->driver()
+                                                                       : nullptr;
         });
     if (result) {
         for (const ManagedDriver *driver : at(RunOn::Master))

@@ -22,7 +22,10 @@ class DriverList : public QObject
 public:
     DriverList(std::vector<std::unique_ptr<Driver>> drivers, const Clock &clock, QObject *parent);
 
-    [[nodiscard]] const std::vector<std::unique_ptr<ManagedDriver>> &all() const { return m_all; }
+    [[nodiscard]] const std::vector<std::unique_ptr<ManagedDriver>> &all() const
+    {
+        return m_drivers;
+    }
     [[nodiscard]] std::vector<ManagedDriver *> at(RunOn place) const;
     [[nodiscard]] RunOn placeOf(const DriverConfig &driver) const;
     [[nodiscard]] const ProcessScope &scope() const { return m_scope; }
@@ -46,15 +49,15 @@ Q_SIGNALS:
     void added(clustd::drivers::ManagedDriver *driver);
 
 private:
-    [[nodiscard]] std::vector<DriverConfig> fileAt(RunOn place) const;
+    [[nodiscard]] std::vector<DriverConfig> configuredAt(RunOn place) const;
     [[nodiscard]] ManagedDriver *find(const QString &name) const;
     ManagedDriver &add(std::unique_ptr<Driver> driver);
-    void sort();
+    void sortByConfiguration();
 
     const Clock &m_clock;
-    std::vector<DriverConfig> m_file;
+    std::vector<DriverConfig> m_configured;
     ProcessScope m_scope;
-    std::vector<std::unique_ptr<ManagedDriver>> m_all;
+    std::vector<std::unique_ptr<ManagedDriver>> m_drivers;
     bool m_isRoleHere = false;
 };
 

@@ -18,28 +18,28 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr qsizetype kRecordMax = qsizetype{1024} * 1024;
+constexpr qsizetype kRunRecordBytesMax = qsizetype{1024} * 1024;
 constexpr int kKillRoundsMax = 100; ///< For what forks meanwhile
 
 /// What it is, whatever it is called; empty: nothing tells.
 QString identityOf(const DriverConfig &driver)
 {
-    const QList<ExclusiveResource> things = driver.type->owned(driver.own);
-    return things.isEmpty() ? QString() : driver.type->name() + u' ' + things.first().name;
+    const QList<ExclusiveResource> resources = driver.type->owned(driver.own);
+    return resources.isEmpty() ? QString() : driver.type->name() + u' ' + resources.first().name;
 }
 
 void killProcessesOf(const ProcessScope &scope, const QString &driver)
 {
     DriverProcesses processes(scope, driver, {});
     for (int round = 0; round < kKillRoundsMax; ++round) {
-        const QList<FoundProcess> left = processes.find(DriverProcesses::Reach::Machine);
-        if (left.isEmpty() || left.first().pid == 0)
+        const QList<FoundProcess> leftovers = processes.find(DriverProcesses::Reach::Machine);
+        if (leftovers.isEmpty() || leftovers.first().pid == 0)
             return;
         if (round == 0)
             qCWarning(lcDrivers).noquote()
                 << u"%1: left by a previous run, under names that the configuration does not have "
-                   u"any more: %2 -> SIGKILL"_s.arg(driver, toText(left));
-        DriverProcesses::signal(left, SIGKILL);
+                   u"any more: %2 -> SIGKILL"_s.arg(driver, toText(leftovers));
+        DriverProcesses::signal(leftovers, SIGKILL);
     }
 }
 
@@ -60,8 +60,8 @@ void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessSc
 {
     ProcessScope former = scope;
     former.salt.clear(); // Without a record it was a release that had none, or a lost one.
-    const auto text
-        = readTrustedFile(scope.place + u'/' + QLatin1StringView(kRunRecordName), kRecordMax);
+    const auto text = readTrustedFile(
+        scope.place + u'/' + QLatin1StringView(kRunRecordName), kRunRecordBytesMax);
     const QJsonObject record
         = QJsonDocument::fromJson(text.value_or(runRecordOf(drivers, former))).object();
     former.cluster = record[u"cluster"_s].toString();
@@ -70,19 +70,19 @@ void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessSc
     former.salt = record[u"salt"_s].toString().toLatin1();
     const QJsonObject names = record[u"drivers"_s].toObject();
     for (const QString &name : names.keys()) {
-        const bool isNamed = std::any_of(drivers.begin(), drivers.end(),
+        const bool isStillConfigured = std::any_of(drivers.begin(), drivers.end(),
             [&name](const DriverConfig &driver) { return driver.name == name; });
-        if (!isNamed || former.mark(name) != scope.mark(name))
+        if (!isStillConfigured || former.mark(name) != scope.mark(name))
             killProcessesOf(former, name);
         for (const DriverConfig &driver : drivers) {
             const QString identity = identityOf(driver);
-            if (!isNamed && !identity.isEmpty() && identity == names[name].toString())
+            if (!isStillConfigured && !identity.isEmpty() && identity == names[name].toString())
                 DriverNote::moveAll(scope, name, driver.name);
         }
     }
 }
 
-void passOnNotes(const DriverConfig &former, const DriverConfig &fresh, const ProcessScope &scope)
+void transferNotes(const DriverConfig &former, const DriverConfig &fresh, const ProcessScope &scope)
 {
     const QString identity = identityOf(fresh);
     if (former.name != fresh.name && !identity.isEmpty() && identity == identityOf(former))

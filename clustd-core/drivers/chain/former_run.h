@@ -20,6 +20,7 @@ inline constexpr auto kRunRecordName = "drivers.json"; ///< In the state folder
 void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessScope &scope);
 
 /// Where @p fresh has what @p former had, such as its database, it gets the notes of that.
-void passOnNotes(const DriverConfig &former, const DriverConfig &fresh, const ProcessScope &scope);
+void transferNotes(
+    const DriverConfig &former, const DriverConfig &fresh, const ProcessScope &scope);
 
 } // namespace clustd::drivers

@@ -15,12 +15,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kExamineEvery = 10s;
-constexpr int kExamineShare
+constexpr Duration kPreflightIntervalMin = 10s;
+constexpr int kPreflightIntervalFactor
     = 500; ///< Agents are scripts: one part in so many of the time is theirs
-constexpr Duration kExamineLatest = 60s;
-constexpr std::chrono::milliseconds kExamineSoon = 3s;
-constexpr int kSilentLooksMax = 5;
+constexpr Duration kPreflightIntervalMax = 60s;
+constexpr std::chrono::milliseconds kPreflightRecheckDelay = 3s;
+constexpr int kUnansweredChecksMax = 5;
 
 } // namespace
 
@@ -28,7 +28,7 @@ Lacking lackingFor(
     const std::vector<DriverConfig> &drivers, const ProcessScope &scope, bool mayOthersStop)
 {
     QStringList faults;
-    bool mayFilesCome = false;
+    bool mayFilesAppear = false;
     bool isSilence = true;
     for (const DriverConfig &driver : drivers) {
         if (driver.runOn == RunOn::Others)
@@ -36,46 +36,48 @@ Lacking lackingFor(
         const bool isNeeded = driver.onFailure == OnFailure::Handover;
         for (const Finding &one :
             isNeeded ? driver.type->examine(driver, scope) : QList<Finding>()) {
-            const bool mayCome = (one.isOfFile && (mayFilesCome || !driver.waitFor.empty()))
+            const bool mayResolveAtStart
+                = (one.isOfFile && (mayFilesAppear || !driver.waitFor.empty()))
                 || (one.isInUse && mayOthersStop);
-            if (one.health != Health::Fault || one.isGuess || mayCome)
+            if (one.health != Health::Fault || one.isGuess || mayResolveAtStart)
                 continue;
             faults += one.remedy.isEmpty() ? one.what : one.what + u"; "_s + one.remedy;
             isSilence = isSilence && one.isSilence;
         }
-        mayFilesCome = mayFilesCome || driver.type->mayBringFiles(driver.own);
+        mayFilesAppear = mayFilesAppear || driver.type->mayBringFiles(driver.own);
     }
     return {faults.join(u"; "_s), isSilence && !faults.isEmpty()};
 }
 
 Duration pauseAfter(bool hasFault, Duration took)
 {
-    return hasFault ? kExamineEvery
-                    : std::clamp<Duration>(kExamineShare * took, kExamineEvery, kExamineLatest);
+    return hasFault ? kPreflightIntervalMin
+                    : std::clamp<Duration>(kPreflightIntervalFactor * took, kPreflightIntervalMin,
+                        kPreflightIntervalMax);
 }
 
 MachineExamination::MachineExamination(std::vector<DriverConfig> drivers, ProcessScope scope,
-    std::function<QString()> others, QObject *parent)
+    std::function<QString()> additionalCheck, QObject *parent)
     : QObject(parent)
     , m_drivers(std::move(drivers))
     , m_scope(std::move(scope))
-    , m_others(std::move(others))
-    , m_look(this)
-    , m_next(this)
+    , m_additionalCheck(std::move(additionalCheck))
+    , m_pendingCheck(this)
+    , m_nextCheckTimer(this)
 {
     m_thread.setMaxThreadCount(1);
     m_thread.setExpiryTimeout(0);
-    m_next.setSingleShot(true);
-    connect(&m_next, &QTimer::timeout, this, &MachineExamination::look);
-    m_next.start(0);
+    m_nextCheckTimer.setSingleShot(true);
+    connect(&m_nextCheckTimer, &QTimer::timeout, this, &MachineExamination::startCheck);
+    m_nextCheckTimer.start(0);
 }
 
 void MachineExamination::setDrivers(const std::vector<DriverConfig> &drivers)
 {
     m_drivers = drivers;
-    m_said.reset();
+    m_reportedFaults.reset();
     if (!m_isServing)
-        m_next.start(0);
+        m_nextCheckTimer.start(0);
 }
 
 void MachineExamination::setServing(bool isServing)
@@ -83,9 +85,9 @@ void MachineExamination::setServing(bool isServing)
     if (std::exchange(m_isServing, isServing) == isServing)
         return;
     if (isServing)
-        m_next.stop();
+        m_nextCheckTimer.stop();
     else
-        m_next.start(kExamineSoon); // Not while the whole process ends
+        m_nextCheckTimer.start(kPreflightRecheckDelay); // Not while the whole process ends
 }
 
 void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
@@ -101,49 +103,51 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
                 });
         });
     const bool isAnyLeaving = fresh.size() + m_drivers.size() > drivers.size();
-    run(fresh, isAnyLeaving, false, [this, fresh, isAnyLeaving](const Lacking &first) {
+    checkOnWorker(fresh, isAnyLeaving, false, [this, fresh, isAnyLeaving](const Lacking &first) {
         if (!first.isSilence) {
             Q_EMIT freshExamined(first.what);
             return;
         }
-        run(fresh, isAnyLeaving, false,
+        checkOnWorker(fresh, isAnyLeaving, false,
             [this](const Lacking &second) { Q_EMIT freshExamined(second.what); });
     });
 }
 
-void MachineExamination::look()
+void MachineExamination::startCheck()
 {
-    m_look.forget();
+    m_pendingCheck.forget();
     const bool mayOthersStop = std::any_of(m_drivers.begin(), m_drivers.end(),
         [](const DriverConfig &driver) { return driver.runOn == RunOn::Others; });
-    run(m_drivers, mayOthersStop, true,
-        m_look.whileOn([this, since = clusterNow()](const Lacking &found) {
+    checkOnWorker(m_drivers, mayOthersStop, true,
+        m_pendingCheck.whileOn([this, since = clusterNow()](const Lacking &found) {
             if (m_isServing)
                 return;
-            const QString other = m_others ? m_others() : QString();
-            const Lacking also{found.what.isEmpty() ? other : found.what + u"; "_s + other, false};
-            take(other.isEmpty() ? found : also, clusterNow() - since);
+            const QString other = m_additionalCheck ? m_additionalCheck() : QString();
+            const Lacking combined{
+                found.what.isEmpty() ? other : found.what + u"; "_s + other, false};
+            handleResult(other.isEmpty() ? found : combined, clusterNow() - since);
         }));
 }
 
-void MachineExamination::take(const Lacking &lacks, Duration took)
+void MachineExamination::handleResult(const Lacking &lacks, Duration took)
 {
-    m_silences = lacks.isSilence ? m_silences + 1 : 0;
-    const bool isNewFault = !lacks.what.isEmpty() && m_said == QString();
-    const bool isBorne = lacks.isSilence && m_silences < kSilentLooksMax && m_said != lacks.what;
-    if (isBorne || (isNewFault && !std::exchange(m_isDoubted, true))) {
-        m_next.start(kExamineSoon);
+    m_unansweredChecks = lacks.isSilence ? m_unansweredChecks + 1 : 0;
+    const bool isNewFault = !lacks.what.isEmpty() && m_reportedFaults == QString();
+    const bool isTolerated = lacks.isSilence && m_unansweredChecks < kUnansweredChecksMax
+        && m_reportedFaults != lacks.what;
+    if (isTolerated || (isNewFault && !std::exchange(m_isFaultUnconfirmed, true))) {
+        m_nextCheckTimer.start(kPreflightRecheckDelay);
         return;
     }
-    m_isDoubted = false;
-    m_next.start(timerSpan(pauseAfter(!lacks.what.isEmpty(), took)));
-    if (m_said != lacks.what) {
-        m_said = lacks.what;
+    m_isFaultUnconfirmed = false;
+    m_nextCheckTimer.start(timerSpan(pauseAfter(!lacks.what.isEmpty(), took)));
+    if (m_reportedFaults != lacks.what) {
+        m_reportedFaults = lacks.what;
         Q_EMIT examined(lacks.what);
     }
 }
 
-void MachineExamination::run(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
+void MachineExamination::checkOnWorker(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
     bool areInForce, std::function<void(const Lacking &)> then)
 {
     ProcessScope scope = m_scope;

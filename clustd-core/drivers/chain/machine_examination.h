@@ -43,7 +43,7 @@ class MachineExamination : public QObject
 public:
     /// @param others what the machine lacks beside what drivers need; must not wait
     MachineExamination(std::vector<DriverConfig> drivers, ProcessScope scope,
-        std::function<QString()> others = {}, QObject *parent = nullptr);
+        std::function<QString()> additionalCheck = {}, QObject *parent = nullptr);
 
     /// Looks at once.
     void setDrivers(const std::vector<DriverConfig> &drivers);
@@ -59,20 +59,20 @@ Q_SIGNALS:
     void freshExamined(const QString &lacks);
 
 private:
-    void look();
-    void take(const Lacking &lacks, Duration took);
-    void run(const std::vector<DriverConfig> &drivers, bool mayOthersStop, bool areInForce,
-        std::function<void(const Lacking &)> then);
+    void startCheck();
+    void handleResult(const Lacking &lacks, Duration took);
+    void checkOnWorker(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
+        bool areInForce, std::function<void(const Lacking &)> then);
 
     std::vector<DriverConfig> m_drivers;
     const ProcessScope m_scope;
-    const std::function<QString()> m_others;
-    PendingAction m_look; ///< Only the latest is answered
+    const std::function<QString()> m_additionalCheck;
+    PendingAction m_pendingCheck; ///< Only the latest is answered
     bool m_isServing = false;
-    bool m_isDoubted = false; ///< The last look found a new fault
-    int m_silences = 0; ///< In a row
-    std::optional<QString> m_said;
-    QTimer m_next;
+    bool m_isFaultUnconfirmed = false; ///< The last look found a new fault
+    int m_unansweredChecks = 0; ///< In a row
+    std::optional<QString> m_reportedFaults;
+    QTimer m_nextCheckTimer;
     QThreadPool m_thread; ///< Last: nothing else goes before its end
 };
 

@@ -38,7 +38,7 @@ ManagedDriver::ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock,
                 Q_EMIT ended(why, output);
         });
     connect(m_driver.get(), &Driver::intruderStopped, this,
-        [this](const QString &what) { report(u"driver-stopped"_s, Action::Check, what); });
+        [this](const QString &what) { reportEvent(u"driver-stopped"_s, Action::Check, what); });
     connect(m_driver.get(), &Driver::rowChanged, this, &ManagedDriver::changed);
     connect(m_driver.get(), &Driver::alarmed, this, &ManagedDriver::setAlarm);
     connect(m_driver.get(), &Driver::said, this, &ManagedDriver::said);
@@ -46,7 +46,7 @@ ManagedDriver::ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock,
         qCInfo(lcOutput).noquote() << name() + u": "_s + line;
         Q_EMIT output(name(), line);
     });
-    watchHealth();
+    updateHealthCheck();
 }
 
 ManagedDriver::~ManagedDriver()
@@ -55,7 +55,7 @@ ManagedDriver::~ManagedDriver()
 }
 
 /// Makes its HealthCheck, or takes it away, as its driver has a check or not.
-void ManagedDriver::watchHealth()
+void ManagedDriver::updateHealthCheck()
 {
     if (m_driver->hasCheck() == hasCheck())
         return;
@@ -67,8 +67,8 @@ void ManagedDriver::watchHealth()
     m_health = std::make_unique<HealthCheck>(*m_driver, this);
     connect(m_health.get(), &HealthCheck::turnedUnhealthy, this,
         [this](const QString &why, Duration took, const QString &output) {
-            report(u"driver-failed"_s, Action::Check, why, output, took);
-            m_isFailureTold = false; // Else that was before its restart, which did not help.
+            reportEvent(u"driver-failed"_s, Action::Check, why, output, took);
+            m_isFailureReported = false; // Else that was before its restart, which did not help.
             setHealth(false, why, output);
         });
     connect(m_health.get(), &HealthCheck::turnedHealthy, this, [this] {
@@ -76,7 +76,7 @@ void ManagedDriver::watchHealth()
         Q_EMIT passed();
     });
     connect(m_health.get(), &HealthCheck::passed, this, [this] {
-        m_isChecked = true;
+        m_hasPassedCheck = true;
         if (!m_isHealthy)
             setHealth(true);
         Q_EMIT passed();
@@ -92,7 +92,7 @@ void ManagedDriver::watchHealth()
 
 bool ManagedDriver::isPromoted() const
 {
-    return config().runOn == RunOn::Promotable && m_orders.isOfMaster();
+    return config().runOn == RunOn::Promotable && m_activation.isOfMaster();
 }
 
 control::DriverRow ManagedDriver::row() const
@@ -108,7 +108,7 @@ control::DriverRow ManagedDriver::row() const
 
 bool ManagedDriver::isWorking() const
 {
-    return m_phase == Phase::Started && m_isHealthy && (m_isChecked || !hasCheck());
+    return m_phase == Phase::Started && m_isHealthy && (m_hasPassedCheck || !hasCheck());
 }
 
 void ManagedDriver::setPhase(Phase phase, const QString &detail, const QString &output)
@@ -129,9 +129,9 @@ void ManagedDriver::setHealth(bool isHealthy, const QString &why, const QString 
     Q_EMIT changed();
     if (!isHealthy && m_isLeaving)
         return;
-    if (isHealthy != std::exchange(m_isFailureTold, !isHealthy))
+    if (isHealthy != std::exchange(m_isFailureReported, !isHealthy))
         return;
-    const bool hasWorked = m_isChecked || !hasCheck() || m_phase == Phase::Failed;
+    const bool hasWorked = m_hasPassedCheck || !hasCheck() || m_phase == Phase::Failed;
     if (isHealthy)
         Q_EMIT recovered(name());
     else
@@ -147,7 +147,7 @@ void ManagedDriver::setAlarm(const QString &code, const QString &what)
     Q_EMIT changed();
 }
 
-void ManagedDriver::report(const QString &event, Action action, const QString &why,
+void ManagedDriver::reportEvent(const QString &event, Action action, const QString &why,
     const QString &output, std::optional<Duration> took)
 {
     QString verb;
@@ -156,7 +156,7 @@ void ManagedDriver::report(const QString &event, Action action, const QString &w
         verb = isPromoted() ? u"promote"_s : u"start"_s;
         break;
     case Action::Stop:
-        verb = isPromoted() && m_orders.isRoleEnding ? u"demote"_s : u"stop"_s;
+        verb = isPromoted() && m_activation.isRoleEnding ? u"demote"_s : u"stop"_s;
         break;
     case Action::Fence:
         verb = u"fence"_s;
@@ -169,8 +169,8 @@ void ManagedDriver::report(const QString &event, Action action, const QString &w
         break;
     }
     QCborMap detail{{u"driver"_s, name()}, {u"type"_s, m_driver->typeName()}, {u"action"_s, verb}};
-    const auto ms
-        = std::chrono::ceil<std::chrono::milliseconds>(took.value_or(m_clock.now() - m_since));
+    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(
+        took.value_or(m_clock.now() - m_actionStartedAt));
     if (took || action != Action::Check)
         detail.insert(u"duration_ms"_s, qint64{ms.count()});
     if (why.isEmpty()) {
@@ -189,13 +189,13 @@ void ManagedDriver::report(const QString &event, Action action, const QString &w
 // ---- what it is told
 
 void ManagedDriver::carryOut(
-    Action action, const Activation &orders, std::optional<Duration> slice, Driver::Done done)
+    Action action, const Activation &activation, std::optional<Duration> timeout, Driver::Done done)
 {
     m_action = action;
-    m_orders = orders;
-    m_since = m_clock.now();
+    m_activation = activation;
+    m_actionStartedAt = m_clock.now();
     m_isTakenOver = false;
-    if (m_isLetGo) {
+    if (m_isLeftRunning) {
         QMetaObject::invokeMethod(
             this, [done = std::move(done)] { done(Outcome::ok()); }, Qt::QueuedConnection);
         return;
@@ -204,18 +204,18 @@ void ManagedDriver::carryOut(
         setPhase(Phase::Stopping, m_detail, m_output);
     switch (action) {
     case Action::Start:
-        m_isTried = true;
+        m_wasStartTried = true;
         m_isActive = true;
-        m_isChecked = false;
+        m_hasPassedCheck = false;
         setPhase(Phase::Starting);
         if (config().waitFor.empty()) {
-            m_driver->start(orders, std::move(done));
+            m_driver->start(activation, std::move(done));
             return;
         }
         m_readiness.await(config().waitFor, config().timeouts.start,
-            [this, orders, done = std::move(done)](const Outcome &outcome) {
+            [this, activation, done = std::move(done)](const Outcome &outcome) {
                 if (outcome.isOk)
-                    m_driver->start(orders, done);
+                    m_driver->start(activation, done);
                 else
                     done(outcome);
             });
@@ -223,15 +223,15 @@ void ManagedDriver::carryOut(
     case Action::Stop:
         // A check that still runs must not meet a half-stopped service.
         m_driver->cutShort();
-        m_driver->stop(orders, std::move(done));
+        m_driver->stop(activation, std::move(done));
         return;
     case Action::Fence:
         m_driver->cutShort();
-        m_driver->fence(orders, slice.value_or(config().timeouts.stop), slice.value_or(kKillWithin),
-            std::move(done));
+        m_driver->fence(activation, timeout.value_or(config().timeouts.stop),
+            timeout.value_or(kKillWithin), std::move(done));
         return;
     case Action::Check:
-        m_driver->check(orders, std::move(done));
+        m_driver->check(activation, std::move(done));
         return;
     case Action::Sweep:
         m_driver->sweep(kKillWithin, std::move(done));
@@ -273,32 +273,32 @@ void ManagedDriver::resume()
         return;
     m_driver->resume();
     if (m_health)
-        m_health->begin(m_orders);
+        m_health->begin(m_activation);
 }
 
 void ManagedDriver::adjust(const DriverConfig &config)
 {
     m_driver->adjust(config);
     Q_EMIT changed();
-    watchHealth();
-    if (m_health && m_phase == Phase::Started && m_isTried && !m_health->isOn())
-        m_health->begin(m_orders);
+    updateHealthCheck();
+    if (m_health && m_phase == Phase::Started && m_wasStartTried && !m_health->isOn())
+        m_health->begin(m_activation);
 }
 
-void ManagedDriver::changeSides(bool isOfRole)
+void ManagedDriver::changeSides(bool isOwnedByMasterChain)
 {
-    if (m_isFailureTold)
+    if (m_isFailureReported)
         Q_EMIT recovered(name());
     if (m_health)
         m_health->end();
     m_driver->cutShort(); // Its check may be under way.
     // What runs already is active for the role only once it is promoted.
-    m_isActive = !isOfRole;
-    m_isUnknown = true;
-    m_isTried = m_isChecked = m_isFailureTold = false;
+    m_isActive = !isOwnedByMasterChain;
+    m_isStateUnknown = true;
+    m_wasStartTried = m_hasPassedCheck = m_isFailureReported = false;
     m_isHealthy = true;
-    m_stopFailure.clear();
-    m_brokenStop.clear();
+    m_currentStopError.clear();
+    m_lastStopError.clear();
     Q_EMIT changed();
 }
 
@@ -309,14 +309,14 @@ void ManagedDriver::takeOver()
 
 void ManagedDriver::letGo()
 {
-    m_isLetGo = config().type->standsAlone();
-    if (m_isLetGo)
+    m_isLeftRunning = config().type->standsAlone();
+    if (m_isLeftRunning)
         m_driver->leaveRunning();
 }
 
-void ManagedDriver::retire()
+void ManagedDriver::prepareForDeletion()
 {
-    if (m_isFailureTold)
+    if (m_isFailureReported)
         Q_EMIT recovered(name());
     if (m_health)
         m_health->end();
@@ -325,7 +325,7 @@ void ManagedDriver::retire()
 void ManagedDriver::endChecks(bool isStopDue)
 {
     if (isStopDue)
-        m_stopFailure.clear();
+        m_currentStopError.clear();
     if (m_health)
         m_health->end();
 }
@@ -334,24 +334,24 @@ void ManagedDriver::endChecks(bool isStopDue)
 
 void ManagedDriver::noteStarted()
 {
-    m_isChecked = m_driver->isCheckedByStart();
+    m_hasPassedCheck = m_driver->isCheckedByStart();
     setPhase(Phase::Started);
-    report(u"driver-started"_s, Action::Start, {});
-    if (m_isFailureTold && hasCheck() && !m_isChecked)
+    reportEvent(u"driver-started"_s, Action::Start, {});
+    if (m_isFailureReported && hasCheck() && !m_hasPassedCheck)
         m_detail = u"restarted, but its check has not succeeded yet"_s;
     else
         setHealth(true);
     if (m_health)
-        m_health->begin(m_orders);
+        m_health->begin(m_activation);
 }
 
 void ManagedDriver::noteNotStarted(const Outcome &outcome)
 {
     setPhase(Phase::Failed, outcome.why, outcome.output);
-    report(u"driver-failed"_s, Action::Start, outcome.why, outcome.output);
+    reportEvent(u"driver-failed"_s, Action::Start, outcome.why, outcome.output);
     if (m_isLeaving)
         return;
-    m_isFailureTold = true; // By DriverChain::startFailed().
+    m_isFailureReported = true; // By DriverChain::startFailed().
     setHealth(false, outcome.why, outcome.output);
 }
 
@@ -360,34 +360,34 @@ void ManagedDriver::noteOvertaken(const Outcome &outcome)
     setPhase(outcome.isOk ? Phase::Started : Phase::Failed, outcome.why, outcome.output);
 }
 
-void ManagedDriver::noteStopTried(const Outcome &outcome)
+void ManagedDriver::recordStopAttempt(const Outcome &outcome)
 {
-    m_brokenStop = outcome.why;
+    m_lastStopError = outcome.why;
     if (!outcome.isOk)
-        m_stopFailure = outcome.why;
+        m_currentStopError = outcome.why;
 }
 
-void ManagedDriver::noteStopped(bool isRestart)
+void ManagedDriver::recordStopped(bool isRestart)
 {
     m_isNew = false;
     const bool wasActive = std::exchange(m_isActive, false);
     // One that does not work is tried again, until it does.
-    m_isUnknown = !m_brokenStop.isEmpty();
-    m_isTried = false;
+    m_isStateUnknown = !m_lastStopError.isEmpty();
+    m_wasStartTried = false;
     setPhase(Phase::Stopped, isRestart ? m_detail : QString(), isRestart ? m_output : QString());
     if (wasActive)
-        report(u"driver-stopped"_s, m_action, {});
+        reportEvent(u"driver-stopped"_s, m_action, {});
     if (!isRestart)
         setHealth(true);
 }
 
-void ManagedDriver::noteNotStopped(const QString &why, const QString &output)
+void ManagedDriver::recordStopFailed(const QString &why, const QString &output)
 {
     m_isNew = false;
     // Whatever it was before, now it is known to be where it must not be.
     m_isActive = true;
     setPhase(Phase::Failed, why, output);
-    report(u"driver-failed"_s, m_action, why, output);
+    reportEvent(u"driver-failed"_s, m_action, why, output);
 }
 
 void ManagedDriver::noteEnded(const QString &why, const QString &output)
@@ -395,31 +395,31 @@ void ManagedDriver::noteEnded(const QString &why, const QString &output)
     if (m_health)
         m_health->end();
     setPhase(Phase::Failed, why, output);
-    m_since = m_clock.now();
-    report(u"driver-failed"_s, Action::Check, why, output);
+    m_actionStartedAt = m_clock.now();
+    reportEvent(u"driver-failed"_s, Action::Check, why, output);
     setHealth(false, why, output);
 }
 
 void ManagedDriver::noteRevived(const Activation &activation)
 {
     setPhase(Phase::Started);
-    m_since = m_clock.now();
-    report(u"driver-started"_s, Action::Check, {});
+    m_actionStartedAt = m_clock.now();
+    reportEvent(u"driver-started"_s, Action::Check, {});
     setHealth(true);
     if (m_health)
         m_health->begin(activation);
 }
 
-void ManagedDriver::noteInTheWay()
+void ManagedDriver::recordBlockedStart()
 {
-    m_isTried = true;
+    m_wasStartTried = true;
     m_isHealthy = false;
-    m_isFailureTold = true;
+    m_isFailureReported = true;
 }
 
-void ManagedDriver::forgetFailure()
+void ManagedDriver::clearStartFailure()
 {
-    if (!m_isActive && m_isFailureTold)
+    if (!m_isActive && m_isFailureReported)
         setHealth(true);
 }
 

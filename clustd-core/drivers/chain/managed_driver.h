@@ -46,19 +46,19 @@ public:
     /// The driver came by a reload, and somebody may have started it before.
     [[nodiscard]] bool isNew() const { return m_isNew; }
     /// Nobody knows yet what a former daemon left running.
-    [[nodiscard]] bool isUnknown() const { return m_isUnknown; }
+    [[nodiscard]] bool isUnknown() const { return m_isStateUnknown; }
     /// What may be running is to go on, until this driver's start finds it there.
     [[nodiscard]] bool isTakenOver() const { return m_isTakenOver; }
     /// The driver's start was tried in this activation.
-    [[nodiscard]] bool isTried() const { return m_isTried; }
-    [[nodiscard]] bool isFailureTold() const { return m_isFailureTold; }
+    [[nodiscard]] bool isTried() const { return m_wasStartTried; }
+    [[nodiscard]] bool isFailureTold() const { return m_isFailureReported; }
     [[nodiscard]] bool hasCheck() const { return m_health != nullptr; }
     /// Started and well, and its check, if it has one, has passed since.
     [[nodiscard]] bool isWorking() const;
     /// Why its last stop failed, also by force; empty: it did not.
-    [[nodiscard]] const QString &brokenStop() const { return m_brokenStop; }
+    [[nodiscard]] const QString &lastStopError() const { return m_lastStopError; }
     /// Why the driver did not stop in the chain's present stop.
-    [[nodiscard]] const QString &stopFailure() const { return m_stopFailure; }
+    [[nodiscard]] const QString &currentStopError() const { return m_currentStopError; }
 
     /// The file has it no more, or another one in its place: what fails now moves no role.
     [[nodiscard]] bool isLeaving() const { return m_isLeaving; }
@@ -66,19 +66,19 @@ public:
     /// Other times, check or limits by a reload.
     void adjust(const DriverConfig &config);
     /// @param isKnown nothing of it can run
-    void setNew(bool isKnown) { m_isNew = m_isUnknown = !isKnown; }
+    void setNew(bool isKnownStopped) { m_isNew = m_isStateUnknown = !isKnownStopped; }
     /// A promotable driver belongs to the role from now on, or no longer.
-    void changeSides(bool isOfRole);
+    void changeSides(bool isOwnedByMasterChain);
     /// These two do nothing unless DriverType::standsAlone().
     void takeOver();
     /// From now on a stop succeeds at once, and changes nothing.
     void letGo();
     /// Before it is deleted.
-    void retire();
+    void prepareForDeletion();
 
     /// @param slice what a forced way down has for it; nothing: as the file says
-    void carryOut(
-        Action action, const Activation &orders, std::optional<Duration> slice, Driver::Done done);
+    void carryOut(Action action, const Activation &activation, std::optional<Duration> timeout,
+        Driver::Done done);
     /// Ends what is under way by force.
     void cutShort();
     /// The guard holds what it has said by Driver::runningChanged().
@@ -92,17 +92,17 @@ public:
     void noteNotStarted(const Outcome &outcome);
     /// The outcome of a start that a stop has overtaken.
     void noteOvertaken(const Outcome &outcome);
-    void noteStopTried(const Outcome &outcome);
+    void recordStopAttempt(const Outcome &outcome);
     /// @param isRestart what was unhealthy stays so until it works
-    void noteStopped(bool isRestart);
-    void noteNotStopped(const QString &why, const QString &output);
+    void recordStopped(bool isRestart);
+    void recordStopFailed(const QString &why, const QString &output);
     /// The service ended by itself, or was started again by somebody.
     void noteEnded(const QString &why, const QString &output);
     void noteRevived(const Activation &activation);
     /// Nothing is started over what still runs.
-    void noteInTheWay();
+    void recordBlockedStart();
     /// The mandate ends: what has failed to start, and has stopped since, waits for no other start.
-    void forgetFailure();
+    void clearStartFailure();
 
     /// A way down begins for it.
     void endChecks(bool isStopDue);
@@ -128,12 +128,12 @@ Q_SIGNALS:
     void output(const QString &driver, const QString &line);
 
 private:
-    void watchHealth();
+    void updateHealthCheck();
     void setPhase(Phase phase, const QString &detail = {}, const QString &output = {});
     void setHealth(bool isHealthy, const QString &why = {}, const QString &output = {});
     void setAlarm(const QString &code, const QString &what);
-    void report(const QString &name, Action action, const QString &why, const QString &output = {},
-        std::optional<Duration> took = {});
+    void reportEvent(const QString &name, Action action, const QString &why,
+        const QString &output = {}, std::optional<Duration> took = {});
     /// To start it is to promote it.
     [[nodiscard]] bool isPromoted() const;
 
@@ -141,25 +141,25 @@ private:
     std::unique_ptr<Driver> m_driver;
     Readiness m_readiness;
     std::unique_ptr<HealthCheck> m_health; ///< Null where there is no check
-    Activation m_orders; ///< The last
+    Activation m_activation; ///< The last
     Action m_action = Action::Start; ///< The last
-    Instant m_since{}; ///< When it began, or when it ended by itself
+    Instant m_actionStartedAt{}; ///< When it began, or when it ended by itself
     Phase m_phase = Phase::Stopped;
     QString m_detail;
     QString m_output; ///< Of the failure that m_detail tells
     std::map<QString, QString> m_alarms; ///< By code
     bool m_isActive = false;
     bool m_isNew = false;
-    bool m_isUnknown = true;
+    bool m_isStateUnknown = true;
     bool m_isTakenOver = false;
-    bool m_isLetGo = false;
-    bool m_isTried = false;
-    bool m_isChecked = false; ///< The check, if it has one, has succeeded since its start
+    bool m_isLeftRunning = false;
+    bool m_wasStartTried = false;
+    bool m_hasPassedCheck = false; ///< The check, if it has one, has succeeded since its start
     bool m_isHealthy = true;
-    bool m_isFailureTold = false;
+    bool m_isFailureReported = false;
     bool m_isLeaving = false;
-    QString m_stopFailure;
-    QString m_brokenStop;
+    QString m_currentStopError;
+    QString m_lastStopError;
 };
 
 } // namespace clustd::drivers

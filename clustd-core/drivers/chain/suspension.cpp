@@ -90,7 +90,7 @@ Result<Suspension::End> Suspension::run(const std::vector<ManagedDriver *> &driv
 {
     for (ManagedDriver *driver : drivers)
         driver->suspendChecks();
-    Result<End> end = hold(drivers, cgroups, onSuspended);
+    Result<End> end = freezeAndWait(drivers, cgroups, onSuspended);
     const bool resumes = end && *end == End::Resume;
     // SIGKILL reaches frozen processes, so they never return to their program.
     if (!resumes) {
@@ -106,7 +106,7 @@ Result<Suspension::End> Suspension::run(const std::vector<ManagedDriver *> &driv
     return end;
 }
 
-Result<Suspension::End> Suspension::hold(const std::vector<ManagedDriver *> &drivers,
+Result<Suspension::End> Suspension::freezeAndWait(const std::vector<ManagedDriver *> &drivers,
     const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended)
 {
     if (const std::optional<End> end = waitForEnd(0ms))

@@ -38,7 +38,7 @@ public:
         const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended);
 
 private:
-    [[nodiscard]] Result<End> hold(const std::vector<ManagedDriver *> &drivers,
+    [[nodiscard]] Result<End> freezeAndWait(const std::vector<ManagedDriver *> &drivers,
         const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended);
     [[nodiscard]] std::optional<End> waitForEnd(std::chrono::milliseconds timeout);
 
