@@ -25,13 +25,14 @@ constexpr std::chrono::seconds kLeftOverPlanTimeout{30};
 constexpr qsizetype kPathMax = 4096;
 const QString kVoteFileName = u"vote"_s;
 
-/// The service manager's folder for this unit, whatever the file says; empty: there is none.
+/// The state directory that the service manager provides for this unit, regardless of the
+/// configuration; empty if there is none.
 QString unitStateDirectory()
 {
     return qEnvironmentVariable("STATE_DIRECTORY").section(u':', 0, 0);
 }
 
-/// The file that names a `state_dir` which would not be found otherwise.
+/// The path of the file that records a non-default `state_dir`, so that a later start can find it.
 QString stateDirPointerPath(const config::Config &config)
 {
     const QString unit = unitStateDirectory();
@@ -48,7 +49,7 @@ void recordStateDirectory(const config::Config &config)
         QFile::remove(stateDirPointerPath(config));
         return;
     }
-    // Where the folder is read-only, a changed state_dir counts as a lost one (V4).
+    // If this file cannot be written, a later change of state_dir is treated as lost state (V4).
     QSaveFile file(stateDirPointerPath(config));
     if (!QFileInfo(file.fileName()).isSymLink() && file.open(QIODevice::WriteOnly)
         && file.setPermissions(QFile::ReadOwner | QFile::WriteOwner)
@@ -62,8 +63,8 @@ bool hasRunningGuard(const QString &planFolder)
     return guard && guard->has_value();
 }
 
-/// The vote comes last: until then the next start does it again. The rest stays where it was as
-/// well, since a configuration may lie in the same folder.
+/// Copies the vote file last, so that the next start repeats an interrupted move. Most files also
+/// stay in the old directory, because it may contain a configuration too.
 bool moveState(const QDir &from, const QDir &to)
 {
     QStringList names = from.entryList(QDir::Files | QDir::NoSymLinks);
@@ -74,13 +75,13 @@ bool moveState(const QDir &from, const QDir &to)
     }
     const Descriptor folder(::open(QFile::encodeName(to.path()).constData(), O_RDONLY | O_CLOEXEC));
     ::syncfs(folder.get());
-    // A2: nobody must ever go on with the old vote.
+    // Remove the old state, so that no later run can reuse the outdated vote (A2).
     QFile::remove(from.filePath(QLatin1StringView(config::kKeptName)));
     QFile::remove(from.filePath(QLatin1StringView(drivers::kRunRecordName)));
     return !hasVote || QFile::remove(from.filePath(kVoteFileName));
 }
 
-/// A machine that has never voted may have run drivers all the same.
+/// True if a run has left its record in @p folder. A machine may run drivers without ever voting.
 bool hasRunIn(const QString &folder)
 {
     return QFileInfo::exists(folder + u'/' + QLatin1StringView(drivers::kRunRecordName));
@@ -112,7 +113,8 @@ bool takeFormerState(const config::Config &config)
         plans += planDirectoryIn(former);
     plans.removeAll(planDirectory(config));
     for (const QString &folder : std::as_const(plans)) {
-        // Where one runs, it is another machine's, or it has the port and this start fails.
+        // A running guard either belongs to another machine, or its daemon holds the port and this
+        // start will fail.
         if (hasRunningGuard(folder))
             return true;
         if (QFileInfo(folder).isDir()

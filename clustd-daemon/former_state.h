@@ -2,17 +2,17 @@
 
 #include "config/config.h"
 
-/// What a previous run has left is where its file said, and the file may have been changed since:
-/// another id, another `state_dir`. Thread: any.
+/// Finds the state of a previous run after the machine id or `state_dir` was changed in the
+/// configuration. Thread: any.
 namespace clustd::daemon {
 
-/// Where this machine, by its address, last kept its state; empty: where it is to keep it now, or
-/// nobody knows.
+/// The directory in which this machine, identified by its address, last kept its state. Empty if
+/// the current state directory is in use already, or if no other is found.
 [[nodiscard]] QString formerStateFolder(const config::Config &config);
 
-/// T5, before the guard begins: carries out the fence plans that were left under other names,
-/// brings the state along, and notes where it is for the next time. False: something may still run,
-/// as the log says.
+/// Runs before the guard starts (T5). Executes fence plans that were left under previous names,
+/// moves the state to the current directory, and records that directory for the next start. Returns
+/// false, and logs why, if part of a previous run may still be running.
 [[nodiscard]] bool takeFormerState(const config::Config &config);
 
 } // namespace clustd::daemon

@@ -79,7 +79,7 @@ Admission JoinKey::sign(const config::MachineEntry &entry, quint64 number) const
 
 std::optional<Admission> JoinKey::verify(const QString &line) const
 {
-    // Nothing is read of it before it is known to be a root's.
+    // Verify the signature before parsing anything else in the line.
     const QByteArray own = computeProof("admission " + line.section(u' ', 0, -2).toUtf8());
     const QByteArray given = line.section(u' ', -1).toUtf8();
     if (given.size() != own.size()

@@ -26,7 +26,7 @@ void writeValues(QDataStream &out, const yaml::YamlNode &node)
 {
     out << node.key << node.text;
     for (const yaml::YamlNode &child : node.children) {
-        // Machines join and leave without an apply.
+        // The machine list changes without `clustd apply` when machines join or leave.
         if (node.key == u"cluster" && child.key == u"machines")
             continue;
         out << true;

@@ -15,7 +15,7 @@ inline constexpr const char *kRevisionName = "revision"; ///< In the state direc
 /// be called before the reload. Returns the previous record, which is empty if there was none.
 QByteArray recordApply(const config::Loaded &loaded);
 
-/// Takes back recordApply(), which returned @p previous.
+/// Reverts recordApply(), which returned @p previous.
 void undoApplyRecord(const config::Loaded &loaded, const QByteArray &previous);
 
 /// Returns true if @p record, from recordApply(), describes @p loaded, which must have a config.

@@ -12,37 +12,40 @@
 
 namespace clustd::runner {
 
-/// The runner's way to its guard. Asks it regularly whether it is at work: a guard that was stopped
-/// or hangs keeps its pipe open, but would not stop anything in time.
-/// Thread: the runner's main one. Owner: the runner, as plain member; outlives the services.
+/// The runner's connection to its guard. It pings the guard regularly, because a stopped or hung
+/// guard keeps its pipe open but would not fence in time.
+/// Thread: the runner's main thread. Owner: the runner, as a plain member; outlives the services.
 class GuardPort final : public QObject
 {
     Q_OBJECT
 public:
-    /// @param fence D, told to the guard with this incarnation's number.
+    /// @param fence the fencing time (D), which is sent to the guard together with @p incarnation
     GuardPort(guard::GuardClient client, Incarnation incarnation, Duration fence);
 
-    /// G1: answered by planHeld() or planRefused().
+    /// Sends the fence plan that the guard must hold before a start (G1). The guard's answer is
+    /// planHeld() or planRefused().
     void givePlan(Term token, Instant deadline, const guard::FencePlan &plan);
-    /// G2. Never earlier than before for one token.
+    /// Sends the lease's new deadline to the guard (G2). For one token it must never move earlier.
     void moveDeadline(Term token, Instant deadline);
-    /// G9: the guard learns it with the next deadline.
+    /// Sets whether the service can be suspended (G9). The value is sent with the next deadline.
     void setSuspendable(bool isSuspendable) { m_isSuspendable = isSuspendable; }
-    /// G9: the service is frozen, and is to be killed by @p deadline. givePlan() ends that.
+    /// Tells the guard that the service is frozen and must be killed by @p deadline (G9). The next
+    /// givePlan() ends the suspension.
     void saySuspended(Term token, Instant deadline);
-    /// G2: everything of @p token has stopped.
+    /// Tells the guard that everything started for @p token has stopped (G2).
     void sayStopped(Term token);
     [[nodiscard]] bool isSilent() const { return m_isSilent; }
     [[nodiscard]] bool isLost() const { return m_isLossTold; }
-    /// Just before an orderly end.
+    /// Tells the guard that the runner is about to exit normally.
     void sayLeaving();
 
 Q_SIGNALS:
     void planHeld(clustd::Term token);
     void planRefused(const QString &why);
-    /// The guard lives but does not answer, so it would not act in time either; or it does again.
+    /// Emitted when the guard stops answering pings, and so would not fence in time, and when it
+    /// answers again.
     void silenceChanged(bool isSilent);
-    /// The guard is gone: stop everything at once and end (G4).
+    /// Emitted when the guard has exited. The runner must stop everything at once and exit (G4).
     void lost();
 
 private:
@@ -54,13 +57,14 @@ private:
 
     guard::GuardClient m_client;
     QSocketNotifier m_notifier;
-    const Duration m_fence; ///< D
-    const std::chrono::milliseconds m_askInterval; ///< As long as the guard has for an answer
+    const Duration m_fence; ///< The fencing time (D).
+    /// The interval between pings, which is also the time that the guard has to answer.
+    const std::chrono::milliseconds m_askInterval;
     guard::KillTimer m_killTimer;
     QTimer m_askTimer;
-    int m_unanswered = 0; ///< Turns of the timer since a question that has no answer yet
+    int m_unanswered = 0; ///< Timer intervals that have passed since the unanswered ping.
     bool m_isAsked = false;
-    bool m_isActive = false; ///< The guard holds a plan
+    bool m_isActive = false; ///< The guard holds a fence plan.
     bool m_isSuspendable = false;
     bool m_isSilent = false;
     bool m_isLossTold = false;

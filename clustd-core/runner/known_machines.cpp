@@ -23,8 +23,9 @@ std::optional<drivers::Topology> KnownMachines::confirm(drivers::Topology report
             [](const QString &name) { return isName(name); });
     if (!areNamesValid || reported.machines.size() > m_countMax)
         return std::nullopt;
-    // The ids of others may stand in no file, so the address has to do. Behind that of this machine
-    // there may be the daemon itself.
+    // The configuration need not list the ids of other machines, so they are validated by address.
+    // This machine's own address is accepted only with its own id, because the daemon itself could
+    // listen there.
     const bool isKnown
         = reported.master == m_self ? reported.host == m_ownHost : m_hosts.contains(reported.host);
     if (reported.host.isEmpty() || !isKnown) {

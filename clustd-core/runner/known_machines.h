@@ -9,23 +9,24 @@
 
 namespace clustd::runner {
 
-/// The machines of the file, by which root judges what the daemon says of them: whoever has broken
-/// into that must not choose from where a database is fetched. Thread: any one.
+/// The machines in the configuration, against which the runner validates the topology that the
+/// daemon reports. A compromised daemon must not be able to choose the host from which a database
+/// is copied. Thread: any single thread.
 class KnownMachines
 {
 public:
     void load(const config::Config &config);
 
-    /// @p said, without a master that the file does not have: its data are not copied then.
-    /// Nothing: no daemon would say this.
+    /// Returns @p reported, with the master removed if the configuration does not list its host, so
+    /// that no data are copied from it. Returns nothing if a correct daemon cannot have sent it.
     [[nodiscard]] std::optional<drivers::Topology> confirm(drivers::Topology reported) const;
 
 private:
     QString m_self;
     QString m_ownHost;
-    QStringList m_hosts; ///< At which the others are reached
-    /// The most machines that any file has listed. After a departure, the daemon may name that many
-    /// until it has reloaded too.
+    QStringList m_hosts; ///< The host addresses of the other machines.
+    /// The largest number of machines that any loaded configuration has listed. After a departure,
+    /// the daemon may report that many until it has reloaded too.
     qsizetype m_countMax = 1;
 };
 

@@ -62,7 +62,7 @@ ConfigReader::Reading ConfigReader::readFile(const runner::ReadConfig &request,
         answer.faults = loaded.faultText();
         return reading;
     }
-    // A conflict that exists already is no reason to refuse other changes.
+    // An existing conflict is no reason to refuse other changes.
     if (const auto conflict = harmfulConflict(loaded, Against::Running);
         conflict && !harmfulConflict(latest, Against::Running)) {
         answer.faults = conflict->text(loaded.file);

@@ -29,23 +29,24 @@ public:
     ConfigReader(const config::Config &started, const KeptConfig &kept,
         const runner::ServiceControl &services, Worker &worker);
 
-    /// Reads the file; fileRead() follows. Of several requests that wait, only the last is served.
+    /// Reads the file and then emits fileRead(). If several requests wait, only the last is served.
     void read(const runner::ReadConfig &request);
-    /// Makes the candidate the latest configuration. Returns false if @p askedAt is not its
-    /// request.
+    /// Makes the candidate the latest configuration. Returns false unless the candidate was read
+    /// for the request made at @p askedAt.
     [[nodiscard]] bool accept(Instant askedAt);
     /// Records that the drivers of the latest configuration are in force.
     void recordDriversTaken();
 
-    /// The configuration that was accepted last, or the one from the start.
+    /// The configuration that was accepted last, or the one read at startup.
     [[nodiscard]] const config::Loaded &latest() const { return m_latest.loaded; }
-    /// latest(), but with the start's values for all keys that need a restart.
+    /// latest(), but with the startup values for all keys that need a restart.
     [[nodiscard]] config::Config inForce() const;
-    /// Nothing if the guard could not hold their fences beside those of the running drivers.
+    /// The drivers of latest(). Returns nothing if the guard's fence plan cannot hold them together
+    /// with the running drivers.
     [[nodiscard]] std::optional<Drivers> latestDrivers() const;
     /// drivers::runRecordOf() for the drivers of latest().
     [[nodiscard]] const QByteArray &runRecord() const { return m_latest.runRecord; }
-    /// Nothing if there is no candidate.
+    /// The drivers of the candidate configuration, if there is a candidate.
     [[nodiscard]] std::optional<Drivers> candidateDrivers() const;
 
 Q_SIGNALS:
@@ -72,8 +73,8 @@ private:
     const runner::ServiceControl &m_services;
     Worker &m_worker;
     Reading m_latest;
-    Drivers
-        m_driversInForce; ///< Differs from the latest drivers while those wait for other machines
+    /// Differs from latestDrivers() while the change waits for other machines.
+    Drivers m_driversInForce;
     std::optional<Reading> m_candidate;
     std::optional<runner::ReadConfig> m_nextRequest;
     bool m_isReading = false;

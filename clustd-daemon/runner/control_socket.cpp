@@ -30,7 +30,8 @@ namespace {
 constexpr int kListenBacklog = 64;
 const QString kGroup = u"clustd"_s;
 
-/// "control-1f2e3d4c-": the same for every way to write the path of @p file, which may be gone.
+/// Returns a prefix such as "control-1f2e3d4c-". It is the same for every spelling of the path of
+/// @p file, which need not exist.
 QString socketNamePrefix(const QString &file)
 {
     const QFileInfo info(file);
@@ -39,7 +40,8 @@ QString socketNamePrefix(const QString &file)
     return u"control-%1-"_s.arg(QLatin1StringView(sum.toHex().first(8)));
 }
 
-/// The owner may not give it to a group later, so it gets that from the beginning.
+/// Sets the group of files that are created during this object's lifetime. The process may lack the
+/// privilege to change a file's group afterwards.
 class GroupOfNewFiles
 {
 public:
@@ -60,8 +62,9 @@ private:
     int m_previousGid = -1;
 };
 
-/// The guard above the runner that listens at @p path; 0: it is gone. Nothing: nobody listens, or
-/// one who is neither root, this user nor @p keeper, and could name any process as the guard.
+/// Returns the pid of the guard whose runner listens at @p path, or 0 if that guard has exited.
+/// Returns nothing if no process listens, or if the listener is not root, this user or @p
+/// directoryOwner: an untrusted listener could pass off any process as the guard.
 std::optional<pid_t> guardPidOfSocket(const QString &path, uid_t directoryOwner)
 {
     const Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
@@ -75,7 +78,8 @@ std::optional<pid_t> guardPidOfSocket(const QString &path, uid_t directoryOwner)
     return stat && nameOf(stat->parent) == guard::kGuardName ? stat->parent : 0;
 }
 
-/// Of a folder that nobody else could have made: the user of the unit.
+/// The owner of @p folder. For a runtime directory, which only the service manager can create, this
+/// is the unit's user.
 uid_t ownerOf(const QString &folder)
 {
     struct stat info
@@ -105,10 +109,10 @@ void ControlSocket::open(const config::Config &config)
     const QString runtime = runtimeDirectory();
     m_path = (runtime.isEmpty() ? config.stateDir : runtime) + u'/' + socketNamePrefix(config.file)
         + QString::fromStdString(config.cluster.id.value());
-    QFile::remove(m_path); // Left by one that was killed
+    QFile::remove(m_path); // A runner that was killed leaves its socket behind.
     const GroupOfNewFiles group(runtime.isEmpty() ? QString() : kGroup);
     Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    // Nobody connects before listen().
+    // Clients cannot connect before listen(), so the permissions are set in time.
     if (link::LocalAddress(m_path).bind(socket.get())
         && ::chmod(QFile::encodeName(m_path).constData(), 0660) == 0
         && ::listen(socket.get(), kListenBacklog) == 0)
@@ -137,12 +141,13 @@ Descriptor ControlSocket::takeFrom(std::vector<Descriptor> &files)
 
 std::optional<ControlSocket::Running> ControlSocket::find(const config::Config &config)
 {
-    // A user who may not even see the file means the packaged unit's.
+    // If the user cannot even see the configuration file, assume the packaged unit.
     const QString begin = config.file.isEmpty() ? u"control-"_s : socketNamePrefix(config.file);
     const QString unitRuntimeDirectory = unitsRuntimeDirectory(config.file);
     QStringList folders{
         runtimeDirectory(), unitRuntimeDirectory, config.stateDir, formerStateFolder(config)};
-    if (!config.file.isEmpty()) { // The usual ones, if it does not say where any more
+    // Also search the default state directories, in case state_dir has changed.
+    if (!config.file.isEmpty()) {
         const QDir configDirectory = QFileInfo(config.file).absoluteDir();
         for (const QString &state : configDirectory.entryList({u"state-*"_s}, QDir::Dirs))
             folders += configDirectory.filePath(state);

@@ -12,11 +12,11 @@
 
 namespace clustd::daemon {
 
-/// The Unix socket on which commands of this machine speak to its daemon. It stays open while one
-/// daemon follows another: meanwhile they wait. Root may use it, the daemon's user, and in the
-/// service manager's runtime folder the members of the group `clustd`.
+/// The Unix socket through which local commands reach the daemon. The runner keeps it open while
+/// the daemon restarts, so clients wait instead of failing. Root and the daemon's user may use it.
+/// In the service manager's runtime directory, members of the group `clustd` may use it too.
 ///
-/// Thread: the runner's main one. Owner: the runner.
+/// Thread: the runner's main thread. Owner: the runner.
 class ControlSocket
 {
 public:
@@ -25,22 +25,24 @@ public:
     ControlSocket(const ControlSocket &) = delete;
     ControlSocket &operator=(const ControlSocket &) = delete;
 
-    /// Once, with the state folder locked. Where it cannot be, commands use the network.
+    /// Creates the socket. Call it once, with the state directory locked. If it fails, commands use
+    /// the network.
     void open(const config::Config &config);
-    /// To be passed on; -1: there is none.
+    /// The descriptor to pass to the daemon, or -1 if there is no socket.
     [[nodiscard]] int descriptor() const { return m_socket.get(); }
 
-    /// In the daemon: takes it out of what was passed on. Not open: there is none.
+    /// Removes the listening socket from the descriptors that the daemon has inherited, and returns
+    /// it. The result is not open if there is no such socket.
     [[nodiscard]] static Descriptor takeFrom(std::vector<Descriptor> &files);
 
     struct Running
     {
-        QUrl uri; ///< For ControlClient
-        pid_t guard = 0; ///< 0: it is gone
+        QUrl uri; ///< The socket's address, for ControlClient.
+        pid_t guard = 0; ///< The guard's process id, or 0 if the guard has exited.
     };
-    /// The clustd that runs here for the file of @p config, whatever that says by now. Where
-    /// several run with one file, it is the one of $CLUSTD_ID or of the file's id. Nothing: none
-    /// runs, or this user may not use its socket.
+    /// Finds the clustd that was started with the file of @p config, even if the file has changed
+    /// since. If several use that file, $CLUSTD_ID or the configured id selects one. Returns
+    /// nothing if none runs or this user may not use its socket.
     [[nodiscard]] static std::optional<Running> find(const config::Config &config);
 
 private:

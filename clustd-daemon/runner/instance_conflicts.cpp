@@ -16,8 +16,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// All but that of @p file; as far as they can be read: one with errors may run with what it said
-/// before.
+/// The configurations of all instances except that of @p file. Invalid files are included as far as
+/// they can be read, because such an instance may still run with its previous configuration.
 std::vector<config::Config> otherInstanceConfigs(const QString &file)
 {
     std::vector<config::Config> others;
@@ -29,13 +29,14 @@ std::vector<config::Config> otherInstanceConfigs(const QString &file)
     return others;
 }
 
-/// A file elsewhere may be the next version of one of them.
+/// False for a file outside the instances' directory. Such a file may be a draft of an instance's
+/// configuration, and would seem to conflict with it.
 bool isInstance(const config::Loaded &loaded)
 {
     return config::Instance::ofFile(loaded.asFarAsRead.file).has_value();
 }
 
-/// `cluster.avoid` names files.
+/// Warns about names in `cluster.avoid` that have no configuration file next to this one.
 void findUnknownInstances(const config::Loaded &loaded, yaml::Findings &findings)
 {
     const QFileInfo file(loaded.asFarAsRead.file);

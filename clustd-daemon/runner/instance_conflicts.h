@@ -4,18 +4,18 @@
 
 namespace clustd::daemon {
 
-/// Where the configuration claims what another instance of this machine has (config::Instance), and
-/// which instances it names that are not here.
+/// Returns warnings for resources that both @p loaded and another instance on this machine
+/// (config::Instance) claim, and for names in `cluster.avoid` that are not instances here.
 [[nodiscard]] QList<yaml::Finding> conflictsWithOtherInstances(const config::Loaded &loaded);
 
-/// Which of the others.
+/// Selects the other instances to compare with.
 enum class Against {
     All,
-    Earlier, ///< Those whose names come before: of several that start at once, they go first
-    Running ///< Those whose clustd runs here now
+    Earlier, ///< Instances whose file names sort earlier. They win if several start at once.
+    Running ///< Instances that are running now.
 };
-/// The first claim that does harm beside one of them. Nothing against those that run: this one may
-/// start.
+/// Returns the first harmful conflict with the selected instances. This instance may start if there
+/// is none with Against::Running.
 [[nodiscard]] std::optional<yaml::Finding> harmfulConflict(
     const config::Loaded &loaded, Against against);
 

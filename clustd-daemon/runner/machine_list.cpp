@@ -81,7 +81,7 @@ MachineList::Outcome MachineList::applyAdmissions(
     for (const Admission &one : m_receivedAdmissions.all()) {
         if (!known.add(one))
             continue;
-        // A file without its own machine would be refused.
+        // Keep this machine's own entry: a configuration without it would be invalid.
         const bool isOwnDeparture = one.entry.id == m_self && !one.entry.role;
         const Result<QByteArray> changed
             = isOwnDeparture ? wantedYaml : config::withEntry(wantedYaml, one.entry);
@@ -110,7 +110,7 @@ MachineList::Outcome MachineList::applyAdmissions(
 QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteArray &wantedYaml)
 {
     const config::Loaded now = config::loadConfig(m_file);
-    // A reload would also apply what somebody is still working on.
+    // Leave an edited file alone, because the reload would also apply the unfinished edits.
     if (now.yaml != loadedYaml && now.yaml != m_writtenYaml)
         return m_file + u" was changed and not reloaded, so clustd leaves it alone"_s;
     if (!QFileInfo(m_file).permission(QFile::WriteOwner))

@@ -10,36 +10,37 @@
 
 namespace clustd::daemon {
 
-/// Writes who has joined or left into `cluster.machines` of this machine's file, once each, and has
-/// it reloaded. Nothing else of the file is ever changed.
+/// Applies each join or departure once to `cluster.machines` in this machine's configuration file,
+/// and requests a reload. It never changes anything else in the file.
 ///
-/// Thread: the runner's main thread; files are read and written in another, since the lease passes
-/// through that one. Owner: the runner. Errors: the alarm `admission-waits`.
+/// Thread: the runner's main thread. Lease renewals pass through that thread, so files are read and
+/// written on a worker thread. Owner: the runner. Errors: the alarm `admission-waits`.
 class MachineList
 {
 public:
-    /// All outlive this object.
+    /// All arguments outlive this object.
     MachineList(const config::Config &config, const KeptConfig &kept, runner::DaemonLine &line,
         runner::ServicesHost &host);
 
-    /// What a daemon has heard; ignored unless it is signed and new.
+    /// Handles an admission that the daemon has received. It is ignored unless it is signed and
+    /// new.
     void admit(const QString &line);
-    /// There is another daemon, or the configuration was read again.
+    /// Applies pending admissions. Call it when a new daemon has started, and after a reload.
     void follow();
-    /// Adds what a machine that joins needs beside the file.
+    /// Adds the admissions, the join notes and the seal to the answer for a joining machine.
     void complete(runner::ConfigReadFor &answer, const QString &nonce) const;
 
 private:
     struct Outcome
     {
         QString alarm = {};
-        std::optional<QStringList> known = {}; ///< Nothing: there is no key
+        std::optional<QStringList> known = {}; ///< The known admissions; unset without a join key.
         bool isWritten = false;
     };
-    // In the other thread:
+    // These two run on the worker thread.
     [[nodiscard]] Outcome applyAdmissions(
         const QByteArray &loadedYaml, const QStringList &receivedLines);
-    /// @return why the file cannot become @p wanted; empty: it has
+    /// Replaces the file with @p wantedYaml. Returns the reason for a failure, or an empty string.
     [[nodiscard]] QString writeConfigFile(
         const QByteArray &loadedYaml, const QByteArray &wantedYaml);
 
@@ -49,14 +50,15 @@ private:
     const KeptConfig &m_kept;
     runner::DaemonLine &m_line;
     runner::ServicesHost &m_host;
-    QStringList m_pendingLines; ///< By the daemon, and not looked at yet
+    QStringList m_pendingLines; ///< Admissions from the daemon that are not yet processed.
     bool m_isBusy = false;
-    bool m_isRerunDue = false; ///< Once more, after that
-    // The other thread's:
-    runner::Admissions m_receivedAdmissions; ///< Since this process began
-    QByteArray m_writtenYaml; ///< The file, while its reload is to come
+    bool m_isRerunDue = false; ///< follow() was called while the worker was busy.
+    // Only the worker thread uses these two.
+    runner::Admissions m_receivedAdmissions; ///< All that were verified since the runner started.
+    QByteArray m_writtenYaml; ///< The content last written, which may not be reloaded yet.
     QObject m_receiver;
-    QThreadPool m_thread; ///< Last: it waits for its work
+    /// Declared last, so that it is joined before other members are destroyed.
+    QThreadPool m_thread;
 };
 
 } // namespace clustd::daemon

@@ -20,7 +20,8 @@ namespace {
 constexpr auto kAvoidedPollInterval = 2s;
 constexpr auto kInstanceListInterval = 30s;
 constexpr auto kInstanceQueryTimeout = 1s;
-/// This process is root, and strangers speak with that daemon.
+/// Limits the size of answers: this process is root, and the other daemon is exposed to the
+/// network.
 constexpr quint32 kInstanceAnswerBytesMax = 1024 * 1024;
 
 } // namespace
@@ -108,7 +109,7 @@ void OtherInstances::Survey::listInstances()
     }
 }
 
-/// With the files of all that are avoided, and of those that these avoid.
+/// Reads `cluster.avoid` from the files of the avoided instances, transitively.
 void OtherInstances::Survey::readAvoidance()
 {
     const QString self = QFileInfo(file).completeBaseName();
@@ -153,7 +154,8 @@ void OtherInstances::queryInstance(const QString &name)
             m_masterOf.insert(name);
         else
             m_masterOf.remove(name);
-        if (!answer) // It is looked for again; this call is its own.
+        // The next survey reconnects. Delete the client later, because this is its callback.
+        if (!answer)
             std::exchange(m_clients[name], nullptr).release()->deleteLater();
         weigh();
     };

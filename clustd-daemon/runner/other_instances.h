@@ -17,40 +17,43 @@
 
 namespace clustd::daemon {
 
-/// The other clustd of this machine (config::Instance): which there are, and whether this machine
-/// is master of one that `cluster.avoid` names, which their own sockets say. The daemon, which can
-/// open neither, is told.
+/// Tracks the other clustd instances on this machine (config::Instance), and asks those that
+/// `cluster.avoid` names, through their control sockets, whether they are master. The results are
+/// sent to the daemon, which can open neither the files nor the sockets.
 ///
-/// Thread: the runner's main thread; files are read on the worker. Owner: the runner. Errors: one
-/// that does not answer is master of nothing.
+/// Thread: the runner's main thread; files are read on the worker. Owner: the runner. Errors: an
+/// instance that does not answer is assumed not to be master.
 class OtherInstances : public QObject
 {
     Q_OBJECT
 public:
-    /// All outlive this object.
-    /// @param host says whether this machine is master here
+    /// All arguments outlive this object.
+    /// @param host reports whether this instance is master
     OtherInstances(runner::DaemonLine &line, const runner::ServicesHost &host, Worker &worker);
 
     /// To be called at the start and after each reload.
     void follow(const config::Config &config);
-    /// To a daemon that has just started.
+    /// Sends the current state to the daemon. Call it when a new daemon has started.
     void tell();
-    /// This machine may have become master here, or be it no longer.
+    /// Recomputes whether this machine should be the last choice for master, and reports a change.
+    /// Call it when this instance becomes master or steps down.
     void weigh();
 
 private:
-    /// What the files of this machine say about its other instances.
+    /// Information about the other instances, read from their configuration files.
     struct Survey
     {
-        QString file; ///< Our own
+        QString file; ///< This instance's configuration file.
         config::AvoidingFile own;
-        std::optional<QDateTime> listedAt = {}; ///< The folder's time when its files were read
-        QStringList avoided = {}; ///< config::AntiAffinity::apartFrom()
-        QStringList takingPrecedence = {}; ///< config::AntiAffinity::givesWayTo()
-        QMap<QString, QString> addresses = {}; ///< As runner::Instances has them
-        QMap<QString, QUrl> sockets = {}; ///< Of avoided instances that run and are not connected
+        /// The modification time of the configuration directory when its files were last read.
+        std::optional<QDateTime> listedAt = {};
+        QStringList avoided = {}; ///< See config::AntiAffinity::apartFrom().
+        QStringList takingPrecedence = {}; ///< See config::AntiAffinity::givesWayTo().
+        QMap<QString, QString> addresses = {}; ///< The URI of each other instance, by name.
+        /// The control sockets of avoided instances that are running but not yet connected.
+        QMap<QString, QUrl> sockets = {};
 
-        // These block, and run on the worker.
+        // These functions block, and run on the worker.
         void update(const QStringList &connected);
         void listInstances();
         void readAvoidance();
@@ -64,10 +67,11 @@ private:
     const runner::ServicesHost &m_host;
     Worker &m_worker;
     Survey m_survey;
-    quint64 m_reloads = 0; ///< A survey from before the last reload is dropped
+    quint64 m_reloads = 0; ///< Counts reloads, so that outdated surveys can be discarded.
     QTimer m_surveyTimer;
-    std::map<QString, std::unique_ptr<control::ControlClient>> m_clients; ///< Of avoided instances
-    QSet<QString> m_masterOf; ///< Of avoided instances
+    /// The connections to avoided instances, by name.
+    std::map<QString, std::unique_ptr<control::ControlClient>> m_clients;
+    QSet<QString> m_masterOf; ///< The avoided instances that are master on this machine.
     runner::Instances m_reported;
 };
 

@@ -72,7 +72,7 @@ void RemoteConfig::onRead(const runner::ConfigRead &answer)
 void RemoteConfig::readFor(const config::Host &host, const QString &nonce, HandoutHandler then)
 {
     Instant askedAt = clusterNow();
-    while (m_handouts.contains(askedAt)) // The clock may be coarse.
+    while (m_handouts.contains(askedAt)) // A coarse clock may return the same time twice.
         askedAt += Duration(1);
     m_handouts[askedAt] = {host, std::move(then)};
     m_line.say(runner::ReadConfigFor{host.id, host.name, host.addresses, askedAt, nonce});

@@ -32,7 +32,7 @@ public:
     void readFor(const config::Host &host, const QString &nonce, HandoutHandler then);
 
 Q_SIGNALS:
-    /// Certificates, passwords or tokens were renewed in place.
+    /// Emitted when certificate, password or token files were renewed in place.
     void filesRenewed(const clustd::config::Config &config);
 
 private:
@@ -51,7 +51,8 @@ private:
     runner::RunnerLine &m_line;
     const QString m_file;
     std::optional<Request> m_request;
-    std::map<Instant, std::pair<config::Host, HandoutHandler>> m_handouts; ///< By askedAt
+    /// Pending readFor() requests, by the time of the request.
+    std::map<Instant, std::pair<config::Host, HandoutHandler>> m_handouts;
     QTimer m_timeout;
     Worker m_worker;
 };

@@ -14,12 +14,14 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto kRenewalPollInterval = 1s; ///< A lease bears that, where a password has just changed
-constexpr int kReadFailuresMax = 10; ///< A certificate and its key are written one after the other
+/// Short enough that a lease survives the change of a password.
+constexpr auto kRenewalPollInterval = 1s;
+/// Reads may fail briefly, because a certificate and its key are not replaced at the same instant.
+constexpr int kReadFailuresMax = 10;
 constexpr qint64 kCertificateCheckIntervalSeconds = 3600;
 const QString kConfigInvalidAlarm = u"config-invalid"_s;
 
-/// Changes whenever one of them does; what is not there has no part in it.
+/// Returns a value that changes whenever one of @p files does. A missing file contributes zeros.
 QByteArray stampOf(const QList<yaml::RenewedFile> &files)
 {
     QByteArray stamp;
@@ -51,11 +53,11 @@ RenewedFiles::RenewedFiles(
 void RenewedFiles::follow(const config::Config &config)
 {
     ++m_reloads;
-    // The daemon may apply an earlier FilesRenewed after the reload. This one then corrects it.
+    // The daemon may apply an earlier FilesRenewed after the reload. This message corrects that.
     if (std::exchange(m_hasRenewed, false))
         m_line.say(runner::FilesRenewed{m_kept.content()});
     m_files = config.renewed;
-    m_stamp.clear(); // One may have been renewed since it was read.
+    m_stamp.clear(); // A file may have been renewed since the configuration was read.
     m_failures = 0;
     if (m_files.isEmpty())
         m_pollTimer.stop();

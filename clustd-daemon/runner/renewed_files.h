@@ -11,12 +11,12 @@
 
 namespace clustd::daemon {
 
-/// Certificates, passwords and tokens that the daemon uses are those on disk: what is renewed in
-/// its place goes to the daemon, which can open no file. People hear of what cannot be used, and of
-/// what ends soon.
+/// Watches the certificate, password and token files that the daemon uses, and sends renewed
+/// content to the daemon, which cannot open files. Raises alarms for unusable files and for
+/// certificates that expire soon.
 ///
-/// Drivers and notifications read theirs at each use. The cluster's secret is none of these: it
-/// changes with a reload, when the other machines know it.
+/// Drivers and notifications read their own files at each use. The cluster secret is not watched:
+/// it changes only with a reload, once the other machines know it.
 ///
 /// Thread: the runner's main thread; files are read on the worker. Owner: the runner.
 /// Errors: alarms.
@@ -24,7 +24,7 @@ class RenewedFiles : public QObject
 {
     Q_OBJECT
 public:
-    /// All outlive this object.
+    /// All arguments outlive this object.
     RenewedFiles(const KeptConfig &kept, runner::DaemonLine &line, runner::ServicesHost &host,
         Worker &worker);
 
@@ -40,14 +40,14 @@ private:
     runner::DaemonLine &m_line;
     runner::ServicesHost &m_host;
     Worker &m_worker;
-    quint64 m_reloads = 0; ///< A result from before the last reload is dropped
+    quint64 m_reloads = 0; ///< Counts reloads, so that outdated results can be discarded.
     bool m_isReading = false;
     bool m_hasRenewed = false; ///< FilesRenewed was sent since the last reload
     QList<yaml::RenewedFile> m_files;
-    QByteArray m_stamp; ///< Of the files that are in use
-    int m_failures = 0; ///< To read them, since they changed
-    bool m_isRefused = false; ///< What was there before stays in use
-    QDateTime m_checkedAt; ///< Whether a certificate ends soon
+    QByteArray m_stamp; ///< The stampOf() the files when they were last read.
+    int m_failures = 0; ///< Failed attempts to read the files since they changed.
+    bool m_isRefused = false; ///< The files are invalid, so their previous content stays in use.
+    QDateTime m_checkedAt; ///< When the certificates' expiry was last checked.
     QTimer m_pollTimer;
 };
 

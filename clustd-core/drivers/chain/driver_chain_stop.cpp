@@ -8,7 +8,8 @@
 #include <csignal>
 #include <utility>
 
-// The way down: who is stopped when, by which path, and what it came to.
+// The part of DriverChain that stops drivers: in which order, gracefully or by force, and how the
+// result is reported.
 
 namespace clustd::drivers {
 
@@ -23,14 +24,14 @@ constexpr std::chrono::milliseconds kRetryPauseMax = 100ms;
 
 } // namespace
 
-// ---- orders
+// ---- Commands
 
 void DriverChain::restart(const QStringList &names, const QString &reason)
 {
     if (!m_up || isGoingDown())
         return;
     const std::vector<ManagedDriver *> all = drivers();
-    // What others rest on comes before them in the file.
+    // A driver depends on the vital drivers that precede it in the configuration.
     const auto first = std::find_if(all.begin(), all.end(), [&](const ManagedDriver *driver) {
         return driver->isVital() && names.contains(driver->name());
     });
@@ -47,7 +48,8 @@ void DriverChain::restart(const QStringList &names, const QString &reason)
     beginRestart(reason, needsRestart);
 }
 
-/// False: that was said, as nothing is left of @p token.
+/// Ends the activation of @p token. Returns false, after emitting stopped(), if that activation has
+/// nothing left to stop.
 bool DriverChain::isToStopFor(Term token)
 {
     if (m_up && m_up->token <= token)
@@ -64,7 +66,8 @@ bool DriverChain::isToStopFor(Term token)
     return false;
 }
 
-/// The mandate ends: what has failed to start, and has stopped since, waits for no other start.
+/// When the tenure ends, clears the failures of drivers that failed to start and have since
+/// stopped.
 void DriverChain::forgetFailures()
 {
     endRestart();
@@ -115,7 +118,7 @@ void DriverChain::cleanUp()
         return;
     }
     if (m_descent) {
-        // One that cleans up already answers this too.
+        // A clean-up that is already running answers this request too.
         m_wantsClean = m_wantsClean || m_descent->kind != DescentKind::CleanUp;
         return;
     }
@@ -135,7 +138,7 @@ void DriverChain::shutdown()
             beginDescent(u"clustd ends"_s);
         return;
     }
-    // Nothing is active, so putting right may be given up.
+    // No driver is active, so a running clean-up can be abandoned.
     m_descent.reset();
     m_retryTimer.stop();
     m_pending.forget();
@@ -144,7 +147,7 @@ void DriverChain::shutdown()
     Q_EMIT shutDown();
 }
 
-// ---- one after the other
+// ---- The stop sequence
 
 void DriverChain::beginDescent(const QString &reason, const QList<Term> &tokens, DescentKind kind)
 {
@@ -157,7 +160,7 @@ void DriverChain::beginDescent(const QString &reason, const QList<Term> &tokens,
     interrupt();
 }
 
-/// A way down for some, the others go on meanwhile.
+/// Stops the drivers that @p isMeant selects, in order to restart them. The others keep running.
 void DriverChain::beginRestart(
     const QString &reason, const std::function<bool(const ManagedDriver &)> &isMeant)
 {
@@ -173,7 +176,7 @@ void DriverChain::beginRestart(
     interrupt();
 }
 
-/// Everything is to be stopped now: a restart under way becomes a way down for all.
+/// Turns a restart in progress into a stop of all drivers.
 void DriverChain::endRestart()
 {
     m_isHalted = false;
@@ -205,7 +208,7 @@ void DriverChain::interrupt()
     if (!m_busy) {
         advance();
     } else if (m_busy->part != Part::None && (m_action == Action::Start || m_descent->isForced)) {
-        // A stop that is under way goes on, whoever asks for another one.
+        // Abort a start. A stop in progress is aborted only for fencing.
         m_isCut = true;
         m_busy->cutShort();
     }
@@ -229,7 +232,8 @@ void DriverChain::advanceDown()
             finishDescent();
         return;
     }
-    // Force again for what has failed: a command may need what was stopped only after it.
+    // Fence the failed drivers again: a stop command may succeed only after later drivers in the
+    // sequence have stopped.
     m_descent->failures.clear();
     for (ManagedDriver *driver : drivers()) {
         if (driver->isActive())
@@ -249,7 +253,8 @@ QList<FoundProcess> DriverChain::straysOfRole() const
     return strays;
 }
 
-/// Nobody can tell whose they are while any driver of the role runs. True: to be looked at again.
+/// Kills processes that belong to no driver. This is done last, because they cannot be told from a
+/// driver's own processes while one runs. Returns true if the retry timer will check again.
 bool DriverChain::killStrays()
 {
     if (m_descent->kind != DescentKind::Ordinary || m_up)
@@ -390,7 +395,7 @@ void DriverChain::finishDescent()
     }
     if (!isDown && m_up) {
         const Term token = m_up->token;
-        // Nothing is started over what still runs: restart() stops it first.
+        // Do not start a driver that is still running. restart() stops it first.
         for (ManagedDriver *driver : stuck) {
             driver->recordBlockedStart();
             m_isHalted = m_isHalted || driver->isVital();

@@ -68,7 +68,7 @@ bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &
         });
 }
 
-/// Of what still runs at another place nothing, until that has let go of it.
+/// The drivers configured for @p place, except those that another place has not released yet.
 std::vector<DriverConfig> DriverList::configuredAt(RunOn place) const
 {
     std::vector<DriverConfig> result;
@@ -94,7 +94,8 @@ bool DriverList::isChangeDue(RunOn place) const
 bool DriverList::change(RunOn place)
 {
     std::vector<DriverConfig> added;
-    std::vector<bool> isKnownStopped; // Where it has just been stopped, nothing of it can run.
+    // True if the added driver replaces one that has just stopped.
+    std::vector<bool> isKnownStopped;
     for (const DriverConfig &configured : configuredAt(place)) {
         ManagedDriver *existing = find(configured.name);
         if (existing != nullptr && !existing->isLeaving()) {

@@ -11,11 +11,11 @@
 
 namespace clustd::drivers {
 
-/// The drivers of this machine in the order of the file, and what the file has by now. Each belongs
-/// to one place: to the role, to the machines without it, or to all (RunOn). What is promotable
-/// belongs to the role while it is here.
+/// This machine's drivers in configuration order, and the configuration that they are to follow.
+/// Each driver belongs to one *place* (RunOn): the master, the other machines, or all machines. A
+/// promotable driver belongs to the master's place while this machine is master.
 ///
-/// Thread: the drivers'. Owner: MachineDrivers.
+/// Thread: the driver thread. Owner: MachineDrivers.
 class DriverList : public QObject
 {
     Q_OBJECT
@@ -32,17 +32,18 @@ public:
     void moveRole(bool isHere) { m_isRoleHere = isHere; }
     [[nodiscard]] bool isRoleHere() const { return m_isRoleHere; }
 
-    /// What the file has from now on. Each place follows once it is asked to. True: some of it is
-    /// to be started, anew or for the first time.
+    /// Sets the new configuration, which change() then applies to each place. Returns true if a
+    /// driver must be started for the first time or restarted.
     bool setFile(std::vector<DriverConfig> drivers, const ProcessScope &scope);
-    /// Other drivers are at @p place than are to be there.
+    /// True if the drivers at @p place differ from the configuration.
     [[nodiscard]] bool isChangeDue(RunOn place) const;
-    /// Lets go of what leaves @p place, of which nothing is active, and makes what is new. What
-    /// goes on (driver_changes.h) is not touched. True: something is new.
+    /// Deletes the drivers that were removed from @p place, which must be inactive, and creates the
+    /// added ones. Drivers that keep running (driver_changes.h) only get their new settings.
+    /// Returns true if the service of an added driver may already be running.
     bool change(RunOn place);
 
-    /// See fencePlanOf(): for the drivers that are here, those that the file has instead, and the
-    /// processes that run now.
+    /// Builds a fence plan (see fencePlanOf()) that covers the existing drivers, the newly
+    /// configured ones, and the processes that run now.
     [[nodiscard]] Result<guard::FencePlan> fencePlan(const Activation &activation) const;
 
 Q_SIGNALS:

@@ -19,9 +19,10 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr qsizetype kRunRecordBytesMax = qsizetype{1024} * 1024;
-constexpr int kKillRoundsMax = 100; ///< For what forks meanwhile
+constexpr int kKillRoundsMax = 100; ///< Processes may fork while they are being killed.
 
-/// What it is, whatever it is called; empty: nothing tells.
+/// Identifies a driver by its type and first exclusive resource, regardless of its name. Empty if
+/// it has no such resource.
 QString identityOf(const DriverConfig &driver)
 {
     const QList<ExclusiveResource> resources = driver.type->owned(driver.own);
@@ -59,7 +60,7 @@ QByteArray runRecordOf(const std::vector<DriverConfig> &drivers, const ProcessSc
 void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessScope &scope)
 {
     ProcessScope former = scope;
-    former.salt.clear(); // Without a record it was a release that had none, or a lost one.
+    former.salt.clear(); // If there is no record, assume a release that used no salt.
     const auto text = readTrustedFile(
         scope.place + u'/' + QLatin1StringView(kRunRecordName), kRunRecordBytesMax);
     const QJsonObject record

@@ -5,21 +5,22 @@
 
 #include <vector>
 
-/// Processes and notes of drivers are found by names: of cluster, machine, state folder and driver.
-/// The file may have others by the next start, so each run leaves a record of those that it had.
-/// Thread: any; before drivers are made.
+/// A driver's processes and notes are identified by the names of the cluster, the machine, the
+/// state directory and the driver. These names may be edited before the next start, so each run
+/// stores a record of the names that it used.
+/// Thread: any, before the drivers are created.
 namespace clustd::drivers {
 
-inline constexpr auto kRunRecordName = "drivers.json"; ///< In the state folder
+inline constexpr auto kRunRecordName = "drivers.json"; ///< A file in the state directory.
 
 [[nodiscard]] QByteArray runRecordOf(
     const std::vector<DriverConfig> &drivers, const ProcessScope &scope);
 
-/// By the record in ProcessScope::place: kills the processes that none of @p drivers would know as
-/// its own, and hands the notes of one that has only another name to that.
+/// Reads the previous run's record from ProcessScope::place. Kills the processes that none of @p
+/// drivers would recognise as its own, and transfers the notes of renamed drivers.
 void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessScope &scope);
 
-/// Where @p fresh has what @p former had, such as its database, it gets the notes of that.
+/// Moves the notes of @p former to @p fresh if both manage the same resource, such as a database.
 void transferNotes(
     const DriverConfig &former, const DriverConfig &fresh, const ProcessScope &scope);
 

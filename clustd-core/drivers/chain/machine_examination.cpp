@@ -16,8 +16,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration kPreflightIntervalMin = 10s;
-constexpr int kPreflightIntervalFactor
-    = 500; ///< Agents are scripts: one part in so many of the time is theirs
+/// The interval is this multiple of the duration of a check, because checks may run costly scripts.
+constexpr int kPreflightIntervalFactor = 500;
 constexpr Duration kPreflightIntervalMax = 60s;
 constexpr std::chrono::milliseconds kPreflightRecheckDelay = 3s;
 constexpr int kUnansweredChecksMax = 5;
@@ -87,7 +87,8 @@ void MachineExamination::setServing(bool isServing)
     if (isServing)
         m_nextCheckTimer.stop();
     else
-        m_nextCheckTimer.start(kPreflightRecheckDelay); // Not while the whole process ends
+        // The delay avoids a check while the process is shutting down.
+        m_nextCheckTimer.start(kPreflightRecheckDelay);
 }
 
 void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)

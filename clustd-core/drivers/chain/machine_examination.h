@@ -14,47 +14,47 @@
 
 namespace clustd::drivers {
 
-/// What a machine lacks for the service to run there.
+/// The prerequisites of the service that are missing on this machine.
 struct Lacking
 {
-    QString what; ///< With the remedy; empty: nothing that can be seen
-    bool isSilence = false; ///< All that is known is that somebody gave no answer
+    QString what; ///< The faults and their remedies; empty if none was found.
+    bool isSilence = false; ///< Every fault is only a query that got no answer.
 };
-/// What only a shell knows, what an earlier driver may mount, and what the service does without
-/// (`on_failure: ignore`) is left out. May take seconds.
-/// @param mayOthersStop drivers run that stop before these start, and give back their ports
+/// Runs the preflight checks of @p drivers, which may take seconds. Ignores uncertain findings
+/// about shell commands, files that an earlier driver may mount, and drivers with `on_failure:
+/// ignore`.
+/// @param mayOthersStop true if running drivers will stop and free their ports before these start
 [[nodiscard]] Lacking lackingFor(const std::vector<DriverConfig> &drivers,
     const ProcessScope &scope, bool mayOthersStop = false);
 
-/// Until the next look, after one that took so long: agents are scripts, and have better things to
-/// do. Never long where there is a fault.
+/// The delay until the next preflight check, after one that lasted @p took. Slow checks run less
+/// often, to limit their load. After a fault the delay is always the minimum.
 [[nodiscard]] Duration pauseAfter(bool hasFault, Duration took);
 
-/// Looks now and then whether this machine could run the service, on a thread of its own.
+/// Periodically checks, on a worker thread, whether this machine could run the service.
 ///
-/// A fault that comes up later is said when it is found a second time: a package that is being
-/// upgraded is gone for a moment. Silence is a fault only after several looks: systemd, for one,
-/// answers nobody while it reads its units again.
-/// Thread: one with an event loop. Owner: QObject parent. The destructor waits for the look that is
-/// under way.
+/// A new fault is reported only when it is found twice in a row, because a package upgrade removes
+/// files briefly. An unanswered query counts as a fault only after several checks, because systemd,
+/// for example, does not answer while it reloads its units.
+/// Thread: any with an event loop. Owner: QObject parent. The destructor waits for a running check.
 class MachineExamination : public QObject
 {
     Q_OBJECT
 public:
-    /// @param others what the machine lacks beside what drivers need; must not wait
+    /// @param additionalCheck returns faults that do not concern the drivers; must not block
     MachineExamination(std::vector<DriverConfig> drivers, ProcessScope scope,
         std::function<QString()> additionalCheck = {}, QObject *parent = nullptr);
 
-    /// Looks at once.
+    /// Replaces the drivers and checks them immediately, unless the service runs here.
     void setDrivers(const std::vector<DriverConfig> &drivers);
-    /// While the service runs here, that shows whether it can. Looks soon after it has ended.
+    /// Preflight checks are skipped while the service runs here, and resume shortly after it stops.
     void setServing(bool isServing);
-    /// Answer: freshExamined(). Only those are looked at that would be started anew or get
-    /// other addresses, while the others run.
+    /// Checks those of @p drivers that a reload would start or give other addresses, and then emits
+    /// freshExamined().
     void examineFresh(const std::vector<DriverConfig> &drivers);
 
 Q_SIGNALS:
-    /// What this machine lacks (lackingFor()): the first time, and when it changes.
+    /// Emitted with the faults (see lackingFor()) after the first check, and whenever they change.
     void examined(const QString &lacks);
     void freshExamined(const QString &lacks);
 
@@ -67,13 +67,14 @@ private:
     std::vector<DriverConfig> m_drivers;
     const ProcessScope m_scope;
     const std::function<QString()> m_additionalCheck;
-    PendingAction m_pendingCheck; ///< Only the latest is answered
+    PendingAction m_pendingCheck; ///< Discards the results of all but the latest check.
     bool m_isServing = false;
-    bool m_isFaultUnconfirmed = false; ///< The last look found a new fault
-    int m_unansweredChecks = 0; ///< In a row
+    bool m_isFaultUnconfirmed = false; ///< The last check found a new fault.
+    int m_unansweredChecks = 0; ///< Consecutive checks that got no answer.
     std::optional<QString> m_reportedFaults;
     QTimer m_nextCheckTimer;
-    QThreadPool m_thread; ///< Last: nothing else goes before its end
+    /// Declared last, so that it is joined before other members are destroyed.
+    QThreadPool m_thread;
 };
 
 } // namespace clustd::drivers

@@ -47,7 +47,7 @@ void MachineDrivers::suspend(Suspension &suspension, Term token, Duration fenceT
         = cgroups ? suspension.run(activeDrivers(), *cgroups, onSuspended) : fail(cgroups.error());
     if (end && *end == Suspension::End::Resume)
         return;
-    // At once: before the next event, every driver must know that the service is ending.
+    // Fence synchronously: every driver must know before the next event that the service is ending.
     fence(token, end ? u"the suspension has ended"_s : u"the suspension has failed"_s, fenceTime);
     if (!end)
         say(SuspensionFailed{end.error().text().toStdString()});

@@ -12,7 +12,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// On a line of its own, so that a log can be passed on without it.
+/// Logs program output on a separate line, so that it can be filtered out of a shared log.
 void logOutput(const QString &driver, const QString &output)
 {
     if (!output.isEmpty())
@@ -27,7 +27,7 @@ ManagedDriver::ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock,
     , m_driver(std::move(driver))
     , m_readiness(this)
 {
-    m_driver->setParent(this); // It moves to another thread with this.
+    m_driver->setParent(this); // The driver must follow this object in moveToThread().
     connect(m_driver.get(), &Driver::ended, this, &ManagedDriver::ended);
     connect(m_driver.get(), &Driver::revived, this, &ManagedDriver::revived);
     connect(
@@ -51,10 +51,10 @@ ManagedDriver::ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock,
 
 ManagedDriver::~ManagedDriver()
 {
-    m_driver->disconnect(); // What it says while it goes concerns nobody.
+    m_driver->disconnect(); // Ignore signals that the driver emits during its destruction.
 }
 
-/// Makes its HealthCheck, or takes it away, as its driver has a check or not.
+/// Creates or removes the HealthCheck, depending on whether the driver has a check.
 void ManagedDriver::updateHealthCheck()
 {
     if (m_driver->hasCheck() == hasCheck())
@@ -68,7 +68,8 @@ void ManagedDriver::updateHealthCheck()
     connect(m_health.get(), &HealthCheck::turnedUnhealthy, this,
         [this](const QString &why, Duration took, const QString &output) {
             reportEvent(u"driver-failed"_s, Action::Check, why, output, took);
-            m_isFailureReported = false; // Else that was before its restart, which did not help.
+            // Report the failure even if one was reported before a restart.
+            m_isFailureReported = false;
             setHealth(false, why, output);
         });
     connect(m_health.get(), &HealthCheck::turnedHealthy, this, [this] {
@@ -88,7 +89,7 @@ void ManagedDriver::updateHealthCheck()
         });
 }
 
-// ---- what others see
+// ---- Status and reports
 
 bool ManagedDriver::isPromoted() const
 {
@@ -186,7 +187,7 @@ void ManagedDriver::reportEvent(const QString &event, Action action, const QStri
     Q_EMIT said(DriverEvent{event, detail});
 }
 
-// ---- what it is told
+// ---- Commands
 
 void ManagedDriver::carryOut(
     Action action, const Activation &activation, std::optional<Duration> timeout, Driver::Done done)
@@ -221,7 +222,7 @@ void ManagedDriver::carryOut(
             });
         return;
     case Action::Stop:
-        // A check that still runs must not meet a half-stopped service.
+        // Abort a running check, so that it does not see a half-stopped service.
         m_driver->cutShort();
         m_driver->stop(activation, std::move(done));
         return;
@@ -291,8 +292,8 @@ void ManagedDriver::changeSides(bool isOwnedByMasterChain)
         Q_EMIT recovered(name());
     if (m_health)
         m_health->end();
-    m_driver->cutShort(); // Its check may be under way.
-    // What runs already is active for the role only once it is promoted.
+    m_driver->cutShort(); // A health check may be in progress.
+    // In the master's chain, a running service counts as active only once it is promoted.
     m_isActive = !isOwnedByMasterChain;
     m_isStateUnknown = true;
     m_wasStartTried = m_hasPassedCheck = m_isFailureReported = false;
@@ -330,7 +331,7 @@ void ManagedDriver::endChecks(bool isStopDue)
         m_health->end();
 }
 
-// ---- what became of it
+// ---- Outcomes
 
 void ManagedDriver::noteStarted()
 {
@@ -351,7 +352,7 @@ void ManagedDriver::noteNotStarted(const Outcome &outcome)
     reportEvent(u"driver-failed"_s, Action::Start, outcome.why, outcome.output);
     if (m_isLeaving)
         return;
-    m_isFailureReported = true; // By DriverChain::startFailed().
+    m_isFailureReported = true; // DriverChain::startFailed() reports the failure.
     setHealth(false, outcome.why, outcome.output);
 }
 
@@ -371,7 +372,8 @@ void ManagedDriver::recordStopped(bool isRestart)
 {
     m_isNew = false;
     const bool wasActive = std::exchange(m_isActive, false);
-    // One that does not work is tried again, until it does.
+    // After a failed stop command the state stays unknown, so the next clean-up runs the command
+    // again.
     m_isStateUnknown = !m_lastStopError.isEmpty();
     m_wasStartTried = false;
     setPhase(Phase::Stopped, isRestart ? m_detail : QString(), isRestart ? m_output : QString());
@@ -384,7 +386,7 @@ void ManagedDriver::recordStopped(bool isRestart)
 void ManagedDriver::recordStopFailed(const QString &why, const QString &output)
 {
     m_isNew = false;
-    // Whatever it was before, now it is known to be where it must not be.
+    // The service may still be running, so the driver counts as active.
     m_isActive = true;
     setPhase(Phase::Failed, why, output);
     reportEvent(u"driver-failed"_s, m_action, why, output);

@@ -13,22 +13,22 @@
 
 namespace clustd::drivers {
 
-/// One driver of this machine: what it was told last, what became of that, and whether it works.
-/// What comes next is for its DriverChain to say.
+/// Wraps one driver and tracks its last action, the outcome of that action and its health. The
+/// DriverChain decides which action comes next.
 ///
-/// It is *active* from the moment it was told to start until its stop has succeeded.
+/// A driver is *active* from the moment it is told to start until its stop has succeeded.
 ///
-/// Thread: the drivers'. Owner: DriverList.
+/// Thread: the driver thread. Owner: DriverList.
 class ManagedDriver : public QObject
 {
     Q_OBJECT
 public:
     enum class Action { Start, Stop, Fence, Check, Sweep };
-    /// In the way down that its chain is on.
+    /// The driver's part in the stop sequence that its chain is running.
     enum class Part {
-        None, ///< The driver goes on meanwhile
+        None, ///< The driver is not affected and keeps running.
         ToStop,
-        Done ///< Stopped, or not even by force
+        Done ///< The driver has stopped, or even fencing it has failed.
     };
 
     ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock, QObject *parent);
@@ -37,51 +37,58 @@ public:
     [[nodiscard]] const DriverConfig &config() const { return m_driver->config(); }
     [[nodiscard]] QString name() const { return config().name; }
     [[nodiscard]] Driver &driver() const { return *m_driver; }
-    /// The driver's failure moves the role, and what comes after it rests on it.
+    /// True if a failure of this driver causes a handover. Later drivers depend on such a driver.
     [[nodiscard]] bool isVital() const { return config().onFailure == OnFailure::Handover; }
     [[nodiscard]] control::DriverRow row() const;
     [[nodiscard]] Phase phase() const { return m_phase; }
 
     [[nodiscard]] bool isActive() const { return m_isActive; }
-    /// The driver came by a reload, and somebody may have started it before.
+    /// True if a reload added the driver and its service may already be running.
     [[nodiscard]] bool isNew() const { return m_isNew; }
-    /// Nobody knows yet what a former daemon left running.
+    /// True if it is not yet known whether a previous run left the service running.
     [[nodiscard]] bool isUnknown() const { return m_isStateUnknown; }
-    /// What may be running is to go on, until this driver's start finds it there.
+    /// True if a service that already runs is left alone until this driver's start adopts it.
     [[nodiscard]] bool isTakenOver() const { return m_isTakenOver; }
-    /// The driver's start was tried in this activation.
+    /// True if starting the driver was attempted in the current activation.
     [[nodiscard]] bool isTried() const { return m_wasStartTried; }
     [[nodiscard]] bool isFailureTold() const { return m_isFailureReported; }
     [[nodiscard]] bool hasCheck() const { return m_health != nullptr; }
-    /// Started and well, and its check, if it has one, has passed since.
+    /// True if the driver is started and healthy, and its check (if any) has passed since the
+    /// start.
     [[nodiscard]] bool isWorking() const;
-    /// Why its last stop failed, also by force; empty: it did not.
+    /// The error of the most recent stop or fence attempt; empty if that attempt succeeded.
     [[nodiscard]] const QString &lastStopError() const { return m_lastStopError; }
-    /// Why the driver did not stop in the chain's present stop.
+    /// The error of the last failed attempt in the chain's current stop sequence; empty if none
+    /// failed.
     [[nodiscard]] const QString &currentStopError() const { return m_currentStopError; }
 
-    /// The file has it no more, or another one in its place: what fails now moves no role.
+    /// True if a reload has removed or replaced this driver. Its failures then cause no handover.
     [[nodiscard]] bool isLeaving() const { return m_isLeaving; }
     void setLeaving(bool isLeaving) { m_isLeaving = isLeaving; }
-    /// Other times, check or limits by a reload.
+    /// Applies reloaded settings that need no restart, such as timeouts, the check and limits.
     void adjust(const DriverConfig &config);
-    /// @param isKnown nothing of it can run
+    /// Marks the driver as added by a reload.
+    /// @param isKnownStopped true if its service cannot be running
     void setNew(bool isKnownStopped) { m_isNew = m_isStateUnknown = !isKnownStopped; }
-    /// A promotable driver belongs to the role from now on, or no longer.
+    /// Resets the state of a promotable driver that moves into or out of the master's chain.
     void changeSides(bool isOwnedByMasterChain);
-    /// These two do nothing unless DriverType::standsAlone().
+    /// Leaves a running service alone until the next start adopts it. Does nothing unless
+    /// DriverType::standsAlone().
     void takeOver();
-    /// From now on a stop succeeds at once, and changes nothing.
+    /// Makes all later actions succeed without effect, so that the service keeps running. Does
+    /// nothing unless DriverType::standsAlone().
     void letGo();
-    /// Before it is deleted.
+    /// Ends the health checks and clears a reported failure.
     void prepareForDeletion();
 
-    /// @param slice what a forced way down has for it; nothing: as the file says
+    /// Runs @p action on the driver and calls @p done with the outcome.
+    /// @param timeout this driver's share of the fencing time; if unset, the default timeouts apply
     void carryOut(Action action, const Activation &activation, std::optional<Duration> timeout,
         Driver::Done done);
-    /// Ends what is under way by force.
+    /// Aborts the action in progress.
     void cutShort();
-    /// The guard holds what it has said by Driver::runningChanged().
+    /// Tells a starting driver that the guard now holds the fence plan that it requested with
+    /// Driver::runningChanged().
     void notePlanHeld();
     void checkNow();
     /// Abandons a running health check, which the suspension would make fail.
@@ -90,39 +97,42 @@ public:
 
     void noteStarted();
     void noteNotStarted(const Outcome &outcome);
-    /// The outcome of a start that a stop has overtaken.
+    /// Records the outcome of a start that was interrupted by a stop.
     void noteOvertaken(const Outcome &outcome);
     void recordStopAttempt(const Outcome &outcome);
-    /// @param isRestart what was unhealthy stays so until it works
+    /// @param isRestart if true, an unhealthy driver stays unhealthy until it works again
     void recordStopped(bool isRestart);
     void recordStopFailed(const QString &why, const QString &output);
-    /// The service ended by itself, or was started again by somebody.
+    /// These two record that the service exited unexpectedly, or was started again outside clustd.
     void noteEnded(const QString &why, const QString &output);
     void noteRevived(const Activation &activation);
-    /// Nothing is started over what still runs.
+    /// Marks the start as failed because the previous instance of the service could not be stopped.
     void recordBlockedStart();
-    /// The mandate ends: what has failed to start, and has stopped since, waits for no other start.
+    /// Clears the failure of a driver that failed to start and has since stopped. Called when the
+    /// tenure ends.
     void clearStartFailure();
 
-    /// A way down begins for it.
+    /// Ends the health checks. If @p isStopDue, also clears the error of the previous stop
+    /// sequence.
     void endChecks(bool isStopDue);
 
-    Part part = Part::None; ///< Kept by its chain
+    Part part = Part::None; ///< Maintained by the DriverChain.
 
 Q_SIGNALS:
-    /// row() says something else.
+    /// Emitted when the result of row() may have changed.
     void changed();
-    /// Driver::ended(), and inDoubt() where there is no check to ask.
+    /// Forwards Driver::ended(), and also Driver::inDoubt() if no health check can resolve the
+    /// doubt.
     void ended(const QString &why, const QString &output);
     void revived();
-    /// The driver's check has passed.
+    /// Emitted when the driver's health check has passed.
     void passed();
-    /// The service had started and does not work any more: its process ended, or its check failed
-    /// more often in a row than retries forgive. Said once until recovered() or its next start.
-    /// @param hasWorked since its last start; false: it has never passed its check
+    /// Emitted when a started service fails: its process exited, or its check failed more often in
+    /// a row than the retries allow. Not emitted again until recovered() or the next start.
+    /// @param hasWorked false if the service has not passed its check since its last start
     void unhealthy(const QString &driver, const QString &why, bool hasWorked);
-    /// The service works again (after a restart: its check has succeeded too), or it was stopped
-    /// and so is no longer known to be unhealthy.
+    /// Emitted when the service works again (after a restart, once its check has passed), or when
+    /// it was stopped and therefore no longer counts as unhealthy.
     void recovered(const QString &driver);
     void said(const clustd::drivers::News &news);
     void output(const QString &driver, const QString &line);
@@ -134,27 +144,28 @@ private:
     void setAlarm(const QString &code, const QString &what);
     void reportEvent(const QString &name, Action action, const QString &why,
         const QString &output = {}, std::optional<Duration> took = {});
-    /// To start it is to promote it.
+    /// True if the current activation promotes the service instead of starting it.
     [[nodiscard]] bool isPromoted() const;
 
     const Clock &m_clock;
     std::unique_ptr<Driver> m_driver;
     Readiness m_readiness;
-    std::unique_ptr<HealthCheck> m_health; ///< Null where there is no check
-    Activation m_activation; ///< The last
-    Action m_action = Action::Start; ///< The last
-    Instant m_actionStartedAt{}; ///< When it began, or when it ended by itself
+    std::unique_ptr<HealthCheck> m_health; ///< Null if the driver has no health check.
+    Activation m_activation; ///< The activation passed with the most recent action.
+    Action m_action = Action::Start; ///< The most recent action.
+    /// When the most recent action began, or when the service exited or reappeared by itself.
+    Instant m_actionStartedAt{};
     Phase m_phase = Phase::Stopped;
     QString m_detail;
-    QString m_output; ///< Of the failure that m_detail tells
-    std::map<QString, QString> m_alarms; ///< By code
+    QString m_output; ///< Program output of the failure that m_detail describes.
+    std::map<QString, QString> m_alarms; ///< The text of each active alarm, by alarm code.
     bool m_isActive = false;
     bool m_isNew = false;
     bool m_isStateUnknown = true;
     bool m_isTakenOver = false;
     bool m_isLeftRunning = false;
     bool m_wasStartTried = false;
-    bool m_hasPassedCheck = false; ///< The check, if it has one, has succeeded since its start
+    bool m_hasPassedCheck = false; ///< The health check has passed since the last start.
     bool m_isHealthy = true;
     bool m_isFailureReported = false;
     bool m_isLeaving = false;

@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::chrono::milliseconds kFreezePollInterval = 1ms;
-/// A service that somebody thaws runs without a lease for at most this long.
+/// If another program thaws the service, it runs without a lease for at most this long.
 constexpr std::chrono::milliseconds kThawPollInterval = 5ms;
 constexpr int kPollsPerVerification = 50;
 

@@ -10,12 +10,12 @@
 
 namespace clustd::drivers {
 
-/// U1: why the configuration keeps the service from being suspended; empty if it does not. The text
-/// names the driver. Thread: any.
+/// Returns why the configuration does not allow suspending the service (rule U1), or an empty
+/// string if it does. The text names the driver. Thread: any.
 [[nodiscard]] QString suspensionObstacle(const std::vector<DriverConfig> &drivers);
 
 /// The cgroups that a suspension of @p drivers would freeze. Errors: why the service cannot be
-/// suspended at present; the text names the driver. Thread: the drivers'.
+/// suspended at present; the text names the driver. Thread: the driver thread.
 [[nodiscard]] Result<QList<QByteArray>> cgroupsToFreeze(
     const std::vector<ManagedDriver *> &drivers);
 
@@ -28,12 +28,12 @@ class Suspension
 public:
     enum class End { Resume, Kill };
 
-    /// Thread: any. Only the first call counts.
+    /// Makes run() return. Only the first call has an effect. Thread: any.
     void end(End how);
 
     /// Freezes @p cgroups and suspends @p drivers, calls @p onSuspended, and waits for end(). On
-    /// return the service either runs again or has been sent SIGKILL. Thread: the drivers'.
-    /// Errors: the service could not be suspended, or was thawed by somebody else. It is killed.
+    /// return the service either runs again or has been sent SIGKILL. Thread: the driver thread.
+    /// Errors: the service could not be suspended, or another program thawed it. It is then killed.
     [[nodiscard]] Result<End> run(const std::vector<ManagedDriver *> &drivers,
         const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended);
 
