@@ -6,42 +6,52 @@
 #include <tuple>
 #include <variant>
 
-/// What drivers are told beside start and stop, each as one value: daemon, runner and chain pass it
-/// on as it is to every Driver::take(), and who has no use for it ignores it.
+/// Commands to drivers other than start and stop. The daemon sends each as one value through the
+/// runner to MachineDrivers::tell(), which dispatches it by type:
+///
+/// - Topology, CommitRule and RebuildCopy go to every Driver::take(). Drivers ignore commands that
+///   do not apply to them. A new command takes this path by default.
+/// - Pause, ReadData, PrepareStop, AwaitElection and LetGo are for the chain and never reach
+///   Driver::take(). Each has an overload of MachineDrivers::handle().
 namespace clustd::drivers {
 
-/// C4: until it is over, drivers do not undo what somebody has done by hand.
+/// While the cluster is paused (C4), drivers do not undo manual changes. The chain calls
+/// Driver::setPaused().
 struct Pause
 {
     bool isOn = false;
     [[nodiscard]] auto fields() { return std::tie(isOn); }
 };
 
-/// D2: DataReported follows, unless it is not known yet.
+/// Asks for the replication position, which a vote needs (D2). The chain calls Driver::readData().
+/// DataReported follows, unless the position is not known yet.
 struct ReadData
 {
     Instant askedAt;
     [[nodiscard]] auto fields() { return std::tie(askedAt); }
 };
 
-/// What would hold up a stop is done while all still serves. ReadyToStop follows.
+/// Asks drivers to do slow preparations for a stop while the service still runs. The chain calls
+/// Driver::prepareStop(), and ReadyToStop follows.
 struct PrepareStop
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
 
-/// A new copy of replicated data in the place of the one here, on a person's order.
+/// Replaces this machine's replicated data with a new base backup, at a user's request.
 struct RebuildCopy
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
-/// It is not known yet whether this machine will be master: what runs on the others waits.
+/// While it is unknown whether this machine will become master, the chain does not start drivers
+/// with `run_on: others`.
 struct AwaitElection
 {
     bool isOn = false;
     [[nodiscard]] auto fields() { return std::tie(isOn); }
 };
-/// The last machine leaves: what can run without clustd is not stopped any more.
+/// Sent when the last machine leaves the cluster. From then on, the chain does not stop services
+/// that can run without clustd.
 struct LetGo
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
