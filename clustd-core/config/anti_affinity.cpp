@@ -5,17 +5,17 @@
 
 namespace clustd::config {
 
-AntiAffinity::AntiAffinity(QString own, QMap<QString, AvoidingFile> files)
-    : m_own(std::move(own))
-    , m_files(std::move(files))
+AntiAffinity::AntiAffinity(QString ownInstance, QMap<QString, AvoidingFile> files)
+    : m_ownInstance(std::move(ownInstance))
+    , m_filesByInstance(std::move(files))
 {
 }
 
-bool AntiAffinity::leadsTo(const QString &from, const QString &to) const
+bool AntiAffinity::avoidsTransitively(const QString &from, const QString &to) const
 {
     QStringList seen{from};
     for (qsizetype i = 0; i < seen.size(); ++i) {
-        for (const QString &next : m_files.value(seen[i]).avoid) {
+        for (const QString &next : m_filesByInstance.value(seen[i]).avoid) {
             if (next == to)
                 return true;
             if (!seen.contains(next))
@@ -27,25 +27,27 @@ bool AntiAffinity::leadsTo(const QString &from, const QString &to) const
 
 QStringList AntiAffinity::apartFrom() const
 {
-    QStringList names = m_files.value(m_own).avoid;
+    QStringList names = m_filesByInstance.value(m_ownInstance).avoid;
     // In a circle each is to be alone, whomever its own file names.
-    for (auto file = m_files.keyBegin(); file != m_files.keyEnd(); ++file) {
+    for (auto file = m_filesByInstance.keyBegin(); file != m_filesByInstance.keyEnd(); ++file) {
         const QString &other = *file;
-        if (leadsTo(m_own, other) && leadsTo(other, m_own))
+        if (avoidsTransitively(m_ownInstance, other) && avoidsTransitively(other, m_ownInstance))
             names += other;
     }
-    names.removeAll(m_own);
+    names.removeAll(m_ownInstance);
     names.removeDuplicates();
     return names;
 }
 
 QStringList AntiAffinity::givesWayTo() const
 {
-    const auto rank
-        = [this](const QString &name) { return std::pair(m_files.value(name).movesBack, name); };
+    const auto rank = [this](const QString &name) {
+        return std::pair(m_filesByInstance.value(name).movesBack, name);
+    };
     QStringList names = apartFrom();
-    names.removeIf(
-        [&](const QString &other) { return leadsTo(other, m_own) && rank(m_own) < rank(other); });
+    names.removeIf([&](const QString &other) {
+        return avoidsTransitively(other, m_ownInstance) && rank(m_ownInstance) < rank(other);
+    });
     return names;
 }
 

@@ -22,7 +22,7 @@ class AntiAffinity
 {
 public:
     /// @param files by the name of their instance, with all that are named there, one by another
-    AntiAffinity(QString own, QMap<QString, AvoidingFile> files);
+    AntiAffinity(QString ownInstance, QMap<QString, AvoidingFile> files);
 
     /// While this machine is master of one of them, it is the last choice as the next master here.
     [[nodiscard]] QStringList apartFrom() const;
@@ -31,10 +31,10 @@ public:
 
 private:
     /// Whether @p from avoids @p to, or one that does.
-    [[nodiscard]] bool leadsTo(const QString &from, const QString &to) const;
+    [[nodiscard]] bool avoidsTransitively(const QString &from, const QString &to) const;
 
-    QString m_own;
-    QMap<QString, AvoidingFile> m_files;
+    QString m_ownInstance;
+    QMap<QString, AvoidingFile> m_filesByInstance;
 };
 
 } // namespace clustd::config

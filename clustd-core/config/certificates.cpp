@@ -16,22 +16,23 @@ QList<yaml::Finding> endingCertificates(const QList<yaml::RenewedFile> &files, c
 {
     constexpr qint64 kBytesMax = qint64{2} * 1024 * 1024;
     QList<yaml::Finding> found;
-    for (const yaml::RenewedFile &one : files) {
-        QFile file(one.path);
-        if (one.holds == Holds::Secret || !file.open(QIODevice::ReadOnly))
+    for (const yaml::RenewedFile &renewed : files) {
+        QFile file(renewed.path);
+        if (renewed.holds == Holds::Secret || !file.open(QIODevice::ReadOnly))
             continue;
         const QList<QSslCertificate> all = QSslCertificate::fromData(file.read(kBytesMax));
-        const auto last = std::max_element(
+        const auto lastToExpire = std::max_element(
             all.begin(), all.end(), [](const QSslCertificate &a, const QSslCertificate &b) {
                 return a.expiryDate() < b.expiryDate();
             });
-        if (last == all.end())
+        if (lastToExpire == all.end())
             continue;
-        const QSslCertificate &certificate = one.holds == Holds::Certificate ? all.first() : *last;
+        const QSslCertificate &certificate
+            = renewed.holds == Holds::Certificate ? all.first() : *lastToExpire;
         if (endsSoon(certificate.effectiveDate(), certificate.expiryDate(), now))
-            found.append({0, one.key,
+            found.append({0, renewed.key,
                 u"the certificate in %1 %2"_s.arg(
-                    one.path, expiryText(certificate.expiryDate(), now)),
+                    renewed.path, expiryText(certificate.expiryDate(), now)),
                 u"renew it in its place; no restart needed"_s});
     }
     return found;

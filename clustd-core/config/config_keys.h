@@ -12,8 +12,8 @@ struct Setting
 {
     QString key; ///< "cluster.name"
     /// "2s -> 3s"; empty: nothing has changed. Null: that is told elsewhere.
-    QString (*change)(const Config &old, const Config &fresh);
-    void (*take)(Config &config, const Config &from);
+    QString (*change)(const Config &old, const Config &updated);
+    void (*copyMember)(Config &config, const Config &from);
 };
 
 /// A key of the configuration: its row of docs/CONFIGURATION.md and clustd.yml(5), with Markdown's

@@ -13,19 +13,20 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-const QString kFolder = u"/etc/clustd"_s;
-const QString kEnding = u".yml"_s;
-const QString kFormerFile = u"/etc/clustd.yml"_s; ///< Where the unit of earlier builds had it
+const QString kConfigDirectory = u"/etc/clustd"_s;
+const QString kConfigSuffix = u".yml"_s;
+const QString kLegacyConfigFile = u"/etc/clustd.yml"_s; ///< Where the unit of earlier builds had it
 
 } // namespace
 
 std::optional<Instance> Instance::ofFile(const QString &file)
 {
-    if (file == kFormerFile)
+    if (file == kLegacyConfigFile)
         return Instance();
     const QFileInfo info(file);
-    const QString name = info.fileName().chopped(std::min(info.fileName().size(), kEnding.size()));
-    if (info.absolutePath() != kFolder || !file.endsWith(kEnding) || !isName(name))
+    const QString name
+        = info.fileName().chopped(std::min(info.fileName().size(), kConfigSuffix.size()));
+    if (info.absolutePath() != kConfigDirectory || !file.endsWith(kConfigSuffix) || !isName(name))
         return std::nullopt;
     return Instance(name);
 }
@@ -33,10 +34,11 @@ std::optional<Instance> Instance::ofFile(const QString &file)
 QList<Instance> Instance::all()
 {
     QList<Instance> found;
-    if (QFileInfo::exists(Instance().file()) || QFileInfo::exists(kFormerFile))
+    if (QFileInfo::exists(Instance().file()) || QFileInfo::exists(kLegacyConfigFile))
         found += Instance();
-    for (const QString &name : QDir(kFolder).entryList({u'*' + kEnding}, QDir::Files, QDir::Name)) {
-        const std::optional<Instance> one = ofFile(kFolder + u'/' + name);
+    for (const QString &name :
+        QDir(kConfigDirectory).entryList({u'*' + kConfigSuffix}, QDir::Files, QDir::Name)) {
+        const std::optional<Instance> one = ofFile(kConfigDirectory + u'/' + name);
         if (one && !one->isUsual())
             found += *one;
     }
@@ -45,7 +47,7 @@ QList<Instance> Instance::all()
 
 QString Instance::file() const
 {
-    return kFolder + u'/' + m_name + kEnding;
+    return kConfigDirectory + u'/' + m_name + kConfigSuffix;
 }
 
 QString Instance::unit() const

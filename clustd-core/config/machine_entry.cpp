@@ -24,14 +24,14 @@ const YamlNode *childOf(const YamlNode *map, QStringView key)
 }
 
 /// One entry, as it is written.
-struct Written
+struct EntryFields
 {
     QString uri;
     QString id = {};
     QString role = {};
     QString priority = {};
 
-    [[nodiscard]] static Written of(const YamlNode &node)
+    [[nodiscard]] static EntryFields of(const YamlNode &node)
     {
         if (node.kind != YamlNode::Kind::Map)
             return {node.text};
@@ -42,13 +42,13 @@ struct Written
         return {text(u"uri"), text(u"id"), text(u"role").toLower(), text(u"priority")};
     }
 
-    [[nodiscard]] static Written of(const MachineEntry &entry)
+    [[nodiscard]] static EntryFields of(const MachineEntry &entry)
     {
-        const bool isUsual = !entry.role || entry.role == election::MachineRole::Voter;
-        return {entry.uri.toString(), entry.id, isUsual ? QString() : toText(*entry.role)};
+        const bool hasDefaultRole = !entry.role || entry.role == election::MachineRole::Voter;
+        return {entry.uri.toString(), entry.id, hasDefaultRole ? QString() : toText(*entry.role)};
     }
 
-    [[nodiscard]] bool isAt(const QUrl &other) const
+    [[nodiscard]] bool hasAddress(const QUrl &other) const
     {
         const QUrl own(uri);
         return own.host() == other.host() && own.port() == other.port();
@@ -63,39 +63,40 @@ struct Written
         return u'{' + keys + u'}';
     }
 
-    friend bool operator==(const Written &, const Written &) = default;
+    friend bool operator==(const EntryFields &, const EntryFields &) = default;
 };
 
 /// `cluster.machines` of one text.
-class List
+class MachineListEditor
 {
 public:
-    explicit List(const QByteArray &yaml)
+    explicit MachineListEditor(const QByteArray &yaml)
         : m_lines(QString::fromUtf8(yaml).split(u'\n'))
-        , m_end(yaml.contains("\r\n") ? u"\r"_s : QString())
+        , m_carriageReturn(yaml.contains("\r\n") ? u"\r"_s : QString())
     {
         const yaml::YamlDocument document = yaml::parseYaml(yaml);
         const YamlNode *list = childOf(childOf(&document.root, u"cluster"), u"machines");
         if (list == nullptr || !document.faults.empty())
             return;
-        m_key = list->line - 1;
+        m_keyLine = list->line - 1;
         for (const YamlNode &node : list->children) {
-            entries += Written::of(node);
-            m_starts += node.line - 1;
+            entries += EntryFields::of(node);
+            m_entryLines += node.line - 1;
         }
     }
 
     /// @param index of an entry, or their number for one more
     /// @param entry nothing: it is removed
     /// @return nothing where the lines are not as expected
-    [[nodiscard]] std::optional<QByteArray> with(
-        qsizetype index, const std::optional<Written> &entry)
+    [[nodiscard]] std::optional<QByteArray> withEntryAt(
+        qsizetype index, const std::optional<EntryFields> &entry)
     {
-        if (m_key < 0 || m_key >= m_lines.size() || (!isBlock() && !unfold()))
+        if (m_keyLine < 0 || m_keyLine >= m_lines.size()
+            || (!isBlockStyle() && !convertToBlockStyle()))
             return std::nullopt;
-        const qsizetype first = m_starts.value(index, m_starts.value(index - 1, m_key));
+        const qsizetype first = m_entryLines.value(index, m_entryLines.value(index - 1, m_keyLine));
         const QString &line = m_lines.at(first);
-        const qsizetype indent = m_starts.isEmpty() ? indentOf(line) + 2 : indentOf(line);
+        const qsizetype indent = m_entryLines.isEmpty() ? indentOf(line) + 2 : indentOf(line);
         qsizetype end = first + 1;
         // Comments and empty lines belong to the entry only if more of it follows.
         for (qsizetype next = end; next < m_lines.size(); ++next) {
@@ -106,15 +107,15 @@ public:
                 break;
             end = next + 1;
         }
-        if (index < m_starts.size())
+        if (index < m_entryLines.size())
             m_lines.remove(first, end - first);
-        const qsizetype place = index < m_starts.size() ? first : end;
+        const qsizetype place = index < m_entryLines.size() ? first : end;
         if (entry)
             m_lines.insert(place, lineOf(*entry, indent));
         return m_lines.join(u'\n').toUtf8();
     }
 
-    QList<Written> entries;
+    QList<EntryFields> entries;
 
 private:
     /// -1 for an empty line.
@@ -124,37 +125,38 @@ private:
         return line.indexOf(letter);
     }
 
-    [[nodiscard]] QString lineOf(const Written &entry, qsizetype indent) const
+    [[nodiscard]] QString lineOf(const EntryFields &entry, qsizetype indent) const
     {
-        return QString(indent, u' ') + u"- "_s + entry.text() + m_end;
+        return QString(indent, u' ') + u"- "_s + entry.text() + m_carriageReturn;
     }
 
-    [[nodiscard]] bool isBlock() const
+    [[nodiscard]] bool isBlockStyle() const
     {
-        return !m_starts.isEmpty() && std::all_of(m_starts.begin(), m_starts.end(), [this](auto i) {
-            return m_lines.value(i).trimmed().startsWith(u"- ");
-        });
+        return !m_entryLines.isEmpty()
+            && std::all_of(m_entryLines.begin(), m_entryLines.end(),
+                [this](auto i) { return m_lines.value(i).trimmed().startsWith(u"- "); });
     }
 
     /// "machines: [a, b]" becomes a line for each.
-    [[nodiscard]] bool unfold()
+    [[nodiscard]] bool convertToBlockStyle()
     {
         static const QRegularExpression form(u"^( *machines:) *\\[.*\\]( +#.*?)?\\s*$"_s);
-        const QRegularExpressionMatch match = form.match(m_lines.at(m_key));
+        const QRegularExpressionMatch match = form.match(m_lines.at(m_keyLine));
         if (!match.hasMatch())
             return false;
-        m_lines[m_key] = match.captured(1) + match.captured(2) + m_end;
+        m_lines[m_keyLine] = match.captured(1) + match.captured(2) + m_carriageReturn;
         for (qsizetype i = 0; i < entries.size(); ++i) {
-            m_starts[i] = m_key + 1 + i;
-            m_lines.insert(m_starts[i], lineOf(entries[i], indentOf(m_lines.at(m_key)) + 2));
+            m_entryLines[i] = m_keyLine + 1 + i;
+            m_lines.insert(
+                m_entryLines[i], lineOf(entries[i], indentOf(m_lines.at(m_keyLine)) + 2));
         }
         return true;
     }
 
     QStringList m_lines;
-    QString m_end; ///< What stands before each line feed
-    qsizetype m_key = -1; ///< Lines count from 0
-    QList<qsizetype> m_starts; ///< Of the entries
+    QString m_carriageReturn; ///< What stands before each line feed
+    qsizetype m_keyLine = -1; ///< Lines count from 0
+    QList<qsizetype> m_entryLines; ///< Of the entries
 };
 
 /// The entries of `cluster.prefer`, and the line of its key.
@@ -192,54 +194,57 @@ QByteArray withoutPreference(const QByteArray &yaml, const MachineEntry &entry)
         lines[keyLine - 1]
             = u"%1 [%2]%3"_s.arg(match.captured(1), kept.join(u", "_s), match.captured(2));
     const QByteArray changed = lines.join(u'\n').toUtf8();
-    const bool isAsMeant = preferredIn(changed).first.size() == std::size_t(kept.size())
-        && List(changed).entries == List(yaml).entries;
-    return isAsMeant ? changed : yaml;
+    const bool isEditCorrect = preferredIn(changed).first.size() == std::size_t(kept.size())
+        && MachineListEditor(changed).entries == MachineListEditor(yaml).entries;
+    return isEditCorrect ? changed : yaml;
 }
 
 } // namespace
 
 QString entryText(const MachineEntry &entry)
 {
-    return Written::of(entry).text();
+    return EntryFields::of(entry).text();
 }
 
 Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry)
 {
     const QString key = u"cluster.machines"_s;
-    List list(yaml);
-    QList<Written> expected = list.entries;
+    MachineListEditor list(yaml);
+    QList<EntryFields> expected = list.entries;
     qsizetype index = expected.size();
     for (qsizetype i = 0; i < expected.size(); ++i) {
-        const Written &one = expected[i];
-        const bool isNamed = one.id.compare(entry.id, Qt::CaseInsensitive) == 0;
-        if (one.isAt(entry.uri) && !one.id.isEmpty() && !isNamed && entry.role)
+        const EntryFields &one = expected[i];
+        const bool hasSameId = one.id.compare(entry.id, Qt::CaseInsensitive) == 0;
+        if (one.hasAddress(entry.uri) && !one.id.isEmpty() && !hasSameId && entry.role)
             return fail(ErrorCode::Refused, key,
                 u"%1 is the address of %2"_s.arg(entry.uri.toString(), one.id),
                 u"use another address, or remove that machine first"_s);
-        if (isNamed || (one.id.isEmpty() && one.isAt(entry.uri)))
+        if (hasSameId || (one.id.isEmpty() && one.hasAddress(entry.uri)))
             index = i;
     }
-    std::optional<Written> fresh = entry.role ? std::optional(Written::of(entry)) : std::nullopt;
-    const bool isThere = index < expected.size();
-    if (isThere && fresh) {
-        const Written &old = expected[index];
-        if (old.isAt(entry.uri) && (old.role == u"voter" ? QString() : old.role) == fresh->role)
+    std::optional<EntryFields> newEntry
+        = entry.role ? std::optional(EntryFields::of(entry)) : std::nullopt;
+    const bool isListed = index < expected.size();
+    if (isListed && newEntry) {
+        const EntryFields &old = expected[index];
+        if (old.hasAddress(entry.uri)
+            && (old.role == u"voter" ? QString() : old.role) == newEntry->role)
             return yaml;
-        fresh->priority = old.priority;
+        newEntry->priority = old.priority;
     }
-    if (!isThere && !fresh)
+    if (!isListed && !newEntry)
         return yaml;
-    if (isThere)
+    if (isListed)
         expected.removeAt(index);
-    if (fresh)
-        expected.insert(index, *fresh);
+    if (newEntry)
+        expected.insert(index, *newEntry);
     const bool isUtf8 = QString::fromUtf8(yaml).toUtf8().endsWith(yaml.mid(3));
-    const std::optional<QByteArray> changed = isUtf8 ? list.with(index, fresh) : std::nullopt;
-    if (!changed || List(*changed).entries != expected)
+    const std::optional<QByteArray> changed
+        = isUtf8 ? list.withEntryAt(index, newEntry) : std::nullopt;
+    if (!changed || MachineListEditor(*changed).entries != expected)
         return fail(ErrorCode::Refused, key, u"is written in a way that clustd cannot change"_s,
             u"write each machine on a line of its own that begins with '- ', in UTF-8"_s);
-    return fresh ? *changed : withoutPreference(*changed, entry);
+    return newEntry ? *changed : withoutPreference(*changed, entry);
 }
 
 } // namespace clustd::config

@@ -9,9 +9,9 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr std::int64_t kUsualPriority = 100;
+constexpr std::int64_t kDefaultMachinePriority = 100;
 
-QStringList namesIn(
+QStringList readNameList(
     const Section &cluster, const QString &key, const QString &what, Reading &reading)
 {
     QStringList names;
@@ -24,7 +24,7 @@ QStringList namesIn(
     return names;
 }
 
-bool isMeant(const QString &name, const std::optional<NodeId> &id, const QUrl &uri)
+bool matchesMachine(const QString &name, const std::optional<NodeId> &id, const QUrl &uri)
 {
     const QString known = id ? QString::fromStdString(id->value()) : QString();
     return (id && name.compare(known, Qt::CaseInsensitive) == 0)
@@ -36,21 +36,22 @@ std::int64_t priorityOf(
     const QStringList &preferred, const std::optional<NodeId> &id, const QUrl &uri)
 {
     const auto found = std::find_if(preferred.begin(), preferred.end(),
-        [&](const QString &name) { return isMeant(name, id, uri); });
-    return kUsualPriority + (preferred.end() - found);
+        [&](const QString &name) { return matchesMachine(name, id, uri); });
+    return kDefaultMachinePriority + (preferred.end() - found);
 }
 
 void readPreferred(const Section &cluster, Config &config, Reading &reading)
 {
     Cluster &c = config.cluster;
     const QString key = u"prefer"_s;
-    const bool hasPriority = cluster.has(u"priority"_s) || c.priority != kUsualPriority
+    const bool hasPriority = cluster.has(u"priority"_s) || c.priority != kDefaultMachinePriority
         || std::any_of(c.machines.begin(), c.machines.end(),
             [](const Machine &machine) { return machine.priority.has_value(); });
     if (hasPriority)
         return cluster.fault(key, u"and 'priority' say the same in two ways"_s, u"remove one"_s);
 
-    const QStringList names = namesIn(cluster, key, u"the id or address of a machine"_s, reading);
+    const QStringList names
+        = readNameList(cluster, key, u"the id or address of a machine"_s, reading);
     const std::optional<NodeId> self = c.id.value().empty() ? std::nullopt : std::optional(c.id);
     // The names of some are learnt at the first meeting, and a cluster of less than three grows.
     const bool areAllNamed = c.election != ElectionMode::Etcd && c.machines.size() >= 2
@@ -58,9 +59,10 @@ void readPreferred(const Section &cluster, Config &config, Reading &reading)
         && std::all_of(c.machines.begin(), c.machines.end(),
             [](const Machine &machine) { return machine.id.has_value(); });
     for (const QString &name : names) {
-        const bool isKnown = isMeant(name, self, config.server.remoteAddress)
-            || std::any_of(c.machines.begin(), c.machines.end(),
-                [&name](const Machine &machine) { return isMeant(name, machine.id, machine.uri); });
+        const bool isKnown = matchesMachine(name, self, config.server.remoteAddress)
+            || std::any_of(c.machines.begin(), c.machines.end(), [&name](const Machine &machine) {
+                   return matchesMachine(name, machine.id, machine.uri);
+               });
         if (isKnown || !self)
             continue;
         if (areAllNamed)
@@ -72,7 +74,7 @@ void readPreferred(const Section &cluster, Config &config, Reading &reading)
     c.priority = priorityOf(names, self, config.server.remoteAddress);
     for (Machine &machine : c.machines) {
         const std::int64_t priority = priorityOf(names, machine.id, machine.uri);
-        if (machine.id || priority != kUsualPriority)
+        if (machine.id || priority != kDefaultMachinePriority)
             machine.priority = priority;
     }
 }
@@ -84,7 +86,7 @@ void readPreference(const Section &cluster, Config &config, Reading &reading)
     if (cluster.has(u"prefer"_s))
         readPreferred(cluster, config, reading);
     for (const QString &name :
-        namesIn(cluster, u"avoid"_s, u"the name of an instance, such as db"_s, reading)) {
+        readNameList(cluster, u"avoid"_s, u"the name of an instance, such as db"_s, reading)) {
         if (isName(name))
             config.cluster.avoid += name;
         else

@@ -35,40 +35,41 @@ std::vector<OwnedPort> portsOf(const Config &config)
     return ports;
 }
 
-struct OwnedThing
+struct DriverResource
 {
-    ExclusiveResource thing;
+    ExclusiveResource resource;
     QString key; ///< In the file
     const DriverConfig *driver = nullptr;
 };
 
-std::vector<OwnedThing> thingsOf(const Config &config)
+std::vector<DriverResource> driverResourcesOf(const Config &config)
 {
-    std::vector<OwnedThing> things;
+    std::vector<DriverResource> resources;
     for (std::size_t i = 0; i < config.drivers.size(); ++i) {
         const DriverConfig &driver = config.drivers[i];
         for (const ExclusiveResource &one : driver.type->owned(driver.own))
-            things.push_back({one, u"drivers[%1].%2"_s.arg(i).arg(one.key), &driver});
+            resources.push_back({one, u"drivers[%1].%2"_s.arg(i).arg(one.key), &driver});
     }
-    return things;
+    return resources;
 }
 
 /// Two machines of one cluster on one host, as for a try.
-bool areOfOneCluster(const Config &one, const Config &other)
+bool areInSameCluster(const Config &one, const Config &other)
 {
     return one.cluster.name == other.cluster.name && one.cluster.secret == other.cluster.secret
         && one.cluster.id != other.cluster.id;
 }
 
 /// The first watchdog has two names.
-QString deviceOf(const QString &watchdog)
+QString canonicalWatchdogPath(const QString &watchdog)
 {
     return watchdog == u"/dev/watchdog0" ? u"/dev/watchdog"_s : watchdog;
 }
 
-QString textOf(const ExclusiveResource &thing)
+QString textOf(const ExclusiveResource &resource)
 {
-    return thing.kind == ExclusiveResource::Kind::Port ? u"port "_s + thing.name : thing.name;
+    return resource.kind == ExclusiveResource::Kind::Port ? u"port "_s + resource.name
+                                                          : resource.name;
 }
 
 } // namespace
@@ -84,8 +85,8 @@ QList<Claimed> claimedByBoth(const Loaded &loaded, const Config &other)
               claimed += {findings.warnings.first(), isHarmful};
           };
     for (const OwnedPort &own : portsOf(config)) {
-        for (const OwnedPort &its : portsOf(other)) {
-            if (!canBothListen(own.bind, its.bind))
+        for (const OwnedPort &theirClaim : portsOf(other)) {
+            if (!canBothListen(own.bind, theirClaim.bind))
                 claim(own.key, u"%1 belongs to %2 too"_s.arg(own.bind.port).arg(other.file),
                     own.key == u"server.bind_port"
                         ? u"use another port in cluster.machines, on all machines"_s
@@ -97,7 +98,7 @@ QList<Claimed> claimedByBoth(const Loaded &loaded, const Config &other)
         return !one.isEmpty()
             && drivers::ownedPath(one, {}).isSame(drivers::ownedPath(another, {}));
     };
-    if (isSamePath(deviceOf(config.watchdog), deviceOf(other.watchdog)))
+    if (isSamePath(canonicalWatchdogPath(config.watchdog), canonicalWatchdogPath(other.watchdog)))
         claim(u"watchdog"_s,
             u"%1 belongs to %2, and a device has one owner"_s.arg(config.watchdog, other.file),
             u"remove it here: guard, fencer and systemd stop the services of this one"_s, false);
@@ -107,33 +108,36 @@ QList<Claimed> claimedByBoth(const Loaded &loaded, const Config &other)
     if (isSamePath(config.log.journal, other.log.journal))
         claim(u"log.journal"_s, u"%1 belongs to %2"_s.arg(config.log.journal, other.file),
             u"give each clustd its own"_s, false);
-    if (areOfOneCluster(config, other))
+    if (areInSameCluster(config, other))
         return claimed;
 
     const QStringList hosts = hostsOf(other);
-    const std::vector<OwnedThing> theirs = thingsOf(other);
-    std::map<std::pair<const DriverConfig *, const DriverConfig *>, ExclusiveResource::Kind> told;
-    for (const OwnedThing &own : thingsOf(config)) {
-        const bool isMachines = own.thing.kind == ExclusiveResource::Kind::Address
+    const std::vector<DriverResource> theirs = driverResourcesOf(other);
+    std::map<std::pair<const DriverConfig *, const DriverConfig *>, ExclusiveResource::Kind>
+        reported;
+    for (const DriverResource &own : driverResourcesOf(config)) {
+        const bool isMachineAddress = own.resource.kind == ExclusiveResource::Kind::Address
             && std::any_of(hosts.begin(), hosts.end(), [&own](const QString &host) {
-                   return drivers::ownedAddress(host, {}).isSame(own.thing);
+                   return drivers::ownedAddress(host, {}).isSame(own.resource);
                });
-        if (isMachines)
+        if (isMachineAddress)
             claim(own.key,
-                u"%1 is the own address of a machine in %2"_s.arg(own.thing.name, other.file),
+                u"%1 is the own address of a machine in %2"_s.arg(own.resource.name, other.file),
                 u"list only addresses that move with the service"_s, true);
-        const auto its = std::find_if(theirs.begin(), theirs.end(),
-            [&own](const OwnedThing &one) { return one.thing.isSame(own.thing); });
+        const auto theirClaim = std::find_if(theirs.begin(), theirs.end(),
+            [&own](const DriverResource &one) { return one.resource.isSame(own.resource); });
         // A database that is the same has the same port and unit, too.
-        if (its != theirs.end()
-            && told.try_emplace({own.driver, its->driver}, own.thing.kind).first->second
-                == own.thing.kind)
+        if (theirClaim != theirs.end()
+            && reported.try_emplace({own.driver, theirClaim->driver}, own.resource.kind)
+                    .first->second
+                == own.resource.kind)
             claim(own.key,
                 u"%1 belongs to %2 (%3) too, and two clustds undo each other's work"_s.arg(
-                    textOf(own.thing), other.file, its->key),
+                    textOf(own.resource), other.file, theirClaim->key),
                 u"remove it from one of the two; delete a file that is no longer used"_s,
-                own.thing.kind != ExclusiveResource::Kind::Port
-                    && (own.driver->runOn != RunOn::All || its->driver->runOn != RunOn::All));
+                own.resource.kind != ExclusiveResource::Kind::Port
+                    && (own.driver->runOn != RunOn::All
+                        || theirClaim->driver->runOn != RunOn::All));
     }
     return claimed;
 }

@@ -12,19 +12,20 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr qsizetype kTextMax = 4096;
+constexpr qsizetype kIdFileBytesMax = 4096;
 
 /// The file names no state folder, so each id has one of its own.
-bool hasFolderOfId(const Config &config)
+bool usesDefaultStateDirectory(const Config &config)
 {
     const QString usual = u"state-"_s + QString::fromStdString(config.cluster.id.value());
     return config.stateDir == QFileInfo(config.file).absoluteDir().filePath(usual);
 }
 
 /// Id and address that were written there; empty: none.
-QList<QByteArray> keptIn(const QString &folder)
+QList<QByteArray> readStoredIdAndAddress(const QString &folder)
 {
-    const auto text = readTrustedFile(folder + u'/' + QLatin1StringView(kKeptName), kTextMax);
+    const auto text
+        = readTrustedFile(folder + u'/' + QLatin1StringView(kKeptName), kIdFileBytesMax);
     const QList<QByteArray> words = text.value_or(QByteArray()).trimmed().split(' ');
     return words.size() == 2 && isName(QString::fromUtf8(words[0])) ? words : QList<QByteArray>();
 }
@@ -44,9 +45,10 @@ QString keptName(const Config &config)
         return {};
     const QString present = QString::fromStdString(config.cluster.id.value());
     QStringList names;
-    for (const QString &folder :
-        hasFolderOfId(config) ? usualStateFolders(config) : QStringList{config.stateDir}) {
-        if (const QList<QByteArray> words = keptIn(folder); words.value(1) == address)
+    for (const QString &folder : usesDefaultStateDirectory(config) ? usualStateFolders(config)
+                                                                   : QStringList{config.stateDir}) {
+        if (const QList<QByteArray> words = readStoredIdAndAddress(folder);
+            words.value(1) == address)
             names += QString::fromUtf8(words[0]);
     }
     return names.isEmpty() || names.contains(present) ? QString() : names.first();
@@ -64,7 +66,7 @@ QStringList usualStateFolders(const Config &config)
 bool isStateFolderOf(const Config &config, const QString &folder)
 {
     const QByteArray address = config.server.remoteAddress.toEncoded();
-    return !address.isEmpty() && keptIn(folder).value(1) == address;
+    return !address.isEmpty() && readStoredIdAndAddress(folder).value(1) == address;
 }
 
 } // namespace clustd::config

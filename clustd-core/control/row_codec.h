@@ -41,26 +41,26 @@ struct Json
     using Value = QJsonValue;
 };
 
-template <typename Form, typename Row> typename Form::Map mapOf(const Row &row);
+template <typename Format, typename Row> typename Format::Map mapOf(const Row &row);
 
-template <typename Form, typename T> typename Form::Value valueOf(const T &value)
+template <typename Format, typename T> typename Format::Value valueOf(const T &value)
 {
     if constexpr (IsRow<T>) {
-        return mapOf<Form>(value);
+        return mapOf<Format>(value);
     } else if constexpr (kIsOptional<T>) {
-        return value ? valueOf<Form>(*value) : typename Form::Value(Form::Value::Null);
+        return value ? valueOf<Format>(*value) : typename Format::Value(Format::Value::Null);
     } else if constexpr (kIsVector<T>) {
-        typename Form::Array array;
+        typename Format::Array array;
         for (const auto &one : value)
-            array.append(valueOf<Form>(one));
+            array.append(valueOf<Format>(one));
         return array;
     } else if constexpr (std::is_same_v<T, std::map<QString, QString>>) {
-        typename Form::Map map;
+        typename Format::Map map;
         for (const auto &[key, text] : value)
             map.insert(key, text);
         return map;
     } else if constexpr (std::is_same_v<T, QStringList>) {
-        return Form::Array::fromStringList(value);
+        return Format::Array::fromStringList(value);
     } else if constexpr (kIsNumber<T>) {
         return qint64(value);
     } else {
@@ -68,19 +68,19 @@ template <typename Form, typename T> typename Form::Value valueOf(const T &value
     }
 }
 
-template <typename Form, typename Row> typename Form::Map mapOf(const Row &row)
+template <typename Format, typename Row> typename Format::Map mapOf(const Row &row)
 {
-    constexpr bool kIsJson = std::is_same_v<Form, Json>;
-    typename Form::Map map;
+    constexpr bool kIsJson = std::is_same_v<Format, Json>;
+    typename Format::Map map;
     const auto add = [&map, &row]<typename T>(const Field<Row, T> &field) {
         const T &value = row.*field.member;
-        const bool isForOthers
+        const bool isIncluded
             = field.shown != Shown::Here && !(kIsJson && field.shown == Shown::ToMachines);
         const bool isOptional = field.shown == Shown::IfSet || field.shown == Shown::ToMachines;
-        if (!isForOthers || (isOptional && value == Row().*field.member))
+        if (!isIncluded || (isOptional && value == Row().*field.member))
             return;
         QString key = field.key;
-        typename Form::Value shown = valueOf<Form>(value);
+        typename Format::Value shown = valueOf<Format>(value);
         if constexpr (kIsJson && kIsNumber<T>) {
             if (key.endsWith(u"_us")) {
                 key.replace(key.size() - 2, 1, u'm');

@@ -12,7 +12,7 @@ static_assert(kNamesAllMembers<
 
 namespace {
 
-template <typename Row> Result<Row> strictly(const QCborMap &map)
+template <typename Row> Result<Row> parseStrictly(const QCborMap &map)
 {
     MapReader reader(map);
     Row row;
@@ -41,12 +41,12 @@ QCborMap toCbor(const ClusterStatus &status)
 
 Result<ClusterStatus> statusFromCbor(const QCborMap &map)
 {
-    return strictly<ClusterStatus>(map);
+    return parseStrictly<ClusterStatus>(map);
 }
 
 Result<LinkRow> linkFromCbor(const QCborMap &map)
 {
-    return strictly<LinkRow>(map);
+    return parseStrictly<LinkRow>(map);
 }
 
 QJsonObject toJson(const LinkRow &row)

@@ -18,11 +18,11 @@ constexpr std::int64_t kObservedSecondsMin = 300;
 constexpr std::int64_t kDaySeconds = 86'400;
 constexpr std::int64_t kAdvisedBeforeADayMsMin = 500;
 /// Of F, lease - fence - heartbeat is a quarter: so late a round may be (election/timing.h).
-constexpr std::int64_t kPerDelay = 4;
-constexpr std::int64_t kPerWrite = 30; ///< W is that part of F
+constexpr std::int64_t kFailoverToDelayRatio = 4;
+constexpr std::int64_t kFailoverToWriteRatio = 30; ///< W is that part of F
 
 /// The shorter the observation, the more of the rare delays it has missed.
-std::int64_t reserveAfter(std::int64_t seconds)
+std::int64_t safetyFactorAfter(std::int64_t seconds)
 {
     return seconds < 3600 ? 5 : seconds < kDaySeconds ? 3 : 2;
 }
@@ -54,31 +54,32 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
                 return sign * (*a.delays).*member < sign * (*b.delays).*member;
             });
     };
-    const NodeRow &newest = extreme(&DelayRow::observedS, -1);
-    const NodeRow &latest = extreme(&DelayRow::worstUs, 1);
-    const NodeRow &slowest = extreme(&DelayRow::writeUs, 1);
-    const std::int64_t seconds = newest.delays->observedS;
+    const NodeRow &leastObserved = extreme(&DelayRow::observedS, -1);
+    const NodeRow &mostDelayed = extreme(&DelayRow::worstUs, 1);
+    const NodeRow &slowestWriter = extreme(&DelayRow::writeUs, 1);
+    const std::int64_t seconds = leastObserved.delays->observedS;
     if (seconds < kObservedSecondsMin)
         return {{},
             u"%1 has seen heartbeats for %2 s only; ask again after 5 minutes, better after a day"_s
-                .arg(newest.id, QString::number(seconds))};
+                .arg(leastObserved.id, QString::number(seconds))};
 
-    const std::int64_t reserve = reserveAfter(seconds);
-    const auto bears = [&](std::int64_t ms) {
+    const std::int64_t safetyFactor = safetyFactorAfter(seconds);
+    const auto toleratesDelays = [&](std::int64_t ms) {
         return (seconds >= kDaySeconds || ms >= kAdvisedBeforeADayMsMin)
-            && latest.delays->worstUs <= ms * 1000 / (kPerDelay * reserve)
-            && slowest.delays->writeUs <= ms * 1000 / kPerWrite;
+            && mostDelayed.delays->worstUs <= ms * 1000 / (kFailoverToDelayRatio * safetyFactor)
+            && slowestWriter.delays->writeUs <= ms * 1000 / kFailoverToWriteRatio;
     };
     const QString seen
         = u"in %1, heartbeats were at most %2 late (on %3), and storing a vote took %4 (on %5)"_s
               .arg(durationText(std::min<std::int64_t>(seconds, 86'400'000) * 1000),
-                  delayText(latest.delays->worstUs), latest.id, delayText(slowest.delays->writeUs),
-                  slowest.id);
-    const auto *const smallest = std::find_if(kAdvisedMs.begin(), kAdvisedMs.end(), bears);
+                  delayText(mostDelayed.delays->worstUs), mostDelayed.id,
+                  delayText(slowestWriter.delays->writeUs), slowestWriter.id);
+    const auto *const smallest
+        = std::find_if(kAdvisedMs.begin(), kAdvisedMs.end(), toleratesDelays);
     if (smallest == kAdvisedMs.end() || *smallest >= status.failoverWithinMs)
         return {{}, seen + u", which leaves no room for a smaller value"_s};
     return {*smallest,
-        u"%1; it bears %2 times that delay%3"_s.arg(seen, QString::number(reserve),
+        u"%1; it bears %2 times that delay%3"_s.arg(seen, QString::number(safetyFactor),
             seconds < kDaySeconds ? u" (ask again after a busy day)"_s : QString())};
 }
 

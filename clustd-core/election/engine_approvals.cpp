@@ -95,11 +95,11 @@ Approval ElectionEngine::decideDeparture(const NodeId &machine)
                 member.id.value() + " is leaving; let it finish, or cancel that with 'clustd "
                     + "maintenance off " + member.id.value() + "'");
     }
-    std::vector<Member> aim = withoutPair(desiredMembers(&machine));
+    std::vector<Member> remaining = withoutPair(desiredMembers(&machine));
     if (const auto next = successor(std::nullopt);
-        next && machine == m_self.machine && aim.size() == 1)
-        aim = {{*next}}; // J5: the successor becomes the only voter.
-    const VoterSet next(Epoch{}, aim);
+        next && machine == m_self.machine && remaining.size() == 1)
+        remaining = {{*next}}; // J5: the successor becomes the only voter.
+    const VoterSet next(Epoch{}, remaining);
     if (next.contains(machine))
         return obstacle(Verdict::Refused, "no other machine could become a voter that serves");
     if (!isMajority(next, [this](const NodeId &id) { return hears(id); }))

@@ -11,7 +11,7 @@ namespace clustd::election {
 namespace {
 /// A replica that lags by more than this many times failover_within has not caught up (Ongaro 2014,
 /// §4.2.1).
-constexpr int kBarrierLifetime = 4;
+constexpr int kBarrierLifetimeFactor = 4;
 } // namespace
 
 // ---- J1
@@ -73,11 +73,11 @@ std::optional<bool> ElectionEngine::agreedSynchronous() const
         return !hears(peer.id) || (!isUnknown && peer.membership.wantsSynchronous != !own);
     });
     // The master's own file is not enough. At least one other voter with data must have said so.
-    const bool isSeconded = std::ranges::any_of(m_peers.all(), [&](const Peer &peer) {
+    const bool isConfirmedByPeer = std::ranges::any_of(m_peers.all(), [&](const Peer &peer) {
         return hears(peer.id) && m_set->contains(peer.id)
             && (peer.membership.wantsSynchronous || !m_machine.data);
     });
-    return isAgreed && isSeconded ? std::optional(own) : std::nullopt;
+    return isAgreed && isConfirmedByPeer ? std::optional(own) : std::nullopt;
 }
 
 bool ElectionEngine::hearsEarlierRelease() const
@@ -103,7 +103,7 @@ void ElectionEngine::endSynchronous()
 
 void ElectionEngine::readBarrier()
 {
-    m_mandate->barriers.dropBefore(m_now - kBarrierLifetime * m_timing.failoverWithin);
+    m_mandate->barriers.dropBefore(m_now - kBarrierLifetimeFactor * m_timing.failoverWithin);
     if (m_machine.data && m_mandate->barriers.areRequested(m_now))
         m_effects.isDataWanted = true;
 }
@@ -208,8 +208,9 @@ void ElectionEngine::considerCaughtUp(const NodeId &master, const Heartbeat &hea
 /// The data of a learner count as not written by this cluster (D8), whatever token they carry.
 DataPosition ElectionEngine::countedPosition(const DataPosition &position) const
 {
-    const bool isBrought = m_recovery ? m_isNewMachine && m_recovery->knowsOfMaster() : isLearner();
-    return isBrought && !mutated(Mutation::BroughtDataCompete)
+    const bool isForeignData
+        = m_recovery ? m_isNewMachine && m_recovery->knowsOfMaster() : isLearner();
+    return isForeignData && !mutated(Mutation::BroughtDataCompete)
         ? DataPosition{Term{}, position.offset}
         : position;
 }

@@ -138,11 +138,11 @@ std::string ElectionEngine::firstStartRefusal() const
             const FirstCopy theirs{*peer->service.data, peer->service.origin};
             if (!isUnwritten(theirs.position))
                 return id.value() + " has newer data";
-            const bool isLittle
+            const bool isLagTolerable
                 = own.position.offset != 0 && mayLack(own.position, theirs.position);
             if (own.isEmpty() && !theirs.isEmpty())
                 newer = id.value() + " has data, and this machine has none yet";
-            else if (!own.isRivalOf(theirs) && !theirs.yieldsTo(own) && !isLittle)
+            else if (!own.isRivalOf(theirs) && !theirs.yieldsTo(own) && !isLagTolerable)
                 newer = id.value() + " has newer data";
         } else if (std::find(m_gone.begin(), m_gone.end(), id) != m_gone.end()) {
             continue;
@@ -178,7 +178,7 @@ std::string ElectionEngine::rivalsText() const
     const NodeId *first = nullptr;
     FirstCopy copy;
     std::string rivals;
-    const auto look = [&](const NodeId &id, const ServiceRecord &record) {
+    const auto consider = [&](const NodeId &id, const ServiceRecord &record) {
         if (!record.data || record.origin == 0 || !isUnwritten(*record.data))
             return;
         const FirstCopy other{*record.data, record.origin};
@@ -191,10 +191,10 @@ std::string ElectionEngine::rivalsText() const
                   "which one stays";
         }
     };
-    look(m_self.machine, m_machine.service);
+    consider(m_self.machine, m_machine.service);
     for (const Peer &peer : m_peers.all()) {
         if (hears(peer.id))
-            look(peer.id, peer.service);
+            consider(peer.id, peer.service);
     }
     return rivals;
 }
@@ -205,15 +205,15 @@ Term ElectionEngine::highestToken() const
 {
     Term highest;
     const Term credible{m_term.value() + kTermJumpMax / 2}; // The others take no larger jump.
-    const auto look = [&](const std::optional<DataPosition> &data) {
+    const auto consider = [&](const std::optional<DataPosition> &data) {
         if (data && data->token <= credible)
             highest = std::max(highest, data->token);
     };
-    look(m_machine.service.data);
+    consider(m_machine.service.data);
     if (isLearner() && m_dataRead) // It reports no token, but would go on writing after its own.
-        look(m_dataRead->position);
+        consider(m_dataRead->position);
     for (const Peer &peer : m_peers.all())
-        look(peer.service.data);
+        consider(peer.service.data);
     return highest;
 }
 
@@ -253,7 +253,7 @@ std::vector<Member> ElectionEngine::aimedMembers() const
     // A standby is in no set, so nobody could keep it from the role.
     const bool hasStandbys = m_wanted.others.size() + 1 > members.size();
     const Member *own = m_set->find(m_self.machine); // A witness still, where loss was accepted
-    const bool mayGoOnAlone
+    const bool mayCommitAlone
         = copies == 2 && !hasStandbys && m_replication.number != 0 && own && !own->isWitness;
     const bool isLate = m_now >= m_replicationAt + m_timing.failoverWithin;
     for (Member &member : members) {
@@ -263,7 +263,7 @@ std::vector<Member> ElectionEngine::aimedMembers() const
             continue;
         const Member *present = m_set->find(member.id);
         member.isWitness
-            = !present || present->isWitness || (mayGoOnAlone && (isLate || !hears(member.id)));
+            = !present || present->isWitness || (mayCommitAlone && (isLate || !hears(member.id)));
     }
     return members;
 }

@@ -10,51 +10,52 @@ namespace clustd::election {
 
 Transition::Transition(
     const std::optional<DurableState> &stored, const std::string &elector, NodeId self)
-    : m_here{std::move(self)}
+    : m_switched{std::move(self)}
 {
     if (!stored || stored->commitment.elector == elector || mutated(Mutation::NoTransition))
         return;
-    m_former = stored->commitment.elector;
-    m_machines = stored->commitment.others;
-    if (m_former == kByVotes && stored->set) {
-        m_voters = stored->set;
-        for (const Member &member : m_voters->members())
-            m_machines.push_back(member.id);
+    m_previousMethod = stored->commitment.elector;
+    m_previousMachines = stored->commitment.others;
+    if (m_previousMethod == kByVotes && stored->set) {
+        m_previousVoters = stored->set;
+        for (const Member &member : m_previousVoters->members())
+            m_previousMachines.push_back(member.id);
     }
-    consider();
+    endIfEnoughSwitched();
 }
 
-bool Transition::isHere(const NodeId &id) const
+bool Transition::hasSwitched(const NodeId &id) const
 {
-    return std::find(m_here.begin(), m_here.end(), id) != m_here.end()
-        || std::find(m_givenUp.begin(), m_givenUp.end(), id) != m_givenUp.end();
+    return std::find(m_switched.begin(), m_switched.end(), id) != m_switched.end()
+        || std::find(m_declaredGone.begin(), m_declaredGone.end(), id) != m_declaredGone.end();
 }
 
 void Transition::noteHere(const NodeId &id)
 {
-    if (isOver() || isHere(id))
+    if (isOver() || hasSwitched(id))
         return;
-    m_here.push_back(id);
-    consider();
+    m_switched.push_back(id);
+    endIfEnoughSwitched();
 }
 
 void Transition::noteGone(const NodeId &id)
 {
-    std::erase(m_here, id);
+    std::erase(m_switched, id);
 }
 
 void Transition::giveUp(const std::vector<NodeId> &gone)
 {
-    m_givenUp.insert(m_givenUp.end(), gone.begin(), gone.end());
-    consider();
+    m_declaredGone.insert(m_declaredGone.end(), gone.begin(), gone.end());
+    endIfEnoughSwitched();
 }
 
-void Transition::consider()
+void Transition::endIfEnoughSwitched()
 {
-    const auto isHere = [this](const NodeId &id) { return this->isHere(id); };
-    const bool areThere = m_voters ? isMajority(*m_voters, isHere)
-                                   : std::all_of(m_machines.begin(), m_machines.end(), isHere);
-    if (areThere)
+    const auto hasSwitched = [this](const NodeId &id) { return this->hasSwitched(id); };
+    const bool haveEnoughSwitched = m_previousVoters
+        ? isMajority(*m_previousVoters, hasSwitched)
+        : std::all_of(m_previousMachines.begin(), m_previousMachines.end(), hasSwitched);
+    if (haveEnoughSwitched)
         end();
 }
 
@@ -62,8 +63,8 @@ std::vector<NodeId> Transition::waitingFor() const
 {
     std::vector<NodeId> missing;
     if (!isOver()) {
-        std::copy_if(m_machines.begin(), m_machines.end(), std::back_inserter(missing),
-            [this](const NodeId &id) { return !isHere(id); });
+        std::copy_if(m_previousMachines.begin(), m_previousMachines.end(),
+            std::back_inserter(missing), [this](const NodeId &id) { return !hasSwitched(id); });
     }
     return missing;
 }

@@ -19,13 +19,13 @@ public:
     /// @param elector the present way, as in Commitment
     Transition(const std::optional<DurableState> &stored, const std::string &elector, NodeId self);
 
-    [[nodiscard]] bool isOver() const { return m_former.empty(); }
+    [[nodiscard]] bool isOver() const { return m_previousMethod.empty(); }
     /// @p id takes part in the present way.
     void noteHere(const NodeId &id);
     /// @p id may have gone back to the former way.
     void noteGone(const NodeId &id);
     /// Who was elected in the present way was so by machines that had waited themselves.
-    void end() { m_former.clear(); }
+    void end() { m_previousMethod.clear(); }
     /// A person says that these will never hold the role again.
     void giveUp(const std::vector<NodeId> &gone);
 
@@ -35,14 +35,14 @@ public:
     [[nodiscard]] std::string text() const;
 
 private:
-    [[nodiscard]] bool isHere(const NodeId &id) const;
-    void consider();
+    [[nodiscard]] bool hasSwitched(const NodeId &id) const;
+    void endIfEnoughSwitched();
 
-    std::string m_former; ///< Empty: over
-    SharedVoterSet m_voters; ///< Null unless votes decided
-    std::vector<NodeId> m_machines;
-    std::vector<NodeId> m_here;
-    std::vector<NodeId> m_givenUp;
+    std::string m_previousMethod; ///< Empty: over
+    SharedVoterSet m_previousVoters; ///< Null unless votes decided
+    std::vector<NodeId> m_previousMachines;
+    std::vector<NodeId> m_switched;
+    std::vector<NodeId> m_declaredGone;
 };
 
 /// Commitment::elector where the machines vote, and where there are two and no quorum.

@@ -12,13 +12,13 @@ namespace {
 
 constexpr qsizetype kMetricsBytesMax = qsizetype{4} * 1024 * 1024;
 
-struct Look
+struct MetricsPoll
 {
-    qsizetype open = 0;
-    std::vector<ServerState> found;
+    qsizetype pendingReplies = 0;
+    std::vector<ServerState> states;
 };
 
-double shareOf(const Fill &fill)
+double usedFraction(const Fill &fill)
 {
     return double(fill.used) / double(fill.quota);
 }
@@ -27,21 +27,22 @@ double shareOf(const Fill &fill)
 
 void lookAtServers(Servers &servers, std::function<void(const std::vector<ServerState> &)> done)
 {
-    const auto look = std::make_shared<Look>();
-    look->open = servers.count();
+    const auto metricsPoll = std::make_shared<MetricsPoll>();
+    metricsPoll->pendingReplies = servers.count();
     for (qsizetype server = 0; server < servers.count(); ++server) {
-        look->found.push_back({servers.nameOf(server), {}, QSslCertificate()});
+        metricsPoll->states.push_back({servers.nameOf(server), {}, QSslCertificate()});
         QNetworkReply *reply = servers.read(server, u"/metrics"_s);
         reply->setParent(&servers);
-        QObject::connect(reply, &QNetworkReply::finished, &servers, [reply, look, done, server] {
-            reply->deleteLater();
-            ServerState &state = look->found[std::size_t(server)];
-            state.certificate = reply->sslConfiguration().peerCertificate();
-            if (reply->error() == QNetworkReply::NoError)
-                state.fill = fillOf(reply->read(kMetricsBytesMax));
-            if (--look->open == 0)
-                done(look->found);
-        });
+        QObject::connect(
+            reply, &QNetworkReply::finished, &servers, [reply, metricsPoll, done, server] {
+                reply->deleteLater();
+                ServerState &state = metricsPoll->states[std::size_t(server)];
+                state.certificate = reply->sslConfiguration().peerCertificate();
+                if (reply->error() == QNetworkReply::NoError)
+                    state.fill = fillOf(reply->read(kMetricsBytesMax));
+                if (--metricsPoll->pendingReplies == 0)
+                    done(metricsPoll->states);
+            });
     }
 }
 
@@ -49,7 +50,8 @@ const ServerState *fullestOf(const std::vector<ServerState> &servers)
 {
     const ServerState *fullest = nullptr;
     for (const ServerState &one : servers) {
-        if (one.fill && (fullest == nullptr || shareOf(*one.fill) > shareOf(*fullest->fill)))
+        if (one.fill
+            && (fullest == nullptr || usedFraction(*one.fill) > usedFraction(*fullest->fill)))
             fullest = &one;
     }
     return fullest;

@@ -27,13 +27,13 @@ QString toneOf(const control::ClusterStatus &status)
 
 QJsonArray lastStories(std::vector<control::EventEntry> entries)
 {
-    constexpr qsizetype kShown = 10;
+    constexpr qsizetype kIncidentsMax = 10;
     control::sortByTime(entries);
     control::StoryBuilder builder;
     for (const control::EventEntry &entry : entries)
         builder.add(control::timelineEvent(entry));
     QJsonArray stories;
-    for (std::size_t i = entries.size(); i-- > 0 && stories.size() < kShown;) {
+    for (std::size_t i = entries.size(); i-- > 0 && stories.size() < kIncidentsMax;) {
         const control::Story *story = builder.storyOf(i);
         if (story != nullptr && story->events.front() == i)
             stories.append(QJsonObject{{u"time"_s, entries[i].time},

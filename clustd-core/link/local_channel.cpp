@@ -20,10 +20,10 @@ namespace clustd::link {
 using namespace Qt::Literals::StringLiterals;
 
 namespace {
-constexpr qsizetype kHeadBytes = 4;
+constexpr qsizetype kLengthPrefixBytes = 4;
 
 /// @param call bind(2) or connect(2)
-template <typename Call> bool callWith(Call call, int socket, const QByteArray &name)
+template <typename Call> bool callWithAddress(Call call, int socket, const QByteArray &name)
 {
     sockaddr_un address{};
     if (name.size() >= qsizetype(sizeof address.sun_path)) {
@@ -38,32 +38,32 @@ template <typename Call> bool callWith(Call call, int socket, const QByteArray &
 } // namespace
 
 LocalAddress::LocalAddress(const QString &path)
-    : m_folder(::open(QFile::encodeName(QFileInfo(path).path()).constData(), O_PATH | O_CLOEXEC))
-    , m_name("/proc/self/fd/" + QByteArray::number(m_folder.get()) + '/'
+    : m_directory(::open(QFile::encodeName(QFileInfo(path).path()).constData(), O_PATH | O_CLOEXEC))
+    , m_procPath("/proc/self/fd/" + QByteArray::number(m_directory.get()) + '/'
           + QFile::encodeName(QFileInfo(path).fileName()))
 {
 }
 
 bool LocalAddress::bind(int socket) const
 {
-    return callWith(::bind, socket, m_name);
+    return callWithAddress(::bind, socket, m_procPath);
 }
 
 bool LocalAddress::connect(int socket) const
 {
-    return callWith(::connect, socket, m_name);
+    return callWithAddress(::connect, socket, m_procPath);
 }
 
 LocalChannel::LocalChannel(
-    QLocalSocket *socket, crypto::PeerRole other, quint32 most, QObject *parent)
+    QLocalSocket *socket, crypto::PeerRole peerRole, quint32 messageBytesMax, QObject *parent)
     : QObject(parent)
     , m_socket(socket)
-    , m_other(other)
-    , m_most(most)
+    , m_peerRole(peerRole)
+    , m_messageBytesMax(messageBytesMax)
 {
     m_socket->setParent(this);
     connect(m_socket, &QLocalSocket::readyRead, this, &LocalChannel::read);
-    connect(m_socket, &QLocalSocket::disconnected, this, [this] { end(u"closed"_s); });
+    connect(m_socket, &QLocalSocket::disconnected, this, [this] { closeWithReason(u"closed"_s); });
     // What came before this was made has told nobody.
     QMetaObject::invokeMethod(this, &LocalChannel::read, Qt::QueuedConnection);
 }
@@ -73,9 +73,10 @@ bool LocalChannel::send(const wire::Content &content)
     if (m_isLost)
         return false;
     const QByteArray bytes = wire::encode(content);
-    char head[kHeadBytes];
-    qToBigEndian(static_cast<quint32>(bytes.size()), head);
-    return m_socket->write(head, kHeadBytes) == kHeadBytes && m_socket->write(bytes) >= 0;
+    char prefix[kLengthPrefixBytes];
+    qToBigEndian(static_cast<quint32>(bytes.size()), prefix);
+    return m_socket->write(prefix, kLengthPrefixBytes) == kLengthPrefixBytes
+        && m_socket->write(bytes) >= 0;
 }
 
 qint64 LocalChannel::queuedBytes() const
@@ -86,22 +87,22 @@ qint64 LocalChannel::queuedBytes() const
 void LocalChannel::read()
 {
     m_buffer += m_socket->readAll();
-    while (!m_isLost && m_buffer.size() >= kHeadBytes) {
+    while (!m_isLost && m_buffer.size() >= kLengthPrefixBytes) {
         const auto size = qFromBigEndian<quint32>(m_buffer.constData());
-        if (size > m_most)
-            return end(u"a message is too long"_s);
-        if (m_buffer.size() - kHeadBytes < qsizetype(size))
+        if (size > m_messageBytesMax)
+            return closeWithReason(u"a message is too long"_s);
+        if (m_buffer.size() - kLengthPrefixBytes < qsizetype(size))
             return;
         const auto content
-            = wire::decode(m_buffer.mid(kHeadBytes, qsizetype(size)), m_other, false);
+            = wire::decode(m_buffer.mid(kLengthPrefixBytes, qsizetype(size)), m_peerRole, false);
         if (!content)
-            return end(u"a message is malformed"_s);
-        m_buffer.remove(0, kHeadBytes + qsizetype(size));
+            return closeWithReason(u"a message is malformed"_s);
+        m_buffer.remove(0, kLengthPrefixBytes + qsizetype(size));
         Q_EMIT received(*content);
     }
 }
 
-void LocalChannel::end(const QString &why)
+void LocalChannel::closeWithReason(const QString &why)
 {
     if (std::exchange(m_isLost, true))
         return;

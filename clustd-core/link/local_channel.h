@@ -23,8 +23,8 @@ public:
     [[nodiscard]] bool connect(int socket) const;
 
 private:
-    Descriptor m_folder;
-    QByteArray m_name; ///< As this process may call it while this object lives
+    Descriptor m_directory;
+    QByteArray m_procPath; ///< As this process may call it while this object lives
 };
 
 /// Contents over a Unix socket between a daemon and a program on its machine: each with its length
@@ -43,8 +43,8 @@ public:
     /// @param socket connected; becomes a child
     /// @param other what the other side may say, see wire::decode()
     /// @param most bytes of one content from there
-    LocalChannel(
-        QLocalSocket *socket, crypto::PeerRole other, quint32 most, QObject *parent = nullptr);
+    LocalChannel(QLocalSocket *socket, crypto::PeerRole peerRole, quint32 messageBytesMax,
+        QObject *parent = nullptr);
 
     /// False once it is lost.
     bool send(const wire::Content &content);
@@ -58,11 +58,11 @@ Q_SIGNALS:
 
 private:
     void read();
-    void end(const QString &why);
+    void closeWithReason(const QString &why);
 
     QLocalSocket *m_socket;
-    const crypto::PeerRole m_other;
-    const quint32 m_most;
+    const crypto::PeerRole m_peerRole;
+    const quint32 m_messageBytesMax;
     QByteArray m_buffer;
     bool m_isLost = false;
 };

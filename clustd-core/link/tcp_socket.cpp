@@ -32,10 +32,10 @@ std::optional<quint64> receivedBytes(qintptr socket)
 {
     tcp_info info = {};
     socklen_t size = sizeof info;
-    const bool isTold
+    const bool isAvailable
         = getsockopt(static_cast<int>(socket), IPPROTO_TCP, TCP_INFO, &info, &size) == 0
         && size >= offsetof(tcp_info, tcpi_bytes_received) + sizeof info.tcpi_bytes_received;
-    return isTold ? std::optional<quint64>(info.tcpi_bytes_received) : std::nullopt;
+    return isAvailable ? std::optional<quint64>(info.tcpi_bytes_received) : std::nullopt;
 }
 
 qint64 unconfirmedBytes(qintptr socket)

@@ -73,9 +73,9 @@ std::optional<election::DurableState> underPresentNames(
     }
     auto set = std::make_shared<const election::VoterSet>(
         state.set->epoch(), std::move(members), state.set->identity());
-    const bool isOfFile = election::isMajority(
+    const bool isMajorityConfigured = election::isMajority(
         *set, [&](const NodeId &id) { return find(present, &MachineName::id, id) != nullptr; });
-    if (!isOfFile)
+    if (!isMajorityConfigured)
         return std::nullopt;
     if (state.votedFor)
         state.votedFor->machine = nameOf(state.votedFor->machine);

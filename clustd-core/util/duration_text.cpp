@@ -20,7 +20,7 @@ struct Unit
 };
 
 constexpr std::array<Unit, 4> kUnits{{{u"ms", 1ms}, {u"s", 1s}, {u"m", 1min}, {u"h", 1h}}};
-constexpr Duration kLongest = 10000h;
+constexpr Duration kParsedDurationMax = 10000h;
 
 } // namespace
 
@@ -40,7 +40,7 @@ Result<Duration> parseDuration(QStringView text)
             unit = known.span;
     }
     const double nanoseconds = match.captured(1).toDouble() * static_cast<double>(unit.count());
-    if (nanoseconds > static_cast<double>(kLongest.count()))
+    if (nanoseconds > static_cast<double>(kParsedDurationMax.count()))
         return fail(ErrorCode::Config, {}, quoted(text.toString()) + u" is longer than 10000h"_s,
             u"use a shorter time"_s);
     return Duration(static_cast<Duration::rep>(std::llround(nanoseconds)));

@@ -5,14 +5,14 @@ namespace clustd {
 using namespace Qt::Literals::StringLiterals;
 
 namespace {
-constexpr qint64 kHourS = 3600;
-constexpr qint64 kDayS = 24 * kHourS;
+constexpr qint64 kSecondsPerHour = 3600;
+constexpr qint64 kSecondsPerDay = 24 * kSecondsPerHour;
 } // namespace
 
 bool endsSoon(const QDateTime &begin, const QDateTime &end, const QDateTime &now)
 {
     const qint64 lifetime = begin.secsTo(end);
-    return now.secsTo(end) < (lifetime < 3 * kDayS ? lifetime / 4 : 14 * kDayS);
+    return now.secsTo(end) < (lifetime < 3 * kSecondsPerDay ? lifetime / 4 : 14 * kSecondsPerDay);
 }
 
 QString expiryText(const QDateTime &end, const QDateTime &now)
@@ -21,9 +21,9 @@ QString expiryText(const QDateTime &end, const QDateTime &now)
     const QString day = end.toUTC().date().toString(Qt::ISODate);
     if (left <= 0)
         return u"expired on "_s + day;
-    const bool isDays = left >= 2 * kDayS;
+    const bool isDays = left >= 2 * kSecondsPerDay;
     return u"expires on %1, in %2 %3"_s.arg(day)
-        .arg(isDays ? left / kDayS : left / kHourS + 1)
+        .arg(isDays ? left / kSecondsPerDay : left / kSecondsPerHour + 1)
         .arg(isDays ? u"days"_s : u"h"_s);
 }
 

@@ -13,7 +13,7 @@ namespace {
 
 /// Segments that nobody can write to are as they are in the file. What the loader has relocated is
 /// in a writable one, even where it was made read-only afterwards.
-int releaseReadOnly(dl_phdr_info *object, std::size_t, void *keep)
+int releaseReadOnlySegments(dl_phdr_info *object, std::size_t, void *keep)
 {
     const std::string_view name = object->dlpi_name; // Empty: the program itself
     const bool isOwn = name.empty() || name.find("/libc.so") != std::string_view::npos;
@@ -36,7 +36,7 @@ int releaseReadOnly(dl_phdr_info *object, std::size_t, void *keep)
 
 void releaseStartupPages(Keep keep)
 {
-    ::dl_iterate_phdr(&releaseReadOnly, &keep);
+    ::dl_iterate_phdr(&releaseReadOnlySegments, &keep);
     ::malloc_trim(0);
 }
 

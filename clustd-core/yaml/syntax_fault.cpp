@@ -13,20 +13,21 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// Faults of one kind to whoever wrote the file.
-struct SyntaxKind
+struct SyntaxErrorKind
 {
-    std::vector<std::string_view> said; ///< How the reader's text begins: it has no codes
+    std::vector<std::string_view>
+        messagePrefixes; ///< How the reader's text begins: it has no codes
     QString what;
     QString remedy;
 };
 
-const QString kOnTwoLines
+const QString kCheckLinesRemedy
     = u"check indentation, quotes and colons on this line and the one before"_s;
 
-const std::vector<SyntaxKind> &syntaxKinds()
+const std::vector<SyntaxErrorKind> &syntaxErrorKinds()
 {
     using namespace YAML::ErrorMsg;
-    static const std::vector<SyntaxKind> kinds{
+    static const std::vector<SyntaxErrorKind> kinds{
         {{EOF_IN_SCALAR}, u"a quote is still open at the end of the file"_s,
             u"close it; it may be on an earlier line"_s},
         {{DOC_IN_SCALAR}, u"a quote is still open where a line begins with '---'"_s,
@@ -54,23 +55,25 @@ const std::vector<SyntaxKind> &syntaxKinds()
         {{CHAR_IN_BLOCK, ZERO_INDENT_IN_BLOCK}, u"there is text behind a '|' or '>'"_s,
             u"write it on the lines below, or put the whole value in single quotes"_s},
         {{MAP_KEY, MAP_VALUE}, u"a key cannot stand here"_s,
-            kOnTwoLines + u"; put a value that contains ': ' in single quotes"_s},
-        {{END_OF_MAP, END_OF_SEQ}, u"it does not fit the lines above"_s, kOnTwoLines}};
+            kCheckLinesRemedy + u"; put a value that contains ': ' in single quotes"_s},
+        {{END_OF_MAP, END_OF_SEQ}, u"it does not fit the lines above"_s, kCheckLinesRemedy}};
     return kinds;
 }
 
 } // namespace
 
-YamlFault syntaxFault(int line, std::string_view said)
+YamlFault syntaxFault(int line, std::string_view parserMessage)
 {
     const QString what = u"this is not YAML"_s;
-    const std::vector<SyntaxKind> &kinds = syntaxKinds();
-    const auto kind = std::find_if(kinds.begin(), kinds.end(), [said](const SyntaxKind &one) {
-        return std::any_of(one.said.begin(), one.said.end(),
-            [said](std::string_view beginning) { return said.starts_with(beginning); });
-    });
+    const std::vector<SyntaxErrorKind> &kinds = syntaxErrorKinds();
+    const auto kind
+        = std::find_if(kinds.begin(), kinds.end(), [parserMessage](const SyntaxErrorKind &one) {
+              return std::any_of(one.messagePrefixes.begin(), one.messagePrefixes.end(),
+                  [parserMessage](
+                      std::string_view beginning) { return parserMessage.starts_with(beginning); });
+          });
     if (kind == kinds.end())
-        return {line, what, kOnTwoLines};
+        return {line, what, kCheckLinesRemedy};
     return {line, what + u": "_s + kind->what, kind->remedy};
 }
 

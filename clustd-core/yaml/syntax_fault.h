@@ -10,6 +10,6 @@ namespace clustd::yaml {
 /// file, and what stands there may be a secret. Thread: any.
 /// @param said the reader's text, by which its kinds of fault are told apart; nothing of it is
 /// shown
-[[nodiscard]] YamlFault syntaxFault(int line, std::string_view said);
+[[nodiscard]] YamlFault syntaxFault(int line, std::string_view parserMessage);
 
 } // namespace clustd::yaml

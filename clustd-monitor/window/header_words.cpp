@@ -19,7 +19,7 @@ QString escaped(const QString &text)
     return printable(text).toHtmlEscaped();
 }
 
-bool isUnanswered(const Cluster &cluster)
+bool isLiveStatusStale(const Cluster &cluster)
 {
     return cluster.isStale() && !cluster.cursor();
 }
@@ -37,7 +37,7 @@ QStringList headlineParts(const Cluster &cluster, const QPalette &colors)
 {
     const control::ClusterStatus &status = *cluster.status();
     const qint64 now = cluster.cursor().value_or(QDateTime::currentMSecsSinceEpoch());
-    const Headline headline = isUnanswered(cluster)
+    const Headline headline = isLiveStatusStale(cluster)
         ? Headline::ofOld(status, now - cluster.connection()->heardMs())
         : Headline::of(status);
     const auto muted = [&colors](const QString &text) {
@@ -59,7 +59,7 @@ QStringList headlineParts(const Cluster &cluster, const QPalette &colors)
 
 QStringList sublineParts(const Cluster &cluster, const QPalette &colors)
 {
-    if (isUnanswered(cluster))
+    if (isLiveStatusStale(cluster))
         return {inTone(HeaderView::tr("asking the other machines …"), Tone::Muted, colors)};
     const control::ClusterStatus &status = *cluster.status();
     const qint64 now = cluster.cursor().value_or(QDateTime::currentMSecsSinceEpoch());
@@ -137,9 +137,9 @@ QString fittedLine(QStringList parts, const QFont &font, int width)
         return line;
     const int room = roomAfter(line + separator + u'…');
     measure.setHtml(leftOut);
-    const QString begun
+    const QString elided
         = QFontMetrics(font).elidedText(measure.toPlainText() + u" …"_s, Qt::ElideRight, room);
-    return line + separator + (begun.isEmpty() ? u"…"_s : begun.toHtmlEscaped());
+    return line + separator + (elided.isEmpty() ? u"…"_s : elided.toHtmlEscaped());
 }
 
 } // namespace clustd::monitor
