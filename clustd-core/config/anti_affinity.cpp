@@ -28,7 +28,7 @@ bool AntiAffinity::avoidsTransitively(const QString &from, const QString &to) co
 QStringList AntiAffinity::apartFrom() const
 {
     QStringList names = m_filesByInstance.value(m_ownInstance).avoid;
-    // In a circle each is to be alone, whomever its own file names.
+    // Instances that form a cycle all avoid each other, even those that do not name each other.
     for (auto file = m_filesByInstance.keyBegin(); file != m_filesByInstance.keyEnd(); ++file) {
         const QString &other = *file;
         if (avoidsTransitively(m_ownInstance, other) && avoidsTransitively(other, m_ownInstance))

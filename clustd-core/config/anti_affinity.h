@@ -6,31 +6,34 @@
 
 namespace clustd::config {
 
-/// What one file says of keeping services apart.
+/// The anti-affinity settings from the configuration file of one instance.
 struct AvoidingFile
 {
-    QStringList avoid; ///< `cluster.avoid`
-    bool movesBack
-        = false; ///< The instance has a `failback`, so its role can leave a machine that serves
+    QStringList avoid; ///< The instances named in `cluster.avoid`.
+    /// True if `failback` is set, which allows a healthy master to hand over.
+    bool movesBack = false;
 };
 
-/// Which of several instances gives way where they avoid each other, so that they part and stay:
-/// if both did, both would go to the same machine, again and again.
+/// Decides which instance moves away when instances that avoid each other are master on the same
+/// machine. If both moved, they would meet on the next machine, again and again.
 ///
-/// The same on all machines, as long as the files are.
+/// All machines reach the same decision as long as their configuration files are the same.
 class AntiAffinity
 {
 public:
-    /// @param files by the name of their instance, with all that are named there, one by another
+    /// @param files the settings by instance name, including all instances that are avoided
+    /// directly or indirectly
     AntiAffinity(QString ownInstance, QMap<QString, AvoidingFile> files);
 
-    /// While this machine is master of one of them, it is the last choice as the next master here.
+    /// The instances that this instance avoids. A machine that is master of one of them is the last
+    /// choice as the next master of this instance.
     [[nodiscard]] QStringList apartFrom() const;
-    /// Those of apartFrom() for which a master that serves leaves.
+    /// The subset of apartFrom() that makes a running master of this instance move to another
+    /// machine.
     [[nodiscard]] QStringList givesWayTo() const;
 
 private:
-    /// Whether @p from avoids @p to, or one that does.
+    /// Whether instance @p from avoids instance @p to, directly or through a chain of others.
     [[nodiscard]] bool avoidsTransitively(const QString &from, const QString &to) const;
 
     QString m_ownInstance;

@@ -7,9 +7,10 @@
 
 namespace clustd::config {
 
-/// The certificates in @p files (Config::renewed) that end soon (util/expiry.h) or have ended, each
-/// with its key. Of several authorities in one file the last to end counts: the others are being
-/// replaced. Thread: any; reads the files as they are now.
+/// Returns a finding, with its configuration key, for each certificate in @p files
+/// (Config::renewed) that has expired or expires soon (util/expiry.h). In a CA bundle, only the
+/// certificate that expires last is checked, because the others are being replaced.
+/// Thread: any. Reads the files on each call.
 [[nodiscard]] QList<yaml::Finding> endingCertificates(
     const QList<yaml::RenewedFile> &files, const QDateTime &now);
 

@@ -97,7 +97,7 @@ QString text(const std::vector<Machine> &machines)
     return u'[' + shown.join(u", "_s) + u']';
 }
 
-/// The member of @p config that kPath leads to.
+/// The member of @p config that the chain of member pointers kPath selects.
 template <auto... kPath> auto &memberOf(auto &config)
 {
     return (config.*....*kPath);
@@ -112,7 +112,7 @@ template <auto... kPath> QString changeText(const Config &old, const Config &upd
     if constexpr (requires { text(before); })
         return text(before) + u" -> "_s + text(after);
     else
-        return u"changed"_s; // It may be secret, or too long for a line.
+        return u"changed"_s; // The value may be secret, or too long for one line.
 }
 
 template <auto... kPath> void copyMember(Config &config, const Config &from)
@@ -120,13 +120,14 @@ template <auto... kPath> void copyMember(Config &config, const Config &from)
     memberOf<kPath...>(config) = memberOf<kPath...>(from);
 }
 
-/// @param key where a row has several
+/// A setting whose changes a reload reports.
+/// @param key needed only if the table row covers several keys
 template <auto... kPath> Setting reportedSetting(const QString &key = {})
 {
     return {key, &changeText<kPath...>, &copyMember<kPath...>};
 }
 
-/// What changes is told by other keys, or by whoever takes it.
+/// A setting whose changes are reported under other keys, or by the code that applies it.
 template <auto... kPath> Setting unreportedSetting()
 {
     return {{}, nullptr, &copyMember<kPath...>};

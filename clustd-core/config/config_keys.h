@@ -7,31 +7,34 @@
 
 namespace clustd::config {
 
-/// One member of a Config that a key sets.
+/// Compares and copies the member of Config that one configuration key sets.
 struct Setting
 {
-    QString key; ///< "cluster.name"
-    /// "2s -> 3s"; empty: nothing has changed. Null: that is told elsewhere.
+    QString key; ///< The configuration key, such as "cluster.name".
+    /// Describes a change of the value, such as "2s -> 3s", or returns an empty string if there is
+    /// none. The pointer is null if changes are reported elsewhere.
     QString (*change)(const Config &old, const Config &updated);
     void (*copyMember)(Config &config, const Config &from);
 };
 
-/// A key of the configuration: its row of docs/CONFIGURATION.md and clustd.yml(5), with Markdown's
-/// marks, and what it sets.
+/// Describes one configuration key: its row in docs/CONFIGURATION.md and clustd.yml(5), in
+/// Markdown, and the members of Config that it sets.
 struct KeyRow
 {
     enum Applies { Live, AtStart };
-    QString key; ///< "`http.bind`", or several that belong together
-    Applies applies; ///< Live: a reload applies it
-    QString byDefault; ///< "required" where it must be there
-    QString meaning; ///< Sentences without the last full stop
+    QString key; ///< A key such as "`http.bind`", or several related keys.
+    /// Whether a change takes effect on reload (Live) or needs a restart (AtStart).
+    Applies applies;
+    QString byDefault; ///< The default value, or "required".
+    QString meaning; ///< The description of the key, without the final full stop.
     QList<Setting> settings;
 };
 
-/// All keys but those of drivers, which their types explain. Thread: any.
+/// All configuration keys except those of drivers, which each driver type documents. Thread: any.
 [[nodiscard]] const QList<KeyRow> &keyTable();
 
-/// Gives @p config what @p from says of all keys that a reload applies, or of all others.
+/// Copies from @p from to @p config either all keys that a reload applies (Live) or all keys that
+/// need a restart (AtStart).
 void takeKeys(KeyRow::Applies applies, Config &config, const Config &from);
 
 } // namespace clustd::config

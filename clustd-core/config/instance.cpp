@@ -15,7 +15,8 @@ namespace {
 
 const QString kConfigDirectory = u"/etc/clustd"_s;
 const QString kConfigSuffix = u".yml"_s;
-const QString kLegacyConfigFile = u"/etc/clustd.yml"_s; ///< Where the unit of earlier builds had it
+/// The configuration file that the systemd unit of earlier releases used.
+const QString kLegacyConfigFile = u"/etc/clustd.yml"_s;
 
 } // namespace
 

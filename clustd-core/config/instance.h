@@ -7,30 +7,35 @@
 
 namespace clustd::config {
 
-/// One clustd of several on a machine, called as its file: `db` is /etc/clustd/db.yml under the
-/// unit clustd@db.service. `config` is the usual one, /etc/clustd/config.yml under clustd.service.
+/// One of several clustd instances on a machine, named after its configuration file. The instance
+/// `db` has /etc/clustd/db.yml and the unit clustd@db.service. The default instance is `config`,
+/// with /etc/clustd/config.yml and clustd.service.
 class Instance
 {
 public:
     Instance() = default;
-    /// @param name as isName() wants it
+    /// @param name must satisfy isName()
     explicit Instance(QString name)
         : m_name(std::move(name))
     {
     }
-    /// Nothing for a file elsewhere: nothing else of the machine goes by it.
+    /// The instance whose configuration file is @p file. Returns nothing for a file in a
+    /// non-standard location, which has no unit or directories named after it.
     [[nodiscard]] static std::optional<Instance> ofFile(const QString &file);
-    /// Those that this machine has a file for, by name, the usual one first.
+    /// All instances that have a configuration file on this machine: the default instance first,
+    /// then the others by name.
     [[nodiscard]] static QList<Instance> all();
 
     [[nodiscard]] const QString &name() const { return m_name; }
     [[nodiscard]] bool isUsual() const { return *this == Instance(); }
     [[nodiscard]] QString file() const;
     [[nodiscard]] QString unit() const;
-    /// " -i db", for a line that begins with `clustd`; empty for the usual one.
+    /// The command-line option that selects this instance, such as " -i db". Empty for the default
+    /// instance.
     [[nodiscard]] QString option() const;
-    [[nodiscard]] QString stateFolder() const; ///< Below /var/lib
-    [[nodiscard]] QString runtimeFolder() const; ///< Below /run, as the unit has it
+    [[nodiscard]] QString stateFolder() const; ///< The state directory, under /var/lib.
+    /// The runtime directory under /run, as set in the systemd unit.
+    [[nodiscard]] QString runtimeFolder() const;
 
     friend bool operator==(const Instance &, const Instance &) = default;
 

@@ -23,7 +23,7 @@ const YamlNode *childOf(const YamlNode *map, QStringView key)
     return found == map->children.end() ? nullptr : &*found;
 }
 
-/// One entry, as it is written.
+/// The fields of one entry of `cluster.machines`, as they are written in the file.
 struct EntryFields
 {
     QString uri;
@@ -66,7 +66,7 @@ struct EntryFields
     friend bool operator==(const EntryFields &, const EntryFields &) = default;
 };
 
-/// `cluster.machines` of one text.
+/// Edits the list `cluster.machines` in the text of a configuration file, line by line.
 class MachineListEditor
 {
 public:
@@ -85,9 +85,10 @@ public:
         }
     }
 
-    /// @param index of an entry, or their number for one more
-    /// @param entry nothing: it is removed
-    /// @return nothing where the lines are not as expected
+    /// Returns the text of the file with one entry replaced, appended or removed.
+    /// @param index the entry to change, or the number of entries to append one
+    /// @param entry the new entry, or nothing to remove the existing one
+    /// @return nothing if the layout of the list is not supported
     [[nodiscard]] std::optional<QByteArray> withEntryAt(
         qsizetype index, const std::optional<EntryFields> &entry)
     {
@@ -98,7 +99,7 @@ public:
         const QString &line = m_lines.at(first);
         const qsizetype indent = m_entryLines.isEmpty() ? indentOf(line) + 2 : indentOf(line);
         qsizetype end = first + 1;
-        // Comments and empty lines belong to the entry only if more of it follows.
+        // Comments and empty lines belong to the entry only if more lines of the entry follow.
         for (qsizetype next = end; next < m_lines.size(); ++next) {
             const QString text = m_lines.at(next).trimmed();
             if (text.isEmpty() || text.startsWith(u'#'))
@@ -118,7 +119,7 @@ public:
     QList<EntryFields> entries;
 
 private:
-    /// -1 for an empty line.
+    /// The number of leading blanks, or -1 for an empty line.
     [[nodiscard]] static qsizetype indentOf(const QString &line)
     {
         static const QRegularExpression letter(u"\\S"_s);
@@ -137,7 +138,7 @@ private:
                 [this](auto i) { return m_lines.value(i).trimmed().startsWith(u"- "); });
     }
 
-    /// "machines: [a, b]" becomes a line for each.
+    /// Rewrites "machines: [a, b]" with one line per entry. Returns false for any other layout.
     [[nodiscard]] bool convertToBlockStyle()
     {
         static const QRegularExpression form(u"^( *machines:) *\\[.*\\]( +#.*?)?\\s*$"_s);
@@ -154,9 +155,10 @@ private:
     }
 
     QStringList m_lines;
-    QString m_carriageReturn; ///< What stands before each line feed
-    qsizetype m_keyLine = -1; ///< Lines count from 0
-    QList<qsizetype> m_entryLines; ///< Of the entries
+    QString m_carriageReturn; ///< "\r" if the file has CRLF line endings, otherwise empty.
+    /// The zero-based line of the key `machines`, or -1 if there is none.
+    qsizetype m_keyLine = -1;
+    QList<qsizetype> m_entryLines; ///< The zero-based first line of each entry.
 };
 
 /// The entries of `cluster.prefer`, and the line of its key.
@@ -169,8 +171,8 @@ std::pair<std::vector<YamlNode>, int> preferredIn(const QByteArray &yaml)
     return {list->kind == YamlNode::Kind::Scalar ? std::vector{*list} : list->children, list->line};
 }
 
-/// A file that prefers an unknown machine is refused. Returns @p yaml itself if the list is written
-/// in a way that cannot be changed line by line.
+/// Removes the machine of @p entry from `cluster.prefer`, because a file that prefers an unknown
+/// machine is invalid. Returns @p yaml unchanged if the list cannot be edited line by line.
 QByteArray withoutPreference(const QByteArray &yaml, const MachineEntry &entry)
 {
     static const QRegularExpression oneLine(

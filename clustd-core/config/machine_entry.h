@@ -9,26 +9,28 @@
 
 #include <optional>
 
-/// Changes one entry of `cluster.machines` in the text of a file, and leaves all other lines as
-/// they are. Thread: any; no I/O.
+/// Changes one entry of `cluster.machines` in the text of a configuration file, and leaves all
+/// other lines unchanged. Thread: any; no I/O.
 namespace clustd::config {
 
 struct MachineEntry
 {
     QString id;
     QUrl uri;
-    std::optional<election::MachineRole> role; ///< Nothing: it is to be no longer there
+    /// The role of the machine, or nothing to remove its entry.
+    std::optional<election::MachineRole> role;
 
     friend bool operator==(const MachineEntry &, const MachineEntry &) = default;
 };
 
-/// "{uri: 'ws://10.0.0.3:3001', id: 'cm-3', role: witness}"
+/// Formats @p entry as YAML: "{uri: 'ws://10.0.0.3:3001', id: 'cm-3', role: witness}".
 [[nodiscard]] QString entryText(const MachineEntry &entry);
 
-/// @p yaml with @p entry in the place of the one with its id or address, else at the end; the very
-/// same bytes where it says so already. A machine that is removed also leaves `cluster.prefer`.
-/// Errors: Refused, where the address is another machine's,
-/// or the list is written in a way that cannot be changed line by line.
+/// Returns @p yaml with @p entry replacing the entry that has the same id or address, or appended
+/// if there is none. Returns the same bytes if nothing needs to change. A machine that is removed
+/// is also removed from `cluster.prefer`.
+/// Errors: Refused, if the address belongs to another machine or the list cannot be edited line by
+/// line.
 [[nodiscard]] Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry);
 
 } // namespace clustd::config

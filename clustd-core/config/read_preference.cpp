@@ -31,7 +31,8 @@ bool matchesMachine(const QString &name, const std::optional<NodeId> &id, const 
         || name.compare(uri.host(), Qt::CaseInsensitive) == 0;
 }
 
-/// The first one has the highest priority; all others have the usual one.
+/// The priority of a machine according to `cluster.prefer`. The earlier it is listed, the higher
+/// its priority. Unlisted machines have the default priority.
 std::int64_t priorityOf(
     const QStringList &preferred, const std::optional<NodeId> &id, const QUrl &uri)
 {
@@ -53,7 +54,8 @@ void readPreferred(const Section &cluster, Config &config, Reading &reading)
     const QStringList names
         = readNameList(cluster, key, u"the id or address of a machine"_s, reading);
     const std::optional<NodeId> self = c.id.value().empty() ? std::nullopt : std::optional(c.id);
-    // The names of some are learnt at the first meeting, and a cluster of less than three grows.
+    // An unknown name is an error only if all ids are known. An id that the file omits is learned
+    // on the first connection, and a cluster of fewer than three machines is expected to grow.
     const bool areAllNamed = c.election != ElectionMode::Etcd && c.machines.size() >= 2
         && reading.findings.faults.isEmpty()
         && std::all_of(c.machines.begin(), c.machines.end(),

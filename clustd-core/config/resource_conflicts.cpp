@@ -38,7 +38,7 @@ std::vector<OwnedPort> portsOf(const Config &config)
 struct DriverResource
 {
     ExclusiveResource resource;
-    QString key; ///< In the file
+    QString key; ///< The path of the configuration key that names the resource.
     const DriverConfig *driver = nullptr;
 };
 
@@ -53,14 +53,14 @@ std::vector<DriverResource> driverResourcesOf(const Config &config)
     return resources;
 }
 
-/// Two machines of one cluster on one host, as for a try.
+/// Whether both files configure machines of the same cluster, as in a test setup on one host.
 bool areInSameCluster(const Config &one, const Config &other)
 {
     return one.cluster.name == other.cluster.name && one.cluster.secret == other.cluster.secret
         && one.cluster.id != other.cluster.id;
 }
 
-/// The first watchdog has two names.
+/// /dev/watchdog and /dev/watchdog0 are the same device.
 QString canonicalWatchdogPath(const QString &watchdog)
 {
     return watchdog == u"/dev/watchdog0" ? u"/dev/watchdog"_s : watchdog;
@@ -126,7 +126,8 @@ QList<Claimed> claimedByBoth(const Loaded &loaded, const Config &other)
                 u"list only addresses that move with the service"_s, true);
         const auto theirClaim = std::find_if(theirs.begin(), theirs.end(),
             [&own](const DriverResource &one) { return one.resource.isSame(own.resource); });
-        // A database that is the same has the same port and unit, too.
+        // Report only one kind of conflict per pair of drivers. Two drivers that share a database
+        // also share its port and its systemd unit.
         if (theirClaim != theirs.end()
             && reported.try_emplace({own.driver, theirClaim->driver}, own.resource.kind)
                     .first->second

@@ -2,19 +2,20 @@
 
 #include "config/config_loader.h"
 
-/// What has one owner, across the files of a machine.
+/// Detects exclusive resources that several configuration files on one machine claim.
 namespace clustd::config {
 
-/// One thing that two files claim.
+/// A resource, such as a port or a directory, that two configuration files both claim.
 struct Claimed
 {
-    yaml::Finding finding; ///< About the first file
-    /// Two clustds would undo each other's work with it, so the second may not start beside the
-    /// first. The rest, as a port, the system itself gives to one of them.
+    yaml::Finding finding; ///< The warning, located in the first of the two files.
+    /// True if two instances would undo each other's work on the resource, so the second must not
+    /// start. False if the operating system grants the resource to only one of them, as with a
+    /// port.
     bool isHarmful = false;
 };
 
-/// Where @p loaded claims what @p other has, too.
+/// The exclusive resources that both @p loaded and @p other claim.
 [[nodiscard]] QList<Claimed> claimedByBoth(const Loaded &loaded, const Config &other);
 
 } // namespace clustd::config

@@ -14,14 +14,14 @@ namespace {
 
 constexpr qsizetype kIdFileBytesMax = 4096;
 
-/// The file names no state folder, so each id has one of its own.
+/// Whether the state directory is the default, `state-<id>`, which depends on the machine's id.
 bool usesDefaultStateDirectory(const Config &config)
 {
     const QString usual = u"state-"_s + QString::fromStdString(config.cluster.id.value());
     return config.stateDir == QFileInfo(config.file).absoluteDir().filePath(usual);
 }
 
-/// Id and address that were written there; empty: none.
+/// The machine id and address stored in @p folder, or an empty list if there are none.
 QList<QByteArray> readStoredIdAndAddress(const QString &folder)
 {
     const auto text

@@ -2,24 +2,25 @@
 
 #include "config/config.h"
 
-/// A machine whose id nobody has written down is called as its host. Where that gets another name,
-/// the machine stays who it was: its vote and its maintenance are those of the former name, and the
-/// other machines count on that one. Thread: any; reads the state folder.
+/// A machine without a configured id uses its host name. If the host is renamed, the machine keeps
+/// its previous id, because its vote and maintenance state are stored under that id and the other
+/// machines know it by that id. Thread: any; reads the state directory.
 namespace clustd::config {
 
-inline constexpr auto kKeptName = "machine"; ///< In the state folder: its id and its address
+/// The file in the state directory that stores the machine's id and address.
+inline constexpr auto kKeptName = "machine";
 
-/// What that file says of the machine of @p config.
+/// The contents of the file kKeptName for the machine of @p config.
 [[nodiscard]] QByteArray keptNameText(const Config &config);
 
-/// The id under which the machine of @p config, by its address, has run here before. Empty: none,
-/// or its present one.
+/// The id under which a machine with the address in @p config previously ran on this host. Empty if
+/// there is none, or if it is the current id.
 [[nodiscard]] QString keptName(const Config &config);
 
-/// The folders `state-<id>` beside the file, of whichever machines.
+/// All directories `state-<id>` next to the configuration file, for any id.
 [[nodiscard]] QStringList usualStateFolders(const Config &config);
 
-/// Whether the machine of @p config, by its address, has kept its state in @p folder.
+/// Whether @p folder holds the state of a machine with the address in @p config.
 [[nodiscard]] bool isStateFolderOf(const Config &config, const QString &folder);
 
 } // namespace clustd::config

@@ -7,7 +7,7 @@ using namespace Qt::Literals::StringLiterals;
 const QList<AlarmText> &alarmTable()
 {
     static const QList<AlarmText> alarms{
-        // The service
+        // Alarms about the service
         {u"service-unhealthy"_s,
             u"the service fails, and the role cannot move to a machine that could run it; or "
             u"it has stopped during a pause"_s,
@@ -118,7 +118,7 @@ const QList<AlarmText> &alarmTable()
             u"if the network filters ARP, as most providers do, move the address with the "
             u"provider's API; if only clustd's port is blocked at that address, open it or set "
             u"`probe: false`"_s},
-        // The machine
+        // Alarms about this machine
         {u"recovering"_s,
             u"first start, or the state file is lost: this machine waits for the ones named"_s,
             u"start them; `clustd adopt` if they are gone for good"_s},
@@ -161,7 +161,7 @@ const QList<AlarmText> &alarmTable()
         {u"upgrade-failed"_s,
             u"the installed version does not take over; the previous one keeps running"_s,
             u"as the text says"_s},
-        // The configuration
+        // Alarms about the configuration
         {u"config-invalid"_s,
             u"the configuration has errors, or a renewed certificate, password or token cannot "
             u"be used. The last valid version is in use"_s,
@@ -217,7 +217,7 @@ const QList<AlarmText> &alarmTable()
         {u"duplicate-entry"_s, u"two entries of `machines` lead to one machine"_s, u"remove one"_s},
         {u"own-id"_s, u"an address in `machines` leads to this machine, or to one with its id"_s,
             u"correct the address; give each machine its own `id`"_s},
-        // Other machines
+        // Alarms about other machines
         {u"duplicate-id"_s, u"two machines with one id are running"_s,
             u"stop one and change its `id`; never run a copy of a machine"_s},
         {u"cloned-machine"_s, u"one daemon connects from two addresses"_s,
@@ -245,7 +245,7 @@ const QList<AlarmText> &alarmTable()
             u"a connection or token still uses an earlier secret, or an older release that "
             u"does not protect a weak one"_s,
             u"reload or upgrade that machine; create the token again"_s},
-        // The election
+        // Alarms about the election
         {u"two-masters"_s,
             u"a master heard a newer one: a clock, a state file or a stop did not behave as "
             u"[assumed](ELECTION.md#assumptions). The older one has stopped by force"_s,

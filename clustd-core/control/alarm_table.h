@@ -5,16 +5,16 @@
 
 namespace clustd::control {
 
-/// One alarm as clustd-alarms(7) explains it. The texts have Markdown's marks and no last full
-/// stop.
+/// The documentation of one alarm in clustd-alarms(7). The texts are Markdown, without the final
+/// full stop.
 struct AlarmText
 {
-    QString code; ///< A contract: scripts depend on it
+    QString code; ///< The alarm code. It must never change, because scripts depend on it.
     QString meaning;
     QString remedy;
 };
 
-/// All that a machine can raise. Thread: any.
+/// All alarms that a machine can raise. Thread: any.
 [[nodiscard]] const QList<AlarmText> &alarmTable();
 
 } // namespace clustd::control

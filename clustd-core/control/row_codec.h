@@ -13,7 +13,8 @@
 #include <type_traits>
 #include <vector>
 
-/// Rows as maps, by their fields(): CBOR for machines and clients, JSON for people. Thread: any.
+/// Converts status rows to and from maps, using each row's fields(): CBOR for peers and clients,
+/// JSON for users. Thread: any.
 namespace clustd::control {
 
 namespace detail {
@@ -101,7 +102,8 @@ template <typename Format, typename Row> typename Format::Map mapOf(const Row &r
 
 template <typename Row> void readRow(MapReader &reader, Row &row);
 
-/// What has another type keeps its default, and is remembered by @p reader.
+/// Reads the value of @p key. If it has the wrong type, @p value keeps its default and @p reader
+/// records the error.
 template <typename T> void readValue(MapReader &reader, const QString &key, T &value)
 {
     if (!reader.has(key))
@@ -162,7 +164,7 @@ template <IsRow Row> [[nodiscard]] QJsonObject jsonOf(const Row &row)
     return detail::mapOf<detail::Json>(row);
 }
 
-/// Takes what has the right type and leaves the rest at its default.
+/// Reads a row leniently: fields that are missing or have the wrong type keep their defaults.
 template <IsRow Row> [[nodiscard]] Row fromCbor(const QCborMap &map)
 {
     Row row;

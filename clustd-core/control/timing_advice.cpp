@@ -14,14 +14,17 @@ namespace {
 constexpr std::array<std::int64_t, 12> kAdvisedMs{
     200, 300, 500, 750, 1000, 1500, 2000, 3000, 5000, 10'000, 20'000, 30'000};
 constexpr std::int64_t kObservedSecondsMin = 300;
-/// A machine that is quiet for hours may still stall for a tenth of a second in its busiest one.
+/// Very short timeouts are advised only after a full day of observation. A machine that is quiet
+/// for hours may still stall for 100 ms in its busiest hour.
 constexpr std::int64_t kDaySeconds = 86'400;
 constexpr std::int64_t kAdvisedBeforeADayMsMin = 500;
-/// Of F, lease - fence - heartbeat is a quarter: so late a round may be (election/timing.h).
+/// A heartbeat round may be late by lease - fence - heartbeat, which is a quarter of
+/// `failover_within` (election/timing.h).
 constexpr std::int64_t kFailoverToDelayRatio = 4;
-constexpr std::int64_t kFailoverToWriteRatio = 30; ///< W is that part of F
+/// A durable write may take 1/30 of `failover_within`.
+constexpr std::int64_t kFailoverToWriteRatio = 30;
 
-/// The shorter the observation, the more of the rare delays it has missed.
+/// A shorter observation misses more of the rare delays, so it needs a larger safety factor.
 std::int64_t safetyFactorAfter(std::int64_t seconds)
 {
     return seconds < 3600 ? 5 : seconds < kDaySeconds ? 3 : 2;
@@ -42,7 +45,8 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
         const QString name = node.id.isEmpty() ? node.uri : node.id;
         if (node.state == u"unreachable")
             return {{}, u"%1 is unreachable, so its delays are not known"_s.arg(name)};
-        // Releases that measure also keep to the master's times (T3).
+        // A release that reports delays also adopts the master's timing (T3), which makes it safe
+        // to change the value one machine at a time.
         if (!node.delays)
             return {{},
                 u"%1 runs an earlier release, with which different values are not safe, even for a moment"_s
@@ -85,7 +89,7 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
 
 QString tradeOffText(std::int64_t failoverMs, std::int64_t toleratedStallMs)
 {
-    // The tolerated stall is a promise, so it is rounded down.
+    // The tolerated stall is a guarantee, so it is rounded down.
     const std::int64_t step = toleratedStallMs < 1000 ? 10 : toleratedStallMs < 10'000 ? 100 : 1000;
     return u"fails over in about %1; tolerates a stall of %2"_s.arg(
         durationText((failoverMs + 5) / 10 * 10), durationText(toleratedStallMs / step * step));

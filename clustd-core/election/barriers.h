@@ -8,18 +8,20 @@
 
 namespace clustd::election {
 
-/// J2: recent positions of the primary. A replica that has reached one of them has every write that
-/// was committed before that position was read.
+/// Recent write positions of the primary, used to decide whether a replica has caught up (J2). A
+/// replica that has reached one of them has every write that was committed before that position was
+/// read.
 ///
 /// The master reads its position only while a decision depends on it.
 class Barriers
 {
 public:
-    /// Keeps the readings going at least until @p until.
+    /// Asks the master to keep reading its position at least until @p until.
     void requestUntil(Instant until);
     [[nodiscard]] bool areRequested(Instant now) const { return now < m_requestedUntil; }
 
-    /// @param askedAt the reading began no earlier
+    /// Records a position of the primary.
+    /// @param askedAt the time at which the read was requested
     void add(const DataPosition &position, Instant askedAt);
     void dropBefore(Instant time);
 

@@ -1,4 +1,4 @@
-// J4: the master checks commands against the whole cluster, one at a time.
+// The master approves `leave` and `maintenance on` for the whole cluster, one at a time (J4).
 
 #include "election/election_engine.h"
 #include "election/quorum.h"
@@ -28,8 +28,8 @@ void ElectionEngine::on(const ApprovalAsked &event)
     peer->isEligible = false;
 }
 
-/// A machine is no successor from the approval on. The reservation ends when its status shows the
-/// command, or after failover_within if the command never arrives.
+/// Keeps a machine ineligible as successor once a command for it has been approved. The reservation
+/// ends when its status shows the command, or after failover_within if the command never arrives.
 void ElectionEngine::applyReservation(Peer &peer)
 {
     if (!m_mandate || !m_mandate->reservation
@@ -56,7 +56,7 @@ Approval ElectionEngine::decide(const ApprovalAsked &asked)
         return {Verdict::Pending,
             "a command for " + reservation->approved.machine.value() + " is in progress"};
     if (asked.machine == m_self.machine && !isDeparting(asked.machine)) {
-        // A delayed status can make a machine look eligible again until its next one.
+        // A delayed status message can make a machine look eligible until its next status arrives.
         if (m_now < m_mandate->reservedAt + 2 * m_timing.heartbeat)
             return {Verdict::Pending, "a command for another machine is in progress"};
         HandOverAsked handOver;
@@ -69,7 +69,7 @@ Approval ElectionEngine::decide(const ApprovalAsked &asked)
                                            : Approval{Verdict::Approved, {}};
 }
 
-/// For a machine that is leaving already, the answer reports the progress.
+/// Decides whether @p machine may leave. If it is already leaving, the answer reports the progress.
 Approval ElectionEngine::decideDeparture(const NodeId &machine)
 {
     const bool hasBegun = isDeparting(machine);
@@ -104,7 +104,7 @@ Approval ElectionEngine::decideDeparture(const NodeId &machine)
         return obstacle(Verdict::Refused, "no other machine could become a voter that serves");
     if (!isMajority(next, [this](const NodeId &id) { return hears(id); }))
         return obstacle(Verdict::Refused, "no majority of the remaining voters is reachable");
-    // A master that leaves hands over first, and D7 gives its successor all writes.
+    // A master that leaves hands over first, which gives its successor all writes (D7).
     if (next.size() > 1 || machine != m_self.machine) {
         if (std::string why = dataRefusalOfSet(next); !why.empty())
             return obstacle(Verdict::Pending, std::move(why));

@@ -1,4 +1,5 @@
-// J1-J3: whether commits wait for replicas, and whose votes protect the committed writes.
+// Decides whether commits wait for replicas (J1), whether a replica has caught up (J2), and how a
+// machine that lacks the committed writes may vote (J3).
 
 #include "election/election_engine.h"
 #include "election/quorum.h"
@@ -14,7 +15,7 @@ namespace {
 constexpr int kBarrierLifetimeFactor = 4;
 } // namespace
 
-// ---- J1
+// ---- Synchronous replication (J1)
 
 /// Commits keep waiting until a majority has stored the set that ends synchronous replication.
 bool ElectionEngine::isSynchronous() const
@@ -39,7 +40,8 @@ void ElectionEngine::updateCommitRule()
     CommitRule rule;
     rule.acks = std::uint32_t(m_set->majority() - (isVoter() ? 1 : 0));
     for (const Member &member : m_set->members()) {
-        // Leaving a member out is always safe, so the configuration may decide that.
+        // Leaving a member out of the commit rule is always safe, so the configuration file may
+        // decide that.
         if (!isWitnessByFile(member.id))
             rule.members.push_back(member.id);
     }
@@ -63,7 +65,8 @@ bool ElectionEngine::areCommitsProtected() const
         && !isAlone();
 }
 
-/// The value of `synchronous` on all machines with data that are heard; empty if they differ.
+/// The value of `synchronous` that all reachable machines with data agree on. Empty if they differ,
+/// or if no other voter confirms it.
 std::optional<bool> ElectionEngine::agreedSynchronous() const
 {
     const bool own = m_machine.data && m_machine.data->isSynchronous;
@@ -72,7 +75,8 @@ std::optional<bool> ElectionEngine::agreedSynchronous() const
         const bool isUnknown = peer.isEarlierRelease && member && !member->isWitness;
         return !hears(peer.id) || (!isUnknown && peer.membership.wantsSynchronous != !own);
     });
-    // The master's own file is not enough. At least one other voter with data must have said so.
+    // The master's own configuration is not enough. At least one other voter with data must have
+    // reported the same value.
     const bool isConfirmedByPeer = std::ranges::any_of(m_peers.all(), [&](const Peer &peer) {
         return hears(peer.id) && m_set->contains(peer.id)
             && (peer.membership.wantsSynchronous || !m_machine.data);
@@ -86,7 +90,9 @@ bool ElectionEngine::hearsEarlierRelease() const
         [this](const Peer &peer) { return peer.isEarlierRelease && hears(peer.id); });
 }
 
-/// The floor is read after the master has stopped reporting that commits are protected.
+/// Issues the voter set that ends synchronous replication. The set carries a floor: a position that
+/// every later master must have reached. The floor is read only after the master has stopped
+/// reporting that commits are protected.
 void ElectionEngine::endSynchronous()
 {
     std::optional<DataPosition> floor = DataPosition{};
@@ -99,7 +105,7 @@ void ElectionEngine::endSynchronous()
             "replication is asynchronous");
 }
 
-// ---- J2
+// ---- Catching up (J2)
 
 void ElectionEngine::readBarrier()
 {
@@ -108,8 +114,9 @@ void ElectionEngine::readBarrier()
         m_effects.isDataWanted = true;
 }
 
-/// Whether @p id has all writes that were committed before @p since, and before its present
-/// incarnation was first heard. Asking keeps the readings going that will show it.
+/// Whether machine @p id has all writes that were committed before @p since, and before its current
+/// incarnation was first heard. As a side effect, the master keeps reading its own position, so
+/// that a later call can succeed.
 bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
 {
     if (id == m_self.machine)
@@ -119,10 +126,12 @@ bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
     if (!m_machine.data)
         return true;
     const Peer &peer = *m_peers.find(id);
-    if (peer.isEarlierRelease) // It reports no position, so the primary's word must do (D4).
+    // An earlier release reports no position, so rely on the primary's list of up-to-date replicas
+    // (D4).
+    if (peer.isEarlierRelease)
         return !isSynchronous() || !m_set->contains(id)
             || std::ranges::count(m_replication.whole, id) > 0;
-    if (!peer.membership.wantsSynchronous) // It keeps no data.
+    if (!peer.membership.wantsSynchronous) // The peer keeps no data.
         return false;
     m_mandate->barriers.requestUntil(m_now + m_timing.failoverWithin);
     const std::optional<DataPosition> barrier
@@ -131,7 +140,8 @@ bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
         && (*peer.reached >= *barrier || mayLack(*peer.reached, *barrier));
 }
 
-/// Why a master of @p next might lack committed writes; empty if none could.
+/// Why a master elected by the voter set @p next might lack committed writes. Empty if that cannot
+/// happen.
 std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
 {
     if (!m_machine.data || mutated(Mutation::ChangeWithoutData))
@@ -146,8 +156,8 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
     };
     if (std::ranges::equal(m_set->members(), next.members(), isNoRisk))
         return {};
-    // Writes after the barrier reach a majority of the present set, which overlaps every majority
-    // of the next one.
+    // Writes after the barrier position reach a majority of the current voter set, which overlaps
+    // every majority of the next set.
     updateCommitRule();
     if (isSynchronous() && !isCommitRuleConfirmed())
         return "the primary has not confirmed yet that commits wait for replicas";
@@ -166,10 +176,10 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
                   : "too few voters have all committed writes (not up to date: " + lagging + ")";
 }
 
-// ---- J3
+// ---- Learners (J3)
 
-/// A voter that should have the committed writes and keeps no data at all is no better than a
-/// learner.
+/// Whether this machine's vote is restricted because it may lack committed writes. That applies to
+/// a learner, and to a full voter of a synchronous set that keeps no data at all.
 bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidateData) const
 {
     if (candidateData == kLossAccepted || mutated(Mutation::LearnerVotes))
@@ -178,8 +188,9 @@ bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidate
     return isLearner() || (!m_machine.data && m_set->isSynchronous() && own && !own->isWitness);
 }
 
-/// A learner cannot tell by its own data what a candidate lacks, but the floor shows part of it. An
-/// earlier release would count the learner's vote in full.
+/// A learner cannot judge a candidate by its own data, but it refuses one that is behind the voter
+/// set's minimum position (the floor). It also refuses a candidate of an earlier release, which
+/// would count the learner's vote as a full vote.
 bool ElectionEngine::refusesAsLearner(
     const NodeId &candidate, const std::optional<DataPosition> &candidateData) const
 {
@@ -190,8 +201,8 @@ bool ElectionEngine::refusesAsLearner(
         || candidateData.value_or(DataPosition{}) < m_set->policy().floor;
 }
 
-/// An earlier release does not know learners. Under such a master, a machine stops being one when
-/// it replicates that master's writes.
+/// Ends the learner state when the master confirms that this machine has caught up. A master of an
+/// earlier release never confirms that, so it is then enough to replicate that master's writes.
 void ElectionEngine::considerCaughtUp(const NodeId &master, const Heartbeat &heartbeat)
 {
     if (heartbeat.isCaughtUp)
@@ -205,7 +216,8 @@ void ElectionEngine::considerCaughtUp(const NodeId &master, const Heartbeat &hea
         endLearning("the data here follow " + master.value());
 }
 
-/// The data of a learner count as not written by this cluster (D8), whatever token they carry.
+/// The position to use in elections. A learner's data count as not written by this cluster (D8), so
+/// their token is replaced with 0.
 DataPosition ElectionEngine::countedPosition(const DataPosition &position) const
 {
     const bool isForeignData

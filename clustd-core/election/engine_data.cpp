@@ -1,4 +1,4 @@
-// D1, D2, D4, D5, D8: of the machines with data, one with the newest becomes master.
+// Ensures that a machine with the most recent data becomes master (rules D1, D2, D4, D5 and D8).
 
 #include "election/election_engine.h"
 #include "election/first_copy.h"
@@ -8,11 +8,13 @@
 
 namespace clustd::election {
 
-/// While no master is known this machine says how far its data reach, for the order of succession.
+/// While no master is known, this machine reads and publishes its data position, which determines
+/// the order of candidates.
 void ElectionEngine::considerData()
 {
-    // A candidate is bound to itself, and nobody else writes. Under V4, too, the others want to
-    // know what there is (D8).
+    // A candidate's promise to itself does not count, because no other machine writes meanwhile. A
+    // machine that is recovering lost state (V4) also publishes its position, for the first start
+    // (D8).
     const bool isBound = m_mandate || (m_now < m_promise.freeForAll() && !m_candidacy);
     if (!m_machine.data || isBound) {
         m_freeSince = kNever;
@@ -21,7 +23,8 @@ void ElectionEngine::considerData()
         if (m_machine.data && m_mandate)
             now = DataPosition{m_mandate->token, 0};
         m_machine.service.origin = 0;
-        // By this the others know whose writes they get. Commits may wait for them.
+        // The token tells the replicas which master's writes they receive. Send it at once, because
+        // commits may be waiting for them.
         if (std::exchange(m_machine.service.data, now) != now && now)
             sendToAll(ownStatus());
     } else if (m_freeSince == kNever) {
@@ -63,11 +66,13 @@ void ElectionEngine::on(const DataRead &event)
     }
 }
 
-/// D1, D2: what was read before @p since may have grown.
+/// Why this machine refuses its vote to @p asker, whose data are at @p position, or nothing if the
+/// data are recent enough (D1). A local position read before @p since may be stale, and must be
+/// read again (D2).
 std::optional<Refusal> ElectionEngine::dataRefusal(
     const NodeIncarnation &asker, const std::optional<DataPosition> &position, Instant since) const
 {
-    // Whoever holds the promise had the newest data when it got it.
+    // The holder of this machine's promise had the most recent data when the promise was given.
     const bool isPromised = m_promise.holder() == asker && m_now < m_promise.until();
     if (isPromised || mutated(Mutation::DataIgnored))
         return std::nullopt;
@@ -87,21 +92,22 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
         if (theirs.origin != m_dataRead->origin)
             return Refusal::OlderData;
     }
-    // J1: this machine would not replicate from a master that its file does not list, and commits
-    // would wait. Where it has the same data, it is the better master.
+    // This machine would not replicate from a master that its configuration does not list, so
+    // commits would block. If it has the same data, it is the better master (J1).
     const bool isListed
         = !m_wanted.complete || std::ranges::count(m_wanted.others, asker.machine) > 0;
     if (!isListed && isSynchronous() && position == own && standingRefusal().empty())
         return Refusal::OlderData;
     if (position && *position >= own)
         return std::nullopt;
-    // A machine that does not stand itself holds up nobody for less than that.
+    // A machine that cannot be a candidate itself tolerates a candidate that lags by up to max_lag.
     return position && mayLack(*position, own) && !standingRefusal().empty()
         ? std::nullopt
         : std::optional(Refusal::OlderData);
 }
 
-/// D6: where something may be lost anyway, that much may.
+/// Whether a master at @p behind is acceptable although @p newest exists. Asynchronous replication
+/// tolerates a loss of up to max_lag (D6).
 bool ElectionEngine::mayLack(const DataPosition &behind, const DataPosition &newest) const
 {
     const bool hasFloor = behind >= m_set->policy().floor || mutated(Mutation::NoFloor);
@@ -109,15 +115,15 @@ bool ElectionEngine::mayLack(const DataPosition &behind, const DataPosition &new
         && newest.offset - behind.offset <= m_machine.data->maxLag;
 }
 
-/// D8: no mastership of this cluster has written it. Before there was one, the token is a former
-/// cluster's.
+/// Whether no master of this cluster has written to the data at @p position (D8). Before the first
+/// master, any token in the data comes from a previous cluster.
 bool ElectionEngine::isUnwritten(const DataPosition &position) const
 {
     return position.token == Term{} || m_set->epoch().term == Term{};
 }
 
-/// D8: why a copy that no mastership has written does not make this machine the first master; empty
-/// if it may. None wins because another machine is off or slow.
+/// Why this machine may not become the first master with data that this cluster has never written
+/// to (D8). Empty if it may. A machine must not win merely because another is down or slow.
 std::string ElectionEngine::firstStartRefusal() const
 {
     const std::optional<DataPosition> &position = m_machine.service.data;
@@ -155,7 +161,8 @@ std::string ElectionEngine::firstStartRefusal() const
                 + m_self.machine.value() + " --accept-loss' starts without it";
         }
     }
-    // S7: a person has begun the cluster here, with this database.
+    // An operator created the cluster on this machine with this database (`clustd init`, S7), so
+    // there is no need to wait for other machines.
     if (m_set->size() == 1 && m_set->contains(m_self.machine) && !own.isEmpty()
         && m_set->epoch().term != Term{} && !isLearner())
         missing.clear();
@@ -171,8 +178,8 @@ bool ElectionEngine::isWitnessByFile(const NodeId &id) const
     });
 }
 
-/// D8: two machines hold databases that have nothing to do with each other, and no mastership has
-/// written either; empty: it is not so. The same on all machines, those without data included.
+/// An error message if two machines hold unrelated databases that this cluster has never written to
+/// (D8), otherwise empty. All machines give the same message, including those without data.
 std::string ElectionEngine::rivalsText() const
 {
     const NodeId *first = nullptr;
@@ -199,25 +206,28 @@ std::string ElectionEngine::rivalsText() const
     return rivals;
 }
 
-/// Terms are above all tokens in the data: those may be older than the state folders (V4), and what
-/// they count under must not outweigh what is written from now on.
+/// The highest fencing token in any machine's data. A new term must exceed it: the data may be
+/// older than the state directories (V4), and old data must not outrank future writes.
 Term ElectionEngine::highestToken() const
 {
     Term highest;
-    const Term credible{m_term.value() + kTermJumpMax / 2}; // The others take no larger jump.
+    // Other machines reject a larger jump of the term.
+    const Term credible{m_term.value() + kTermJumpMax / 2};
     const auto consider = [&](const std::optional<DataPosition> &data) {
         if (data && data->token <= credible)
             highest = std::max(highest, data->token);
     };
     consider(m_machine.service.data);
-    if (isLearner() && m_dataRead) // It reports no token, but would go on writing after its own.
+    // A learner reports no token, but as master it would append to data that carry one.
+    if (isLearner() && m_dataRead)
         consider(m_dataRead->position);
     for (const Peer &peer : m_peers.all())
         consider(peer.service.data);
     return highest;
 }
 
-/// It asks at once, and the pause is no reason not to.
+/// An operator has accepted data loss. This machine campaigns at once, even if the cluster is
+/// paused.
 void ElectionEngine::on(const LossAccepted &event)
 {
     if (m_mandate || m_candidacy || m_recovery || m_master)
@@ -241,8 +251,9 @@ void ElectionEngine::on(const ReplicationSeen &event)
     considerSetChange();
 }
 
-/// D4: the wanted set, in which a machine is a witness until it has every write that was confirmed.
-/// Where only two have data, the other one becomes a witness so that this master need not wait.
+/// The voter set to move towards: the configured set, in which a machine is a witness until it has
+/// every committed write (D4). If only two machines have data and the replica is lost, it becomes a
+/// witness so that the master can commit alone.
 std::vector<Member> ElectionEngine::aimedMembers() const
 {
     std::vector<Member> members = *m_wanted.wanted;
@@ -250,9 +261,10 @@ std::vector<Member> ElectionEngine::aimedMembers() const
         return members;
     const auto copies = std::count_if(
         members.begin(), members.end(), [](const Member &member) { return !member.isWitness; });
-    // A standby is in no set, so nobody could keep it from the role.
+    // A standby is not in the voter set, so a change of the set cannot keep it from being elected.
     const bool hasStandbys = m_wanted.others.size() + 1 > members.size();
-    const Member *own = m_set->find(m_self.machine); // A witness still, where loss was accepted
+    // The master itself may still be a witness if it was elected with --accept-loss.
+    const Member *own = m_set->find(m_self.machine);
     const bool mayCommitAlone
         = copies == 2 && !hasStandbys && m_replication.number != 0 && own && !own->isWitness;
     const bool isLate = m_now >= m_replicationAt + m_timing.failoverWithin;
@@ -268,11 +280,13 @@ std::vector<Member> ElectionEngine::aimedMembers() const
     return members;
 }
 
-/// Nobody else can be master until this one changes the set: another master's is not in force.
+/// Whether this master is the only electable machine. That remains true until it changes the voter
+/// set itself, because no other master's set is in effect.
 bool ElectionEngine::isAlone() const
 {
     const auto &members = m_set->members();
-    // The voters of a synchronous set refuse standbys then. Earlier releases do not.
+    // The voters of a synchronous set refuse to elect standbys in this state. With any other set,
+    // as under an earlier release, the cluster must have no standbys.
     return isLeading() && (m_set->isSynchronous() || m_wanted.others.size() + 1 == members.size())
         && std::all_of(members.begin(), members.end(), [this](const Member &member) {
                return member.isWitness || member.id == m_self.machine;

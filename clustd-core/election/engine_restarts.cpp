@@ -6,7 +6,7 @@
 
 namespace clustd::election {
 
-/// Call this when SelfChanged::isRestartDue may have changed. The restart begins when it is
+/// Call this when SelfChanged::isRestartDue may have changed. The restart begins when that flag is
 /// cleared.
 void ElectionEngine::trackRestart(bool wasDue)
 {
@@ -25,7 +25,8 @@ void ElectionEngine::trackRestart(bool wasDue)
         m_restartedAt = kNever;
 }
 
-/// A server that does not replicate anyway needs no turn, and must not hold up the others.
+/// Whether the local server is down or not replicating. It then restarts without waiting for its
+/// turn, and must not delay the others.
 bool ElectionEngine::isServerDown() const
 {
     if (m_restartDueSince == kNever)
@@ -35,8 +36,8 @@ bool ElectionEngine::isServerDown() const
     return m_now >= m_restartDueSince + 2 * m_timing.failoverWithin;
 }
 
-/// A replica that is up and still does not replicate may need the primary's new settings, so it
-/// gives up its turn after a while.
+/// Ends the restart once the server replicates again. A replica that is up but does not replicate
+/// may need the primary's new settings, so it gives up its turn after a timeout.
 void ElectionEngine::trackRestart(const DataRead &read)
 {
     constexpr Duration kReplicationTimeout = std::chrono::seconds(30);
@@ -62,7 +63,7 @@ bool ElectionEngine::mayRestart() const
         return true;
     if (m_mandate)
         return m_mandate->restartTurn == m_self.machine;
-    // Without a master nothing is served, and the change may be the repair.
+    // Without a master the service is down anyway, and the new settings may be what repairs it.
     if (!m_master)
         return m_now - m_timing.failoverWithin >= m_masterUntil;
     const Peer *master = m_peers.find(m_master->machine);
@@ -88,7 +89,7 @@ void ElectionEngine::assignRestartTurn()
     }
     if (turn || m_restartDueSince == kNever)
         return;
-    // The replicas may be reloaded a moment after the primary, and they go first.
+    // Replicas restart before the primary, and their reload may come a moment later, so wait.
     const bool hasReplicas = std::ranges::any_of(m_peers.all(),
         [this](const Peer &peer) { return hears(peer.id) && peer.membership.wantsSynchronous; });
     if (!hasReplicas || m_now >= m_restartDueSince + m_timing.failoverWithin)

@@ -11,10 +11,11 @@ namespace clustd::election {
 
 using namespace std::chrono_literals;
 
-// ---- the master
+// ---- On the master
 
-/// U1. During M4, voters acknowledge heartbeats of a term below their own, so a majority of
-/// acknowledgements would not prove that nobody else was elected.
+/// Whether the master may suspend its service instead of fencing it (U1). It may not while it
+/// campaigns for a higher term (M4): voters then acknowledge heartbeats of a term below their own,
+/// so a majority of acknowledgements would not prove that no other master was elected.
 bool ElectionEngine::maySuspend() const
 {
     return m_machine.isSuspendable && m_mandate->phase == Phase::Active && !m_mandate->renewal;
@@ -31,7 +32,7 @@ void ElectionEngine::suspend(const std::string &why)
     sendToAll(ownStatus());
 }
 
-/// U2, U4
+/// While the service is suspended, probes the voters (U2), or gives up and fences the service (U4).
 void ElectionEngine::considerSuspension()
 {
     const Suspension &suspension = *m_mandate->suspension;
@@ -64,7 +65,8 @@ void ElectionEngine::onProbeAnswered(const NodeId &voter, const PreVoteReply &re
 {
     if (reply.term > m_term)
         return; // seeNumber() ends the suspension.
-    // Over so slow a link, a heartbeat would bind the voter and still not resume the service.
+    // Ignore slow answers. Over such a link, a heartbeat would renew the voter's promise but be
+    // acknowledged too late to resume the service.
     const Instant sentAt{Duration(Duration::rep(reply.nonce))};
     if (sentAt > m_now || sentAt < m_now - m_timing.resumeRoundTripMax())
         return;
@@ -85,8 +87,9 @@ void ElectionEngine::onProbeAnswered(const NodeId &voter, const PreVoteReply &re
     sendHeartbeats();
 }
 
-/// U3: a majority has acknowledged a heartbeat of this master's term. An election needs a majority
-/// with a higher term, and two majorities intersect, so no election has succeeded.
+/// Resumes the service once a majority has acknowledged a heartbeat of this master's term (U3). An
+/// election needs a majority with a higher term, and two majorities intersect, so no election has
+/// succeeded.
 void ElectionEngine::considerResuming()
 {
     Lease &lease = m_mandate->lease;
@@ -106,15 +109,16 @@ void ElectionEngine::considerResuming()
         "a majority acknowledged term " + number(m_term) + " -> the service resumes after "
             + milliseconds(span));
     command(ServiceCommand::Kind::Resume, "a majority answers again");
-    // The voters that were not needed are about to lose the master, or have lost it.
+    // Send the next heartbeat at once. Voters outside that majority have timed out, or soon will.
     m_tickAt = m_now;
 }
 
-// ---- the others
+// ---- On the other machines
 
-/// U5: a campaign whose pre-vote came before a master resumed must not win. Its voters may have
-/// read their positions while that master was committing (D2). The majority that resumed the
-/// master is bound for P from the heartbeat, which left at most L/4 before the pre-vote.
+/// The time by which a campaign with a pre-vote at @p preVoteAt must have won (U5). It must not win
+/// after a suspended master has resumed, because the voters may have read their positions while
+/// that master was committing (D2). The majority that resumed the master is bound for one promise
+/// duration from the heartbeat, which was sent at most a quarter of a lease before the pre-vote.
 Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
 {
     if (!isSynchronous())
@@ -122,7 +126,7 @@ Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
     const Duration promise = m_commitment.promise > 0ms
         ? std::min(m_commitment.promise, m_timing.promise)
         : m_timing.promise;
-    // The previous master's lease is at most P, less the error of the clocks.
+    // The previous master's lease is at most the promise duration minus the clock error.
     return preVoteAt + promise * (75 - 2 * kClockErrorPercent) / 100;
 }
 
@@ -142,7 +146,7 @@ bool ElectionEngine::isIsolated() const
     });
 }
 
-/// U6: the last master may be suspended, and then gets the first chance.
+/// Whether to delay campaigning, so that the last master can resume if it is suspended (U6).
 bool ElectionEngine::awaitsLastMaster() const
 {
     return m_lastMaster && (m_now < m_awaitMasterUntil || isIsolated());

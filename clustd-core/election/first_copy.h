@@ -6,21 +6,22 @@
 
 namespace clustd::election {
 
-/// D8: a copy that no mastership of this cluster has written, as far as is known. Until there is
-/// one, its position alone says little: of two databases neither is newer.
+/// A machine's database before any master of this cluster has written to it (first start, D8). Its
+/// position alone is not enough, because the positions of unrelated databases cannot be compared.
 struct FirstCopy
 {
     DataPosition position;
-    std::uint64_t origin = 0; ///< See ServiceRecord::origin
+    /// Identifies the database; 0 if it is empty or unknown. See ServiceRecord::origin.
+    std::uint64_t origin = 0;
 
-    /// Nothing that anybody would miss.
+    /// Whether the database holds no data worth keeping.
     [[nodiscard]] bool isEmpty() const { return origin == 0 && position.token == Term{}; }
-    /// Both hold something, and it has nothing to do with each other.
+    /// Whether this database and @p other both hold data and are unrelated.
     [[nodiscard]] bool isRivalOf(const FirstCopy &other) const
     {
         return origin != 0 && other.origin != 0 && origin != other.origin;
     }
-    /// Whether it may give way to @p other.
+    /// Whether @p other may replace this database without loss of data.
     [[nodiscard]] bool yieldsTo(const FirstCopy &other) const
     {
         if (isEmpty() != other.isEmpty())

@@ -15,7 +15,7 @@ std::string mandateRefusal(
     if (here.phase == Phase::Stopping)
         return "a handover is already in progress";
     if (isPaused && !asked.byPerson)
-        return "the cluster is paused"; // C4
+        return "the cluster is paused"; // C4: during a pause, only an operator moves the master.
     if (asked.to == self)
         return self.value() + " is already master";
     return {};

@@ -7,13 +7,15 @@
 
 namespace clustd::election {
 
-/// T3 for a master of a release that does not say how long a promise to it has to last: by default
-/// its lease is six of its heartbeats, and how far those are apart is seen.
+/// Estimates how long a promise must last for a master of an earlier release, which does not send
+/// its timing (T3). By default such a master's lease is six heartbeat intervals, and the interval
+/// can be measured.
 class HeartbeatPace
 {
 public:
-    /// Heartbeat @p seq of @p master came at @p now.
-    /// @return @p own promise, doubled until it is long enough: not each jitter is to be stored
+    /// Records that heartbeat @p seq of @p master arrived at @p now.
+    /// @return the promise duration of @p own, doubled until it is long enough. Coarse steps avoid
+    /// a disk write for each bit of jitter.
     [[nodiscard]] Duration promiseAfter(
         const NodeIncarnation &master, std::uint64_t seq, Instant now, const Timing &own)
     {

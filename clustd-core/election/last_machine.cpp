@@ -10,7 +10,8 @@ bool isLastMachine(const View &view, const NodeId &self, bool isListedAlone)
 {
     if (mutated(Mutation::LastByFile))
         return isListedAlone;
-    // A set also changes without other members, for example when the cluster's number settles.
+    // A change of the voter set may be in progress even with one member, for example while the
+    // cluster number is being committed. So check the old set too.
     const auto isOnlySelf = [&self](const SharedVoterSet &set) {
         return set && set->size() == 1 && set->contains(self);
     };

@@ -23,7 +23,7 @@ public:
         const std::string &name, const std::string &address, Instant now);
     /// Records that the holder of @p name is about to write its configuration with @p role.
     void commit(const std::string &name, MachineRole role);
-    /// The machine leaves, so its name and its place are free again.
+    /// Frees the name and the reserved role of a machine that leaves the cluster.
     void release(const std::string &name);
 
     /// The roles of all committed claims except that of @p name, by name in lower case.

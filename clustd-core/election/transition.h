@@ -8,44 +8,46 @@
 
 namespace clustd::election {
 
-/// T4: this machine elects masters in another way than when it last took part. Those that took part
-/// with it may still hold the role by the former way, so it neither votes nor serves until they
-/// have come over as well: a majority where votes decided, since the rest can elect nobody; else
-/// all.
+/// Tracks a change of the election method, such as from quorum to etcd (T4). A machine that still
+/// uses the previous method may be master, so this machine neither votes nor serves until the
+/// others have switched too. After a quorum election a majority is enough, because the rest cannot
+/// elect a master. Otherwise all machines must switch.
 class Transition
 {
 public:
-    /// @param stored nothing, or of a release that did not store how it elected: there is none
-    /// @param elector the present way, as in Commitment
+    /// @param stored the stored state. If there is none, or its release did not record the election
+    /// method, no transition is needed.
+    /// @param elector the current election method, as in Commitment::elector
     Transition(const std::optional<DurableState> &stored, const std::string &elector, NodeId self);
 
     [[nodiscard]] bool isOver() const { return m_previousMethod.empty(); }
-    /// @p id takes part in the present way.
+    /// Records that machine @p id uses the current election method.
     void noteHere(const NodeId &id);
-    /// @p id may have gone back to the former way.
+    /// Records that machine @p id may have returned to the previous election method.
     void noteGone(const NodeId &id);
-    /// Who was elected in the present way was so by machines that had waited themselves.
+    /// Ends the transition. Call this once a master has been elected by the current method, because
+    /// the machines that elected it have already waited.
     void end() { m_previousMethod.clear(); }
-    /// A person says that these will never hold the role again.
+    /// Stops waiting for the machines in @p gone, which an operator has declared permanently gone.
     void giveUp(const std::vector<NodeId> &gone);
 
-    /// Who has not come yet; more than have to, where votes decided.
+    /// The machines that have not switched yet. After a quorum election, not all of them need to.
     [[nodiscard]] std::vector<NodeId> waitingFor() const;
-    /// For people; only while it is not over.
+    /// Explains to users what this machine is waiting for. Valid only until isOver().
     [[nodiscard]] std::string text() const;
 
 private:
     [[nodiscard]] bool hasSwitched(const NodeId &id) const;
     void endIfEnoughSwitched();
 
-    std::string m_previousMethod; ///< Empty: over
-    SharedVoterSet m_previousVoters; ///< Null unless votes decided
+    std::string m_previousMethod; ///< Empty once the transition is over.
+    SharedVoterSet m_previousVoters; ///< Null unless the previous method was the quorum election.
     std::vector<NodeId> m_previousMachines;
     std::vector<NodeId> m_switched;
     std::vector<NodeId> m_declaredGone;
 };
 
-/// Commitment::elector where the machines vote, and where there are two and no quorum.
+/// The values of Commitment::elector for `election: quorum` and `election: naive`.
 inline constexpr const char *kByVotes = "votes";
 inline constexpr const char *kNaively = "naive";
 

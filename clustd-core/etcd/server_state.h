@@ -11,19 +11,21 @@
 
 namespace clustd::etcd {
 
-/// What a server shows of itself to everybody.
+/// The state that an etcd server exposes without a login.
 struct ServerState
 {
-    QString server; ///< "https://10.0.0.1:2379"
-    std::optional<Fill> fill; ///< Nothing: it does not tell
-    QSslCertificate certificate; ///< Null: without encryption, or silent
+    QString server; ///< The server's URL, such as "https://10.0.0.1:2379".
+    /// The database size and quota, or nothing if the server does not report them.
+    std::optional<Fill> fill;
+    /// The server's TLS certificate. Null without TLS, or if the server did not answer.
+    QSslCertificate certificate;
 };
 
-/// Asks all servers. @p done is called once, later, with all in their order; never after @p servers
-/// is gone.
+/// Fetches /metrics from all etcd servers. @p done is called once, asynchronously, with the results
+/// in the order of the servers. It is not called if @p servers is destroyed first.
 void lookAtServers(Servers &servers, std::function<void(const std::vector<ServerState> &)> done);
 
-/// Nothing if none tells how full it is.
+/// The server that uses the largest fraction of its quota, or null if none reports its size.
 [[nodiscard]] const ServerState *fullestOf(const std::vector<ServerState> &servers);
 
 } // namespace clustd::etcd

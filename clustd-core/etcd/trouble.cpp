@@ -23,8 +23,8 @@ bool isForServersOnly(const QSslCertificate &certificate)
     return x509 != nullptr && (X509_get_extended_key_usage(x509) & XKU_SSL_CLIENT) == 0;
 }
 
-/// The gateway is a client of the server that it belongs to. It answers in plain text where it
-/// refuses a request by itself.
+/// Suggests a remedy for an error from etcd. Its JSON gateway is itself a gRPC client of the etcd
+/// server, and answers in plain text when it rejects a request without forwarding it.
 QString remedyFor(int code, const QNetworkReply &reply, bool isPlainText)
 {
     const int status = reply.attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();

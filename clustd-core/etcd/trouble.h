@@ -10,29 +10,31 @@ class QNetworkReply;
 
 namespace clustd::etcd {
 
-/// Codes of gRPC, as the gateway hands them on.
+/// The gRPC status codes that etcd's JSON gateway passes on.
 enum Code : int {
-    kInvalidArgument = 3, ///< Also: no such user or password; a token of before the users changed
+    /// Also means a wrong user or password, or a token issued before etcd's users changed.
+    kInvalidArgument = 3,
     kPermissionDenied = 7,
     kResourceExhausted = 8,
-    kFailedPrecondition = 9, ///< Of a login: there are no users
+    /// In reply to a login, this means that authentication is not enabled.
+    kFailedPrecondition = 9,
     kUnavailable = 14,
     kUnauthenticated = 16
 };
 
-/// Why a server did not do what it was asked for.
+/// The reason why a request to an etcd server failed.
 struct Trouble
 {
-    int code = 0; ///< A Code; 0: it gave none
+    int code = 0; ///< A gRPC status code (see Code), or 0 if the server gave none.
     QString what;
-    QString remedy; ///< What whoever runs etcd can do; empty where the answer does not tell
+    QString remedy; ///< What the operator of etcd can do. Empty if no remedy is known.
 };
 
-/// What a server said in the place of an answer; nothing if @p answer is one. Calls that stream
-/// have it one level further down, and each release of etcd names its parts in another way.
+/// Extracts the error from etcd's JSON @p answer, or returns nothing if there is none. Streaming
+/// calls nest the error one level deeper, and its field names differ between etcd releases.
 [[nodiscard]] std::optional<Trouble> refusalIn(const QJsonObject &answer);
 
-/// The trouble of a finished @p reply, whose body is @p body; nothing if all is well.
+/// The error of the finished @p reply with the body @p body, or nothing if the request succeeded.
 [[nodiscard]] std::optional<Trouble> troubleOf(const QNetworkReply &reply, const QByteArray &body);
 
 } // namespace clustd::etcd

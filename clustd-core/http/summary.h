@@ -7,16 +7,16 @@
 #include <string>
 #include <string_view>
 
-/// The page for browsers, and what it shows: in the words of `clustd status`, which it would
-/// otherwise have to know too. Thread: any.
+/// The status page for browsers, and the data that it shows. The daemon formats the texts as
+/// `clustd status` does, so that the page need not duplicate that logic. Thread: any.
 namespace clustd::http {
 
 [[nodiscard]] std::string_view pageText();
 
-/// The last ten stories of @p entries, the newest first.
+/// Summaries of the last ten incidents, such as failovers, in @p entries. The newest comes first.
 [[nodiscard]] QJsonArray lastStories(std::vector<control::EventEntry> entries);
 
-/// The JSON of /summary, without what drivers printed.
+/// The JSON body of /summary. The output of drivers is withheld.
 [[nodiscard]] std::string summaryText(
     const control::ClusterStatus &status, const QJsonArray &stories);
 

@@ -1,4 +1,4 @@
-// The part of Link that watches whether the network delivers what it writes to another machine.
+// The part of Link that detects when the network stops delivering the data written to a peer.
 
 #include "link/link.h"
 

@@ -64,7 +64,7 @@ LocalChannel::LocalChannel(
     m_socket->setParent(this);
     connect(m_socket, &QLocalSocket::readyRead, this, &LocalChannel::read);
     connect(m_socket, &QLocalSocket::disconnected, this, [this] { closeWithReason(u"closed"_s); });
-    // What came before this was made has told nobody.
+    // Data that arrived before this object existed will not trigger readyRead again.
     QMetaObject::invokeMethod(this, &LocalChannel::read, Qt::QueuedConnection);
 }
 

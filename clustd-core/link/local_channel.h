@@ -13,47 +13,48 @@ QT_END_NAMESPACE
 
 namespace clustd::link {
 
-/// A Unix socket's path of any length: the system takes 107 bytes, so it is named from its folder.
+/// The address of a Unix socket whose path may have any length. The kernel accepts only 107 bytes,
+/// so the socket is addressed through a descriptor of its directory in /proc/self/fd.
 class LocalAddress
 {
 public:
     explicit LocalAddress(const QString &path);
-    /// Both: false with errno.
+    /// bind() and connect() return false and set errno on failure.
     [[nodiscard]] bool bind(int socket) const;
     [[nodiscard]] bool connect(int socket) const;
 
 private:
     Descriptor m_directory;
-    QByteArray m_procPath; ///< As this process may call it while this object lives
+    QByteArray m_procPath; ///< Valid only in this process, and only while this object exists.
 };
 
-/// Contents over a Unix socket between a daemon and a program on its machine: each with its length
-/// before it (4 bytes, big-endian). Nothing is encrypted; the permissions of the socket decide who
-/// may speak.
+/// Exchanges messages over a Unix socket between the daemon and a local client. Each message has a
+/// length prefix (4 bytes, big-endian). Nothing is encrypted, and the socket's permissions control
+/// access.
 ///
-/// Thread: the one that made it. Owner: the QObject parent.
+/// Thread: the one that created it. Owner: the QObject parent.
 class LocalChannel : public QObject
 {
     Q_OBJECT
 public:
-    /// Longest content from a program; a daemon may answer with more.
+    /// The maximum size in bytes of a message from a client, and of one from the daemon.
     static constexpr quint32 kFromProgramMax = 64 * 1024;
     static constexpr quint32 kFromDaemonMax = 64 * 1024 * 1024;
 
-    /// @param socket connected; becomes a child
-    /// @param other what the other side may say, see wire::decode()
-    /// @param most bytes of one content from there
+    /// @param socket a connected socket, which becomes a child of this object
+    /// @param peerRole determines which messages the peer may send; see wire::decode()
+    /// @param messageBytesMax the maximum size of a message from the peer
     LocalChannel(QLocalSocket *socket, crypto::PeerRole peerRole, quint32 messageBytesMax,
         QObject *parent = nullptr);
 
-    /// False once it is lost.
+    /// Returns false if the connection is lost.
     bool send(const wire::Content &content);
-    /// Bytes that the kernel has not taken yet.
+    /// The number of bytes that have not been written to the kernel yet.
     [[nodiscard]] qint64 queuedBytes() const;
 
 Q_SIGNALS:
     void received(const clustd::wire::Content &content);
-    /// Once; nothing is received after it.
+    /// Emitted once when the connection ends. No message is received afterwards.
     void lost(const QString &why);
 
 private:

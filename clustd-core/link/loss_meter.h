@@ -8,8 +8,9 @@
 
 namespace clustd::link {
 
-/// The share of TCP segments to one machine that had to be retransmitted in the last 30 to 60 s.
-/// It outlives the links to that machine, because a lossy link is often replaced. Thread: any one.
+/// The fraction of TCP segments to one machine that had to be retransmitted in the last 30 to 60 s.
+/// The meter outlives the links to that machine, because a lossy link is often replaced.
+/// Thread: any, but only one at a time.
 class LossMeter
 {
 public:
@@ -26,7 +27,7 @@ public:
         period.lost += lost;
     }
 
-    /// In millionths.
+    /// The loss rate in parts per million.
     [[nodiscard]] std::int64_t lossPpm(Instant now) const
     {
         Period all;

@@ -20,8 +20,8 @@ namespace clustd::link {
 
 void limitSegments(qintptr socket)
 {
-    // What we announce bounds the other side, which may be an older release, and what the kernel
-    // keeps of it bounds us.
+    // TCP_MAXSEG limits both directions: the announced value binds the peer, which may be an older
+    // release, and the local kernel applies it to outgoing segments.
     if (setsockopt(
             static_cast<int>(socket), IPPROTO_TCP, TCP_MAXSEG, &kSegmentMax, sizeof kSegmentMax)
         != 0)
@@ -63,7 +63,8 @@ void markAsControlTraffic(qintptr socket)
     // An IPv6 socket may carry IPv4, and an IPv4 socket ignores the second option.
     set(IPPROTO_IP, IP_TOS, IPTOS_CLASS_CS6);
     set(IPPROTO_IPV6, IPV6_TCLASS, IPTOS_CLASS_CS6);
-    // TC_PRIO_INTERACTIVE, the highest that needs no privileges. IP_TOS would overwrite it.
+    // TC_PRIO_INTERACTIVE is the highest priority that needs no privileges. Set it last, because
+    // IP_TOS overwrites it.
     constexpr int kInteractive = 6;
     set(SOL_SOCKET, SO_PRIORITY, kInteractive);
 }

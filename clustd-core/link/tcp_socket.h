@@ -6,31 +6,32 @@
 
 namespace clustd::link {
 
-/// Bytes of TCP in one packet of a link, in both directions: with all headers 576, which every path
-/// must carry (RFC 791). A tunnel that swallows larger packets without a word, as many do where
-/// ICMP is filtered, then swallows nothing of ours. It costs 8 ms of processor time a MB, and
-/// nothing for a message of the usual size.
+/// The maximum TCP segment size of a link, in both directions. With headers this makes 576 bytes,
+/// which every path must carry (RFC 791). So links survive tunnels that silently drop larger
+/// packets, as many do when ICMP is filtered. The cost is 8 ms of CPU time per MB, and none for a
+/// message of typical size.
 inline constexpr int kSegmentMax = 536;
 
-/// Before @p socket connects, or on a listener for whatever it accepts. Thread: any.
+/// Limits the segment size to kSegmentMax. Call this before @p socket connects, or on a listening
+/// socket for all connections that it accepts. Thread: any.
 void limitSegments(qintptr socket);
 
-/// All bytes that the kernel has received on a TCP connection, read or not (TCP_INFO, Linux 4.1).
-/// Nothing where it does not say. Thread: any.
+/// The number of bytes that the kernel has received on a TCP connection, whether read or not.
+/// Returns nothing if the kernel does not report it (TCP_INFO, Linux 4.1). Thread: any.
 [[nodiscard]] std::optional<quint64> receivedBytes(qintptr socket);
 
-/// Bytes that were written to a TCP connection and that the other side's kernel has not confirmed.
+/// The number of bytes written to a TCP connection that the peer has not acknowledged yet.
 /// Thread: any.
 [[nodiscard]] qint64 unconfirmedBytes(qintptr socket);
 
-/// What the kernel has counted on a TCP connection since it was made.
+/// The kernel's counters for a TCP connection since it was opened.
 struct TcpCounters
 {
     quint64 bytesAcked = 0;
-    quint32 segmentsSent = 0; ///< With data, retransmissions included.
+    quint32 segmentsSent = 0; ///< Segments that carry data, including retransmissions.
     quint32 segmentsLost = 0; ///< Retransmitted, and not reported as duplicates by the receiver.
 };
-/// Nothing where the kernel does not say (TCP_INFO, Linux 4.19). Thread: any.
+/// Returns nothing if the kernel does not report the counters (TCP_INFO, Linux 4.19). Thread: any.
 [[nodiscard]] std::optional<TcpCounters> tcpCounters(qintptr socket);
 
 /// Marks the packets of @p socket as network control traffic, for the queues of this machine

@@ -60,7 +60,8 @@ void Mesh::Private::redial(Target &target, const Peer &peer)
     link::keepNeighbourEntry(QHostAddress(settings.uri.host()));
     target.redialAt = clock.now() + 2 * peer.rtt;
 
-    // The listener has room for so many handshakes from one machine.
+    // The peer limits concurrent handshakes from one machine. At that limit, abandon the oldest
+    // attempt that is still connecting.
     std::erase_if(target.attempts, [](const QPointer<Link> &one) { return !one || one->isUp(); });
     if (target.attempts.size() >= std::size_t(link::kUnauthenticatedMaxPerMachine)) {
         const auto oldest = std::ranges::find_if(
@@ -75,7 +76,8 @@ void Mesh::Private::redial(Target &target, const Peer &peer)
             std::move(settings.credentials[peer.keyIndex]), settings.ready, settings.liveness, {}},
         this, clock, this);
     watch(attempt, nullptr);
-    // The network works again. The ordinary dialer reports the refusal, and backs off.
+    // A refusal shows that the network works again, so stop redialing. The ordinary dialer reports
+    // the refusal and backs off.
     connect(
         attempt, &Link::lost, target.dialer.get(), [&target](const link::Disconnection &ending) {
             if (ending.isRefusal())

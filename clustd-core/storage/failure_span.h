@@ -6,11 +6,11 @@
 namespace clustd::storage {
 
 inline constexpr std::chrono::hours kLongestFailureSpan{24};
-/// A higher count changes nothing any more.
+/// The number of failures at which failureSpan() reaches its maximum.
 inline constexpr int kFailuresMost = 6;
 
-/// For how long the @p count th failure of a service on one machine counts there: 1 minute, 5, 25,
-/// ... up to a day.
+/// How long failback to a machine is delayed after the service has failed there @p count times
+/// (R6): 1 minute, 5 minutes, 25 minutes and so on, up to a day.
 [[nodiscard]] constexpr std::chrono::seconds failureSpan(int count)
 {
     std::chrono::seconds span{count > 0 ? 60 : 0};

@@ -8,32 +8,34 @@
 #include <string>
 #include <vector>
 
-/// T5: a vote names machines by their ids, and people change those. Where each is reached tells who
-/// was who, so the vote is kept under the present names, and terms go on rising.
+/// Keeps the stored vote valid when operators rename machines (T5). The vote refers to machines by
+/// id. Their addresses map the old ids to the new ones, so the vote is kept and terms keep rising.
 namespace clustd::storage {
 
-inline constexpr auto kNamesName = "machines"; ///< In the state folder
+/// The file in the state directory that stores the MachineNames.
+inline constexpr auto kNamesName = "machines";
 
 struct MachineName
 {
     NodeId id;
-    std::string address; ///< As in the configuration, without blanks
+    std::string address; ///< The address as written in the configuration. It contains no spaces.
 
     friend bool operator==(const MachineName &, const MachineName &) = default;
 };
-/// This machine first, then those of its file whose ids that names, then others known before.
+/// This machine first, then the machines that have an id in its configuration, then machines that
+/// were known earlier.
 using MachineNames = std::vector<MachineName>;
 
-/// One line each; what is no such line is passed over.
+/// The file format has one line per machine. parseNames() skips malformed lines.
 [[nodiscard]] QByteArray formatNames(const MachineNames &names);
 [[nodiscard]] MachineNames parseNames(const QByteArray &text);
 
-/// @p present, and which other ids there were @p before it.
+/// Returns @p present, followed by the entries of @p before whose ids are not in @p present.
 [[nodiscard]] MachineNames withEarlier(MachineNames present, const MachineNames &before);
 
-/// @p state, which names machines as they were called @p before, by their @p present names.
-/// Nothing if it is not this machine's: it was reached elsewhere then, or the file knows no
-/// majority of those that voted.
+/// Translates the machine ids in @p state from those in @p before to those in @p present. Returns
+/// nothing if the state does not belong to this machine: its own address has changed, or the
+/// configuration does not list a majority of the stored voters.
 [[nodiscard]] std::optional<election::DurableState> underPresentNames(
     election::DurableState state, const MachineNames &before, const MachineNames &present);
 

@@ -33,7 +33,7 @@ Result<Duration> parseDuration(QStringView text)
         return fail(ErrorCode::Config, {}, quoted(text.toString()) + u" is not a time"_s,
             u"use a number with ms, s, m, h or d, such as 500ms or 2s"_s);
 
-    // Read only: a time that is printed stays in hours, which are the same in every season.
+    // Days are accepted but never printed, because daylight saving time makes them ambiguous.
     Duration unit = match.capturedView(2) == u"d" ? Duration(24h) : Duration(1ms);
     for (const Unit &known : kUnits) {
         if (match.capturedView(2) == known.suffix)
@@ -59,7 +59,7 @@ Meaning meaningOf(QStringView text, Duration span, const Unitless &unitless)
 
 QString durationText(Duration span)
 {
-    // What is written is read back as the same text, so what is not shown has no say in the unit.
+    // Round before choosing the unit, so that parsing and printing the result gives the same text.
     span = std::chrono::round<std::chrono::microseconds>(span);
     for (auto unit = kUnits.rbegin(); unit != kUnits.rend(); ++unit) {
         if (span >= unit->span && span % unit->span == Duration::zero())

@@ -8,7 +8,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// A shorter number is a part of the address.
+/// A final group with fewer digits is taken as part of the IPv6 address, not as a port.
 constexpr qsizetype kPortDigitsMin = 3;
 
 bool isIpv6(const QString &text)

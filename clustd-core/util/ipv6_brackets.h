@@ -4,9 +4,9 @@
 
 namespace clustd {
 
-/// @p text as it is meant where it has an IPv6 address without the brackets that tell it from a
-/// port: "ws://fd00::1:3001" means "ws://[fd00::1]:3001". Empty: it has none.
-/// @param usualPort is added where there is no port; 0: none is
+/// Adds the missing brackets around an IPv6 address in @p text: "ws://fd00::1:3001" becomes
+/// "ws://[fd00::1]:3001". Returns an empty string if @p text has no IPv6 address without brackets.
+/// @param usualPort the port to add if @p text has none; 0 adds no port
 [[nodiscard]] QString bracketed(const QString &text, int usualPort = 0);
 
 } // namespace clustd

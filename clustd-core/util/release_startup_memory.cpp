@@ -11,11 +11,11 @@
 namespace clustd {
 namespace {
 
-/// Segments that nobody can write to are as they are in the file. What the loader has relocated is
-/// in a writable one, even where it was made read-only afterwards.
+/// Drops the pages of read-only segments, which the kernel can reload from the file. Relocated data
+/// are safe: they are in a writable segment, even if the loader made them read-only afterwards.
 int releaseReadOnlySegments(dl_phdr_info *object, std::size_t, void *keep)
 {
-    const std::string_view name = object->dlpi_name; // Empty: the program itself
+    const std::string_view name = object->dlpi_name; // The name is empty for the executable itself.
     const bool isOwn = name.empty() || name.find("/libc.so") != std::string_view::npos;
     if (isOwn && *static_cast<const Keep *>(keep) == Keep::OwnCode)
         return 0;

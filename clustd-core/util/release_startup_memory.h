@@ -4,12 +4,13 @@ namespace clustd {
 
 enum class Keep {
     Nothing,
-    OwnCode ///< The program and libc: for a process that must work when no disk answers any more
+    /// Keeps the executable and libc in memory, for a process that must work when the disks hang.
+    OwnCode
 };
 
-/// Gives back the pages of program and libraries that only the start needed, and the heap that it
-/// has freed: of some 20 MiB that a process of ours has touched by then, it goes on to use a few.
-/// What is needed again is found in the page cache, or read anew.
+/// Releases the pages of the executable and libraries that only startup needed, and the freed heap.
+/// A clustd process touches about 20 MiB during startup and uses only a few afterwards. Pages that
+/// are needed again come from the page cache or from disk.
 void releaseStartupPages(Keep keep = Keep::Nothing);
 
 } // namespace clustd

@@ -12,11 +12,12 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Faults of one kind to whoever wrote the file.
+/// A group of yaml-cpp errors that share one explanation and remedy.
 struct SyntaxErrorKind
 {
     std::vector<std::string_view>
-        messagePrefixes; ///< How the reader's text begins: it has no codes
+        /// yaml-cpp has no error codes, so errors are recognized by how their messages begin.
+        messagePrefixes;
     QString what;
     QString remedy;
 };

@@ -13,7 +13,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Text of other people in a label that understands rich text.
+/// Escapes untrusted text for a label that renders rich text.
 QString escaped(const QString &text)
 {
     return printable(text).toHtmlEscaped();
@@ -110,7 +110,7 @@ QStringList sublineParts(const Cluster &cluster, const QPalette &colors)
         parts << HeaderView::tr("failover within %1").arg(spanWords(status.failoverWithinMs));
     if (!status.election.isEmpty() && status.election != u"naive")
         parts << electionWord(status.election);
-    // Without a majority the counts have said why.
+    // Without a majority, the voter counts already explain why there is no master.
     if (!status.master && !status.why.isEmpty() && control::hasQuorum(status))
         parts.prepend(escaped(status.why));
     for (QString &part : parts)

@@ -12,14 +12,15 @@ SoleMonitor::SoleMonitor(const QString &folder, const QString &settingsFile, QOb
 {
     if (folder.isEmpty())
         return;
-    // A monitor on another display is of no use to this person.
+    // The lock is per display, because the user cannot see a monitor on another display.
     const QByteArray sessionKey
         = settingsFile.toUtf8() + '\n' + qgetenv("DISPLAY") + '\n' + qgetenv("WAYLAND_DISPLAY");
     m_path = u"%1/clustd-monitor-%2"_s.arg(folder,
         QLatin1StringView(
             QCryptographicHash::hash(sessionKey, QCryptographicHash::Sha256).toHex().first(12)));
     m_lock = std::make_unique<QLockFile>(m_path + u".lock"_s);
-    m_lock->setStaleLockTime(0); // Only that of a process that has ended is stale.
+    // The lock is stale only if its process has ended, never because of its age.
+    m_lock->setStaleLockTime(0);
     if (!m_lock->tryLock()) {
         m_isFirst = m_lock->error() != QLockFile::LockFailedError;
         return;

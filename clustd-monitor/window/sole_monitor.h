@@ -7,21 +7,23 @@
 
 namespace clustd::monitor {
 
-/// One monitor for one file of settings: a second one would give every notification twice.
-/// Thread: the GUI's.
+/// Ensures that only one monitor runs per settings file, because a second one would duplicate every
+/// notification. Thread: the GUI thread.
 class SoleMonitor : public QObject
 {
     Q_OBJECT
 public:
-    /// @param folder that only this user can enter; empty: every monitor takes itself for the first
+    /// @param folder a directory that only this user can access. If it is empty, the check is
+    /// disabled and isFirst() is always true.
     SoleMonitor(const QString &folder, const QString &settingsFile, QObject *parent = nullptr);
 
     [[nodiscard]] bool isFirst() const { return m_isFirst; }
-    /// Asks the first one for its window. False: it does not listen.
+    /// Asks the monitor that is already running to show its window. Returns false if it is not
+    /// listening.
     [[nodiscard]] bool callFirst() const;
 
 Q_SIGNALS:
-    /// Somebody has started the monitor again.
+    /// Emitted in the running monitor when the user starts a second one.
     void called();
 
 private:
