@@ -5,21 +5,22 @@
 #include <tuple>
 #include <utility>
 
-/// What a row of the status consists of: each row lists its members once, in fields(), and whatever
-/// writes or reads one goes by that list (row_codec.h, runner/packets.h). Thread: any.
+/// Describes the fields of status rows. Each row lists its members once, in fields(), and all
+/// serialization code uses that list (row_codec.h, runner/packets.h). Thread: any.
 namespace clustd::control {
 
-/// Who gets to see a field, and when.
+/// Controls when a field is included in CBOR and JSON output.
 enum class Shown {
     Always,
-    IfSet, ///< Left out while it has its default
-    NullIfEmpty, ///< Always, and an empty text is null in `--json`
-    ToMachines, ///< IfSet, and not in `--json`
-    Here ///< Known on its own machine alone
+    IfSet, ///< Omitted while the field has its default value.
+    NullIfEmpty, ///< Always included. An empty string becomes null in `--json`.
+    ToMachines, ///< Like IfSet in CBOR, and never included in `--json`.
+    Here ///< Local to this machine: never included in CBOR or JSON.
 };
 
-/// One member of a row and its key. In `--json` a key in `_us` becomes one in `_ms`, and `_ppm` a
-/// share from 0 to 1, as there are no floats on the wire.
+/// One member of a row and its key. The wire format has no floats, so `--json` converts two units:
+/// a key ending in `_us` becomes `_ms`, and a key ending in `_ppm` loses the suffix and becomes a
+/// fraction from 0 to 1.
 template <typename Row, typename Value> struct Field
 {
     constexpr Field(const char *name, Value Row::*which, Shown when = Shown::Always)
@@ -45,7 +46,7 @@ namespace detail {
 template <typename Row, typename... Value>
 consteval bool areAll(const std::tuple<Field<Row, Value>...> & /*fields*/)
 {
-    // As many values as fields make a row, and one more does not.
+    // The list is complete if Row can be initialized with one value per field, but not with more.
     return requires
     {
         Row{std::declval<Value>()...};
@@ -58,7 +59,7 @@ consteval bool areAll(const std::tuple<Field<Row, Value>...> & /*fields*/)
 
 } // namespace detail
 
-/// Every member of @p Row stands in its fields(), in their order.
+/// True if the fields() of @p Row list all of its members, in declaration order.
 template <typename Row> inline constexpr bool kNamesAllMembers = detail::areAll(Row::fields());
 
 } // namespace clustd::control

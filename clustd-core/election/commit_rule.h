@@ -8,10 +8,12 @@
 
 namespace clustd::election {
 
-/// D3, J1: the replicas that a commit waits for while this machine is master.
+/// The replicas that a commit waits for while this machine is master (synchronous replication: D3,
+/// J1).
 struct CommitRule
 {
-    std::vector<NodeId> members; ///< Their acknowledgements count. The list may name the master.
+    /// The machines whose acknowledgements count. The list may include the master.
+    std::vector<NodeId> members;
     std::uint32_t acks = 0; ///< The number of replicas that must have a write. 0: asynchronous.
 
     friend bool operator==(const CommitRule &, const CommitRule &) = default;

@@ -5,22 +5,24 @@
 
 #include <QString>
 
-/// Times as people write and read them. Thread: any.
+/// Parses and formats durations for users. Thread: any.
 namespace clustd {
 
-/// "200ms", "2s", "1.5m", "2h"; a bare number is milliseconds. Whole nanoseconds, 0 to 10000 hours.
-/// Errors: Config, with the text and the forms that are taken; `where` is left empty.
+/// Parses a duration such as "200ms", "2s", "1.5m" or "2h". A bare number means milliseconds. The
+/// result is in whole nanoseconds, from 0 to 10000 hours.
+/// Errors: Config, quoting the text and the accepted forms; `where` is left empty.
 [[nodiscard]] Result<Duration> parseDuration(QStringView text);
 
-/// What a time without a unit, which is taken for milliseconds, may be. People write seconds so, as
-/// most other programs want them.
+/// Plausibility limits for a duration without a unit. clustd reads it as milliseconds, but users
+/// often mean seconds, as in most other programs.
 struct Unitless
 {
-    Duration least = std::chrono::milliseconds(100); ///< Nobody means less
-    Duration clear = std::chrono::seconds(1); ///< From here on nobody means seconds
+    Duration least = std::chrono::milliseconds(100); ///< Smaller values are certainly mistakes.
+    /// Values from this one up certainly mean milliseconds.
+    Duration clear = std::chrono::seconds(1);
 };
 enum class Meaning { Clear, Doubtful, Impossible };
-/// Whether @p text, which parseDuration() reads as @p span, says what was meant.
+/// Judges whether the user really meant @p span by @p text, or may have forgotten the unit.
 [[nodiscard]] Meaning meaningOf(QStringView text, Duration span, const Unitless &unitless = {});
 
 /// The shortest exact form that parseDuration() reads: "2s", "66.667ms". Rounded to microseconds.
