@@ -191,6 +191,7 @@ private:
     void tryOtherPort();
     void notePort(quint16 port);
     void compareWithMaster(const queries::MasterState &master);
+    void compareHistories(const Position &local, const WriteHistory &master);
     void follow(const WriteHistory &master);
     void takeSlots();
     void tellServer(const QString &more);
@@ -216,6 +217,7 @@ private:
     void findWalEnd(const std::function<void(quint64)> &then);
     void findWalEnd(const WalFile &file, const std::function<void(quint64)> &then);
     void readStopped(const DataRead &then);
+    void readEndOfWal(const DataRead &then);
     [[nodiscard]] DataCopy copyOf(const Position &position) const;
     /// There are data, and no rewind of them was interrupted: what that leaves cannot be trusted.
     [[nodiscard]] bool isUsable() const { return m_folder.hasData() && !m_memory.isBroken(); }

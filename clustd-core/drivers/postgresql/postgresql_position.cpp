@@ -1,6 +1,7 @@
 // D1, D2: how far the data reach here, whether the server runs or not.
 
 #include "drivers/postgresql/postgresql_driver.h"
+#include "drivers/postgresql/voting_position.h"
 
 #include <algorithm>
 #include <utility>
@@ -100,44 +101,45 @@ void PostgresqlDriver::readData(const DataRead &then)
         copy.isReplicating = m_step == Step::Primary
             || (position->hasReceived && m_following == masterAddress()
                 && m_followedToken == m_topology.token);
-        const auto &before = m_memory.before();
-        if (before
-            && (m_memory.parting()
-                || std::pair(copy.token, copy.offset) < std::pair(before->token, before->offset))) {
-            copy = *before;
-            copy.isReplicating = false;
-            then(copy); // D5: it still lacks what it may have confirmed.
-            return;
-        }
-        if (before)
+        const RunningPosition vote = runningPosition({.current = copy,
+            .beforeRepair = m_memory.before(),
+            .hasDiverged = m_memory.parting().has_value()});
+        if (vote.isRepairComplete)
             m_memory.forgetBefore();
-        then(copy);
+        then(vote.reported);
     }));
 }
 
-/// Nobody knows what a copy that was lost had confirmed.
 void PostgresqlDriver::readStopped(const DataRead &then)
 {
-    const bool isLost = m_commitRule.isSynchronous() && m_memory.hadCopy();
-    if (m_memory.before()) {
-        then(*m_memory.before());
+    // The data directory is read only if the result depends on it, because its disk may hang.
+    StoppedPositionFacts facts;
+    facts.isUnderRepair = m_memory.before().has_value();
+    facts.isUsable = !facts.isUnderRepair && isUsable();
+    facts.isSynchronous = m_commitRule.isSynchronous();
+    facts.hadData = facts.isSynchronous && m_memory.hadCopy();
+    facts.isWalReadable = (m_step == Step::Resting || m_step == Step::Launching) && m_control;
+    facts.isRestoredBackup = facts.isUsable && facts.isWalReadable && m_folder.isRestored();
+    facts.isHistoryKnown
+        = m_surveyed || (m_control && m_memory.historyOf(m_control->system).last() != Term{});
+    switch (stoppedPosition(facts)) {
+    case StoppedPosition::Unknown:
         return;
+    case StoppedPosition::BeforeRepair:
+        return then(*m_memory.before());
+    case StoppedPosition::NoData:
+        return then({{}, 0, true, 0});
+    case StoppedPosition::Oldest:
+        return then({{}, 1, true, m_origin});
+    case StoppedPosition::EndOfWal:
+        return readEndOfWal(then);
     }
-    if (!isUsable()) {
-        if (!isLost)
-            then({{}, 0, true, 0});
-        return;
-    }
+}
+
+void PostgresqlDriver::readEndOfWal(const DataRead &then)
+{
     const bool isResting = m_step == Step::Resting;
-    if ((!isResting && m_step != Step::Launching) || !m_control)
-        return;
-    if (m_folder.isRestored()) { // The oldest of all, until a person says otherwise
-        then({{}, 1, true, m_origin});
-        return;
-    }
     const WriteHistory noted = m_memory.historyOf(m_control->system);
-    if (!m_surveyed && noted.last() == Term{})
-        return; // Its tables know it.
     const auto say = [this, then, noted, isResting](quint64 end) {
         m_walEnd = end;
         DataCopy copy = copyOf({m_surveyed ? m_surveyed->history : noted.upTo(end), end});

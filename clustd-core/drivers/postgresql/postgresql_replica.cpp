@@ -1,5 +1,6 @@
 // A replica: whom it follows, and when its copy must be mended.
 
+#include "drivers/postgresql/follow_step.h"
 #include "drivers/postgresql/monitoring_queries.h"
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/shared_sql.h"
@@ -159,54 +160,65 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
     m_masterHistory = theirs;
     m_masterSystem = master.systemIdentifier;
     m_memory.limitBefore({theirs.last(), master.flushed});
+    using Contents = FollowFacts::Contents;
+    const Contents surveyed = m_origin == 0 ? Contents::Empty : Contents::Used;
+    const FollowFacts facts{.isRebuildRequested = m_isRebuildAsked || m_memory.isReplacementAsked(),
+        .isUsable = isUsable(),
+        .isOtherDatabase = m_control && m_control->system != m_masterSystem,
+        .contents = m_surveyed ? surveyed : Contents::Managed,
+        .isMasterChosen = m_topology.isChosen,
+        .isResting = m_step == Step::Resting};
     using Former = CopyFetch::Former;
-    if (m_isRebuildAsked || m_memory.isReplacementAsked()) {
-        fetchCopy(u"a new copy was asked for"_s, Former::Parted);
-        return;
+    const QString otherDatabase = u"it holds another database than the master"_s;
+    switch (followStep(facts)) {
+    case FollowStep::CloneOnRequest:
+        return fetchCopy(u"a new copy was asked for"_s, Former::Parted);
+    case FollowStep::CloneMissingData:
+        return fetchCopy(u"there are no data yet"_s, Former::Beginning);
+    case FollowStep::CloneOverEmptyDatabase:
+        return fetchCopy(otherDatabase, Former::Parted);
+    case FollowStep::CloneBesideOtherDatabase:
+        return fetchCopy(otherDatabase, Former::Other);
+    case FollowStep::AwaitOperator:
+        return tellTrouble({u"%1 holds a database in use, and not that of %2"_s.arg(
+                                m_folder.path(), m_topology.master),
+            u"it is left alone. Save what you need of it; 'clustd rebuild' here sets it aside "
+            u"and fetches the master's"_s});
+    case FollowStep::StartReplica:
+        return launch(StartAs::Replica);
+    case FollowStep::CompareHistories:
+        return readPosition(inStep([this, theirs](const std::optional<Position> &own) {
+            if (own)
+                compareHistories(*own, theirs);
+            else
+                lookAgain(kAgainSoon);
+        }));
     }
-    if (!isUsable()) {
-        fetchCopy(u"there are no data yet"_s, Former::Beginning);
-        return;
+}
+
+void PostgresqlDriver::compareHistories(const Position &local, const WriteHistory &master)
+{
+    const HistoryStep step = historyStep({.local = local.history,
+        .localEnd = local.end,
+        .master = master,
+        .recordedDivergence = m_memory.parting(),
+        .isJustRepaired = m_memory.role() == CopyMemory::Role::Mended,
+        .isStreaming = m_watch.silence() < kAskAfter,
+        .wasRewound = m_wasRewound});
+    switch (step.action) {
+    case HistoryStep::Action::Follow:
+        return follow(master);
+    case HistoryStep::Action::Wait:
+        return lookAgain(kAgain);
+    case HistoryStep::Action::Clone:
+        return fetchCopy(u"pg_rewind did not bring it back to the master's history"_s,
+            CopyFetch::Former::Parted);
+    case HistoryStep::Action::Rewind:
+        m_wasRewound = true;
+        return mend(u"it has writes that the master does not have"_s, [this, step] {
+            m_repair.rewind({m_topology.host, masterAddress()}, step.divergence);
+        });
     }
-    if (m_control && m_control->system != m_masterSystem) {
-        const bool isUnused = m_surveyed && m_origin == 0;
-        if (m_surveyed && !isUnused && !m_topology.isChosen) { // D8: a person decides.
-            tellTrouble({u"%1 holds a database in use, and not that of %2"_s.arg(
-                             m_folder.path(), m_topology.master),
-                u"it is left alone. Save what you need of it; 'clustd rebuild' here sets it aside "
-                u"and fetches the master's"_s});
-            return;
-        }
-        fetchCopy(u"it holds another database than the master"_s,
-            isUnused ? Former::Parted : Former::Other);
-        return;
-    }
-    if (m_step == Step::Resting) {
-        launch(StartAs::Replica);
-        return;
-    }
-    readPosition(inStep([=, this](const std::optional<Position> &own) {
-        if (!own) {
-            lookAgain(kAgainSoon);
-            return;
-        }
-        const bool isPart = !m_memory.parting() && own->history.isContinuedBy(theirs, own->end);
-        const quint64 parting
-            = m_memory.parting().value_or(own->history.partingFrom(theirs, own->end));
-        // A copy of a former master receives the writes of this one before its tables know of them.
-        const bool isEarly = m_memory.role() == CopyMemory::Role::Mended && !m_memory.parting()
-            && theirs.includes(own->history) && m_watch.silence() < kAskAfter;
-        if (isPart)
-            follow(theirs);
-        else if (isEarly)
-            lookAgain(kAgain);
-        else if (std::exchange(m_wasRewound, true))
-            fetchCopy(u"pg_rewind did not bring it back to the master's history"_s, Former::Parted);
-        else
-            mend(u"it has writes that the master does not have"_s, [this, parting] {
-                m_repair.rewind({m_topology.host, masterAddress()}, parting);
-            });
-    }));
 }
 
 /// Its history is stored first: from then on the copy confirms what the master writes.

@@ -1,11 +1,11 @@
 #include "drivers/postgresql/synchronous_standbys.h"
 
+#include "drivers/postgresql/commit_wait.h"
 #include "drivers/postgresql/shared_sql.h"
 #include "util/log_categories.h"
 
 #include <QRegularExpression>
 
-#include <algorithm>
 #include <utility>
 
 namespace clustd::drivers {
@@ -21,8 +21,6 @@ constexpr Duration kAnswerWithin = 5s;
 constexpr Duration kInForceWithin = 1s;
 constexpr Duration kCheckpointMost = 1h;
 constexpr Duration kDelayMost = 5s; ///< Replicas follow a new primary in less.
-/// A copy that is no further behind is waited for again: it soon has the rest.
-constexpr quint64 kNear = 16ULL << 20U;
 
 } // namespace
 
@@ -200,32 +198,20 @@ void SynchronousStandbys::judge(const queries::Standbys &standbys)
         restore();
         return;
     }
-    const quint64 end = standbys.flushed;
-    QStringList whole;
-    bool isAnyNear = false;
-    for (const queries::Standbys::Standby &standby : standbys.streaming) {
-        const auto machine = std::find_if(m_rule.members.cbegin(), m_rule.members.cend(),
-            [&standby](const QString &one) { return nameInServer(one) == standby.name; });
-        const quint64 reached = standby.flushed;
-        if (machine == m_rule.members.cend())
-            continue;
-        isAnyNear = isAnyNear || reached + kNear >= end;
-        if (m_wholeFrom && reached >= *m_wholeFrom)
-            whole += *machine;
-    }
-    tellDelay(isAnyNear);
-    whole.sort();
+    const ReplicaSummary replicas = summarizeReplicas(standbys, m_rule.members, m_wholeFrom);
+    tellDelay(replicas.isAnyNear);
     const CommitRule obeyed = m_wholeFrom ? m_rule : CommitRule();
-    if (whole != m_copies.whole || obeyed != m_copies.rule) {
-        m_copies = {m_copies.number + 1, whole, obeyed};
+    if (replicas.complete != m_copies.whole || obeyed != m_copies.rule) {
+        m_copies = {m_copies.number + 1, replicas.complete, obeyed};
         Q_EMIT copiesSeen(m_copies);
     }
-    // D4: the number says that the permission knows what was said last.
-    const bool mayGoAlone
-        = m_isWaiting && !isAnyNear && m_aloneSince != 0 && m_aloneSince == m_copies.number;
-    const bool isBack = !m_isWaiting && isAnyNear;
-    if (!mayGoAlone && !isBack)
+    const CommitWaitStep step = commitWaitStep({.doCommitsWait = m_isWaiting,
+        .isAnyReplicaNear = replicas.isAnyNear,
+        .latestReport = m_copies.number,
+        .permittedReport = m_aloneSince});
+    if (step == CommitWaitStep::Keep)
         return;
+    const bool isBack = step == CommitWaitStep::WaitForReplicas;
     qCInfo(lcDrivers).noquote() << m_driver
             + (isBack ? u": a replica is back -> commits wait for it again"_s
                       : u": no replica has the data, and no other machine can become master -> "

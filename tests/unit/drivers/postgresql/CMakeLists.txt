@@ -6,6 +6,7 @@ clustd_test(NAME tst_copy_places LABEL unit SOURCES tst_copy_places.cpp LIBS clu
 clustd_test(NAME tst_copy_repair LABEL unit SOURCES tst_copy_repair.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_links_of_the_owner LABEL unit SOURCES tst_links_of_the_owner.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_start_step LABEL unit SOURCES tst_start_step.cpp LIBS clustd_driver_postgresql)
+clustd_test(NAME tst_replication_decisions LABEL unit SOURCES tst_replication_decisions.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_neighbours LABEL unit SOURCES tst_neighbours.cpp LIBS clustd_driver_postgresql clustd_driver_pgbouncer)
 clustd_test(NAME tst_owner_files LABEL unit SOURCES tst_owner_files.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_psql_session LABEL unit SOURCES tst_psql_session.cpp LIBS clustd_driver_postgresql)

@@ -1,0 +1,226 @@
+// Are the decisions right on which commits depend: whether a replica follows or is repaired, which
+// position it votes with, and when a primary commits alone?
+
+#include "drivers/postgresql/commit_wait.h"
+#include "drivers/postgresql/follow_step.h"
+#include "drivers/postgresql/voting_position.h"
+
+#include <QTest>
+
+using namespace clustd;
+using namespace clustd::drivers;
+using namespace Qt::Literals::StringLiterals;
+
+class TestReplicationDecisions : public QObject
+{
+    Q_OBJECT
+
+private Q_SLOTS:
+    void dataDirectory_data()
+    {
+        using Contents = FollowFacts::Contents;
+        QTest::addColumn<FollowFacts>("facts");
+        QTest::addColumn<FollowStep>("step");
+        const auto row = [](const char *name, const FollowFacts &facts, FollowStep step) {
+            QTest::newRow(name) << facts << step;
+        };
+        row("running", {}, FollowStep::CompareHistories);
+        row("resting", {.isResting = true}, FollowStep::StartReplica);
+        row("same database, in use", {.contents = Contents::Used, .isResting = true},
+            FollowStep::StartReplica);
+        row("no data", {.isUsable = false}, FollowStep::CloneMissingData);
+        row("unusable other database", {.isUsable = false, .isOtherDatabase = true},
+            FollowStep::CloneMissingData);
+        row("rebuild without data", {.isRebuildRequested = true, .isUsable = false},
+            FollowStep::CloneOnRequest);
+        row("rebuild of a database in use",
+            {.isRebuildRequested = true, .isOtherDatabase = true, .contents = Contents::Used},
+            FollowStep::CloneOnRequest);
+        row("other database, managed", {.isOtherDatabase = true},
+            FollowStep::CloneBesideOtherDatabase);
+        row("other database, empty", {.isOtherDatabase = true, .contents = Contents::Empty},
+            FollowStep::CloneOverEmptyDatabase);
+        row("other database, in use",
+            {.isOtherDatabase = true, .contents = Contents::Used, .isResting = true},
+            FollowStep::AwaitOperator);
+        row("other database, in use, master chosen",
+            {.isOtherDatabase = true, .contents = Contents::Used, .isMasterChosen = true},
+            FollowStep::CloneBesideOtherDatabase);
+    }
+
+    void dataDirectory()
+    {
+        QFETCH(FollowFacts, facts);
+        QFETCH(FollowStep, step);
+        QCOMPARE(followStep(facts), step);
+    }
+
+    /// Each letter is an action: Follow, Wait, Rewind or Clone. The first group is before a rewind
+    /// and the second after one. Within a group, the replica is idle, streaming, just repaired, and
+    /// both just repaired and streaming.
+    void histories_data()
+    {
+        QTest::addColumn<QString>("local");
+        QTest::addColumn<int>("end");
+        QTest::addColumn<int>("recorded"); // -1 if no divergence point is recorded.
+        QTest::addColumn<QString>("actions");
+        QTest::addColumn<int>("divergence");
+        QTest::newRow("same history") << "5@100,7@200" << 300 << -1 << "FFFF FFFF" << 0;
+        QTest::newRow("behind the promotion") << "5@100" << 150 << -1 << "FFFF FFFF" << 0;
+        QTest::newRow("at the promotion") << "5@100" << 200 << -1 << "FFFF FFFF" << 0;
+        QTest::newRow("past the promotion") << "5@100" << 201 << -1 << "RRRW CCCW" << 200;
+        QTest::newRow("other master") << "5@100,6@180" << 190 << -1 << "RRRR CCCC" << 180;
+        QTest::newRow("nothing in common") << "4@50" << 60 << -1 << "RRRR CCCC" << 0;
+        QTest::newRow("promoted by hand") << "5@100,7@200" << 300 << 250 << "RRRR CCCC" << 250;
+        QTest::newRow("promoted at an unknown point") << "5@100" << 201 << 0 << "RRRR CCCC" << 0;
+    }
+
+    void histories()
+    {
+        QFETCH(QString, local);
+        QFETCH(int, end);
+        QFETCH(int, recorded);
+        QFETCH(QString, actions);
+        QFETCH(int, divergence);
+        HistoryFacts facts{
+            WriteHistory::fromText(local), quint64(end), WriteHistory::fromText(u"5@100,7@200"_s)};
+        if (recorded >= 0)
+            facts.recordedDivergence = quint64(recorded);
+        QString found;
+        for (const bool wasRewound : {false, true}) {
+            for (const bool isJustRepaired : {false, true}) {
+                for (const bool isStreaming : {false, true}) {
+                    facts.wasRewound = wasRewound;
+                    facts.isJustRepaired = isJustRepaired;
+                    facts.isStreaming = isStreaming;
+                    const HistoryStep step = historyStep(facts);
+                    found += QLatin1Char("FWRC"[int(step.action)]);
+                    if (step.action == HistoryStep::Action::Rewind)
+                        QCOMPARE(step.divergence, quint64(divergence));
+                }
+            }
+            found += u' ';
+        }
+        QCOMPARE(found.trimmed(), actions);
+    }
+
+    /// Before its repair, the replica had reached offset 200 in term 5.
+    void positionAfterRepair_data()
+    {
+        QTest::addColumn<int>("term");
+        QTest::addColumn<int>("offset");
+        QTest::addColumn<bool>("hasDiverged");
+        QTest::addColumn<bool>("isComplete");
+        QTest::newRow("behind") << 5 << 199 << false << false;
+        QTest::newRow("caught up") << 5 << 200 << false << true;
+        QTest::newRow("older term, larger offset") << 4 << 900 << false << false;
+        QTest::newRow("newer term, smaller offset") << 6 << 150 << false << true;
+        QTest::newRow("ahead by writes of its own") << 5 << 900 << true << false;
+    }
+
+    void positionAfterRepair()
+    {
+        QFETCH(int, term);
+        QFETCH(int, offset);
+        QFETCH(bool, hasDiverged);
+        QFETCH(bool, isComplete);
+        const DataCopy current{Term{std::uint64_t(term)}, quint64(offset), true, 42};
+        const RunningPosition vote
+            = runningPosition({current, DataCopy{Term{5}, 200, false}, hasDiverged});
+        const DataCopy notReplicating{Term{5}, 200, false, 0, false};
+        QCOMPARE(vote.isRepairComplete, isComplete);
+        QCOMPARE(vote.reported, isComplete ? current : notReplicating);
+
+        const RunningPosition withoutRepair = runningPosition({current, std::nullopt, hasDiverged});
+        QCOMPARE(withoutRepair.reported, current);
+        QVERIFY(!withoutRepair.isRepairComplete);
+    }
+
+    void positionWithoutServer_data()
+    {
+        using Position = StoppedPosition;
+        QTest::addColumn<StoppedPositionFacts>("facts");
+        QTest::addColumn<Position>("position");
+        const auto row = [](const char *name, const StoppedPositionFacts &facts, Position result) {
+            QTest::newRow(name) << facts << result;
+        };
+        row("during a base backup",
+            {.isUnderRepair = true, .isUsable = false, .isSynchronous = true, .hadData = true},
+            Position::BeforeRepair);
+        row("starting after a rewind",
+            {.isUnderRepair = true, .isWalReadable = true, .isHistoryKnown = true},
+            Position::BeforeRepair);
+        row("new machine", {.isUsable = false, .isSynchronous = true}, Position::NoData);
+        row("data lost, asynchronous", {.isUsable = false, .hadData = true}, Position::NoData);
+        row("data lost, synchronous", {.isUsable = false, .isSynchronous = true, .hadData = true},
+            Position::Unknown);
+        row("stopped", {.isRestoredBackup = true, .isHistoryKnown = true}, Position::Unknown);
+        row("restored", {.isWalReadable = true, .isRestoredBackup = true, .isHistoryKnown = true},
+            Position::Oldest);
+        row("history only in the tables", {.isWalReadable = true}, Position::Unknown);
+        row("starting", {.isWalReadable = true, .isHistoryKnown = true}, Position::EndOfWal);
+    }
+
+    void positionWithoutServer()
+    {
+        QFETCH(StoppedPositionFacts, facts);
+        QFETCH(StoppedPosition, position);
+        QCOMPARE(stoppedPosition(facts), position);
+    }
+
+    /// Each letter is a step: keep (-), commit Alone or Wait. In the first group commits wait, and
+    /// in the second they do not. Within a group, no replica is near, and then one is.
+    void committingAlone_data()
+    {
+        QTest::addColumn<int>("latest");
+        QTest::addColumn<int>("permitted");
+        QTest::addColumn<QString>("steps");
+        QTest::newRow("no permission") << 7 << 0 << "-- -W";
+        QTest::newRow("no permission and no report") << 0 << 0 << "-- -W";
+        QTest::newRow("permission for an earlier report") << 7 << 6 << "-- -W";
+        QTest::newRow("permission for an unknown report") << 7 << 8 << "-- -W";
+        QTest::newRow("permission for the latest report") << 7 << 7 << "A- -W";
+    }
+
+    void committingAlone()
+    {
+        QFETCH(int, latest);
+        QFETCH(int, permitted);
+        QFETCH(QString, steps);
+        QString found;
+        for (const bool doCommitsWait : {true, false}) {
+            for (const bool isNear : {false, true}) {
+                const CommitWaitStep step
+                    = commitWaitStep({doCommitsWait, isNear, quint64(latest), quint64(permitted)});
+                found += QLatin1Char("-AW"[int(step)]);
+            }
+            found += u' ';
+        }
+        QCOMPARE(found.trimmed(), steps);
+    }
+
+    void onlyMembersThatHaveAllCommitsAreComplete()
+    {
+        const QString longName(70, u'a'); // The server truncates application_name.
+        const QStringList members{u"b"_s, u"c"_s, longName};
+        const queries::Standbys standbys{
+            500, {}, {{400, u"b"_s}, {399, u"c"_s}, {500, u"other"_s}, {500, longName.left(63)}}};
+        const QStringList complete{longName, u"b"_s};
+        QCOMPARE(summarizeReplicas(standbys, members, 400).complete, complete);
+        QCOMPARE(summarizeReplicas(standbys, members, std::nullopt).complete, QStringList());
+    }
+
+    void onlyMembersWithLittleLagAreNear()
+    {
+        const auto isNear = [](quint64 flushed, const QString &name) {
+            const queries::Standbys standbys{kNearLagMax + 100, {}, {{flushed, name}}};
+            return summarizeReplicas(standbys, {u"b"_s}, std::nullopt).isAnyNear;
+        };
+        QVERIFY(isNear(100, u"b"_s));
+        QVERIFY(!isNear(99, u"b"_s));
+        QVERIFY(!isNear(100, u"other"_s));
+    }
+};
+
+QTEST_GUILESS_MAIN(TestReplicationDecisions)
+#include "tst_replication_decisions.moc"
