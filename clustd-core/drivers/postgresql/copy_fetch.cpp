@@ -17,9 +17,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kFetchAgainAfter = 1s;
-constexpr std::chrono::milliseconds kProgressEvery = 2s;
-constexpr Duration kCopyMost = 7 * 24h; ///< A large database, a slow line
+constexpr std::chrono::milliseconds kRetryDelay = 1s;
+constexpr std::chrono::milliseconds kProgressPollInterval = 2s;
+constexpr Duration kBackupTimeout = 7 * 24h; ///< A large database, a slow line
 
 } // namespace
 
@@ -28,34 +28,34 @@ CopyFetch::CopyFetch(PostgresqlSettings settings, CopyMemory &memory, PsqlSessio
     : QObject(parent)
     , m_settings(std::move(settings))
     , m_memory(memory)
-    , m_master(master)
-    , m_spec(std::move(spec))
-    , m_nameAtMaster(u"clustd-copy-"_s + scope.node)
-    , m_driver(std::move(driver))
+    , m_masterSession(master)
+    , m_toolSpec(std::move(spec))
+    , m_applicationName(u"clustd-copy-"_s + scope.node)
+    , m_driverName(std::move(driver))
     , m_tool(this)
-    , m_broom(this)
-    , m_retry(this)
-    , m_look(this)
+    , m_cleanupProcess(this)
+    , m_retryTimer(this)
+    , m_progressTimer(this)
 {
-    m_retry.setSingleShot(true);
-    connect(&m_retry, &QTimer::timeout, this, &CopyFetch::findPlaces);
-    connect(&m_look, &QTimer::timeout, this, &CopyFetch::askProgress);
+    m_retryTimer.setSingleShot(true);
+    connect(&m_retryTimer, &QTimer::timeout, this, &CopyFetch::planDirectories);
+    connect(&m_progressTimer, &QTimer::timeout, this, &CopyFetch::pollProgress);
     connect(&m_tool, &ToolRun::said, this, [this](const QStringList &lines) {
         for (const QString &line : lines)
-            qCInfo(lcOutput).noquote() << u"%1: %2"_s.arg(m_driver, line);
+            qCInfo(lcOutput).noquote() << u"%1: %2"_s.arg(m_driverName, line);
     });
 }
 
-void CopyFetch::start(const Source &source, Former former)
+void CopyFetch::start(const Source &source, ExistingData existingData)
 {
     m_source = source;
-    m_former = former;
-    m_isAtWork = true;
+    m_existingData = existingData;
+    m_isRunning = true;
     m_isCancelled = false;
     m_isMasterDamaged = false;
-    if (std::exchange(m_isUnproven, false)) // Such as a backup that is too old
-        ++m_failures;
-    findPlaces();
+    if (std::exchange(m_isLastBackupUnproven, false)) // Such as a backup that is too old
+        ++m_consecutiveFailures;
+    planDirectories();
 }
 
 void CopyFetch::cancel()
@@ -69,197 +69,201 @@ void CopyFetch::cancel()
 
 void CopyFetch::end(bool isFetched)
 {
-    m_retry.stop();
-    m_look.stop();
+    m_retryTimer.stop();
+    m_progressTimer.stop();
     setProgress({});
-    if (std::exchange(m_isAtWork, false))
+    if (std::exchange(m_isRunning, false))
         Q_EMIT ended(isFetched);
 }
 
-void CopyFetch::again(const RepairTrouble &trouble)
+void CopyFetch::reportAndRetry(const RepairTrouble &trouble)
 {
-    m_look.stop();
+    m_progressTimer.stop();
     setProgress({});
-    Q_EMIT troubled(trouble.remedy.isEmpty()
+    Q_EMIT troubleOccurred(trouble.remedy.isEmpty()
             ? RepairTrouble{trouble.what + u"; clustd tries again"_s}
             : trouble);
-    m_retry.start(kFetchAgainAfter);
+    m_retryTimer.start(kRetryDelay);
 }
 
-void CopyFetch::againAfter(const Error &error)
+void CopyFetch::retryAfterError(const Error &error)
 {
-    again({Error{error.code, error.where, error.what, {}}.text(), error.remedy});
+    reportAndRetry({Error{error.code, error.where, error.what, {}}.text(), error.remedy});
 }
 
-void CopyFetch::findPlaces()
+void CopyFetch::planDirectories()
 {
-    m_isCleared = false;
+    m_isOldDataCleared = false;
     if (DataFolder(m_settings.dataFolder, m_settings.owner).isServed()) {
-        again({u"a server runs in "_s + m_settings.dataFolder});
+        reportAndRetry({u"a server runs in "_s + m_settings.dataFolder});
         return;
     }
-    m_master.ask(queries::tablespaces(), 30s, [this](const Result<CopyPlaces::Wanted> &wanted) {
-        if (!m_isAtWork || m_isCancelled)
-            return;
-        if (!wanted) {
-            againAfter(wanted.error());
-            return;
-        }
-        const Result<CopyPlaces> places = CopyPlaces::find(
-            m_settings.dataFolder, m_settings.owner, m_memory.tablespaces(), *wanted);
-        if (!places) {
-            againAfter(places.error());
-            return;
-        }
-        m_places = *places;
-        m_broom.cancel();
-        remove(m_places->leftovers(), [this] { makeRoom(); });
-    });
+    m_masterSession.ask(
+        queries::tablespaces(), 30s, [this](const Result<CopyPlaces::Wanted> &wanted) {
+            if (!m_isRunning || m_isCancelled)
+                return;
+            if (!wanted) {
+                retryAfterError(wanted.error());
+                return;
+            }
+            const Result<CopyPlaces> places = CopyPlaces::find(
+                m_settings.dataFolder, m_settings.owner, m_memory.tablespaces(), *wanted);
+            if (!places) {
+                retryAfterError(places.error());
+                return;
+            }
+            m_places = *places;
+            m_cleanupProcess.cancel();
+            removePaths(m_places->leftovers(), [this] { makeRoom(); });
+        });
 }
 
 /// A backup program sets tablespaces where the master has them, so those must be gone before.
 void CopyFetch::makeRoom()
 {
     const bool hasRoom = m_places->hasRoom();
-    const bool mustGoFirst = !hasRoom || (isOwnWay() && m_places->hasTablespaces());
-    if (m_former == Former::Other && !m_places->canKeep()) {
-        again({u"%1 holds another database than the master, and cannot be moved aside"_s.arg(
-                   m_settings.dataFolder),
-            u"save what you need of it, then run 'clustd rebuild' here"_s});
+    const bool mustClearFirst = !hasRoom || (usesCopyCommand() && m_places->hasTablespaces());
+    if (m_existingData == ExistingData::OtherDatabase && !m_places->canKeep()) {
+        reportAndRetry(
+            {u"%1 holds another database than the master, and cannot be moved aside"_s.arg(
+                 m_settings.dataFolder),
+                u"save what you need of it, then run 'clustd rebuild' here"_s});
     } else if (!m_places->areLargeEnough()) { // What lies here may be the only other copy.
-        tellNoRoom();
-    } else if (!mustGoFirst) {
-        copy();
-    } else if (m_former == Former::Other && !hasRoom) {
-        again({u"%1 holds another database than the master, and there is no room for both"_s.arg(
-                   m_settings.dataFolder),
-            u"make room, or save what you need of it and run 'clustd rebuild' here"_s});
+        reportDiskTooSmall();
+    } else if (!mustClearFirst) {
+        runBackup();
+    } else if (m_existingData == ExistingData::OtherDatabase && !hasRoom) {
+        reportAndRetry(
+            {u"%1 holds another database than the master, and there is no room for both"_s.arg(
+                 m_settings.dataFolder),
+                u"make room, or save what you need of it and run 'clustd rebuild' here"_s});
     } else {
         m_memory.setBroken(true);
-        if (!clear(hasRoom))
+        if (!removeOrKeepOldData(hasRoom))
             return;
-        remove(m_places->leftovers(), [this] {
+        removePaths(m_places->leftovers(), [this] {
             if (m_places->hasRoom())
-                copy();
+                runBackup();
             else
-                tellNoRoom();
+                reportDiskTooSmall();
         });
     }
 }
 
-void CopyFetch::tellNoRoom()
+void CopyFetch::reportDiskTooSmall()
 {
-    again({u"the master's data do not fit on the disk of %1"_s.arg(m_settings.dataFolder),
+    reportAndRetry({u"the master's data do not fit on the disk of %1"_s.arg(m_settings.dataFolder),
         u"make room"_s});
 }
 
 /// What the file says comes first; the master itself is asked where that has failed.
-bool CopyFetch::isOwnWay() const
+bool CopyFetch::usesCopyCommand() const
 {
-    return !m_settings.copy.argv.isEmpty() && m_failures % 2 == 0;
+    return !m_settings.copy.argv.isEmpty() && m_consecutiveFailures % 2 == 0;
 }
 
-void CopyFetch::copy()
+void CopyFetch::runBackup()
 {
     const QString fresh = m_places->fresh();
-    const bool isOwn = isOwnWay();
+    const bool isCopyCommand = usesCopyCommand();
     QStringList argv = m_settings.copy.argv;
-    if (!isOwn)
+    if (!isCopyCommand)
         argv = QStringList{m_settings.programs + u"/pg_basebackup"_s, u"-D"_s, fresh, u"-X"_s,
                    u"stream"_s, u"-c"_s, u"fast"_s, u"-d"_s,
-                   m_source.withKeepalives() + u" application_name='%1'"_s.arg(m_nameAtMaster)}
+                   m_source.withKeepalives() + u" application_name='%1'"_s.arg(m_applicationName)}
             + m_places->mapping();
-    if (!isOwn && m_isMasterDamaged)
+    if (!isCopyCommand && m_isMasterDamaged)
         argv += u"--no-verify-checksums"_s;
     m_copyingSince = clusterNow();
-    m_look.start(kProgressEvery);
+    m_progressTimer.start(kProgressPollInterval);
     setProgress(control::CopyRow());
-    run(
-        argv, isOwn ? u"copy"_s : u"pg_basebackup"_s, [this] { onCopied(); },
+    runTool(
+        argv, isCopyCommand ? u"copy"_s : u"pg_basebackup"_s, [this] { installBackup(); },
         {"CLUSTD_DATA_DIR=" + QFile::encodeName(fresh),
             "CLUSTD_MASTER_HOST=" + m_source.host.toUtf8()},
-        !isOwn);
+        !isCopyCommand);
 }
 
 /// pg_basebackup removes what it has made when it fails, except for a whole copy with a page that
 /// fails its checksum. It would refuse every other copy too, at its very end.
-void CopyFetch::noteDamage()
+void CopyFetch::detectChecksumFailure()
 {
     if (!QFile::exists(m_places->fresh() + u"/global/pg_control"_s)
         || std::exchange(m_isMasterDamaged, true))
         return;
     qCWarning(lcDrivers).noquote()
         << u"%1: the master's data have damaged pages, named above -> copy them as they are"_s.arg(
-               m_driver);
+               m_driverName);
 }
 
-void CopyFetch::onCopied()
+void CopyFetch::installBackup()
 {
     m_memory.setBroken(true); // Until all of it is in its place
-    if (!m_isCleared && !clear(true))
+    if (!m_isOldDataCleared && !removeOrKeepOldData(true))
         return;
     if (const Result<void> installed = m_places->install(); !installed) {
-        againAfter(installed.error());
+        retryAfterError(installed.error());
         return;
     }
     m_memory.setBroken(false);
-    m_isUnproven = true;
-    remove(m_kept.isEmpty() ? QStringList() : m_places->keptBefore(m_kept), [this] { end(true); });
+    m_isLastBackupUnproven = true;
+    removePaths(m_keptDataPath.isEmpty() ? QStringList() : m_places->keptBefore(m_keptDataPath),
+        [this] { end(true); });
 }
 
-bool CopyFetch::clear(bool hasRoom)
+bool CopyFetch::removeOrKeepOldData(bool hasRoom)
 {
-    m_kept.clear();
+    m_keptDataPath.clear();
     Result<void> done;
-    if (hasRoom && m_former != Former::Beginning && m_places->canKeep()) {
+    if (hasRoom && m_existingData != ExistingData::Behind && m_places->canKeep()) {
         const Result<QString> kept = m_places->keep();
         if (kept)
-            m_kept = *kept;
+            m_keptDataPath = *kept;
         else
             done = fail(kept.error());
     } else {
         done = m_places->clear();
     }
     if (!done)
-        againAfter(done.error());
-    m_isCleared = done.has_value();
-    if (!m_kept.isEmpty())
+        retryAfterError(done.error());
+    m_isOldDataCleared = done.has_value();
+    if (!m_keptDataPath.isEmpty())
         qCWarning(lcDrivers).noquote()
             << u"%1: the former data are in %2; delete them when nobody needs them"_s.arg(
-                   m_driver, m_kept);
-    return m_isCleared;
+                   m_driverName, m_keptDataPath);
+    return m_isOldDataCleared;
 }
 
-void CopyFetch::noteStreaming()
+void CopyFetch::markStreaming()
 {
-    m_isUnproven = false;
-    m_failures = 0;
+    m_isLastBackupUnproven = false;
+    m_consecutiveFailures = 0;
 }
 
-void CopyFetch::tidy()
+void CopyFetch::removeLeftovers()
 {
     m_memory.setTablespaces(CopyPlaces::tablespacesOf(m_settings.dataFolder));
     const Result<CopyPlaces> places
         = CopyPlaces::find(m_settings.dataFolder, m_settings.owner, m_memory.tablespaces(), {});
     const QStringList left = places ? places->leftovers() : QStringList();
-    if (!left.isEmpty() && !m_broom.isRunning())
-        m_broom.start(m_spec(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + left), u"rm"_s, kCopyMost,
-            [](const auto &) {});
+    if (!left.isEmpty() && !m_cleanupProcess.isRunning())
+        m_cleanupProcess.start(m_toolSpec(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + left), u"rm"_s,
+            kBackupTimeout, [](const auto &) {});
 }
 
-void CopyFetch::remove(const QStringList &paths, const std::function<void()> &then)
+void CopyFetch::removePaths(const QStringList &paths, const std::function<void()> &then)
 {
     if (paths.isEmpty())
         then();
     else
-        run(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + paths, u"rm"_s, then);
+        runTool(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + paths, u"rm"_s, then);
 }
 
-void CopyFetch::askProgress()
+void CopyFetch::pollProgress()
 {
-    m_master.ask(queries::backupProgress(m_nameAtMaster), 5s,
+    m_masterSession.ask(queries::backupProgress(m_applicationName), 5s,
         [this](const Result<queries::BackupProgress> &backup) {
-            if (!backup || !backup->isRunning || !m_look.isActive())
+            if (!backup || !backup->isRunning || !m_progressTimer.isActive())
                 return;
             control::CopyRow progress{backup->streamedBytes, backup->totalBytes, {}};
             const auto seconds = double((clusterNow() - m_copyingSince) / 1ms) / 1000;
@@ -274,15 +278,15 @@ void CopyFetch::askProgress()
 void CopyFetch::setProgress(const std::optional<control::CopyRow> &progress)
 {
     if (std::exchange(m_progress, progress) != progress)
-        Q_EMIT progressed();
+        Q_EMIT progressChanged();
 }
 
-void CopyFetch::run(const QStringList &argv, const QString &what, const std::function<void()> &then,
-    const QList<QByteArray> &environment, bool isPgBasebackup)
+void CopyFetch::runTool(const QStringList &argv, const QString &what,
+    const std::function<void()> &then, const QList<QByteArray> &environment, bool isPgBasebackup)
 {
-    ChildSpec spec = m_spec(argv);
+    ChildSpec spec = m_toolSpec(argv);
     spec.environment = withEnvironment(spec.environment, environment);
-    m_tool.start(spec, what, kCopyMost,
+    m_tool.start(spec, what, kBackupTimeout,
         [this, what, then, isPgBasebackup](const Result<QStringList> &lines) {
             if (m_isCancelled) {
                 end(false);
@@ -290,9 +294,9 @@ void CopyFetch::run(const QStringList &argv, const QString &what, const std::fun
                 then();
             } else {
                 if (isPgBasebackup)
-                    noteDamage();
-                ++m_failures;
-                again({u"%1: %2"_s.arg(what, lines.error().text())});
+                    detectChecksumFailure();
+                ++m_consecutiveFailures;
+                reportAndRetry({u"%1: %2"_s.arg(what, lines.error().text())});
             }
         });
 }

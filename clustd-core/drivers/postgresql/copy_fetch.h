@@ -32,10 +32,10 @@ public:
     using ToolSpec = std::function<ChildSpec(const QStringList &argv)>;
 
     /// What lies here before.
-    enum class Former {
-        Beginning, ///< Of the master's data, or nothing: it is deleted
-        Parted, ///< With writes that count for nothing: kept where that is possible
-        Other ///< A database that is in use: kept, or nothing is done
+    enum class ExistingData {
+        Behind, ///< Of the master's data, or nothing: it is deleted
+        Diverged, ///< With writes that count for nothing: kept where that is possible
+        OtherDatabase ///< A database that is in use: kept, or nothing is done
     };
 
     /// @param master a session with its server; it and @p memory outlive this
@@ -56,66 +56,66 @@ public:
                 + connection;
         }
     };
-    void start(const Source &source, Former former);
+    void start(const Source &source, ExistingData existingData);
     /// Another master: what is under way goes on, and the next try is made there.
     void setSource(const Source &source) { m_source = source; }
-    [[nodiscard]] bool isAtWork() const { return m_isAtWork; }
+    [[nodiscard]] bool isRunning() const { return m_isRunning; }
     /// ended(false) follows as soon as its tool is gone.
     void cancel();
     /// Nothing: none is under way, or it is not known yet.
     [[nodiscard]] const std::optional<control::CopyRow> &progress() const { return m_progress; }
 
     /// The copy follows the master, so it was of use.
-    void noteStreaming();
+    void markStreaming();
 
     /// Deletes in the background what is left of former copies.
-    void tidy();
+    void removeLeftovers();
     /// Goes on with that another time.
-    void stopTidying() { m_broom.cancel(); }
+    void cancelCleanup() { m_cleanupProcess.cancel(); }
 
 Q_SIGNALS:
     void ended(bool isFetched);
-    void progressed();
-    void troubled(const clustd::drivers::RepairTrouble &trouble);
+    void progressChanged();
+    void troubleOccurred(const clustd::drivers::RepairTrouble &trouble);
 
 private:
-    void findPlaces();
+    void planDirectories();
     void makeRoom();
-    void tellNoRoom();
-    void copy();
-    void noteDamage();
-    void onCopied();
-    [[nodiscard]] bool clear(bool hasRoom);
-    void remove(const QStringList &paths, const std::function<void()> &then);
-    void askProgress();
+    void reportDiskTooSmall();
+    void runBackup();
+    void detectChecksumFailure();
+    void installBackup();
+    [[nodiscard]] bool removeOrKeepOldData(bool hasRoom);
+    void removePaths(const QStringList &paths, const std::function<void()> &then);
+    void pollProgress();
     void setProgress(const std::optional<control::CopyRow> &progress);
-    void run(const QStringList &argv, const QString &what, const std::function<void()> &then,
+    void runTool(const QStringList &argv, const QString &what, const std::function<void()> &then,
         const QList<QByteArray> &environment = {}, bool isPgBasebackup = false);
-    void again(const RepairTrouble &trouble);
-    void againAfter(const Error &error);
+    void reportAndRetry(const RepairTrouble &trouble);
+    void retryAfterError(const Error &error);
     void end(bool isFetched);
-    [[nodiscard]] bool isOwnWay() const;
+    [[nodiscard]] bool usesCopyCommand() const;
 
     const PostgresqlSettings m_settings;
     CopyMemory &m_memory;
-    PsqlSession &m_master;
-    const ToolSpec m_spec;
-    const QString m_nameAtMaster; ///< By which its server shows this copy
-    const QString m_driver;
+    PsqlSession &m_masterSession;
+    const ToolSpec m_toolSpec;
+    const QString m_applicationName; ///< By which its server shows this copy
+    const QString m_driverName;
     Source m_source;
-    Former m_former = Former::Beginning;
+    ExistingData m_existingData = ExistingData::Behind;
     std::optional<CopyPlaces> m_places;
-    bool m_isAtWork = false;
+    bool m_isRunning = false;
     bool m_isCancelled = false;
     bool m_isMasterDamaged = false;
-    bool m_isCleared = false; ///< The old copy had to go first
-    QString m_kept; ///< Where it is now; empty: nowhere
-    bool m_isUnproven = false; ///< The last copy has not followed the master yet
-    quint64 m_failures = 0; ///< Of copies, in a row
+    bool m_isOldDataCleared = false; ///< The old copy had to go first
+    QString m_keptDataPath; ///< Where it is now; empty: nowhere
+    bool m_isLastBackupUnproven = false; ///< The last copy has not followed the master yet
+    quint64 m_consecutiveFailures = 0; ///< Of copies, in a row
     ToolRun m_tool;
-    ToolRun m_broom;
-    QTimer m_retry;
-    QTimer m_look;
+    ToolRun m_cleanupProcess;
+    QTimer m_retryTimer;
+    QTimer m_progressTimer;
     Instant m_copyingSince{};
     std::optional<control::CopyRow> m_progress;
 };

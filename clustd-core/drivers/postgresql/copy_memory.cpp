@@ -13,34 +13,34 @@ namespace {
 
 constexpr std::array<std::pair<CopyMemory::Role, const char *>, 3> kRoles{
     {{CopyMemory::Role::Primary, "primary"}, {CopyMemory::Role::Replica, "replica"},
-        {CopyMemory::Role::Mended, "mended"}}};
+        {CopyMemory::Role::Repaired, "mended"}}};
 
 } // namespace
 
 CopyMemory::CopyMemory(const ProcessScope &scope, const QString &driver)
     : m_historyNote(scope, driver, u"history"_s)
-    , m_beforeNote(scope, driver, u"touched"_s)
-    , m_partingNote(scope, driver, u"parted"_s)
+    , m_positionBeforeRepairNote(scope, driver, u"touched"_s)
+    , m_divergenceNote(scope, driver, u"parted"_s)
     , m_brokenNote(scope, driver, u"rewinding"_s)
-    , m_copyNote(scope, driver, u"copy"_s)
+    , m_hadDataNote(scope, driver, u"copy"_s)
     , m_tablespacesNote(scope, driver, u"tablespaces"_s)
     , m_replaceNote(scope, driver, u"replace"_s)
 {
     // "replica 7721968849635991634 5@50331648,7@83886080"
-    const QList<QByteArray> said = m_historyNote.text().split(' ');
+    const QList<QByteArray> fields = m_historyNote.text().split(' ');
     for (const auto &[role, name] : kRoles) {
-        if (said.value(0) == name)
+        if (fields.value(0) == name)
             m_role = role;
     }
-    m_system = QString::fromLatin1(said.value(1));
-    m_history = WriteHistory::fromText(QString::fromLatin1(said.value(2)));
-    if (m_beforeNote.isThere()) {
-        const QList<QByteArray> words = m_beforeNote.text().split(' ');
-        m_before
+    m_systemId = QString::fromLatin1(fields.value(1));
+    m_history = WriteHistory::fromText(QString::fromLatin1(fields.value(2)));
+    if (m_positionBeforeRepairNote.isThere()) {
+        const QList<QByteArray> words = m_positionBeforeRepairNote.text().split(' ');
+        m_positionBeforeRepair
             = DataCopy{Term{words.value(0).toULongLong()}, words.value(1).toULongLong(), false};
     }
-    if (m_partingNote.isThere())
-        m_parting = m_partingNote.text().toULongLong();
+    if (m_divergenceNote.isThere())
+        m_divergence = m_divergenceNote.text().toULongLong();
 }
 
 void CopyMemory::setReplacementAsked(bool isAsked)
@@ -51,16 +51,16 @@ void CopyMemory::setReplacementAsked(bool isAsked)
         m_replaceNote.remove();
 }
 
-void CopyMemory::note(Role role, const QString &system, const WriteHistory &history)
+void CopyMemory::record(Role role, const QString &system, const WriteHistory &history)
 {
-    if (role == Role::Mended || role == Role::Primary)
+    if (role == Role::Repaired || role == Role::Primary)
         setReplacementAsked(false);
-    if (!m_copyNote.isThere())
-        m_copyNote.write();
-    if (role == m_role && system == m_system && history == m_history)
+    if (!m_hadDataNote.isThere())
+        m_hadDataNote.write();
+    if (role == m_role && system == m_systemId && history == m_history)
         return;
     m_role = role;
-    m_system = system;
+    m_systemId = system;
     m_history = history;
     for (const auto &[known, name] : kRoles) {
         if (known == role)
@@ -68,39 +68,40 @@ void CopyMemory::note(Role role, const QString &system, const WriteHistory &hist
     }
 }
 
-void CopyMemory::noteBefore(DataCopy copy)
+void CopyMemory::recordPositionBeforeRepair(DataCopy copy)
 {
-    if (m_before)
+    if (m_positionBeforeRepair)
         return;
     copy.isWhole = false;
-    m_before = copy;
-    m_beforeNote.write(
+    m_positionBeforeRepair = copy;
+    m_positionBeforeRepairNote.write(
         QByteArray::number(copy.token.value()) + ' ' + QByteArray::number(copy.offset));
 }
 
-void CopyMemory::limitBefore(const DataCopy &end)
+void CopyMemory::limitPositionBeforeRepair(const DataCopy &end)
 {
-    if (!m_before
-        || std::pair(m_before->token, m_before->offset) <= std::pair(end.token, end.offset))
+    if (!m_positionBeforeRepair
+        || std::pair(m_positionBeforeRepair->token, m_positionBeforeRepair->offset)
+            <= std::pair(end.token, end.offset))
         return;
-    m_before.reset();
-    noteBefore(end);
+    m_positionBeforeRepair.reset();
+    recordPositionBeforeRepair(end);
 }
 
-void CopyMemory::forgetBefore()
+void CopyMemory::clearPositionBeforeRepair()
 {
-    m_beforeNote.remove();
-    m_before.reset();
+    m_positionBeforeRepairNote.remove();
+    m_positionBeforeRepair.reset();
 }
 
-void CopyMemory::setParting(std::optional<quint64> from)
+void CopyMemory::setDivergence(std::optional<quint64> from)
 {
-    if (std::exchange(m_parting, from) == from)
+    if (std::exchange(m_divergence, from) == from)
         return;
     if (from)
-        m_partingNote.write(QByteArray::number(*from));
+        m_divergenceNote.write(QByteArray::number(*from));
     else
-        m_partingNote.remove();
+        m_divergenceNote.remove();
 }
 
 void CopyMemory::setBroken(bool isBroken)

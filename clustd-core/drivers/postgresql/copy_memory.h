@@ -25,32 +25,35 @@ public:
         Unknown, ///< Nothing was noted: it was never clustd's, or is that of an older release
         Primary,
         Replica,
-        Mended ///< A replica that does not have all yet that it needs to start from
+        Repaired ///< A replica that does not have all yet that it needs to start from
     };
-    void note(Role role, const QString &system, const WriteHistory &history);
+    void record(Role role, const QString &system, const WriteHistory &history);
     [[nodiscard]] Role role() const { return m_role; }
     /// Whether data of database @p system are what was noted, as far as anything was.
-    [[nodiscard]] bool isOf(const QString &system) const
+    [[nodiscard]] bool isKnownDatabase(const QString &system) const
     {
-        return m_role == Role::Unknown ? hadCopy() : system == m_system;
+        return m_role == Role::Unknown ? hadData() : system == m_systemId;
     }
     /// The history of the copy of database @p system; empty: it is another one than was noted.
     [[nodiscard]] WriteHistory historyOf(const QString &system) const
     {
-        return system == m_system ? m_history : WriteHistory();
+        return system == m_systemId ? m_history : WriteHistory();
     }
 
     /// D5: what the copy had before it was touched. It counts until the copy is as far again.
-    [[nodiscard]] const std::optional<DataCopy> &before() const { return m_before; }
-    void noteBefore(DataCopy copy);
-    void forgetBefore();
+    [[nodiscard]] const std::optional<DataCopy> &positionBeforeRepair() const
+    {
+        return m_positionBeforeRepair;
+    }
+    void recordPositionBeforeRepair(DataCopy copy);
+    void clearPositionBeforeRepair();
     /// A master has all that was ever confirmed, up to @p end.
-    void limitBefore(const DataCopy &end);
+    void limitPositionBeforeRepair(const DataCopy &end);
 
     /// From where on it has writes that no master has made; 0: nobody knows from where on; nothing:
     /// it has none.
-    [[nodiscard]] std::optional<quint64> parting() const { return m_parting; }
-    void setParting(std::optional<quint64> from);
+    [[nodiscard]] std::optional<quint64> divergence() const { return m_divergence; }
+    void setDivergence(std::optional<quint64> from);
 
     /// What an interrupted pg_rewind has left cannot be trusted.
     [[nodiscard]] bool isBroken() const { return m_brokenNote.isThere(); }
@@ -66,21 +69,21 @@ public:
     void setTablespaces(const QStringList &folders);
 
     /// This machine has had a copy that may have confirmed writes.
-    [[nodiscard]] bool hadCopy() const { return m_copyNote.isThere(); }
+    [[nodiscard]] bool hadData() const { return m_hadDataNote.isThere(); }
 
 private:
     const DriverNote m_historyNote;
-    const DriverNote m_beforeNote;
-    const DriverNote m_partingNote;
+    const DriverNote m_positionBeforeRepairNote;
+    const DriverNote m_divergenceNote;
     const DriverNote m_brokenNote;
-    const DriverNote m_copyNote;
+    const DriverNote m_hadDataNote;
     const DriverNote m_tablespacesNote;
     const DriverNote m_replaceNote;
     Role m_role = Role::Unknown;
-    QString m_system;
+    QString m_systemId;
     WriteHistory m_history;
-    std::optional<DataCopy> m_before;
-    std::optional<quint64> m_parting;
+    std::optional<DataCopy> m_positionBeforeRepair;
+    std::optional<quint64> m_divergence;
 };
 
 } // namespace clustd::drivers

@@ -19,16 +19,16 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kCheckpointLook = 50ms;
-constexpr std::chrono::milliseconds kRetryAfter = 1s;
-constexpr Duration kToolMost = 24h;
-constexpr int kRewindKnowsConfig = 15; ///< Version from which pg_rewind has --config-file
+constexpr std::chrono::milliseconds kCheckpointPollInterval = 50ms;
+constexpr std::chrono::milliseconds kRewindRetryDelay = 1s;
+constexpr Duration kRewindTimeout = 24h;
+constexpr int kRewindConfigFileVersionMin = 15; ///< Version from which pg_rewind has --config-file
 
 /// "pg_rewind: servers diverged at WAL location 0/5000148 on timeline 3"
-std::optional<quint64> divergence(const QStringList &said)
+std::optional<quint64> parseDivergence(const QStringList &output)
 {
     static const QRegularExpression form(u"diverged at WAL location ([0-9A-F]+/[0-9A-F]+)"_s);
-    for (const QString &line : said) {
+    for (const QString &line : output) {
         if (const QRegularExpressionMatch match = form.match(line); match.hasMatch())
             return walPosition(match.captured(1));
     }
@@ -42,36 +42,36 @@ CopyRepair::CopyRepair(const PostgresqlSettings &settings, const DataFolder &fol
     const ProcessScope &scope, const QString &driver, QObject *parent)
     : QObject(parent)
     , m_settings(settings)
-    , m_folder(folder)
+    , m_dataDirectory(folder)
     , m_memory(memory)
-    , m_master(master)
-    , m_spec(spec)
-    , m_driver(driver)
+    , m_masterSession(master)
+    , m_toolSpec(spec)
+    , m_driverName(driver)
     , m_tool(this)
-    , m_retry(this)
+    , m_retryTimer(this)
     , m_fetch(settings, memory, master, spec, scope, driver, this)
 {
-    m_retry.setSingleShot(true);
+    m_retryTimer.setSingleShot(true);
     connect(&m_tool, &ToolRun::said, this, [this](const QStringList &lines) {
         for (const QString &line : lines)
-            qCInfo(lcOutput).noquote() << u"%1: %2"_s.arg(m_driver, line);
+            qCInfo(lcOutput).noquote() << u"%1: %2"_s.arg(m_driverName, line);
     });
     connect(&m_fetch, &CopyFetch::ended, this, &CopyRepair::end);
-    connect(&m_fetch, &CopyFetch::progressed, this, &CopyRepair::progressed);
-    connect(&m_fetch, &CopyFetch::troubled, this, &CopyRepair::troubled);
+    connect(&m_fetch, &CopyFetch::progressChanged, this, &CopyRepair::progressChanged);
+    connect(&m_fetch, &CopyFetch::troubleOccurred, this, &CopyRepair::troubleOccurred);
 }
 
 void CopyRepair::begin(const Source &source)
 {
     m_source = source;
-    m_isAtWork = true;
+    m_isRunning = true;
     m_isCancelled = false;
 }
 
 void CopyRepair::cancel()
 {
     m_isCancelled = true;
-    if (m_fetch.isAtWork())
+    if (m_fetch.isRunning())
         m_fetch.cancel();
     else if (m_tool.isRunning())
         m_tool.cancel();
@@ -79,30 +79,30 @@ void CopyRepair::cancel()
         end(false);
 }
 
-void CopyRepair::end(bool isMended)
+void CopyRepair::end(bool isRepaired)
 {
-    m_retry.stop();
-    if (std::exchange(m_isAtWork, false))
-        Q_EMIT ended(isMended);
+    m_retryTimer.stop();
+    if (std::exchange(m_isRunning, false))
+        Q_EMIT ended(isRepaired);
 }
 
-void CopyRepair::later(std::chrono::milliseconds after, const std::function<void()> &what)
+void CopyRepair::retryAfter(std::chrono::milliseconds after, const std::function<void()> &what)
 {
-    m_retry.disconnect(this);
-    connect(&m_retry, &QTimer::timeout, this, what);
-    m_retry.start(after);
+    m_retryTimer.disconnect(this);
+    connect(&m_retryTimer, &QTimer::timeout, this, what);
+    m_retryTimer.start(after);
 }
 
-void CopyRepair::rewind(const Source &source, quint64 parting)
+void CopyRepair::rewind(const Source &source, quint64 divergence)
 {
     begin(source);
-    awaitCheckpoint(parting);
+    awaitCheckpoint(divergence);
 }
 
-void CopyRepair::fetch(const Source &source, CopyFetch::Former former)
+void CopyRepair::fetch(const Source &source, CopyFetch::ExistingData existingData)
 {
     begin(source);
-    m_fetch.start(source, former);
+    m_fetch.start(source, existingData);
 }
 
 void CopyRepair::setSource(const Source &source)
@@ -110,89 +110,92 @@ void CopyRepair::setSource(const Source &source)
     m_source = source;
     m_fetch.setSource(source);
     // From where on the copy has writes of its own is another question with each master.
-    if (!m_fetch.isAtWork() && !m_memory.isBroken())
+    if (!m_fetch.isRunning() && !m_memory.isBroken())
         cancel();
 }
 
-void CopyRepair::awaitCheckpoint(quint64 parting)
+void CopyRepair::awaitCheckpoint(quint64 divergence)
 {
-    m_master.ask(queries::isReadyForRewind(), 5s, [this, parting](const Result<bool> &isReady) {
-        if (!m_isAtWork || m_isCancelled)
-            return;
-        if (isReady && *isReady)
-            tryRewind(parting);
-        else
-            later(kCheckpointLook, [this, parting] { awaitCheckpoint(parting); });
-    });
+    m_masterSession.ask(
+        queries::isReadyForRewind(), 5s, [this, divergence](const Result<bool> &isReady) {
+            if (!m_isRunning || m_isCancelled)
+                return;
+            if (isReady && *isReady)
+                dryRunRewind(divergence);
+            else
+                retryAfter(
+                    kCheckpointPollInterval, [this, divergence] { awaitCheckpoint(divergence); });
+        });
 }
 
 /// Two machines that were promoted without hearing of each other have made the same timeline, and
 /// pg_rewind takes them for one. So it first says from where on it would take back, and that counts
 /// only if it is not behind @p parting.
-void CopyRepair::tryRewind(quint64 parting)
+void CopyRepair::dryRunRewind(quint64 divergence)
 {
-    QStringList argv{m_settings.programs + u"/pg_rewind"_s, u"-D"_s, m_folder.path(),
+    QStringList argv{m_settings.programs + u"/pg_rewind"_s, u"-D"_s, m_dataDirectory.path(),
         u"--source-server"_s, m_source.withKeepalives() + u" dbname=postgres"_s};
-    if (!m_settings.configFile.isEmpty() && m_folder.version() >= kRewindKnowsConfig)
+    if (!m_settings.configFile.isEmpty()
+        && m_dataDirectory.version() >= kRewindConfigFileVersionMin)
         argv += u"--config-file="_s + m_settings.configFile;
-    (void)m_folder.setStandby(false); // In the way of a crash recovery
-    m_tool.start(m_spec(argv + QStringList{u"--dry-run"_s}), u"pg_rewind"_s, kToolMost,
+    (void)m_dataDirectory.setStandby(false); // In the way of a crash recovery
+    m_tool.start(m_toolSpec(argv + QStringList{u"--dry-run"_s}), u"pg_rewind"_s, kRewindTimeout,
         [=, this](const Result<QStringList> &lines) {
-            const quint64 from = lines ? divergence(*lines).value_or(0) : 0;
+            const quint64 from = lines ? parseDivergence(*lines).value_or(0) : 0;
             const QString reason = lines ? lines->value(lines->size() - 1) : lines.error().text();
             if (m_isCancelled) {
                 end(false);
-            } else if (from > 0 && from <= parting) {
+            } else if (from > 0 && from <= divergence) {
                 // From there on only the master has what it will replay.
-                const quint64 size = m_folder.walFileSize();
+                const quint64 size = m_dataDirectory.walFileSize();
                 const WalFile next{0, size > 0 ? from / size * size : 0, size};
-                const auto rewind = [=, this] { rewindNow(argv, from); };
+                const auto rewind = [=, this] { runRewind(argv, from); };
                 if (size == 0 || hasArchive())
                     rewind();
                 else
-                    askForWal(next.name().right(16), rewind);
+                    requireWalOnMaster(next.name().right(16), rewind);
             } else if (!lines && reason.contains("connection to server"_L1)) {
                 // That is no reason for a copy of terabytes.
-                Q_EMIT troubled({reason + u"; clustd tries again"_s});
-                later(kRetryAfter, [this, parting] { tryRewind(parting); });
+                Q_EMIT troubleOccurred({reason + u"; clustd tries again"_s});
+                retryAfter(kRewindRetryDelay, [this, divergence] { dryRunRewind(divergence); });
             } else {
-                fetchInstead(reason);
+                fallBackToBaseBackup(reason);
             }
         });
 }
 
-void CopyRepair::rewindNow(const QStringList &argv, quint64 parting)
+void CopyRepair::runRewind(const QStringList &argv, quint64 divergence)
 {
     m_memory.setBroken(true);
-    m_shelter.emplace(m_folder.path(), m_settings.owner);
-    m_tool.start(
-        m_spec(argv), u"pg_rewind"_s, kToolMost, [this, parting](const Result<QStringList> &lines) {
+    m_savedWal.emplace(m_dataDirectory.path(), m_settings.owner);
+    m_tool.start(m_toolSpec(argv), u"pg_rewind"_s, kRewindTimeout,
+        [this, divergence](const Result<QStringList> &lines) {
             if (lines)
-                m_shelter->restore(parting, m_folder.walFileSize());
-            m_shelter.reset();
+                m_savedWal->restore(divergence, m_dataDirectory.walFileSize());
+            m_savedWal.reset();
             if (m_isCancelled)
                 end(false);
             else if (lines)
-                checkStart();
+                checkWalForRecovery();
             else
-                fetchInstead(lines.error().text());
+                fallBackToBaseBackup(lines.error().text());
         });
 }
 
 /// It will replay from the last checkpoint before the parting on. The master may not have the WAL
 /// any more with which that begins, and then its server would wait for ever.
-void CopyRepair::checkStart()
+void CopyRepair::checkWalForRecovery()
 {
     const auto start = [this] {
         m_memory.setBroken(false);
         end(true);
     };
-    const QString first = m_folder.firstWalFile();
+    const QString first = m_dataDirectory.firstWalFile();
     if (first.isEmpty() || hasArchive()
-        || QFileInfo::exists(m_folder.path() + u"/pg_wal/"_s + first))
+        || QFileInfo::exists(m_dataDirectory.path() + u"/pg_wal/"_s + first))
         start();
     else
-        askForWal(first, start);
+        requireWalOnMaster(first, start);
 }
 
 bool CopyRepair::hasArchive() const
@@ -200,26 +203,26 @@ bool CopyRepair::hasArchive() const
     return !ServerConfig(m_settings.fileOfServer()).value(u"restore_command"_s).isEmpty();
 }
 
-void CopyRepair::askForWal(const QString &nameEnd, const std::function<void()> &then)
+void CopyRepair::requireWalOnMaster(const QString &nameEnd, const std::function<void()> &then)
 {
-    m_master.ask(queries::hasWalFile(nameEnd), 5s, [=, this](const Result<bool> &has) {
-        if (!m_isAtWork || m_isCancelled)
+    m_masterSession.ask(queries::hasWalFile(nameEnd), 5s, [=, this](const Result<bool> &hasWal) {
+        if (!m_isRunning || m_isCancelled)
             return;
-        if (!has)
-            later(kRetryAfter, [=, this] { askForWal(nameEnd, then); });
-        else if (*has)
+        if (!hasWal)
+            retryAfter(kRewindRetryDelay, [=, this] { requireWalOnMaster(nameEnd, then); });
+        else if (*hasWal)
             then();
         else
-            fetchInstead(u"nobody has the WAL any more that it would need"_s);
+            fallBackToBaseBackup(u"nobody has the WAL any more that it would need"_s);
     });
 }
 
-void CopyRepair::fetchInstead(const QString &reason)
+void CopyRepair::fallBackToBaseBackup(const QString &reason)
 {
     qCWarning(lcDrivers).noquote()
         << u"%1: pg_rewind cannot bring it back (%2) -> fetch the data anew"_s.arg(
-               m_driver, reason);
-    m_fetch.start(m_source, CopyFetch::Former::Parted);
+               m_driverName, reason);
+    m_fetch.start(m_source, CopyFetch::ExistingData::Diverged);
 }
 
 } // namespace clustd::drivers

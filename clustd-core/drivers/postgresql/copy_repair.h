@@ -22,12 +22,12 @@ public:
 
     using Source = CopyFetch::Source;
     /// @param parting from where on the copy has writes that the master does not have
-    void rewind(const Source &source, quint64 parting);
-    void fetch(const Source &source, CopyFetch::Former former);
+    void rewind(const Source &source, quint64 divergence);
+    void fetch(const Source &source, CopyFetch::ExistingData existingData);
     /// Another master, while this is at work. What has begun to change the copy goes on.
     void setSource(const Source &source);
 
-    [[nodiscard]] bool isAtWork() const { return m_isAtWork; }
+    [[nodiscard]] bool isRunning() const { return m_isRunning; }
     /// ended(false) follows as soon as its tool is gone.
     void cancel();
     /// See CopyFetch.
@@ -35,42 +35,42 @@ public:
     {
         return m_fetch.progress();
     }
-    void noteStreaming() { m_fetch.noteStreaming(); }
-    void tidy() { m_fetch.tidy(); }
-    void stopTidying() { m_fetch.stopTidying(); }
+    void markStreaming() { m_fetch.markStreaming(); }
+    void removeLeftovers() { m_fetch.removeLeftovers(); }
+    void cancelCleanup() { m_fetch.cancelCleanup(); }
 
 Q_SIGNALS:
     /// @param isMended the copy has the master's history now
-    void ended(bool isMended);
-    void progressed();
-    void troubled(const clustd::drivers::RepairTrouble &trouble);
+    void ended(bool isRepaired);
+    void progressChanged();
+    void troubleOccurred(const clustd::drivers::RepairTrouble &trouble);
 
 private:
     void begin(const Source &source);
-    void awaitCheckpoint(quint64 parting);
-    void tryRewind(quint64 parting);
-    void rewindNow(const QStringList &argv, quint64 parting);
-    void checkStart();
+    void awaitCheckpoint(quint64 divergence);
+    void dryRunRewind(quint64 divergence);
+    void runRewind(const QStringList &argv, quint64 divergence);
+    void checkWalForRecovery();
     [[nodiscard]] bool hasArchive() const;
     /// Calls @p then if the master has the WAL file, and takes a base backup otherwise.
     /// @param nameEnd see queries::hasWalFile()
-    void askForWal(const QString &nameEnd, const std::function<void()> &then);
-    void fetchInstead(const QString &reason);
-    void later(std::chrono::milliseconds after, const std::function<void()> &what);
-    void end(bool isMended);
+    void requireWalOnMaster(const QString &nameEnd, const std::function<void()> &then);
+    void fallBackToBaseBackup(const QString &reason);
+    void retryAfter(std::chrono::milliseconds after, const std::function<void()> &what);
+    void end(bool isRepaired);
 
     const PostgresqlSettings m_settings;
-    const DataFolder &m_folder;
+    const DataFolder &m_dataDirectory;
     CopyMemory &m_memory;
-    PsqlSession &m_master;
-    const CopyFetch::ToolSpec m_spec;
-    const QString m_driver;
+    PsqlSession &m_masterSession;
+    const CopyFetch::ToolSpec m_toolSpec;
+    const QString m_driverName;
     Source m_source;
-    std::optional<SavedWal> m_shelter; ///< While it is rewound
-    bool m_isAtWork = false;
+    std::optional<SavedWal> m_savedWal; ///< While it is rewound
+    bool m_isRunning = false;
     bool m_isCancelled = false;
     ToolRun m_tool;
-    QTimer m_retry;
+    QTimer m_retryTimer;
     CopyFetch m_fetch;
 };
 

@@ -77,7 +77,7 @@ struct HistoryStep
 {
     using Action = HistoryStep::Action;
     if (!facts.recordedDivergence) {
-        if (facts.local.isContinuedBy(facts.master, facts.localEnd))
+        if (facts.local.isPrefixOf(facts.master, facts.localEnd))
             return {Action::Follow};
         // A replica that was repaired from the previous master receives the new master's WAL before
         // it has replayed the new history entry. Until then it only appears to have diverged.
@@ -87,7 +87,8 @@ struct HistoryStep
     if (facts.wasRewound)
         return {Action::Clone};
     return {Action::Rewind,
-        facts.recordedDivergence.value_or(facts.local.partingFrom(facts.master, facts.localEnd))};
+        facts.recordedDivergence.value_or(
+            facts.local.divergenceFrom(facts.master, facts.localEnd))};
 }
 
 } // namespace clustd::drivers

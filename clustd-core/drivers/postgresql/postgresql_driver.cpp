@@ -19,15 +19,16 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kServerLook = 10ms;
-constexpr Duration kWritingMost = 1h;
-constexpr Duration kKillOnHungDisk = 500ms;
-constexpr quint64 kIdleShare = 100; ///< Whoever works less than one part in so many gets nowhere
+constexpr std::chrono::milliseconds kProcessPollInterval = 10ms;
+constexpr Duration kStopCheckpointTimeout = 1h;
+constexpr Duration kHungDiskKillTimeout = 500ms;
+constexpr quint64 kIdleCpuDivisor
+    = 100; ///< Whoever works less than one part in so many gets nowhere
 
 /// Processor time of @p server and its children, in clock ticks.
-quint64 effortOf(pid_t server)
+quint64 cpuTicksOf(pid_t server)
 {
-    constexpr int kUserTime = 11; ///< Behind the name, in /proc/PID/stat
+    constexpr int kUserTimeField = 11; ///< Behind the name, in /proc/PID/stat
     quint64 sum = 0;
     const Processes all = readDescendants();
     for (const Process &process : all) {
@@ -38,7 +39,8 @@ quint64 effortOf(pid_t server)
             continue;
         const QByteArray line = file.readAll();
         const QList<QByteArray> fields = line.mid(line.lastIndexOf(')') + 2).split(' ');
-        sum += fields.value(kUserTime).toULongLong() + fields.value(kUserTime + 1).toULongLong();
+        sum += fields.value(kUserTimeField).toULongLong()
+            + fields.value(kUserTimeField + 1).toULongLong();
     }
     return sum;
 }
@@ -47,73 +49,75 @@ quint64 effortOf(pid_t server)
 
 PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : ExecDriver(std::move(config), std::move(scope), parent)
-    , m_folder(settings().dataFolder, settings().owner)
+    , m_dataDirectory(settings().dataFolder, settings().owner)
     , m_memory(this->scope(), this->config().name)
-    , m_inStep(this)
+    , m_stepScope(this)
     , m_action(this)
-    , m_signal(this)
-    , m_local(this)
-    , m_chores(this)
-    , m_tool(this)
-    , m_reader(this)
-    , m_server(
-          m_chores,
+    , m_standbySignalWatcher(this)
+    , m_localSession(this)
+    , m_slowSession(this)
+    , m_offlineTool(this)
+    , m_auxiliaryTool(this)
+    , m_serverWatch(
+          m_slowSession,
           [this] {
-              return tool({settings().programs + u"/postgres"_s, u"--version"_s});
+              return toolSpec({settings().programs + u"/postgres"_s, u"--version"_s});
           },
           settings(), this)
-    , m_disk(settings().dataFolder, this)
-    , m_shutdown(m_folder, m_disk, this->config().name, this)
-    , m_master(this)
-    , m_visit(this)
+    , m_diskProbe(settings().dataFolder, this)
+    , m_shutdownWatch(m_dataDirectory, m_diskProbe, this->config().name, this)
+    , m_masterSession(this)
+    , m_masterPollSession(this)
     , m_portNote(this->scope(), this->config().name, u"port"_s)
     , m_masterPort(settings().port)
-    , m_question(this)
-    , m_look(this)
-    , m_watch(this->scope(), this->config().name, settings().maxLag, this)
-    , m_replay(m_local, this)
-    , m_role(m_chores, this->config().name, this)
-    , m_slots(m_chores, this->scope(), this->config().name, this)
-    , m_failoverSlots(m_local, this)
-    , m_primarySettings(m_chores, m_folder, this->scope(), this->config().name, this)
-    , m_rule(m_local, m_chores, this->config().name, this)
+    , m_masterQuery(this)
+    , m_masterPollTimer(this)
+    , m_replicaWatch(this->scope(), this->config().name, settings().maxLag, this)
+    , m_replayWatch(m_localSession, this)
+    , m_replicationRole(m_slowSession, this->config().name, this)
+    , m_slotWatch(m_slowSession, this->scope(), this->config().name, this)
+    , m_failoverSlots(m_localSession, this)
+    , m_primarySettings(m_slowSession, m_dataDirectory, this->scope(), this->config().name, this)
+    , m_synchronousStandbys(m_localSession, m_slowSession, this->config().name, this)
     , m_repair(
-          settings(), m_folder, m_memory, m_master,
-          [this](const QStringList &argv) { return tool(argv); }, this->scope(),
+          settings(), m_dataDirectory, m_memory, m_masterSession,
+          [this](const QStringList &argv) { return toolSpec(argv); }, this->scope(),
           this->config().name, this)
 {
     setStep(Step::Down);
-    m_look.setSingleShot(true);
-    connect(&m_look, &QTimer::timeout, this, &PostgresqlDriver::considerMaster);
+    m_masterPollTimer.setSingleShot(true);
+    connect(&m_masterPollTimer, &QTimer::timeout, this, &PostgresqlDriver::pollMaster);
     connect(this, &Driver::ended, this, &PostgresqlDriver::onServerEnded);
-    connect(this, &Driver::output, this, &PostgresqlDriver::noteOutput);
-    connect(&m_signal, &QFileSystemWatcher::fileChanged, this, [this] {
-        if (m_step == Step::Replica && !m_folder.isStandby())
+    connect(this, &Driver::output, this, &PostgresqlDriver::recordStartOutput);
+    connect(&m_standbySignalWatcher, &QFileSystemWatcher::fileChanged, this, [this] {
+        if (m_step == Step::Replica && !m_dataDirectory.isStandby())
             onLeftRecovery();
     });
-    connect(&m_watch, &ReplicaWatch::lagChanged, this, &Driver::rowChanged);
-    connect(&m_watch, &ReplicaWatch::alarmed, this, &Driver::alarmed);
-    connect(&m_server, &ServerWatch::alarmed, this, &Driver::alarmed);
-    connect(&m_disk, &DiskProbe::alarmed, this, &Driver::alarmed);
-    connect(&m_slots, &SlotWatch::alarmed, this, &Driver::alarmed);
+    connect(&m_replicaWatch, &ReplicaWatch::lagChanged, this, &Driver::rowChanged);
+    connect(&m_replicaWatch, &ReplicaWatch::alarmed, this, &Driver::alarmed);
+    connect(&m_serverWatch, &ServerWatch::alarmed, this, &Driver::alarmed);
+    connect(&m_diskProbe, &DiskProbe::alarmed, this, &Driver::alarmed);
+    connect(&m_slotWatch, &SlotWatch::alarmed, this, &Driver::alarmed);
     connect(&m_primarySettings, &PrimarySettings::alarmed, this, &Driver::alarmed);
-    connect(&m_shutdown, &ShutdownWatch::stuck, this, [this] {
+    connect(&m_shutdownWatch, &ShutdownWatch::stuck, this, [this] {
         killNow();
         ExecDriver::cutShort();
     });
-    connect(&m_server, &ServerWatch::looking, this, &PostgresqlDriver::lookAround);
-    connect(&m_server, &ServerWatch::restartWanted, this, &PostgresqlDriver::considerRestart);
-    connect(&m_rule, &SynchronousStandbys::copiesSeen, this, [this](const CopiesSeen &seen) {
-        CopiesReported report{seen.number, {}};
-        for (const QString &machine : seen.whole)
-            report.whole.push_back(machine.toStdString());
-        for (const QString &machine : seen.rule.members)
-            report.ruleMembers.push_back(machine.toStdString());
-        report.ruleAcks = seen.rule.acks;
-        Q_EMIT said(ServiceReport(report));
-    });
-    connect(&m_rule, &SynchronousStandbys::restored, &m_server, &ServerWatch::noteRuleRestored);
-    connect(&m_rule, &SynchronousStandbys::delayed, this, [this](bool isDelayed) {
+    connect(&m_serverWatch, &ServerWatch::looking, this, &PostgresqlDriver::pollSlotsAndSettings);
+    connect(&m_serverWatch, &ServerWatch::restartWanted, this, &PostgresqlDriver::scheduleRestart);
+    connect(&m_synchronousStandbys, &SynchronousStandbys::copiesSeen, this,
+        [this](const CopiesSeen &seen) {
+            CopiesReported report{seen.number, {}};
+            for (const QString &machine : seen.whole)
+                report.whole.push_back(machine.toStdString());
+            for (const QString &machine : seen.rule.members)
+                report.ruleMembers.push_back(machine.toStdString());
+            report.ruleAcks = seen.rule.acks;
+            Q_EMIT said(ServiceReport(report));
+        });
+    connect(&m_synchronousStandbys, &SynchronousStandbys::restored, &m_serverWatch,
+        &ServerWatch::noteRuleRestored);
+    connect(&m_synchronousStandbys, &SynchronousStandbys::delayed, this, [this](bool isDelayed) {
         Q_EMIT alarmed(u"no-synchronous-standby"_s,
             isDelayed
                 ? u"no replica runs that has the data -> commits wait. To repair something by SQL, "
@@ -121,8 +125,8 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
                 : QString());
     });
     connect(&m_repair, &CopyRepair::ended, this, &PostgresqlDriver::onRepaired);
-    connect(&m_repair, &CopyRepair::progressed, this, &Driver::rowChanged);
-    connect(&m_repair, &CopyRepair::troubled, this, &PostgresqlDriver::tellTrouble);
+    connect(&m_repair, &CopyRepair::progressChanged, this, &Driver::rowChanged);
+    connect(&m_repair, &CopyRepair::troubleOccurred, this, &PostgresqlDriver::reportRepairTrouble);
 }
 
 void PostgresqlDriver::take(const DriverOrder &order)
@@ -137,10 +141,11 @@ void PostgresqlDriver::take(const DriverOrder &order)
 
 void PostgresqlDriver::describe(control::DriverRow &row) const
 {
-    row.lagBytes = m_watch.lag();
-    row.writtenBytes = m_watch.written();
-    row.isLate = m_watch.isLate();
-    row.isDelayed = m_watch.isDelayed() || (m_step == Step::Replica && m_server.sortsOtherwise());
+    row.lagBytes = m_replicaWatch.lag();
+    row.writtenBytes = m_replicaWatch.written();
+    row.isLate = m_replicaWatch.isLate();
+    row.isDelayed
+        = m_replicaWatch.isDelayed() || (m_step == Step::Replica && m_serverWatch.sortsOtherwise());
     row.copy = m_repair.progress();
     if (m_step == Step::Resting && row.isUp() && row.detail.isEmpty()) {
         row.state = toText(Phase::Stopped);
@@ -152,7 +157,7 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
 
 std::chrono::milliseconds PostgresqlDriver::probeInterval() const
 {
-    return kServerLook;
+    return kProcessPollInterval;
 }
 
 QString PostgresqlDriver::ownerName() const
@@ -160,7 +165,7 @@ QString PostgresqlDriver::ownerName() const
     return settings().owner ? settings().owner->user : u"postgres"_s;
 }
 
-Result<bool> PostgresqlDriver::admitReplicasHere() const
+Result<bool> PostgresqlDriver::ensureReplicaAccess() const
 {
     const PostgresqlSettings &own = settings();
     return admitReplicas(
@@ -170,14 +175,15 @@ Result<bool> PostgresqlDriver::admitReplicasHere() const
 /// A crash recovery may take hours, and is no failed start while it gets on.
 bool PostgresqlDriver::isGettingOn()
 {
-    if (lacksWal()) { // Such as a backup without an archive
+    if (isWaitingForRemovedWal()) { // Such as a backup without an archive
         m_memory.setBroken(true);
         return false;
     }
-    const quint64 effort = effortOf(servicePid());
+    const quint64 cpuTicks = cpuTicksOf(servicePid());
     const quint64 perSecond = quint64(::sysconf(_SC_CLK_TCK));
     const auto seconds = quint64(config().timeouts.start / 1s);
-    return effort - std::exchange(m_effort, effort) > perSecond * seconds / kIdleShare;
+    return cpuTicks - std::exchange(m_lastCpuTicks, cpuTicks)
+        > perSecond * seconds / kIdleCpuDivisor;
 }
 
 // ---- one thing at a time
@@ -186,49 +192,49 @@ void PostgresqlDriver::setStep(Step step)
 {
     if ((std::exchange(m_step, step) == Step::Resting) != (step == Step::Resting))
         Q_EMIT rowChanged();
-    m_shutdown.end();
-    m_inStep.forget();
+    m_shutdownWatch.end();
+    m_stepScope.forget();
 }
 
-void PostgresqlDriver::pace(std::chrono::milliseconds after, const Next &next)
+void PostgresqlDriver::scheduleInStep(std::chrono::milliseconds after, const Continuation &next)
 {
-    m_inStep.limit(after, next);
+    m_stepScope.limit(after, next);
 }
 
-void PostgresqlDriver::begin(Done done, bool isStop, const Next &next)
+void PostgresqlDriver::queueAction(Done done, bool isStop, const Continuation &next)
 {
-    m_look.stop();
+    m_masterPollTimer.stop();
     const auto answer
         = [this, done = std::move(done)](const Outcome &outcome) { answerLater(done, outcome); };
     // A copy may take hours, a start of the server ends soon.
-    m_order = Order{answer, next, isStop || m_repair.isAtWork()};
+    m_queuedAction = QueuedAction{answer, next, isStop || m_repair.isRunning()};
     if (!isBusy())
-        takeOrder();
-    else if (m_order->isUrgent)
+        runQueuedAction();
+    else if (m_queuedAction->isUrgent)
         interrupt();
 }
 
-void PostgresqlDriver::takeOrder()
+void PostgresqlDriver::runQueuedAction()
 {
-    if (!m_order || isBusy())
+    if (!m_queuedAction || isBusy())
         return;
-    const Order order = *std::exchange(m_order, std::nullopt);
+    const QueuedAction order = *std::exchange(m_queuedAction, std::nullopt);
     m_action.begin(order.done);
     order.next();
 }
 
 void PostgresqlDriver::interrupt()
 {
-    if (m_repair.isAtWork())
+    if (m_repair.isRunning())
         m_repair.cancel();
-    else if (m_tool.isRunning())
-        m_tool.cancel();
+    else if (m_offlineTool.isRunning())
+        m_offlineTool.cancel();
     else
         ExecDriver::cutShort();
 }
 
 /// What nobody waits for, and has failed, is as if the server had ended.
-void PostgresqlDriver::finish(const Outcome &outcome)
+void PostgresqlDriver::finishAction(const Outcome &outcome)
 {
     if (m_action.isOn())
         m_action.answer(outcome);
@@ -239,14 +245,14 @@ void PostgresqlDriver::finish(const Outcome &outcome)
 void PostgresqlDriver::fail(const QString &why, const QString &output)
 {
     setStep(Step::Down);
-    finish(Outcome::failed(why, output));
+    finishAction(Outcome::failed(why, output));
 }
 
 void PostgresqlDriver::cutShort()
 {
-    if (m_order) {
-        m_action.begin(std::exchange(m_order, std::nullopt)->done);
-        finish(Outcome::failed(u"was cut short"_s));
+    if (m_queuedAction) {
+        m_action.begin(std::exchange(m_queuedAction, std::nullopt)->done);
+        finishAction(Outcome::failed(u"was cut short"_s));
     } else if (m_action.isOn()) {
         if (isBusy())
             interrupt();
@@ -258,25 +264,25 @@ void PostgresqlDriver::cutShort()
 
 void PostgresqlDriver::start(const Activation &activation, Done done)
 {
-    begin(std::move(done), false, [this, activation] {
+    queueAction(std::move(done), false, [this, activation] {
         m_activation = activation;
         m_wasStarted = true;
         const bool isOfMaster = activation.isOfMaster();
-        if (m_disk.hangs() && (isOfMaster || m_step != Step::Replica)) {
-            fail(m_disk.trouble());
+        if (m_diskProbe.hangs() && (isOfMaster || m_step != Step::Replica)) {
+            fail(m_diskProbe.trouble());
         } else if (const QString missing = settings().placeFault(); !missing.isEmpty()) {
             fail(missing); // A copy of the data would be in the way of pg_createcluster.
         } else if (!isUsable() && isOfMaster) {
             fail(u"%1 holds no whole database: create one with initdb or pg_createcluster"_s.arg(
-                m_folder.path()));
+                m_dataDirectory.path()));
         } else if (m_step == Step::Replica && isOfMaster) {
             promote();
         } else if (!isUsable() || m_step == Step::Replica
-            || (m_isRebuildAsked && !isOfMaster && !m_topology.master.isEmpty())) {
-            finish(Outcome::ok()); // It is fetched, or runs already.
-            lookAgain(0ms);
+            || (m_isRebuildRequested && !isOfMaster && !m_topology.master.isEmpty())) {
+            finishAction(Outcome::ok()); // It is fetched, or runs already.
+            scheduleMasterPoll(0ms);
         } else {
-            prepare();
+            prepareStart();
         }
     });
 }
@@ -285,67 +291,67 @@ void PostgresqlDriver::onServerEnded()
 {
     if (m_step == Step::Down)
         return;
-    closeServer();
+    detachFromServer();
     setStep(Step::Down);
     if (m_action.isOn())
-        finish(Outcome::failed(u"the server has ended"_s, lastWords()));
+        finishAction(Outcome::failed(u"the server has ended"_s, lastFatalLogLine()));
 }
 
-void PostgresqlDriver::closeServer()
+void PostgresqlDriver::detachFromServer()
 {
-    if (const QStringList watched = m_signal.files(); !watched.isEmpty())
-        m_signal.removePaths(watched);
-    m_following.clear();
-    m_look.stop();
-    m_watch.pause();
-    m_rule.end();
-    m_server.end();
-    m_disk.end();
-    m_replay.end();
-    m_role.end();
-    m_slots.end();
+    if (const QStringList watched = m_standbySignalWatcher.files(); !watched.isEmpty())
+        m_standbySignalWatcher.removePaths(watched);
+    m_followedConninfo.clear();
+    m_masterPollTimer.stop();
+    m_replicaWatch.pause();
+    m_synchronousStandbys.end();
+    m_serverWatch.end();
+    m_diskProbe.end();
+    m_replayWatch.end();
+    m_replicationRole.end();
+    m_slotWatch.end();
     m_failoverSlots.end();
     m_primarySettings.end();
-    if (m_step == Step::Primary && !m_disk.hangs())
-        m_slots.noteOwn(m_folder.slotNames());
-    m_local.close(u"the server has stopped"_s);
-    m_chores.close(u"the server has stopped"_s);
+    if (m_step == Step::Primary && !m_diskProbe.hangs())
+        m_slotWatch.noteOwn(m_dataDirectory.slotNames());
+    m_localSession.close(u"the server has stopped"_s);
+    m_slowSession.close(u"the server has stopped"_s);
     // These would be taken for a part of it.
-    m_master.close(u"the server here has stopped"_s);
-    m_visit.close(u"the server here has stopped"_s);
-    m_repair.stopTidying();
-    if (!m_disk.hangs() && m_folder.hasData())
-        m_memory.setTablespaces(CopyPlaces::tablespacesOf(m_folder.path()));
+    m_masterSession.close(u"the server here has stopped"_s);
+    m_masterPollSession.close(u"the server here has stopped"_s);
+    m_repair.cancelCleanup();
+    if (!m_diskProbe.hangs() && m_dataDirectory.hasData())
+        m_memory.setTablespaces(CopyPlaces::tablespacesOf(m_dataDirectory.path()));
 }
 
 /// A killed process that still waits for its disk confirms nothing more, and what it may finish
 /// there touches only this machine's copy: another one may take over.
-Driver::Done PostgresqlDriver::whenStopped()
+Driver::Done PostgresqlDriver::stopHandler()
 {
-    return whenDone([this](const Outcome &outcome) {
+    return whenOperationEnds([this](const Outcome &outcome) {
         setStep(Step::Down);
         const QList<FoundProcess> left = outcome.isOk ? QList<FoundProcess>() : processesLeft();
-        const bool isHarmless = !outcome.isOk && m_disk.hangs()
+        const bool isHarmless = !outcome.isOk && m_diskProbe.hangs()
             && std::all_of(left.begin(), left.end(),
                 [](const FoundProcess &process) { return isKilled(process.pid); });
-        finish(isHarmless ? Outcome::ok() : outcome);
+        finishAction(isHarmless ? Outcome::ok() : outcome);
     });
 }
 
 void PostgresqlDriver::stop(const Activation &activation, Done done)
 {
-    begin(std::move(done), true, [this, activation] {
-        closeServer();
+    queueAction(std::move(done), true, [this, activation] {
+        detachFromServer();
         setStep(Step::Stopping);
-        endForeign(clusterNow() + config().timeouts.stop, [this, activation] {
+        stopForeignServer(clusterNow() + config().timeouts.stop, [this, activation] {
             // After a crash, what is left of the server has nothing to finish.
-            if (servicePid() == 0 || m_disk.hangs()) {
+            if (servicePid() == 0 || m_diskProbe.hangs()) {
                 ExecDriver::fence(activation, Duration::zero(),
-                    m_disk.hangs() ? kKillOnHungDisk : kKillWithin, whenStopped());
+                    m_diskProbe.hangs() ? kHungDiskKillTimeout : kKillWithin, stopHandler());
                 return;
             }
-            m_shutdown.begin(servicePid());
-            ExecDriver::stop(activation, whenStopped());
+            m_shutdownWatch.begin(servicePid());
+            ExecDriver::stop(activation, stopHandler());
         });
     });
 }
@@ -353,38 +359,39 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
 /// What was written since the last checkpoint would be written while nobody is served.
 void PostgresqlDriver::prepareStop(const std::function<void()> &then)
 {
-    if (m_step == Step::Primary && !m_disk.hangs())
-        m_chores.ask(u"CHECKPOINT;"_s, kWritingMost, [then](const auto &) { then(); });
+    if (m_step == Step::Primary && !m_diskProbe.hangs())
+        m_slowSession.ask(
+            u"CHECKPOINT;"_s, kStopCheckpointTimeout, [then](const auto &) { then(); });
     else
         then();
 }
 
-bool PostgresqlDriver::isServedByOther() const
+bool PostgresqlDriver::isForeignServerRunning() const
 {
-    const auto server = m_folder.server();
-    return server && server->pid != servicePid() && m_folder.isServed();
+    const auto server = m_dataDirectory.server();
+    return server && server->pid != servicePid() && m_dataDirectory.isServed();
 }
 
 /// A server that somebody else has started is shut down in order, too.
-void PostgresqlDriver::endForeign(Instant until, const Next &then)
+void PostgresqlDriver::stopForeignServer(Instant until, const Continuation &then)
 {
-    const auto server = m_folder.server();
-    if (!server || !isServedByOther() || clusterNow() >= until) {
+    const auto server = m_dataDirectory.server();
+    if (!server || !isForeignServerRunning() || clusterNow() >= until) {
         then();
         return;
     }
     qCInfo(lcDrivers).noquote()
         << u"%1: a server that clustd has not started runs in %2 -> shut it down"_s.arg(
-               config().name, m_folder.path());
+               config().name, m_dataDirectory.path());
     ::kill(server->pid, SIGINT);
-    awaitForeign(until, then);
+    awaitForeignServerExit(until, then);
 }
 
-void PostgresqlDriver::awaitForeign(Instant until, const Next &then)
+void PostgresqlDriver::awaitForeignServerExit(Instant until, const Continuation &then)
 {
-    pace(kServerLook, [this, until, then] {
-        if (isServedByOther() && clusterNow() < until)
-            awaitForeign(until, then);
+    scheduleInStep(kProcessPollInterval, [this, until, then] {
+        if (isForeignServerRunning() && clusterNow() < until)
+            awaitForeignServerExit(until, then);
         else
             then();
     });
@@ -393,20 +400,21 @@ void PostgresqlDriver::awaitForeign(Instant until, const Next &then)
 void PostgresqlDriver::fence(
     const Activation &activation, Duration /*within*/, Duration killWithin, Done done)
 {
-    begin(std::move(done), true, [this, activation, killWithin] {
-        closeServer();
+    queueAction(std::move(done), true, [this, activation, killWithin] {
+        detachFromServer();
         setStep(Step::Stopping);
         ExecDriver::fence(activation, Duration::zero(),
-            m_disk.hangs() ? std::min(killWithin, kKillOnHungDisk) : killWithin, whenStopped());
+            m_diskProbe.hangs() ? std::min(killWithin, kHungDiskKillTimeout) : killWithin,
+            stopHandler());
     });
 }
 
 void PostgresqlDriver::sweep(Duration killWithin, Done done)
 {
-    begin(std::move(done), true, [this, killWithin] {
-        closeServer();
+    queueAction(std::move(done), true, [this, killWithin] {
+        detachFromServer();
         setStep(Step::Stopping);
-        ExecDriver::sweep(killWithin, whenStopped());
+        ExecDriver::sweep(killWithin, stopHandler());
     });
 }
 

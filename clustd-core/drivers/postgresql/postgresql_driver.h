@@ -93,12 +93,12 @@ private:
         Replica,
         Promoting,
         Primary,
-        Mending, ///< The copy is rewound or fetched
+        Repairing, ///< The copy is rewound or fetched
         Stopping
     };
-    using Next = std::function<void()>;
+    using Continuation = std::function<void()>;
     /// A value of m_rulePresent that equals no rule, so that the next takeRule() sets one.
-    static constexpr QLatin1StringView kRuleUnknown{"?"};
+    static constexpr QLatin1StringView kStandbyNamesUnknown{"?"};
     struct Position
     {
         WriteHistory history;
@@ -112,66 +112,69 @@ private:
         return config().own.as<PostgresqlSettings>();
     }
     [[nodiscard]] QString ownerName() const;
-    [[nodiscard]] Result<bool> admitReplicasHere() const;
+    [[nodiscard]] Result<bool> ensureReplicaAccess() const;
 
     // One thing at a time: postgresql_driver.cpp
     void setStep(Step step);
     /// @return @p then, which does nothing once another step has begun
-    template <typename Then> [[nodiscard]] auto inStep(Then then) { return m_inStep.whileOn(then); }
+    template <typename Then> [[nodiscard]] auto inStep(Then then)
+    {
+        return m_stepScope.whileOn(then);
+    }
     /// A continuation for what works on the process or its data, until the result is called: orders
     /// wait for that, and an urgent one comes in the place of @p then.
-    template <typename Then> [[nodiscard]] auto whenDone(Then then)
+    template <typename Then> [[nodiscard]] auto whenOperationEnds(Then then)
     {
-        m_isActing = true;
-        return [this, then = inStep(then)](const auto &...said) {
-            m_isActing = false;
-            if (!m_order || !m_order->isUrgent)
-                then(said...);
-            takeOrder();
+        m_isOperationRunning = true;
+        return [this, then = inStep(then)](const auto &...results) {
+            m_isOperationRunning = false;
+            if (!m_queuedAction || !m_queuedAction->isUrgent)
+                then(results...);
+            runQueuedAction();
         };
     }
-    void begin(Done done, bool isStop, const Next &next);
-    [[nodiscard]] bool isBusy() const { return m_isActing || m_repair.isAtWork(); }
-    void takeOrder();
+    void queueAction(Done done, bool isStop, const Continuation &next);
+    [[nodiscard]] bool isBusy() const { return m_isOperationRunning || m_repair.isRunning(); }
+    void runQueuedAction();
     void interrupt();
-    void finish(const Outcome &outcome);
+    void finishAction(const Outcome &outcome);
     void fail(const QString &why, const QString &output = {});
-    void pace(std::chrono::milliseconds after, const Next &next);
+    void scheduleInStep(std::chrono::milliseconds after, const Continuation &next);
     void onServerEnded();
-    void closeServer();
-    [[nodiscard]] Done whenStopped();
-    void endForeign(Instant until, const Next &then);
-    void awaitForeign(Instant until, const Next &then);
-    [[nodiscard]] bool isServedByOther() const;
+    void detachFromServer();
+    [[nodiscard]] Done stopHandler();
+    void stopForeignServer(Instant until, const Continuation &then);
+    void awaitForeignServerExit(Instant until, const Continuation &then);
+    [[nodiscard]] bool isForeignServerRunning() const;
 
     // Whether it works: postgresql_health.cpp
     void answerLater(const Done &done, const Outcome &outcome);
     void onProgress(const queries::Progress &row);
-    [[nodiscard]] bool cannotWrite(qint64 written);
-    void lookAround();
-    void admitReplicasAgain();
+    [[nodiscard]] bool areWritesStalled(qint64 written);
+    void pollSlotsAndSettings();
+    void recheckReplicaAccess();
 
     // What it is started as: postgresql_start.cpp
-    void prepare();
+    void prepareStart();
     void onControlRead(const ControlData &control);
-    void survey(const QString &database);
+    void surveyDatabase(const QString &database);
     void onSurveyed(const QStringList &lines);
-    void findParting();
-    [[nodiscard]] bool isUnknown() const;
+    void detectManualPromotion();
+    [[nodiscard]] bool needsSurvey() const;
     [[nodiscard]] StartFacts startFacts() const;
-    void rest();
+    void restUntilMasterIsKnown();
     void launch(StartAs as);
-    [[nodiscard]] Result<void> writeFiles(StartAs as);
+    [[nodiscard]] Result<void> writeStartFiles(StartAs as);
     void onLaunched(StartAs as);
     [[nodiscard]] bool mayWeakenCommits() const;
-    void tellDifference();
+    void checkSettingsAgainstPrimary();
     void compareSettings(const std::function<void(bool isTooSmall)> &then);
     [[nodiscard]] ServerConfig serverConfig() const;
-    void noteOutput(const QString &line);
-    [[nodiscard]] QStringList lastLines() const;
-    [[nodiscard]] QString lastWords() const;
-    [[nodiscard]] bool lacksWal() const;
-    [[nodiscard]] ChildSpec tool(const QStringList &argv) const;
+    void recordStartOutput(const QString &line);
+    [[nodiscard]] QStringList recentLogLines() const;
+    [[nodiscard]] QString lastFatalLogLine() const;
+    [[nodiscard]] bool isWaitingForRemovedWal() const;
+    [[nodiscard]] ChildSpec toolSpec(const QStringList &argv) const;
 
     // The primary: postgresql_primary.cpp
     void promote();
@@ -179,36 +182,36 @@ private:
     void promoteFrom(const Position &position);
     void awaitPromotion(Instant until);
     /// Sets the rule by which commits wait, if it is another one than the server has.
-    [[nodiscard]] QString takeRule();
-    void noteMastership();
+    [[nodiscard]] QString commitRuleUpdateSql();
+    void recordTenure();
     [[nodiscard]] bool restartWithOwnSettings();
-    void onPrimary();
+    void enterPrimaryRole();
 
     // The replica: postgresql_replica.cpp
     void onLeftRecovery();
-    void considerMaster();
-    void aimAtMaster();
+    void pollMaster();
+    void configureMasterSessions();
     void tryOtherPort();
-    void notePort(quint16 port);
+    void recordMasterPort(quint16 port);
     void compareWithMaster(const queries::MasterState &master);
     void compareHistories(const Position &local, const WriteHistory &master);
     void follow(const WriteHistory &master);
-    void takeSlots();
-    void tellServer(const QString &more);
+    void prepareReplicationSlots();
+    void configureReplication(const QString &extraSql);
     [[nodiscard]] QString slotName() const;
-    void findReason();
-    void tellAgain();
-    void lookAgain(std::chrono::milliseconds after);
-    void mend(const QString &what, const Next &how);
-    void fetchCopy(const QString &why, CopyFetch::Former former);
-    void onRepaired(bool isMended);
-    void considerRestart(const QString &why);
-    void restartIfAllAreThere(const QString &why);
+    void diagnoseStalledStream();
+    void verifyReplicationSettings();
+    void scheduleMasterPoll(std::chrono::milliseconds after);
+    void stopAndRepair(const QString &what, const Continuation &repair);
+    void takeBaseBackup(const QString &why, CopyFetch::ExistingData former);
+    void onRepaired(bool isRepaired);
+    void scheduleRestart(const QString &why);
+    void restartIfAllAreStreaming(const QString &why);
     void relaunch(const QString &why);
-    [[nodiscard]] QString masterAddress() const;
+    [[nodiscard]] QString masterConninfo() const;
     /// @param name by which the master counts this copy among those that confirm its writes
-    [[nodiscard]] QString replicationAs(const QString &name) const;
-    void tellTrouble(const RepairTrouble &trouble);
+    [[nodiscard]] QString replicationConninfo(const QString &name) const;
+    void reportRepairTrouble(const RepairTrouble &trouble);
 
     // How far its data reach: postgresql_position.cpp
     /// Nothing: it is not known yet.
@@ -216,13 +219,16 @@ private:
     [[nodiscard]] std::optional<Position> positionOf(const queries::LocalPosition &row);
     void findWalEnd(const std::function<void(quint64)> &then);
     void findWalEnd(const WalFile &file, const std::function<void(quint64)> &then);
-    void readStopped(const DataRead &then);
+    void readStoppedPosition(const DataRead &then);
     void readEndOfWal(const DataRead &then);
-    [[nodiscard]] DataCopy copyOf(const Position &position) const;
+    [[nodiscard]] DataCopy toDataCopy(const Position &position) const;
     /// There are data, and no rewind of them was interrupted: what that leaves cannot be trusted.
-    [[nodiscard]] bool isUsable() const { return m_folder.hasData() && !m_memory.isBroken(); }
+    [[nodiscard]] bool isUsable() const
+    {
+        return m_dataDirectory.hasData() && !m_memory.isBroken();
+    }
 
-    const DataFolder m_folder;
+    const DataFolder m_dataDirectory;
     CopyMemory m_memory;
     Activation m_activation; ///< Of the last start
     bool m_wasStarted = false;
@@ -230,68 +236,70 @@ private:
     CommitRule m_commitRule;
 
     Step m_step = Step::Down;
-    PendingAction m_inStep; ///< Nobody waits for its answer
+    PendingAction m_stepScope; ///< Nobody waits for its answer
     PendingAction m_action; ///< What the chain waits for
-    bool m_isActing = false; ///< The process or a tool, on the data
-    struct Order
+    bool m_isOperationRunning = false; ///< The process or a tool, on the data
+    struct QueuedAction
     {
         Done done;
-        Next next;
+        Continuation next;
         bool isUrgent = false; ///< What is under way is ended for it
     };
-    std::optional<Order> m_order; ///< Waits for what is under way
+    std::optional<QueuedAction> m_queuedAction; ///< Waits for what is under way
 
     // The server here
-    std::optional<ControlData> m_control; ///< Before its last start
-    std::optional<Position> m_surveyed; ///< Of data that were never clustd's
+    std::optional<ControlData> m_controlData; ///< Before its last start
+    std::optional<Position> m_surveyedPosition; ///< Of data that were never clustd's
     quint64 m_origin = 0; ///< See DataCopy
     std::optional<quint64> m_walEnd; ///< Of what lay on disk before its last start
-    QStringList m_options; ///< Of its last start, beside those of the file
+    QStringList m_serverOptions; ///< Of its last start, beside those of the file
     bool m_areCommitsEnforced = false; ///< Its options override settings that weaken commits.
-    QString m_slot; ///< At the master, by slotName() at its last start
-    bool m_needsMaster = false; ///< Its last start could end only with WAL of the master
-    bool m_isEnlarged = false; ///< Its last start outweighed settings that were below the primary's
-    bool m_isShrinking = false; ///< restartWithOwnSettings() is under way.
-    Term m_shrinkToken; ///< That restart is tried once for each fencing token.
-    QString m_differenceTold;
-    Instant m_comparedAt{}; ///< When the settings were compared with the primary's
-    quint64 m_effort = 0; ///< That its processes have made, at the last look
-    QFileSystemWatcher m_signal; ///< standby.signal: it goes when the server leaves recovery
-    QDateTime m_admittedAt; ///< Time of the pg_hba.conf that was seen last
-    QString m_rulePresent; ///< `synchronous_standby_names`, as clustd has set it
-    QStringList m_said; ///< By a server that starts, the last lines
-    bool m_hasServed = false; ///< Since clustd's runner was started
+    QString m_slotName; ///< At the master, by slotName() at its last start
+    bool m_needsMasterWal = false; ///< Its last start could end only with WAL of the master
+    bool m_hasRaisedSettings
+        = false; ///< Its last start outweighed settings that were below the primary's
+    bool m_isRestartingWithOwnSettings = false; ///< restartWithOwnSettings() is under way.
+    Term m_ownSettingsRestartToken; ///< That restart is tried once for each fencing token.
+    QString m_settingsAlarmText;
+    Instant m_settingsComparedAt{}; ///< When the settings were compared with the primary's
+    quint64 m_lastCpuTicks = 0; ///< That its processes have made, at the last look
+    QFileSystemWatcher
+        m_standbySignalWatcher; ///< standby.signal: it goes when the server leaves recovery
+    QDateTime m_hbaModifiedAt; ///< Time of the pg_hba.conf that was seen last
+    QString m_appliedStandbyNames; ///< `synchronous_standby_names`, as clustd has set it
+    QStringList m_startOutput; ///< By a server that starts, the last lines
+    bool m_hasServerRun = false; ///< Since clustd's runner was started
     bool m_isResumed = false; ///< A primary that goes on under the same mastership
-    PsqlSession m_local;
-    PsqlSession m_chores; ///< What may take long, on the same server
-    ToolRun m_tool; ///< Works on the data while the server is down
-    ToolRun m_reader; ///< Changes nothing
-    ServerWatch m_server;
-    DiskProbe m_disk;
-    qint64 m_written = 0; ///< By the primary, at the last check
-    Instant m_writtenAt{}; ///< When that last changed
-    ShutdownWatch m_shutdown;
+    PsqlSession m_localSession;
+    PsqlSession m_slowSession; ///< What may take long, on the same server
+    ToolRun m_offlineTool; ///< Works on the data while the server is down
+    ToolRun m_auxiliaryTool; ///< Changes nothing
+    ServerWatch m_serverWatch;
+    DiskProbe m_diskProbe;
+    qint64 m_lastFlushed = 0; ///< By the primary, at the last check
+    Instant m_flushAdvancedAt{}; ///< When that last changed
+    ShutdownWatch m_shutdownWatch;
 
     // Its place among the others
-    PsqlSession m_master; ///< The other machine's server
-    PsqlSession m_visit; ///< The same, for a look now and then
+    PsqlSession m_masterSession; ///< The other machine's server
+    PsqlSession m_masterPollSession; ///< The same, for a look now and then
     const DriverNote m_portNote; ///< On which a primary was found last
     quint16 m_masterPort; ///< That, or the one of the server here
-    QString m_following; ///< Address that the server here was told
+    QString m_followedConninfo; ///< Address that the server here was told
     Term m_followedToken; ///< The mastership whose history it was compared with
     WriteHistory m_masterHistory; ///< As it was compared last
-    QString m_masterSystem;
+    QString m_masterSystemId;
     bool m_wasRewound = false; ///< In vain, if it must be mended again
-    bool m_isRebuildAsked = false;
-    PendingAction m_question; ///< To the master; only the last one counts
-    QTimer m_look;
-    ReplicaWatch m_watch;
-    ReplayWatch m_replay;
-    ReplicationRole m_role;
-    SlotWatch m_slots;
+    bool m_isRebuildRequested = false;
+    PendingAction m_masterQuery; ///< To the master; only the last one counts
+    QTimer m_masterPollTimer;
+    ReplicaWatch m_replicaWatch;
+    ReplayWatch m_replayWatch;
+    ReplicationRole m_replicationRole;
+    SlotWatch m_slotWatch;
     FailoverSlots m_failoverSlots;
     PrimarySettings m_primarySettings;
-    SynchronousStandbys m_rule;
+    SynchronousStandbys m_synchronousStandbys;
     CopyRepair m_repair;
 };
 

@@ -21,7 +21,7 @@ void PostgresqlDriver::answerLater(const Done &done, const Outcome &outcome)
 
 void PostgresqlDriver::checkStart(const Activation & /*activation*/, Done done)
 {
-    const auto server = m_folder.server();
+    const auto server = m_dataDirectory.server();
     answerLater(done,
         server && server->isUp && server->pid == servicePid()
             ? Outcome::ok()
@@ -33,14 +33,14 @@ void PostgresqlDriver::checkStart(const Activation & /*activation*/, Done done)
 void PostgresqlDriver::check(const Activation &activation, Done done)
 {
     if (m_step != Step::Replica && m_step != Step::Primary) {
-        if (m_step == Step::Resting && isServedByOther())
-            endForeign(clusterNow() + config().timeouts.stop, [this] { prepare(); });
+        if (m_step == Step::Resting && isForeignServerRunning())
+            stopForeignServer(clusterNow() + config().timeouts.stop, [this] { prepareStart(); });
         if (m_step == Step::Resting || (m_step == Step::Down && !isUsable()))
-            m_watch.noteStream(false);
+            m_replicaWatch.noteStream(false);
         answerLater(done, Outcome::ok());
         return;
     }
-    m_local.ask(queries::progress(), config().timeouts.check,
+    m_localSession.ask(queries::progress(), config().timeouts.check,
         [this, isOfMaster = activation.isOfMaster(), done](const Result<queries::Progress> &row) {
             if (!row) {
                 done(Outcome::failed(row.error().text()));
@@ -49,8 +49,8 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
             onProgress(*row);
             if (isOfMaster && row->isReplica)
                 done(Outcome::failed(u"the server is a replica"_s));
-            else if (isOfMaster && cannotWrite(row->received))
-                done(Outcome::failed(m_disk.trouble()));
+            else if (isOfMaster && areWritesStalled(row->received))
+                done(Outcome::failed(m_diskProbe.trouble()));
             else
                 done(Outcome::ok());
         });
@@ -68,27 +68,27 @@ void PostgresqlDriver::onProgress(const queries::Progress &row)
     else if (isInConflict)
         progress.heldBy = u"a query holds up the replay here; a switchover to this machine would "
                           u"end it"_s;
-    m_watch.note(progress);
+    m_replicaWatch.note(progress);
     if (progress.isReceiving && progress.masterEnd > 0)
-        m_repair.noteStreaming();
-    admitReplicasAgain();
+        m_repair.markStreaming();
+    recheckReplicaAccess();
     if (m_step != Step::Replica)
         return;
     if (m_commitRule.isSynchronous() && (isInConflict || isPaused))
-        m_replay.begin(m_topology.host);
+        m_replayWatch.begin(m_topology.host);
     if (!progress.isReplica)
         onLeftRecovery();
-    else if (isPaused || m_isEnlarged || !m_differenceTold.isEmpty())
-        tellDifference();
+    else if (isPaused || m_hasRaisedSettings || !m_settingsAlarmText.isEmpty())
+        checkSettingsAgainstPrimary();
 }
 
 /// A configuration management may have written the list anew.
-void PostgresqlDriver::admitReplicasAgain()
+void PostgresqlDriver::recheckReplicaAccess()
 {
     const QDateTime changedAt = QFileInfo(settings().hbaFile).lastModified();
-    if (std::exchange(m_admittedAt, changedAt) == changedAt)
+    if (std::exchange(m_hbaModifiedAt, changedAt) == changedAt)
         return;
-    const Result<bool> admitted = admitReplicasHere();
+    const Result<bool> admitted = ensureReplicaAccess();
     Q_EMIT alarmed(u"replicas-refused"_s,
         admitted ? QString()
                  : u"the lines for clustd cannot be written into %1, without which no replica is "
@@ -99,34 +99,35 @@ void PostgresqlDriver::admitReplicasAgain()
     qCWarning(lcDrivers).noquote()
         << u"%1: %2 lacked the lines for replicas -> added them again"_s.arg(
                config().name, settings().hbaFile);
-    m_admittedAt = QFileInfo(settings().hbaFile).lastModified();
-    m_local.ask(u"SELECT pg_reload_conf();"_s, config().timeouts.check, [](const auto &) {});
+    m_hbaModifiedAt = QFileInfo(settings().hbaFile).lastModified();
+    m_localSession.ask(u"SELECT pg_reload_conf();"_s, config().timeouts.check, [](const auto &) {});
 }
 
 /// A disk that is only busy lets the WAL get on.
-bool PostgresqlDriver::cannotWrite(qint64 written)
+bool PostgresqlDriver::areWritesStalled(qint64 written)
 {
     const Instant now = clusterNow();
-    if (std::exchange(m_written, written) != written)
-        m_writtenAt = now;
-    return std::min(m_disk.waited(), now - m_writtenAt) >= 2 * config().timeouts.check;
+    if (std::exchange(m_lastFlushed, written) != written)
+        m_flushAdvancedAt = now;
+    return std::min(m_diskProbe.waited(), now - m_flushAdvancedAt) >= 2 * config().timeouts.check;
 }
 
 /// At the slots of other programs, and on a replica at the settings of its primary.
-void PostgresqlDriver::lookAround()
+void PostgresqlDriver::pollSlotsAndSettings()
 {
-    if (m_disk.waited() > 1s) // This thread would wait for it, too.
+    if (m_diskProbe.waited() > 1s) // This thread would wait for it, too.
         return;
     if (m_step == Step::Primary)
-        m_slots.look(scope().node, m_chores);
-    const bool isFollowing = m_following == masterAddress() && m_followedToken == m_topology.token;
-    if (m_step != Step::Replica || !isFollowing || !m_visit.isIdle())
+        m_slotWatch.look(scope().node, m_slowSession);
+    const bool isFollowing
+        = m_followedConninfo == masterConninfo() && m_followedToken == m_topology.token;
+    if (m_step != Step::Replica || !isFollowing || !m_masterPollSession.isIdle())
         return;
-    m_slots.look(m_topology.master, m_visit);
-    m_primarySettings.look(m_topology.master, m_visit);
-    m_visit.ask(QString(), 5s, [this](const auto &) { // Others may need the connection.
-        if (m_visit.isIdle())
-            m_visit.close({});
+    m_slotWatch.look(m_topology.master, m_masterPollSession);
+    m_primarySettings.look(m_topology.master, m_masterPollSession);
+    m_masterPollSession.ask(QString(), 5s, [this](const auto &) { // Others may need the connection.
+        if (m_masterPollSession.isIdle())
+            m_masterPollSession.close({});
     });
 }
 

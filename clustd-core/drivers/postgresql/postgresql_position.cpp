@@ -13,14 +13,14 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kReadWithin = 10min;
+constexpr Duration kWalDumpTimeout = 10min;
 
 } // namespace
 
 void PostgresqlDriver::readPosition(
     const std::function<void(const std::optional<Position> &)> &then)
 {
-    m_local.ask(queries::localPosition(), config().timeouts.check,
+    m_localSession.ask(queries::localPosition(), config().timeouts.check,
         [this, then](const Result<queries::LocalPosition> &row) {
             then(row ? positionOf(*row) : std::nullopt);
         });
@@ -42,34 +42,35 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(
     }
     const quint64 end
         = isReplica ? std::max(replayed, received > 0 ? received : *m_walEnd) : replayed;
-    const WriteHistory noted = m_memory.historyOf(m_control->system);
-    const WriteHistory history = noted.includes(known) ? noted.upTo(end) : known;
+    const WriteHistory recorded = m_memory.historyOf(m_controlData->system);
+    const WriteHistory history = recorded.includes(known) ? recorded.upTo(end) : known;
     // The machine that it follows has been elected anew, and has not been compared since.
-    const bool isOld = isReplica && replayed < end && m_following == masterAddress()
-        && m_topology.token != m_followedToken;
-    return isOld ? std::nullopt
-                 : std::optional(Position{history, end, row.isReplayPaused, received > 0});
+    const bool isHistoryStale = isReplica && replayed < end
+        && m_followedConninfo == masterConninfo() && m_topology.token != m_followedToken;
+    return isHistoryStale ? std::nullopt
+                          : std::optional(Position{history, end, row.isReplayPaused, received > 0});
 }
 
 /// Of WAL that is on disk: by its last record.
 void PostgresqlDriver::findWalEnd(const std::function<void(quint64)> &then)
 {
-    if (m_reader.isRunning() || !m_control)
+    if (m_auxiliaryTool.isRunning() || !m_controlData)
         return;
-    const QString folder = m_folder.path() + u"/pg_wal"_s;
-    if (const auto file = WalFile::last(folder, m_control->segmentSize))
+    const QString folder = m_dataDirectory.path() + u"/pg_wal"_s;
+    if (const auto file = WalFile::last(folder, m_controlData->segmentSize))
         findWalEnd(*file, then);
 }
 
 void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(quint64)> &then)
 {
     const QString last = u"\"$1\" \"$2\" 2>/dev/null | tail -n 1"_s;
-    m_reader.start(
-        tool({u"/bin/sh"_s, u"-c"_s, last, u"sh"_s, settings().programs + u"/pg_waldump"_s,
-            m_folder.path() + u"/pg_wal/"_s + file.name()}),
-        u"pg_waldump"_s, kReadWithin, inStep([this, file, then](const Result<QStringList> &lines) {
+    m_auxiliaryTool.start(
+        toolSpec({u"/bin/sh"_s, u"-c"_s, last, u"sh"_s, settings().programs + u"/pg_waldump"_s,
+            m_dataDirectory.path() + u"/pg_wal/"_s + file.name()}),
+        u"pg_waldump"_s, kWalDumpTimeout,
+        inStep([this, file, then](const Result<QStringList> &lines) {
             const auto end
-                = lines ? file.endOfRecord(lines->value(0), m_control->pageSize) : std::nullopt;
+                = lines ? file.endOfRecord(lines->value(0), m_controlData->pageSize) : std::nullopt;
             if (end)
                 then(*end);
             else if (lines && file.begin >= file.size) // No record begins in it.
@@ -77,7 +78,7 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
         }));
 }
 
-DataCopy PostgresqlDriver::copyOf(const Position &position) const
+DataCopy PostgresqlDriver::toDataCopy(const Position &position) const
 {
     // D8: a cluster in which there is nothing is better than none, and that is all.
     const bool isEmpty = position.history.last() == Term{} && m_origin == 0;
@@ -87,7 +88,7 @@ DataCopy PostgresqlDriver::copyOf(const Position &position) const
 void PostgresqlDriver::readData(const DataRead &then)
 {
     if (m_step != Step::Replica && m_step != Step::Primary) {
-        readStopped([then](DataCopy copy) {
+        readStoppedPosition([then](DataCopy copy) {
             copy.isReplicating = false;
             then(copy);
         });
@@ -96,37 +97,37 @@ void PostgresqlDriver::readData(const DataRead &then)
     readPosition(inStep([this, then](const std::optional<Position> &position) {
         if (!position)
             return;
-        DataCopy copy = copyOf(*position);
-        copy.isWhole = m_step == Step::Primary || !m_disk.hangs(); // It could not be promoted.
+        DataCopy copy = toDataCopy(*position);
+        copy.isWhole = m_step == Step::Primary || !m_diskProbe.hangs(); // It could not be promoted.
         copy.isReplicating = m_step == Step::Primary
-            || (position->hasReceived && m_following == masterAddress()
+            || (position->hasReceived && m_followedConninfo == masterConninfo()
                 && m_followedToken == m_topology.token);
         const RunningPosition vote = runningPosition({.current = copy,
-            .beforeRepair = m_memory.before(),
-            .hasDiverged = m_memory.parting().has_value()});
+            .beforeRepair = m_memory.positionBeforeRepair(),
+            .hasDiverged = m_memory.divergence().has_value()});
         if (vote.isRepairComplete)
-            m_memory.forgetBefore();
+            m_memory.clearPositionBeforeRepair();
         then(vote.reported);
     }));
 }
 
-void PostgresqlDriver::readStopped(const DataRead &then)
+void PostgresqlDriver::readStoppedPosition(const DataRead &then)
 {
     // The data directory is read only if the result depends on it, because its disk may hang.
     StoppedPositionFacts facts;
-    facts.isUnderRepair = m_memory.before().has_value();
+    facts.isUnderRepair = m_memory.positionBeforeRepair().has_value();
     facts.isUsable = !facts.isUnderRepair && isUsable();
     facts.isSynchronous = m_commitRule.isSynchronous();
-    facts.hadData = facts.isSynchronous && m_memory.hadCopy();
-    facts.isWalReadable = (m_step == Step::Resting || m_step == Step::Launching) && m_control;
-    facts.isRestoredBackup = facts.isUsable && facts.isWalReadable && m_folder.isRestored();
-    facts.isHistoryKnown
-        = m_surveyed || (m_control && m_memory.historyOf(m_control->system).last() != Term{});
+    facts.hadData = facts.isSynchronous && m_memory.hadData();
+    facts.isWalReadable = (m_step == Step::Resting || m_step == Step::Launching) && m_controlData;
+    facts.isRestoredBackup = facts.isUsable && facts.isWalReadable && m_dataDirectory.isRestored();
+    facts.isHistoryKnown = m_surveyedPosition
+        || (m_controlData && m_memory.historyOf(m_controlData->system).last() != Term{});
     switch (stoppedPosition(facts)) {
     case StoppedPosition::Unknown:
         return;
     case StoppedPosition::BeforeRepair:
-        return then(*m_memory.before());
+        return then(*m_memory.positionBeforeRepair());
     case StoppedPosition::NoData:
         return then({{}, 0, true, 0});
     case StoppedPosition::Oldest:
@@ -139,20 +140,21 @@ void PostgresqlDriver::readStopped(const DataRead &then)
 void PostgresqlDriver::readEndOfWal(const DataRead &then)
 {
     const bool isResting = m_step == Step::Resting;
-    const WriteHistory noted = m_memory.historyOf(m_control->system);
-    const auto say = [this, then, noted, isResting](quint64 end) {
+    const WriteHistory recorded = m_memory.historyOf(m_controlData->system);
+    const auto report = [this, then, recorded, isResting](quint64 end) {
         m_walEnd = end;
-        DataCopy copy = copyOf({m_surveyed ? m_surveyed->history : noted.upTo(end), end});
+        DataCopy copy = toDataCopy(
+            {m_surveyedPosition ? m_surveyedPosition->history : recorded.upTo(end), end});
         // What was the primary has more than its replicas, unlogged tables, unless it has just
         // given up the role. Whoever is only being started votes, and does not stand yet.
-        copy.offset += isResting && !m_hasServed && copy.offset > 1 ? 1 : 0;
+        copy.offset += isResting && !m_hasServerRun && copy.offset > 1 ? 1 : 0;
         copy.isWhole = isResting;
         then(copy);
     };
     if (m_walEnd)
-        say(*m_walEnd);
+        report(*m_walEnd);
     else
-        findWalEnd(say);
+        findWalEnd(report);
 }
 
 } // namespace clustd::drivers

@@ -19,16 +19,16 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kToolWithin = 10s;
-constexpr Duration kSurveyWithin = 24h; ///< It may begin with a crash recovery.
+constexpr Duration kControlDataTimeout = 10s;
+constexpr Duration kSurveyTimeout = 24h; ///< It may begin with a crash recovery.
 /// A former primary that nobody elects votes like any replica from then on.
-constexpr std::chrono::milliseconds kRestMost = 10s;
-constexpr Duration kCompareEvery = 10s;
-constexpr int kMayForbidAlterSystem = 17; ///< From this version on
-constexpr qsizetype kSaidMost = 50; ///< Lines that are kept while a server starts
+constexpr std::chrono::milliseconds kRestTimeout = 10s;
+constexpr Duration kSettingsCompareInterval = 10s;
+constexpr int kAllowAlterSystemVersionMin = 17; ///< From this version on
+constexpr qsizetype kStartOutputLinesMax = 50; ///< Lines that are kept while a server starts
 
 /// Of a server, not of a client that came too early.
-bool isReasonForEnd(const QString &line)
+bool isFatalLogLine(const QString &line)
 {
     return (line.contains("FATAL"_L1) || line.contains("PANIC"_L1))
         && !line.contains("the database system is"_L1);
@@ -36,7 +36,7 @@ bool isReasonForEnd(const QString &line)
 
 } // namespace
 
-ChildSpec PostgresqlDriver::tool(const QStringList &argv) const
+ChildSpec PostgresqlDriver::toolSpec(const QStringList &argv) const
 {
     ChildSpec spec;
     spec.argv = argv;
@@ -62,31 +62,33 @@ ServerConfig PostgresqlDriver::serverConfig() const
     return config;
 }
 
-void PostgresqlDriver::prepare()
+void PostgresqlDriver::prepareStart()
 {
     setStep(Step::Preparing);
-    m_tool.start(tool({settings().programs + u"/pg_controldata"_s, u"-D"_s, m_folder.path()}),
-        u"pg_controldata"_s, kToolWithin, whenDone([this](const Result<QStringList> &lines) {
+    m_offlineTool.start(
+        toolSpec({settings().programs + u"/pg_controldata"_s, u"-D"_s, m_dataDirectory.path()}),
+        u"pg_controldata"_s, kControlDataTimeout,
+        whenOperationEnds([this](const Result<QStringList> &lines) {
             const auto control = lines ? ControlData::fromLines(*lines) : std::nullopt;
             if (control)
                 onControlRead(*control);
             else
-                fail(u"%1 cannot be read: %2"_s.arg(m_folder.path(),
+                fail(u"%1 cannot be read: %2"_s.arg(m_dataDirectory.path(),
                     lines ? u"pg_controldata says nothing of use"_s : lines.error().text()));
         }));
 }
 
 void PostgresqlDriver::onControlRead(const ControlData &control)
 {
-    m_control = control;
+    m_controlData = control;
     m_walEnd.reset();
-    if (!m_folder.isRestored() && !isUnknown())
-        findParting();
+    if (!m_dataDirectory.isRestored() && !needsSurvey())
+        detectManualPromotion();
     switch (startStep(startFacts())) {
     case StartStep::Survey:
-        return survey(u"postgres"_s);
+        return surveyDatabase(u"postgres"_s);
     case StartStep::Rest:
-        return rest();
+        return restUntilMasterIsKnown();
     case StartStep::Replica:
         return launch(StartAs::Replica);
     case StartStep::Primary:
@@ -97,41 +99,43 @@ void PostgresqlDriver::onControlRead(const ControlData &control)
 }
 
 /// So it is after pg_upgrade, too.
-bool PostgresqlDriver::isUnknown() const
+bool PostgresqlDriver::needsSurvey() const
 {
-    return !m_memory.isOf(m_control->system) && !m_surveyed && !m_folder.isStandby();
+    return !m_memory.isKnownDatabase(m_controlData->system) && !m_surveyedPosition
+        && !m_dataDirectory.isStandby();
 }
 
 StartFacts PostgresqlDriver::startFacts() const
 {
     using Copy = StartFacts::Copy;
     using Master = StartFacts::Master;
-    const Term written = m_memory.historyOf(m_control->system).last();
-    const bool isUntouched = !m_folder.isStandby() && !m_memory.before();
+    const Term written = m_memory.historyOf(m_controlData->system).last();
+    const bool isUntouched = !m_dataDirectory.isStandby() && !m_memory.positionBeforeRepair();
     Copy copy = Copy::Replica;
-    if (m_folder.isRestored())
+    if (m_dataDirectory.isRestored())
         copy = Copy::Restored;
-    else if (isUnknown())
+    else if (needsSurvey())
         copy = Copy::Unknown;
     else if (isUntouched && m_memory.role() == CopyMemory::Role::Primary && written != Term{})
         copy = written == m_activation.token ? Copy::Resumed : Copy::Primary;
-    else if (isUntouched && m_surveyed)
+    else if (isUntouched && m_surveyedPosition)
         copy = m_origin == 0 ? Copy::Empty : Copy::Used;
     const bool isElsewhere = !m_topology.master.isEmpty() && m_topology.master != scope().node;
     const Master master = m_activation.isOfMaster() ? Master::Here
         : isElsewhere                               ? Master::Elsewhere
                                                     : Master::Unknown;
-    return {copy, master, m_control->isShutDownAsPrimary(), m_hasServed, isPaused()};
+    return {copy, master, m_controlData->isShutDownAsPrimary(), m_hasServerRun, isPaused()};
 }
 
 /// Of data that were never clustd's nobody knows anything, and started as a replica they would lose
 /// what is in unlogged tables. So a server without clients tells of them.
-void PostgresqlDriver::survey(const QString &database)
+void PostgresqlDriver::surveyDatabase(const QString &database)
 {
-    QStringList argv{settings().programs + u"/postgres"_s, u"--single"_s, u"-D"_s, m_folder.path()};
+    QStringList argv{
+        settings().programs + u"/postgres"_s, u"--single"_s, u"-D"_s, m_dataDirectory.path()};
     if (!settings().configFile.isEmpty())
         argv += {u"-c"_s, u"config_file="_s + settings().configFile};
-    argv += serverOptions(StartAs::Primary, settings(), serverConfig(), *m_control);
+    argv += serverOptions(StartAs::Primary, settings(), serverConfig(), *m_controlData);
     for (const char *setting : {"lc_messages=C", "log_destination=stderr", "logging_collector=off",
              "default_transaction_read_only=off", "default_transaction_isolation=read committed",
              "statement_timeout=0"})
@@ -141,10 +145,10 @@ void PostgresqlDriver::survey(const QString &database)
         + sqlText(ownerName()).toUtf8() + ") THEN CREATE ROLE \"" + ownerName().toUtf8()
         + "\" SUPERUSER LOGIN; END IF; END$$\n";
     const QByteArray create = database == u"postgres" ? "" : "CREATE DATABASE postgres\n";
-    m_tool.start(tool(argv + QStringList{database}), u"postgres --single"_s, kSurveyWithin,
-        whenDone([this, database](const Result<QStringList> &lines) {
+    m_offlineTool.start(toolSpec(argv + QStringList{database}), u"postgres --single"_s,
+        kSurveyTimeout, whenOperationEnds([this, database](const Result<QStringList> &lines) {
             if (!lines && database == u"postgres") // It may be missing; all else fails there too.
-                survey(u"template1"_s);
+                surveyDatabase(u"template1"_s);
             else if (lines)
                 onSurveyed(*lines);
             else
@@ -160,41 +164,43 @@ void PostgresqlDriver::onSurveyed(const QStringList &lines)
         fail(u"cannot be asked what its data are"_s, lines.isEmpty() ? QString() : lines.last());
         return;
     }
-    m_surveyed = Position{found->history, 0};
+    m_surveyedPosition = Position{found->history, 0};
     m_origin = found->hasUserData || found->history.last() != Term{}
-        ? m_control->system.toULongLong()
+        ? m_controlData->system.toULongLong()
         : 0;
-    prepare(); // It has written since.
+    prepareStart(); // It has written since.
 }
 
 /// A replica is known by its standby.signal, which goes when it leaves recovery. Where nobody has
 /// ordered that, it has taken writes of its own, which count for nothing.
-void PostgresqlDriver::findParting()
+void PostgresqlDriver::detectManualPromotion()
 {
-    const bool hasLeft = m_memory.role() == CopyMemory::Role::Replica && !m_folder.isStandby()
-        && m_control->isOfPrimary() && !m_memory.before();
-    const WriteHistory history = m_memory.historyOf(m_control->system);
-    if (!hasLeft || history.last() == Term{})
+    const bool hasLeftRecovery = m_memory.role() == CopyMemory::Role::Replica
+        && !m_dataDirectory.isStandby() && m_controlData->isOfPrimary()
+        && !m_memory.positionBeforeRepair();
+    const WriteHistory history = m_memory.historyOf(m_controlData->system);
+    if (!hasLeftRecovery || history.last() == Term{})
         return;
     // On a timeline of its own it shows where that was; else all may be its own.
-    const quint64 newest = beginOfNewestTimeline(m_folder.path() + u"/pg_wal"_s);
-    const quint64 parting = newest > history.lastFrom() ? newest : 0;
+    const quint64 newest = beginOfNewestTimeline(m_dataDirectory.path() + u"/pg_wal"_s);
+    const quint64 divergence = newest > history.lastStart() ? newest : 0;
     qCWarning(lcDrivers).noquote()
         << u"%1: this copy was a primary without clustd's order -> take back what only it has"_s
                .arg(config().name);
-    m_memory.noteBefore({history.upTo(parting > 0 ? parting : m_control->checkpoint).last(),
-        parting > 0 ? parting : m_control->checkpoint, false});
-    m_memory.setParting(parting);
+    m_memory.recordPositionBeforeRepair(
+        {history.upTo(divergence > 0 ? divergence : m_controlData->checkpoint).last(),
+            divergence > 0 ? divergence : m_controlData->checkpoint, false});
+    m_memory.setDivergence(divergence);
 }
 
-void PostgresqlDriver::rest()
+void PostgresqlDriver::restUntilMasterIsKnown()
 {
     setStep(Step::Resting);
-    finish(Outcome::ok());
-    lookAgain(0ms);
-    const bool isClustds = m_memory.role() == CopyMemory::Role::Primary;
-    if (isClustds && !m_folder.isRestored())
-        pace(kRestMost, [this] { launch(StartAs::Replica); });
+    finishAction(Outcome::ok());
+    scheduleMasterPoll(0ms);
+    const bool wasManagedPrimary = m_memory.role() == CopyMemory::Role::Primary;
+    if (wasManagedPrimary && !m_dataDirectory.isRestored())
+        scheduleInStep(kRestTimeout, [this] { launch(StartAs::Replica); });
 }
 
 // ---- its start
@@ -202,73 +208,75 @@ void PostgresqlDriver::rest()
 void PostgresqlDriver::launch(StartAs as)
 {
     setStep(Step::Launching);
-    m_hasServed = true;
-    m_effort = 0;
-    m_said.clear();
-    if (const Result<void> written = writeFiles(as); !written) {
+    m_hasServerRun = true;
+    m_lastCpuTicks = 0;
+    m_startOutput.clear();
+    if (const Result<void> written = writeStartFiles(as); !written) {
         fail(written.error().text());
         return;
     }
     // J1: the voter set may demand synchronous replication although this machine's file does not.
-    PostgresqlSettings inForce = settings();
-    inForce.isSynchronous = inForce.isSynchronous || m_commitRule.isSynchronous();
-    m_areCommitsEnforced = inForce.isSynchronous;
-    m_options = serverOptions(as, inForce, serverConfig(), *m_control);
-    if (m_folder.version() >= kMayForbidAlterSystem) // By that a replica is told whom to follow.
-        m_options += {u"-c"_s, u"allow_alter_system=on"_s};
-    m_isEnlarged
-        = as == StartAs::Replica && !tooSmallForReplica(serverConfig(), *m_control).isEmpty();
-    m_slot = slotName();
-    ExecDriver::start(m_activation, whenDone([this, as](const Outcome &outcome) {
-        const QString words = outcome.isOk ? QString() : lastWords();
+    PostgresqlSettings effective = settings();
+    effective.isSynchronous = effective.isSynchronous || m_commitRule.isSynchronous();
+    m_areCommitsEnforced = effective.isSynchronous;
+    m_serverOptions = serverOptions(as, effective, serverConfig(), *m_controlData);
+    if (m_dataDirectory.version()
+        >= kAllowAlterSystemVersionMin) // By that a replica is told whom to follow.
+        m_serverOptions += {u"-c"_s, u"allow_alter_system=on"_s};
+    m_hasRaisedSettings
+        = as == StartAs::Replica && !tooSmallForReplica(serverConfig(), *m_controlData).isEmpty();
+    m_slotName = slotName();
+    ExecDriver::start(m_activation, whenOperationEnds([this, as](const Outcome &outcome) {
+        const QString fatalLine = outcome.isOk ? QString() : lastFatalLogLine();
         if (outcome.isOk)
             onLaunched(as);
         else
-            fail(outcome.why, words.isEmpty() ? outcome.output : words);
+            fail(outcome.why, fatalLine.isEmpty() ? outcome.output : fatalLine);
     }));
 }
 
-Result<void> PostgresqlDriver::writeFiles(StartAs as)
+Result<void> PostgresqlDriver::writeStartFiles(StartAs as)
 {
     const bool isReplica = as == StartAs::Replica;
     // What was rewound or fetched starts only with the WAL of its master, like what has lost its
     // own.
-    m_needsMaster = isReplica
-        && (m_memory.role() == CopyMemory::Role::Mended
-            || !WalFile::last(m_folder.path() + u"/pg_wal"_s, m_control->segmentSize));
+    m_needsMasterWal = isReplica
+        && (m_memory.role() == CopyMemory::Role::Repaired
+            || !WalFile::last(m_dataDirectory.path() + u"/pg_wal"_s, m_controlData->segmentSize));
     const QString from
-        = m_needsMaster && !m_topology.master.isEmpty() && m_topology.master != scope().node
-        ? replicationAs(u"clustd-mending"_s)
+        = m_needsMasterWal && !m_topology.master.isEmpty() && m_topology.master != scope().node
+        ? replicationConninfo(u"clustd-mending"_s)
         : QString();
     DataFolder::Own own = parameterLines(settings());
     own[u"primary_conninfo"_s] = from;
     own.insert(slotLinesAtStart(isReplica, serverConfig()));
     const QString standbys = serverConfig().value(u"synchronous_standby_names"_s);
     if (m_commitRule.isSynchronous())
-        own[u"synchronous_standby_names"_s] = SynchronousStandbys::namesOf(m_commitRule);
-    else if (standbys.isEmpty() || SynchronousStandbys::isOurs(standbys))
+        own[u"synchronous_standby_names"_s] = SynchronousStandbys::standbyNamesFor(m_commitRule);
+    else if (standbys.isEmpty() || SynchronousStandbys::isSetByClustd(standbys))
         own[u"synchronous_standby_names"_s] = QString();
-    m_rulePresent = own.value(u"synchronous_standby_names"_s);
-    Result<void> done = as == StartAs::Restored ? Result<void>() : m_folder.setStandby(isReplica);
+    m_appliedStandbyNames = own.value(u"synchronous_standby_names"_s);
+    Result<void> done
+        = as == StartAs::Restored ? Result<void>() : m_dataDirectory.setStandby(isReplica);
     if (done)
-        done = m_folder.setOwn(own);
+        done = m_dataDirectory.setOwn(own);
     if (done)
-        done = m_folder.writePassword(m_topology.password);
+        done = m_dataDirectory.writePassword(m_topology.password);
     if (done && isReplica)
-        m_folder.forgetStrangeTimelines(m_control->timeline);
-    const Result<bool> admitted = done ? admitReplicasHere() : Result<bool>(false);
+        m_dataDirectory.forgetStrangeTimelines(m_controlData->timeline);
+    const Result<bool> admitted = done ? ensureReplicaAccess() : Result<bool>(false);
     const QString startFile = QFileInfo(settings().configFile).path() + u"/start.conf"_s;
-    const Result<bool> isOurs = admitted && !settings().configFile.isEmpty()
+    const Result<bool> isAutostartDisabled = admitted && !settings().configFile.isEmpty()
         ? leaveStartToUs(
             startFile, keeperOfFile(startFile, settings().configFile, settings().owner))
         : Result<bool>(false);
-    for (const Result<bool> &step : {admitted, isOurs}) {
+    for (const Result<bool> &step : {admitted, isAutostartDisabled}) {
         if (done && !step)
             done = clustd::fail(step.error());
     }
     if (!done)
         return done;
-    if (*isOurs)
+    if (*isAutostartDisabled)
         qCInfo(lcDrivers).noquote()
             << u"%1: the system does not start the server any more (start.conf: manual)"_s.arg(
                    config().name);
@@ -283,58 +291,58 @@ void PostgresqlDriver::onAdjusted()
 {
     if (m_step != Step::Replica && m_step != Step::Primary)
         return;
-    if (const Result<void> written = m_folder.setOwn(parameterLines(settings())); !written) {
+    if (const Result<void> written = m_dataDirectory.setOwn(parameterLines(settings())); !written) {
         qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(config().name, written.error().text());
         return;
     }
-    m_local.ask(u"SELECT pg_reload_conf();"_s, config().timeouts.check, [](const auto &) {});
+    m_localSession.ask(u"SELECT pg_reload_conf();"_s, config().timeouts.check, [](const auto &) {});
 }
 
 void PostgresqlDriver::complete(ChildSpec &spec, const char *action, Duration /*within*/) const
 {
     spec.environment = forPostgresql(spec.environment);
     if (qstrcmp(action, "start") == 0)
-        spec.argv += m_options;
+        spec.argv += m_serverOptions;
 }
 
 void PostgresqlDriver::onLaunched(StartAs as)
 {
-    m_said.clear();
-    const auto server = m_folder.server();
+    m_startOutput.clear();
+    const auto server = m_dataDirectory.server();
     if (!server) {
-        fail(u"the server has ended"_s, lastWords());
+        fail(u"the server has ended"_s, lastFatalLogLine());
         return;
     }
-    ChildSpec spec = tool(psqlCommand(settings().programs,
+    ChildSpec spec = toolSpec(psqlCommand(settings().programs,
         u"host='%1' port=%2 user='%3' dbname=postgres"_s.arg(
             server->socketFolder, QString::number(server->port), ownerName())));
-    m_local.setServer(spec);
-    m_chores.setServer(spec);
-    m_disk.begin(config().timeouts.check);
+    m_localSession.setServer(spec);
+    m_slowSession.setServer(spec);
+    m_diskProbe.begin(config().timeouts.check);
     if (mayWeakenCommits()) {
         relaunch(u"replication became synchronous while it started"_s);
     } else if (as == StartAs::Primary) {
         setStep(Step::Promoting);
-        m_isResumed = m_memory.historyOf(m_control->system).last() == m_activation.token;
+        m_isResumed = m_memory.historyOf(m_controlData->system).last() == m_activation.token;
         if (m_isResumed)
-            onPrimary();
+            enterPrimaryRole();
         else
-            noteMastership();
+            recordTenure();
     } else if (as == StartAs::Restored) {
         setStep(Step::Promoting);
         awaitPromotion(clusterNow() + config().timeouts.start);
     } else {
         setStep(Step::Replica);
-        m_signal.addPath(m_folder.signalFile());
-        m_server.begin(false);
-        m_watch.noteStream(true); // Its silence begins now.
-        tellDifference();
+        m_standbySignalWatcher.addPath(m_dataDirectory.signalFile());
+        m_serverWatch.begin(false);
+        m_replicaWatch.noteStream(true); // Its silence begins now.
+        checkSettingsAgainstPrimary();
         if (m_activation.isOfMaster()) {
             promote();
         } else {
-            finish(Outcome::ok());
-            m_repair.tidy();
-            lookAgain(0ms);
+            finishAction(Outcome::ok());
+            m_repair.removeLeftovers();
+            scheduleMasterPoll(0ms);
         }
     }
 }
@@ -354,12 +362,12 @@ bool PostgresqlDriver::mayWeakenCommits() const
 
 /// PostgreSQL lets a replica get on only with settings as large as those of the primary, and stops
 /// its replay where that is given larger ones.
-void PostgresqlDriver::tellDifference()
+void PostgresqlDriver::checkSettingsAgainstPrimary()
 {
     const Instant now = clusterNow();
-    if (m_reader.isRunning() || now - m_comparedAt < kCompareEvery)
+    if (m_auxiliaryTool.isRunning() || now - m_settingsComparedAt < kSettingsCompareInterval)
         return;
-    m_comparedAt = now;
+    m_settingsComparedAt = now;
     compareSettings([this](bool isTooSmall) {
         if (isTooSmall)
             relaunch(u"the primary has larger settings"_s);
@@ -368,9 +376,11 @@ void PostgresqlDriver::tellDifference()
 
 void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)> &then)
 {
-    m_reader.cancel();
-    m_reader.start(tool({settings().programs + u"/pg_controldata"_s, u"-D"_s, m_folder.path()}),
-        u"pg_controldata"_s, kToolWithin, inStep([this, then](const Result<QStringList> &lines) {
+    m_auxiliaryTool.cancel();
+    m_auxiliaryTool.start(
+        toolSpec({settings().programs + u"/pg_controldata"_s, u"-D"_s, m_dataDirectory.path()}),
+        u"pg_controldata"_s, kControlDataTimeout,
+        inStep([this, then](const Result<QStringList> &lines) {
             const auto control = lines ? ControlData::fromLines(*lines) : std::nullopt;
             if (!control) {
                 then(false);
@@ -381,63 +391,64 @@ void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)
                                                    : smaller.join(u", "_s)
                     + u" -> the replica runs with the larger value; set it here too, or this "
                       u"machine will be a smaller primary"_s;
-            if (std::exchange(m_differenceTold, text) != text)
+            if (std::exchange(m_settingsAlarmText, text) != text)
                 Q_EMIT alarmed(u"settings-differ"_s, text);
             if (smaller.isEmpty()) {
-                if (m_isEnlarged)
-                    considerRestart(u"it needs no larger settings than its own any more"_s);
+                if (m_hasRaisedSettings)
+                    scheduleRestart(u"it needs no larger settings than its own any more"_s);
                 then(false);
                 return;
             }
-            m_local.ask(queries::hasSettingBelow(control->leastOfReplica), config().timeouts.check,
+            m_localSession.ask(queries::hasSettingBelow(control->leastOfReplica),
+                config().timeouts.check,
                 inStep([then](const Result<bool> &isBelow) { then(isBelow && *isBelow); }));
         }));
 }
 
-void PostgresqlDriver::noteOutput(const QString &line)
+void PostgresqlDriver::recordStartOutput(const QString &line)
 {
     if (m_step != Step::Launching)
         return;
-    m_said += line;
-    if (m_said.size() > kSaidMost)
-        m_said.removeFirst();
+    m_startOutput += line;
+    if (m_startOutput.size() > kStartOutputLinesMax)
+        m_startOutput.removeFirst();
 }
 
 /// Where the server keeps a log of its own, they are there.
-QStringList PostgresqlDriver::lastLines() const
+QStringList PostgresqlDriver::recentLogLines() const
 {
-    constexpr qint64 kTail = 8192;
+    constexpr qint64 kLogTailBytes = 8192;
     const FileRights rights(settings().owner);
-    QFile current(m_folder.path() + u"/current_logfiles"_s);
+    QFile current(m_dataDirectory.path() + u"/current_logfiles"_s);
     if (!current.open(QIODevice::ReadOnly))
-        return m_said;
+        return m_startOutput;
     QString path = QString::fromUtf8(current.readLine()).section(u' ', 1).trimmed();
     if (!path.startsWith(u'/'))
-        path.prepend(m_folder.path() + u'/');
+        path.prepend(m_dataDirectory.path() + u'/');
     QFile log(path);
     if (!log.open(QIODevice::ReadOnly))
         return {};
-    log.seek(std::max<qint64>(0, log.size() - kTail));
+    log.seek(std::max<qint64>(0, log.size() - kLogTailBytes));
     return QString::fromUtf8(log.readAll()).split(u'\n', Qt::SkipEmptyParts);
 }
 
 /// The reason for its end, not what it says after that.
-QString PostgresqlDriver::lastWords() const
+QString PostgresqlDriver::lastFatalLogLine() const
 {
-    const QStringList lines = lastLines();
-    const auto reason = std::find_if(lines.rbegin(), lines.rend(), isReasonForEnd);
+    const QStringList lines = recentLogLines();
+    const auto reason = std::find_if(lines.rbegin(), lines.rend(), isFatalLogLine);
     return reason == lines.rend() ? QString() : *reason;
 }
 
 /// A copy that was fetched or rewound asks for it again and again, and would for ever. Of another
 /// one nobody may say so: it may hold what no other has.
-bool PostgresqlDriver::lacksWal() const
+bool PostgresqlDriver::isWaitingForRemovedWal() const
 {
-    constexpr int kAskedInVain = 3;
-    if (m_step != Step::Launching || m_memory.role() != CopyMemory::Role::Mended)
+    constexpr int kFailedWalRequestsMin = 3;
+    if (m_step != Step::Launching || m_memory.role() != CopyMemory::Role::Repaired)
         return false;
-    const QStringList lines = lastLines();
-    return lines.filter(u"has already been removed"_s).size() >= kAskedInVain
+    const QStringList lines = recentLogLines();
+    return lines.filter(u"has already been removed"_s).size() >= kFailedWalRequestsMin
         && lines.filter(u"restored log file"_s).isEmpty();
 }
 

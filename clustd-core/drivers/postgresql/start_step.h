@@ -19,7 +19,7 @@ struct StartFacts
     Copy copy = Copy::Unknown;
     Master master = Master::Unknown;
     bool isShutDown = false; ///< In order, as a primary
-    bool hasServed = false; ///< Its server has run since clustd's runner was started
+    bool hasServerRun = false; ///< Its server has run since clustd's runner was started
     bool isPaused = false; ///< The cluster
 };
 
@@ -41,17 +41,19 @@ enum class StartStep {
         return StartStep::Survey;
     if (facts.copy == Copy::Restored)
         return isMaster ? StartStep::Recover : StartStep::Rest;
-    const bool isWhereItWas
+    const bool canResumeAsPrimary
         = facts.copy == Copy::Resumed || (facts.copy != Copy::Replica && facts.isShutDown);
-    if (!isWhereItWas)
+    if (!canResumeAsPrimary)
         return StartStep::Replica;
     if (isMaster)
         return StartStep::Primary;
     // Only at first: whoever has handed the role over is a replica next. In a pause nobody may have
     // taken it, and tools such as pg_upgrade want to find a primary. D8: a database in use is not
     // touched before it is known to be the master's.
-    const bool isOpen = facts.master == StartFacts::Master::Unknown || facts.copy == Copy::Used;
-    return isOpen && (!facts.hasServed || facts.isPaused) ? StartStep::Rest : StartStep::Replica;
+    const bool mustWaitForMaster
+        = facts.master == StartFacts::Master::Unknown || facts.copy == Copy::Used;
+    return mustWaitForMaster && (!facts.hasServerRun || facts.isPaused) ? StartStep::Rest
+                                                                        : StartStep::Replica;
 }
 
 } // namespace clustd::drivers

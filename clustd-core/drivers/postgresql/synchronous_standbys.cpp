@@ -15,27 +15,27 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kCopiesLook = 100ms;
-constexpr std::chrono::milliseconds kRuleLook = 20ms;
-constexpr Duration kAnswerWithin = 5s;
-constexpr Duration kInForceWithin = 1s;
-constexpr Duration kCheckpointMost = 1h;
-constexpr Duration kDelayMost = 5s; ///< Replicas follow a new primary in less.
+constexpr std::chrono::milliseconds kReplicaPollInterval = 100ms;
+constexpr std::chrono::milliseconds kSettingPollInterval = 20ms;
+constexpr Duration kQueryTimeout = 5s;
+constexpr Duration kReloadTimeout = 1s;
+constexpr Duration kCheckpointTimeout = 1h;
+constexpr Duration kCommitDelayAlarmAfter = 5s; ///< Replicas follow a new primary in less.
 
 } // namespace
 
 SynchronousStandbys::SynchronousStandbys(
-    PsqlSession &local, PsqlSession &chores, QString driver, QObject *parent)
+    PsqlSession &localSession, PsqlSession &slowSession, QString driver, QObject *parent)
     : QObject(parent)
-    , m_local(local)
-    , m_chores(chores)
-    , m_driver(std::move(driver))
-    , m_look(this)
+    , m_localSession(localSession)
+    , m_slowSession(slowSession)
+    , m_driverName(std::move(driver))
+    , m_pollTimer(this)
 {
-    connect(&m_look, &QTimer::timeout, this, &SynchronousStandbys::look);
+    connect(&m_pollTimer, &QTimer::timeout, this, &SynchronousStandbys::pollReplicas);
 }
 
-QString SynchronousStandbys::namesOf(const CommitRule &rule)
+QString SynchronousStandbys::standbyNamesFor(const CommitRule &rule)
 {
     QStringList names;
     for (const QString &machine : rule.members)
@@ -44,13 +44,13 @@ QString SynchronousStandbys::namesOf(const CommitRule &rule)
                                 : QString();
 }
 
-bool SynchronousStandbys::isOurs(const QString &value)
+bool SynchronousStandbys::isSetByClustd(const QString &value)
 {
     static const QRegularExpression form(u"^ANY \\d+ \\((\"[^\"]+\"(, )?)+\\)$"_s);
     return form.match(value).hasMatch();
 }
 
-QString SynchronousStandbys::inForce(const QString &names)
+QString SynchronousStandbys::applySql(const QString &names)
 {
     return u"ALTER SYSTEM SET synchronous_standby_names = %1; SELECT pg_reload_conf(); "_s.arg(
         sqlText(names));
@@ -62,28 +62,28 @@ void SynchronousStandbys::setRule(const CommitRule &rule)
     if (before == rule)
         return;
     // The permission to commit alone (D4) does not outlast synchronous replication.
-    const bool isWaiting = m_isWaiting || !before.isSynchronous();
+    const bool doCommitsWait = m_doCommitsWait || !before.isSynchronous();
     if (!m_isPrimary) {
-        m_isWaiting = isWaiting;
+        m_doCommitsWait = doCommitsWait;
         return;
     }
-    m_wasInForce = false;
-    m_confirmedAt = clusterNow();
-    m_look.start(kCopiesLook);
-    m_isWaiting = isWaiting;
-    set(isWaiting);
+    m_wasSettingApplied = false;
+    m_commitsPossibleAt = clusterNow();
+    m_pollTimer.start(kReplicaPollInterval);
+    m_doCommitsWait = doCommitsWait;
+    applySetting(doCommitsWait);
 }
 
 void SynchronousStandbys::begin()
 {
     m_hasBegun = true;
-    m_isWaiting = true;
-    m_copies = {m_copies.number + 1, {}};
-    Q_EMIT copiesSeen(m_copies);
-    goOn();
+    m_doCommitsWait = true;
+    m_lastReport = {m_lastReport.number + 1, {}};
+    Q_EMIT copiesSeen(m_lastReport);
+    resume();
 }
 
-void SynchronousStandbys::goOn()
+void SynchronousStandbys::resume()
 {
     if (!m_hasBegun) { // A reload has made this object: what the one before it was allowed is over.
         begin();
@@ -92,141 +92,143 @@ void SynchronousStandbys::goOn()
     m_isPrimary = true;
     if (!m_rule.isSynchronous())
         return;
-    m_confirmedAt = clusterNow();
-    m_isInForce = m_wasInForce = false;
-    m_look.start(kCopiesLook);
-    await(clusterNow() + kInForceWithin);
+    m_commitsPossibleAt = clusterNow();
+    m_isSettingApplied = m_wasSettingApplied = false;
+    m_pollTimer.start(kReplicaPollInterval);
+    awaitSetting(clusterNow() + kReloadTimeout);
 }
 
 void SynchronousStandbys::end()
 {
     m_isPrimary = false;
-    m_look.stop();
-    ++m_count;
-    if (std::exchange(m_isDelayTold, false))
+    m_pollTimer.stop();
+    ++m_generation;
+    if (std::exchange(m_isDelayReported, false))
         Q_EMIT delayed(false);
 }
 
-void SynchronousStandbys::set(bool isWaiting)
+void SynchronousStandbys::applySetting(bool doCommitsWait)
 {
-    const bool before = std::exchange(m_isWaiting, isWaiting);
-    m_isInForce = false;
-    m_wholeFrom.reset();
-    ++m_count;
-    m_local.ask(inForce(names()), kAnswerWithin,
-        [this, before, count = m_count](const Result<QStringList> &told) {
-            if (count != m_count)
+    const bool before = std::exchange(m_doCommitsWait, doCommitsWait);
+    m_isSettingApplied = false;
+    m_commitsWaitFrom.reset();
+    ++m_generation;
+    m_localSession.ask(applySql(wantedStandbyNames()), kQueryTimeout,
+        [this, before, generation = m_generation](const Result<QStringList> &result) {
+            if (generation != m_generation)
                 return;
-            if (!told)
-                m_isWaiting = before; // The next look tries again.
-            await(clusterNow() + kInForceWithin);
+            if (!result)
+                m_doCommitsWait = before; // The next look tries again.
+            awaitSetting(clusterNow() + kReloadTimeout);
         });
 }
 
 /// Commits rest on a flag that only the checkpointer sets, and not while it writes a checkpoint. A
 /// new one begins with the settings as they are: from its end on every commit waits.
 /// @param until then it is set anew: somebody has taken it away
-void SynchronousStandbys::await(Instant until)
+void SynchronousStandbys::awaitSetting(Instant until)
 {
-    const quint64 count = ++m_count;
-    m_wholeFrom.reset();
-    const Query<bool> query = queries::hasSettings({{u"synchronous_standby_names"_s, names()}});
-    m_chores.ask(query, kAnswerWithin, [this, count, until](const Result<bool> &isInForce) {
-        if (count != m_count)
-            return;
-        if (!isInForce || !*isInForce) {
-            QTimer::singleShot(kRuleLook, this, [this, count, until] {
-                if (count != m_count)
-                    return;
-                if (clusterNow() < until)
-                    await(until);
-                else
-                    restore();
-            });
-            return;
-        }
-        m_isInForce = m_wasInForce = true;
-        if (!m_isWaiting || !m_rule.isSynchronous())
-            return;
-        m_chores.ask(queries::checkpoint(), kCheckpointMost,
-            [this, count, until](const Result<quint64> &end) {
-                if (count != m_count)
-                    return;
-                if (end)
-                    m_wholeFrom = *end;
-                else // Until then, no copy may take over.
-                    QTimer::singleShot(kRuleLook, this, [this, count, until] {
-                        if (count == m_count)
-                            await(until);
-                    });
-            });
-    });
+    const quint64 generation = ++m_generation;
+    m_commitsWaitFrom.reset();
+    const Query<bool> query
+        = queries::hasSettings({{u"synchronous_standby_names"_s, wantedStandbyNames()}});
+    m_slowSession.ask(
+        query, kQueryTimeout, [this, generation, until](const Result<bool> &isApplied) {
+            if (generation != m_generation)
+                return;
+            if (!isApplied || !*isApplied) {
+                QTimer::singleShot(kSettingPollInterval, this, [this, generation, until] {
+                    if (generation != m_generation)
+                        return;
+                    if (clusterNow() < until)
+                        awaitSetting(until);
+                    else
+                        restoreSetting();
+                });
+                return;
+            }
+            m_isSettingApplied = m_wasSettingApplied = true;
+            if (!m_doCommitsWait || !m_rule.isSynchronous())
+                return;
+            m_slowSession.ask(queries::checkpoint(), kCheckpointTimeout,
+                [this, generation, until](const Result<quint64> &end) {
+                    if (generation != m_generation)
+                        return;
+                    if (end)
+                        m_commitsWaitFrom = *end;
+                    else // Until then, no copy may take over.
+                        QTimer::singleShot(kSettingPollInterval, this, [this, generation, until] {
+                            if (generation == m_generation)
+                                awaitSetting(until);
+                        });
+                });
+        });
 }
 
-void SynchronousStandbys::restore()
+void SynchronousStandbys::restoreSetting()
 {
-    if (!m_wasInForce) { // Other machines than when the server was started
-        set(m_isWaiting);
+    if (!m_wasSettingApplied) { // Other machines than when the server was started
+        applySetting(m_doCommitsWait);
         return;
     }
     qCWarning(lcDrivers).noquote()
         << u"%1: synchronous_standby_names is not as clustd has set it -> set it again"_s.arg(
-               m_driver);
-    set(m_isWaiting);
+               m_driverName);
+    applySetting(m_doCommitsWait);
     Q_EMIT restored();
 }
 
-void SynchronousStandbys::look()
+void SynchronousStandbys::pollReplicas()
 {
-    m_local.ask(
-        queries::standbys(), kAnswerWithin, [this](const Result<queries::Standbys> &standbys) {
-            if (standbys && m_look.isActive())
-                judge(*standbys);
+    m_localSession.ask(
+        queries::standbys(), kQueryTimeout, [this](const Result<queries::Standbys> &standbys) {
+            if (standbys && m_pollTimer.isActive())
+                handleReplicaStates(*standbys);
         });
 }
 
-void SynchronousStandbys::judge(const queries::Standbys &standbys)
+void SynchronousStandbys::handleReplicaStates(const queries::Standbys &standbys)
 {
-    if (m_isInForce && !m_rule.isSynchronous()) { // Synchronous replication has ended.
-        m_look.stop();
-        tellDelay(true);
-        m_copies = {m_copies.number + 1, {}};
-        Q_EMIT copiesSeen(m_copies);
+    if (m_isSettingApplied && !m_rule.isSynchronous()) { // Synchronous replication has ended.
+        m_pollTimer.stop();
+        updateDelayAlarm(true);
+        m_lastReport = {m_lastReport.number + 1, {}};
+        Q_EMIT copiesSeen(m_lastReport);
         return;
     }
-    if (m_isInForce && standbys.synchronousNames != names()) {
-        restore();
+    if (m_isSettingApplied && standbys.synchronousNames != wantedStandbyNames()) {
+        restoreSetting();
         return;
     }
-    const ReplicaSummary replicas = summarizeReplicas(standbys, m_rule.members, m_wholeFrom);
-    tellDelay(replicas.isAnyNear);
-    const CommitRule obeyed = m_wholeFrom ? m_rule : CommitRule();
-    if (replicas.complete != m_copies.whole || obeyed != m_copies.rule) {
-        m_copies = {m_copies.number + 1, replicas.complete, obeyed};
-        Q_EMIT copiesSeen(m_copies);
+    const ReplicaSummary replicas = summarizeReplicas(standbys, m_rule.members, m_commitsWaitFrom);
+    updateDelayAlarm(replicas.isAnyNear);
+    const CommitRule obeyed = m_commitsWaitFrom ? m_rule : CommitRule();
+    if (replicas.complete != m_lastReport.whole || obeyed != m_lastReport.rule) {
+        m_lastReport = {m_lastReport.number + 1, replicas.complete, obeyed};
+        Q_EMIT copiesSeen(m_lastReport);
     }
-    const CommitWaitStep step = commitWaitStep({.doCommitsWait = m_isWaiting,
+    const CommitWaitStep step = commitWaitStep({.doCommitsWait = m_doCommitsWait,
         .isAnyReplicaNear = replicas.isAnyNear,
-        .latestReport = m_copies.number,
-        .permittedReport = m_aloneSince});
+        .latestReport = m_lastReport.number,
+        .permittedReport = m_permittedReport});
     if (step == CommitWaitStep::Keep)
         return;
     const bool isBack = step == CommitWaitStep::WaitForReplicas;
-    qCInfo(lcDrivers).noquote() << m_driver
+    qCInfo(lcDrivers).noquote() << m_driverName
             + (isBack ? u": a replica is back -> commits wait for it again"_s
                       : u": no replica has the data, and no other machine can become master -> "
                         "commits wait for nobody"_s);
-    set(isBack);
+    applySetting(isBack);
 }
 
 /// To a client it only looks as if the database hung.
-void SynchronousStandbys::tellDelay(bool isAnyNear)
+void SynchronousStandbys::updateDelayAlarm(bool isAnyNear)
 {
     const Instant now = clusterNow();
-    if (isAnyNear || !m_isWaiting)
-        m_confirmedAt = now;
-    const bool isDelayed = now - m_confirmedAt >= kDelayMost;
-    if (std::exchange(m_isDelayTold, isDelayed) != isDelayed)
+    if (isAnyNear || !m_doCommitsWait)
+        m_commitsPossibleAt = now;
+    const bool isDelayed = now - m_commitsPossibleAt >= kCommitDelayAlarmAfter;
+    if (std::exchange(m_isDelayReported, isDelayed) != isDelayed)
         Q_EMIT delayed(isDelayed);
 }
 

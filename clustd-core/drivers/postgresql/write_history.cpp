@@ -57,7 +57,7 @@ bool WriteHistory::includes(const WriteHistory &older) const
         || std::find(m_entries.begin(), m_entries.end(), older.m_entries.back()) != m_entries.end();
 }
 
-bool WriteHistory::isContinuedBy(const WriteHistory &master, quint64 end) const
+bool WriteHistory::isPrefixOf(const WriteHistory &master, quint64 end) const
 {
     auto next = master.m_entries.begin();
     if (!m_entries.empty()) {
@@ -70,7 +70,7 @@ bool WriteHistory::isContinuedBy(const WriteHistory &master, quint64 end) const
     return next == master.m_entries.end() || end <= next->from;
 }
 
-quint64 WriteHistory::partingFrom(const WriteHistory &master, quint64 end) const
+quint64 WriteHistory::divergenceFrom(const WriteHistory &master, quint64 end) const
 {
     // The oldest may have been dropped from either.
     auto own = m_entries.begin();

@@ -29,7 +29,10 @@ public:
     void add(const Entry &entry);
     [[nodiscard]] Term last() const { return m_entries.empty() ? Term{} : m_entries.back().token; }
 
-    [[nodiscard]] quint64 lastFrom() const { return m_entries.empty() ? 0 : m_entries.back().from; }
+    [[nodiscard]] quint64 lastStart() const
+    {
+        return m_entries.empty() ? 0 : m_entries.back().from;
+    }
 
     /// The history of data that reach up to @p end: without what began there or later.
     [[nodiscard]] WriteHistory upTo(quint64 end) const;
@@ -38,10 +41,10 @@ public:
 
     /// Whether data with this history, that reach up to @p end, are the beginning of those of @p
     /// master.
-    [[nodiscard]] bool isContinuedBy(const WriteHistory &master, quint64 end) const;
+    [[nodiscard]] bool isPrefixOf(const WriteHistory &master, quint64 end) const;
 
     /// Where these data, which reach up to @p end and are not continued by @p master, part from it.
-    [[nodiscard]] quint64 partingFrom(const WriteHistory &master, quint64 end) const;
+    [[nodiscard]] quint64 divergenceFrom(const WriteHistory &master, quint64 end) const;
 
     friend bool operator==(const WriteHistory &, const WriteHistory &) = default;
 

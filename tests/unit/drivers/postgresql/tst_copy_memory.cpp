@@ -20,27 +20,27 @@ private Q_SLOTS:
     void theHistoryIsThatOfOneDatabase()
     {
         const auto history = WriteHistory::fromText(u"3@100,5@200"_s);
-        CopyMemory(m_scope, u"db"_s).note(CopyMemory::Role::Replica, u"77"_s, history);
+        CopyMemory(m_scope, u"db"_s).record(CopyMemory::Role::Replica, u"77"_s, history);
         const CopyMemory later(m_scope, u"db"_s);
         QCOMPARE(later.role(), CopyMemory::Role::Replica);
         QCOMPARE(later.historyOf(u"77"_s).toText(), history.toText());
         QCOMPARE(later.historyOf(u"78"_s).last(), Term{});
-        QVERIFY(later.hadCopy());
+        QVERIFY(later.hadData());
     }
 
     void whatItHadBeforeTheFirstTouchCounts()
     {
         CopyMemory memory(m_scope, u"touched"_s);
-        memory.noteBefore({Term{5}, 300});
-        memory.noteBefore({Term{4}, 900}); // It is half-way by now.
-        memory.setParting(250);
+        memory.recordPositionBeforeRepair({Term{5}, 300});
+        memory.recordPositionBeforeRepair({Term{4}, 900}); // It is half-way by now.
+        memory.setDivergence(250);
         const CopyMemory later(m_scope, u"touched"_s);
-        QCOMPARE(*later.before(), (DataCopy{Term{5}, 300, false}));
-        QCOMPARE(later.parting(), std::optional<quint64>(250));
-        memory.forgetBefore();
-        memory.setParting({});
-        QVERIFY(!CopyMemory(m_scope, u"touched"_s).before());
-        QVERIFY(!CopyMemory(m_scope, u"touched"_s).parting());
+        QCOMPARE(*later.positionBeforeRepair(), (DataCopy{Term{5}, 300, false}));
+        QCOMPARE(later.divergence(), std::optional<quint64>(250));
+        memory.clearPositionBeforeRepair();
+        memory.setDivergence({});
+        QVERIFY(!CopyMemory(m_scope, u"touched"_s).positionBeforeRepair());
+        QVERIFY(!CopyMemory(m_scope, u"touched"_s).divergence());
     }
 
     /// A replica may have received the writes of a later master long before it replays them.

@@ -93,12 +93,12 @@ private Q_SLOTS:
         m_repair = new CopyRepair(
             settings, *m_data, *m_memory, *m_master, spec, scope, u"db"_s, m_owner.get());
         m_ended = std::make_unique<QSignalSpy>(m_repair, &CopyRepair::ended);
-        m_troubled = std::make_unique<QSignalSpy>(m_repair, &CopyRepair::troubled);
+        m_troubled = std::make_unique<QSignalSpy>(m_repair, &CopyRepair::troubleOccurred);
     }
 
     void aCopyThatIsUnderWayGoesOn()
     {
-        m_repair->fetch(source(u"cm-2"_s), CopyFetch::Former::Beginning);
+        m_repair->fetch(source(u"cm-2"_s), CopyFetch::ExistingData::Behind);
         QTRY_COMPARE(runsOf(u"pg_basebackup"_s), 1);
         m_repair->setSource(source(u"dead"_s));
         write(u"pg_basebackup.go"_s, {});
@@ -120,7 +120,7 @@ private Q_SLOTS:
         if (tool == u"pg_rewind")
             m_repair->rewind(source(u"cm-2"_s), 100);
         else
-            m_repair->fetch(source(u"cm-2"_s), CopyFetch::Former::Beginning);
+            m_repair->fetch(source(u"cm-2"_s), CopyFetch::ExistingData::Behind);
         QTRY_COMPARE(runsOf(tool), 1);
         QFile arguments(at(tool + u".arguments"_s));
         QVERIFY(arguments.open(QIODevice::ReadOnly));
@@ -130,7 +130,7 @@ private Q_SLOTS:
     void theNextTryAsksTheNewMaster()
     {
         write(u"pg_basebackup.go"_s, {});
-        m_repair->fetch(source(u"dead"_s), CopyFetch::Former::Beginning);
+        m_repair->fetch(source(u"dead"_s), CopyFetch::ExistingData::Behind);
         QTRY_VERIFY(!m_troubled->isEmpty());
         m_repair->setSource(source(u"cm-3"_s));
         QTRY_COMPARE(m_ended->size(), 1);

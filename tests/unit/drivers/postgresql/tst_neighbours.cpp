@@ -123,7 +123,7 @@ private Q_SLOTS:
 
     void aLongNameIsCutAsTheServerCutsIt()
     {
-        QCOMPARE(SynchronousStandbys::namesOf({{u"a"_s, QString(64, u'b')}, 1}),
+        QCOMPARE(SynchronousStandbys::standbyNamesFor({{u"a"_s, QString(64, u'b')}, 1}),
             u"ANY 1 (\"a\", \"%1\")"_s.arg(QString(63, u'b')));
     }
 };

@@ -35,9 +35,9 @@ private Q_SLOTS:
         using Master = StartFacts::Master;
         QByteArray found;
         for (const Master master : {Master::Here, Master::Elsewhere, Master::Unknown}) {
-            for (const bool hasServed : {false, true}) {
+            for (const bool hasServerRun : {false, true}) {
                 for (const bool isShutDown : {false, true})
-                    found += "S-RPB"[int(startStep({copy, master, isShutDown, hasServed}))];
+                    found += "S-RPB"[int(startStep({copy, master, isShutDown, hasServerRun}))];
             }
             found += ' ';
         }

@@ -40,7 +40,7 @@ private Q_SLOTS:
         QFETCH(quint64, end);
         QFETCH(QString, master);
         QFETCH(bool, isContinued);
-        QCOMPARE(WriteHistory::fromText(own).isContinuedBy(WriteHistory::fromText(master), end),
+        QCOMPARE(WriteHistory::fromText(own).isPrefixOf(WriteHistory::fromText(master), end),
             isContinued);
     }
 
@@ -65,7 +65,7 @@ private Q_SLOTS:
         QFETCH(quint64, end);
         QFETCH(quint64, parting);
         const WriteHistory master = WriteHistory::fromText(u"2@100,5@300,6@400"_s);
-        QCOMPARE(WriteHistory::fromText(own).partingFrom(master, end), parting);
+        QCOMPARE(WriteHistory::fromText(own).divergenceFrom(master, end), parting);
     }
 
     void aLongHistoryKeepsTheNewest()
@@ -76,8 +76,8 @@ private Q_SLOTS:
         const WriteHistory read = WriteHistory::fromText(history.toText());
         QCOMPARE(read.last(), Term{250});
         QCOMPARE(read.toText(), history.toText());
-        QVERIFY(WriteHistory::fromText(u"249@2490"_s).isContinuedBy(read, 2500));
-        QVERIFY(!WriteHistory::fromText(u"1@10"_s).isContinuedBy(read, 20));
+        QVERIFY(WriteHistory::fromText(u"249@2490"_s).isPrefixOf(read, 2500));
+        QVERIFY(!WriteHistory::fromText(u"1@10"_s).isPrefixOf(read, 20));
     }
 
     void whatIsNoEntryIsLeftOut()
