@@ -19,7 +19,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kRetryDelay = 1s;
 constexpr std::chrono::milliseconds kProgressPollInterval = 2s;
-constexpr Duration kBackupTimeout = 7 * 24h; ///< A large database, a slow line
+/// This allows for a large database on a slow network.
+constexpr Duration kBackupTimeout = 7 * 24h;
 
 } // namespace
 
@@ -53,7 +54,8 @@ void CopyFetch::start(const Source &source, ExistingData existingData)
     m_isRunning = true;
     m_isCancelled = false;
     m_isMasterDamaged = false;
-    if (std::exchange(m_isLastBackupUnproven, false)) // Such as a backup that is too old
+    // The last backup was unusable, for example too old.
+    if (std::exchange(m_isLastBackupUnproven, false))
         ++m_consecutiveFailures;
     planDirectories();
 }
@@ -118,7 +120,8 @@ void CopyFetch::planDirectories()
         });
 }
 
-/// A backup program sets tablespaces where the master has them, so those must be gone before.
+/// Clears the old data first if the backup needs their space. The `copy` command also restores
+/// tablespaces to their paths on the master, so those paths must be empty.
 void CopyFetch::makeRoom()
 {
     const bool hasRoom = m_places->hasRoom();
@@ -128,7 +131,8 @@ void CopyFetch::makeRoom()
             {u"%1 holds another database than the master, and cannot be moved aside"_s.arg(
                  m_settings.dataFolder),
                 u"save what you need of it, then run 'clustd rebuild' here"_s});
-    } else if (!m_places->areLargeEnough()) { // What lies here may be the only other copy.
+    } else if (!m_places->areLargeEnough()) {
+        // Keep the local data, which may be the only copy besides the master's.
         reportDiskTooSmall();
     } else if (!mustClearFirst) {
         runBackup();
@@ -156,7 +160,7 @@ void CopyFetch::reportDiskTooSmall()
         u"make room"_s});
 }
 
-/// What the file says comes first; the master itself is asked where that has failed.
+/// The configured `copy` command is tried first. After failures, it alternates with pg_basebackup.
 bool CopyFetch::usesCopyCommand() const
 {
     return !m_settings.copy.argv.isEmpty() && m_consecutiveFailures % 2 == 0;
@@ -184,8 +188,9 @@ void CopyFetch::runBackup()
         !isCopyCommand);
 }
 
-/// pg_basebackup removes what it has made when it fails, except for a whole copy with a page that
-/// fails its checksum. It would refuse every other copy too, at its very end.
+/// A failed pg_basebackup removes its output, unless the backup is complete and a page failed its
+/// checksum. Every further attempt would fail at its very end too, so checksums are no longer
+/// verified.
 void CopyFetch::detectChecksumFailure()
 {
     if (!QFile::exists(m_places->fresh() + u"/global/pg_control"_s)
@@ -198,7 +203,7 @@ void CopyFetch::detectChecksumFailure()
 
 void CopyFetch::installBackup()
 {
-    m_memory.setBroken(true); // Until all of it is in its place
+    m_memory.setBroken(true); // The data are unusable until the backup is fully installed.
     if (!m_isOldDataCleared && !removeOrKeepOldData(true))
         return;
     if (const Result<void> installed = m_places->install(); !installed) {

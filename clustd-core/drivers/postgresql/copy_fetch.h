@@ -19,36 +19,38 @@ namespace clustd::drivers {
 
 class CopyMemory;
 
-/// Fetches a copy of the master's database, and sets it in the place of what lies here. Where the
-/// disks have room for both, the old copy stays usable until then.
+/// Takes a base backup of the master's database and installs it in place of the local data. If the
+/// disks have room for both, the old data stay usable until the backup is complete.
 ///
-/// Thread: the chain's. Owner: CopyRepair.
-/// Errors: troubled(), and it tries again, for as long as nobody cancels it.
+/// Thread: the driver chain's. Owner: CopyRepair.
+/// Errors: reported by troubleOccurred(), and retried until cancel() is called.
 class CopyFetch : public QObject
 {
     Q_OBJECT
 public:
-    /// How a tool of PostgreSQL is run here, by its arguments.
+    /// Builds the process specification for running a PostgreSQL tool.
     using ToolSpec = std::function<ChildSpec(const QStringList &argv)>;
 
-    /// What lies here before.
+    /// Describes the data that the base backup replaces.
     enum class ExistingData {
-        Behind, ///< Of the master's data, or nothing: it is deleted
-        Diverged, ///< With writes that count for nothing: kept where that is possible
-        OtherDatabase ///< A database that is in use: kept, or nothing is done
+        Behind, ///< No data, or an earlier state of the master's data. They are deleted.
+        Diverged, ///< Data with discarded writes. They are kept if possible.
+        /// A different database that is in use. No backup is taken unless it can be kept.
+        OtherDatabase
     };
 
-    /// @param master a session with its server; it and @p memory outlive this
+    /// @param master a session with the master's server; it and @p memory must outlive this object
     CopyFetch(PostgresqlSettings settings, CopyMemory &memory, PsqlSession &master, ToolSpec spec,
         const ProcessScope &scope, QString driver, QObject *parent);
 
     struct Source
     {
-        QString host; ///< Of the master
-        QString connection; ///< To it, without a database
+        QString host; ///< The master's host name or address.
+        /// The libpq connection string for the master, without a database name.
+        QString connection;
 
         /// Without keepalives, a tool waits for hours on a master that has lost power. The user's
-        /// own settings come later and win.
+        /// settings come later in the string and override these.
         [[nodiscard]] QString withKeepalives() const
         {
             return QStringLiteral("connect_timeout=10 keepalives_idle=10 keepalives_interval=5 "
@@ -57,20 +59,20 @@ public:
         }
     };
     void start(const Source &source, ExistingData existingData);
-    /// Another master: what is under way goes on, and the next try is made there.
+    /// Changes the master. A running backup continues, and the next attempt uses the new master.
     void setSource(const Source &source) { m_source = source; }
     [[nodiscard]] bool isRunning() const { return m_isRunning; }
-    /// ended(false) follows as soon as its tool is gone.
+    /// Aborts the backup. ended(false) is emitted once the running tool has exited.
     void cancel();
-    /// Nothing: none is under way, or it is not known yet.
+    /// Empty if no backup is running.
     [[nodiscard]] const std::optional<control::CopyRow> &progress() const { return m_progress; }
 
-    /// The copy follows the master, so it was of use.
+    /// Records that the replica is streaming, which proves that the last backup was usable.
     void markStreaming();
 
-    /// Deletes in the background what is left of former copies.
+    /// Deletes the remains of earlier backups and replaced data in the background.
     void removeLeftovers();
-    /// Goes on with that another time.
+    /// Aborts removeLeftovers(). Its next call deletes the rest.
     void cancelCleanup() { m_cleanupProcess.cancel(); }
 
 Q_SIGNALS:
@@ -100,7 +102,7 @@ private:
     CopyMemory &m_memory;
     PsqlSession &m_masterSession;
     const ToolSpec m_toolSpec;
-    const QString m_applicationName; ///< By which its server shows this copy
+    const QString m_applicationName; ///< Identifies this backup on the master.
     const QString m_driverName;
     Source m_source;
     ExistingData m_existingData = ExistingData::Behind;
@@ -108,10 +110,10 @@ private:
     bool m_isRunning = false;
     bool m_isCancelled = false;
     bool m_isMasterDamaged = false;
-    bool m_isOldDataCleared = false; ///< The old copy had to go first
-    QString m_keptDataPath; ///< Where it is now; empty: nowhere
-    bool m_isLastBackupUnproven = false; ///< The last copy has not followed the master yet
-    quint64 m_consecutiveFailures = 0; ///< Of copies, in a row
+    bool m_isOldDataCleared = false; ///< The old data have been deleted or moved aside.
+    QString m_keptDataPath; ///< Where the old data were moved; empty if they were not kept.
+    bool m_isLastBackupUnproven = false; ///< The replica has not streamed since the last backup.
+    quint64 m_consecutiveFailures = 0;
     ToolRun m_tool;
     ToolRun m_cleanupProcess;
     QTimer m_retryTimer;

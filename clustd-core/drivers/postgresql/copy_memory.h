@@ -8,54 +8,59 @@
 
 namespace clustd::drivers {
 
-/// What this machine remembers of its copy of a database, also after a restart.
+/// The state that this machine stores about its data directory. It survives restarts.
 ///
-/// A copy confirms writes as soon as it has received them, and replays them later: hours later,
-/// where a query, a delay or a person holds that up. So the history that it finds in its own tables
-/// may be old (D2 of docs/RULES.md). This one is the master's, and is stored before its writes
-/// are received.
+/// A replica acknowledges commits as soon as it receives them, but may replay them hours later if a
+/// query, a configured delay or an operator holds up the replay. The history in its own tables may
+/// therefore be out of date (D2 of docs/RULES.md). The history kept here is the master's, and is
+/// stored before the master's WAL is received.
 ///
-/// Thread: the chain's. Errors: as DriverNote.
+/// Thread: the driver chain's. Errors: handled as in DriverNote.
 class CopyMemory
 {
 public:
     CopyMemory(const ProcessScope &scope, const QString &driver);
 
     enum class Role {
-        Unknown, ///< Nothing was noted: it was never clustd's, or is that of an older release
+        /// No role is recorded: clustd has never run the database, or only an older release has.
+        Unknown,
         Primary,
         Replica,
-        Repaired ///< A replica that does not have all yet that it needs to start from
+        Repaired ///< A repaired replica that still needs the master's WAL to start.
     };
     void record(Role role, const QString &system, const WriteHistory &history);
     [[nodiscard]] Role role() const { return m_role; }
-    /// Whether data of database @p system are what was noted, as far as anything was.
+    /// Whether @p system is the recorded system identifier. If none is recorded, whether this
+    /// machine has had data.
     [[nodiscard]] bool isKnownDatabase(const QString &system) const
     {
         return m_role == Role::Unknown ? hadData() : system == m_systemId;
     }
-    /// The history of the copy of database @p system; empty: it is another one than was noted.
+    /// Returns the stored history, or an empty one if @p system is not the recorded system
+    /// identifier.
     [[nodiscard]] WriteHistory historyOf(const QString &system) const
     {
         return system == m_systemId ? m_history : WriteHistory();
     }
 
-    /// D5: what the copy had before it was touched. It counts until the copy is as far again.
+    /// D5: the position before the repair began. The machine votes with it until the replica has
+    /// caught up.
     [[nodiscard]] const std::optional<DataCopy> &positionBeforeRepair() const
     {
         return m_positionBeforeRepair;
     }
     void recordPositionBeforeRepair(DataCopy copy);
     void clearPositionBeforeRepair();
-    /// A master has all that was ever confirmed, up to @p end.
+    /// Lowers the recorded position to the master's position @p end. This is safe because a master
+    /// has every acknowledged commit.
     void limitPositionBeforeRepair(const DataCopy &end);
 
-    /// From where on it has writes that no master has made; 0: nobody knows from where on; nothing:
-    /// it has none.
+    /// The WAL position from which the data contain writes that no master made. It is 0 if the
+    /// position is unknown, and empty if there are no such writes.
     [[nodiscard]] std::optional<quint64> divergence() const { return m_divergence; }
     void setDivergence(std::optional<quint64> from);
 
-    /// What an interrupted pg_rewind has left cannot be trusted.
+    /// Whether the data must not be used, for example after an interrupted pg_rewind.
     [[nodiscard]] bool isBroken() const { return m_brokenNote.isThere(); }
     void setBroken(bool isBroken);
 
@@ -64,11 +69,11 @@ public:
     [[nodiscard]] bool isReplacementAsked() const { return m_replaceNote.isThere(); }
     void setReplacementAsked(bool isAsked);
 
-    /// The folders of the tablespaces that the copy here had last.
+    /// The last known directories of the local tablespaces.
     [[nodiscard]] QStringList tablespaces() const;
     void setTablespaces(const QStringList &folders);
 
-    /// This machine has had a copy that may have confirmed writes.
+    /// Whether this machine has had data, and so may have acknowledged commits.
     [[nodiscard]] bool hadData() const { return m_hadDataNote.isThere(); }
 
 private:

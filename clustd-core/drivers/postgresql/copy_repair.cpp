@@ -22,9 +22,10 @@ namespace {
 constexpr std::chrono::milliseconds kCheckpointPollInterval = 50ms;
 constexpr std::chrono::milliseconds kRewindRetryDelay = 1s;
 constexpr Duration kRewindTimeout = 24h;
-constexpr int kRewindConfigFileVersionMin = 15; ///< Version from which pg_rewind has --config-file
+/// The first PostgreSQL version in which pg_rewind has --config-file.
+constexpr int kRewindConfigFileVersionMin = 15;
 
-/// "pg_rewind: servers diverged at WAL location 0/5000148 on timeline 3"
+/// Parses a line such as "pg_rewind: servers diverged at WAL location 0/5000148 on timeline 3".
 std::optional<quint64> parseDivergence(const QStringList &output)
 {
     static const QRegularExpression form(u"diverged at WAL location ([0-9A-F]+/[0-9A-F]+)"_s);
@@ -109,7 +110,7 @@ void CopyRepair::setSource(const Source &source)
 {
     m_source = source;
     m_fetch.setSource(source);
-    // From where on the copy has writes of its own is another question with each master.
+    // The divergence point depends on the master, so it must be determined again.
     if (!m_fetch.isRunning() && !m_memory.isBroken())
         cancel();
 }
@@ -128,9 +129,9 @@ void CopyRepair::awaitCheckpoint(quint64 divergence)
         });
 }
 
-/// Two machines that were promoted without hearing of each other have made the same timeline, and
-/// pg_rewind takes them for one. So it first says from where on it would take back, and that counts
-/// only if it is not behind @p parting.
+/// Two machines that were promoted independently create the same timeline number, and pg_rewind
+/// mistakes the two timelines for one. A dry run therefore shows where pg_rewind would rewind to.
+/// The real run follows only if that position is not after @p divergence.
 void CopyRepair::dryRunRewind(quint64 divergence)
 {
     QStringList argv{m_settings.programs + u"/pg_rewind"_s, u"-D"_s, m_dataDirectory.path(),
@@ -138,7 +139,8 @@ void CopyRepair::dryRunRewind(quint64 divergence)
     if (!m_settings.configFile.isEmpty()
         && m_dataDirectory.version() >= kRewindConfigFileVersionMin)
         argv += u"--config-file="_s + m_settings.configFile;
-    (void)m_dataDirectory.setStandby(false); // In the way of a crash recovery
+    // standby.signal would prevent pg_rewind's crash recovery.
+    (void)m_dataDirectory.setStandby(false);
     m_tool.start(m_toolSpec(argv + QStringList{u"--dry-run"_s}), u"pg_rewind"_s, kRewindTimeout,
         [=, this](const Result<QStringList> &lines) {
             const quint64 from = lines ? parseDivergence(*lines).value_or(0) : 0;
@@ -146,7 +148,7 @@ void CopyRepair::dryRunRewind(quint64 divergence)
             if (m_isCancelled) {
                 end(false);
             } else if (from > 0 && from <= divergence) {
-                // From there on only the master has what it will replay.
+                // After the rewind, the replica needs the master's WAL from this position on.
                 const quint64 size = m_dataDirectory.walFileSize();
                 const WalFile next{0, size > 0 ? from / size * size : 0, size};
                 const auto rewind = [=, this] { runRewind(argv, from); };
@@ -155,7 +157,7 @@ void CopyRepair::dryRunRewind(quint64 divergence)
                 else
                     requireWalOnMaster(next.name().right(16), rewind);
             } else if (!lines && reason.contains("connection to server"_L1)) {
-                // That is no reason for a copy of terabytes.
+                // A connection failure does not justify a base backup of terabytes.
                 Q_EMIT troubleOccurred({reason + u"; clustd tries again"_s});
                 retryAfter(kRewindRetryDelay, [this, divergence] { dryRunRewind(divergence); });
             } else {
@@ -182,8 +184,8 @@ void CopyRepair::runRewind(const QStringList &argv, quint64 divergence)
         });
 }
 
-/// It will replay from the last checkpoint before the parting on. The master may not have the WAL
-/// any more with which that begins, and then its server would wait for ever.
+/// A rewound server replays from the last checkpoint before the divergence point. If that WAL file
+/// no longer exists anywhere, the server would wait forever.
 void CopyRepair::checkWalForRecovery()
 {
     const auto start = [this] {

@@ -6,31 +6,32 @@
 
 namespace clustd::drivers {
 
-/// Brings back a copy whose server is down: pg_rewind takes back what only this machine has; where
-/// that is not enough, the data are fetched anew.
+/// Repairs a replica whose server is down. pg_rewind discards the writes that only this machine
+/// has. If that is not enough, a base backup replaces the data.
 ///
-/// Thread: the chain's. Owner: the driver.
-/// Errors: troubled(), and it tries again, for as long as nobody cancels it.
+/// Thread: the driver chain's. Owner: the driver.
+/// Errors: reported by troubleOccurred(), and retried until cancel() is called.
 class CopyRepair : public QObject
 {
     Q_OBJECT
 public:
-    /// @param master a session with the master's server; it and the others outlive this
+    /// @param master a session with the master's server; it, @p folder and @p memory must outlive
+    /// this object
     CopyRepair(const PostgresqlSettings &settings, const DataFolder &folder, CopyMemory &memory,
         PsqlSession &master, const CopyFetch::ToolSpec &spec, const ProcessScope &scope,
         const QString &driver, QObject *parent);
 
     using Source = CopyFetch::Source;
-    /// @param parting from where on the copy has writes that the master does not have
+    /// @param divergence the WAL position from which the replica has writes that the master lacks
     void rewind(const Source &source, quint64 divergence);
     void fetch(const Source &source, CopyFetch::ExistingData existingData);
-    /// Another master, while this is at work. What has begun to change the copy goes on.
+    /// Changes the master during a repair. A rewind that has not yet changed the data is cancelled.
     void setSource(const Source &source);
 
     [[nodiscard]] bool isRunning() const { return m_isRunning; }
-    /// ended(false) follows as soon as its tool is gone.
+    /// Aborts the repair. ended(false) is emitted once the running tool has exited.
     void cancel();
-    /// See CopyFetch.
+    /// This function and the next three forward to CopyFetch.
     [[nodiscard]] const std::optional<control::CopyRow> &progress() const
     {
         return m_fetch.progress();
@@ -40,7 +41,7 @@ public:
     void cancelCleanup() { m_fetch.cancelCleanup(); }
 
 Q_SIGNALS:
-    /// @param isMended the copy has the master's history now
+    /// @param isRepaired true if the replica now has the master's history
     void ended(bool isRepaired);
     void progressChanged();
     void troubleOccurred(const clustd::drivers::RepairTrouble &trouble);
@@ -66,7 +67,7 @@ private:
     const CopyFetch::ToolSpec m_toolSpec;
     const QString m_driverName;
     Source m_source;
-    std::optional<SavedWal> m_savedWal; ///< While it is rewound
+    std::optional<SavedWal> m_savedWal; ///< Exists while pg_rewind runs.
     bool m_isRunning = false;
     bool m_isCancelled = false;
     ToolRun m_tool;

@@ -22,13 +22,14 @@ namespace {
 constexpr std::chrono::milliseconds kProcessPollInterval = 10ms;
 constexpr Duration kStopCheckpointTimeout = 1h;
 constexpr Duration kHungDiskKillTimeout = 500ms;
-constexpr quint64 kIdleCpuDivisor
-    = 100; ///< Whoever works less than one part in so many gets nowhere
+/// A server that uses less than one part in this many of a CPU makes no progress.
+constexpr quint64 kIdleCpuDivisor = 100;
 
-/// Processor time of @p server and its children, in clock ticks.
+/// Returns the CPU time of @p server and its children, in clock ticks.
 quint64 cpuTicksOf(pid_t server)
 {
-    constexpr int kUserTimeField = 11; ///< Behind the name, in /proc/PID/stat
+    /// The index of utime in /proc/PID/stat, counted from the field after the process name.
+    constexpr int kUserTimeField = 11;
     quint64 sum = 0;
     const Processes all = readDescendants();
     for (const Process &process : all) {
@@ -172,10 +173,11 @@ Result<bool> PostgresqlDriver::ensureReplicaAccess() const
         own.hbaFile, ownerName(), keeperOfFile(own.hbaFile, own.configFile, own.owner));
 }
 
-/// A crash recovery may take hours, and is no failed start while it gets on.
+/// A crash recovery may take hours. The start does not time out while the server is using the CPU.
 bool PostgresqlDriver::isGettingOn()
 {
-    if (isWaitingForRemovedWal()) { // Such as a backup without an archive
+    // For example, an old backup was restored and there is no WAL archive.
+    if (isWaitingForRemovedWal()) {
         m_memory.setBroken(true);
         return false;
     }
@@ -186,7 +188,7 @@ bool PostgresqlDriver::isGettingOn()
         > perSecond * seconds / kIdleCpuDivisor;
 }
 
-// ---- one thing at a time
+// ---- Running one action at a time
 
 void PostgresqlDriver::setStep(Step step)
 {
@@ -206,7 +208,7 @@ void PostgresqlDriver::queueAction(Done done, bool isStop, const Continuation &n
     m_masterPollTimer.stop();
     const auto answer
         = [this, done = std::move(done)](const Outcome &outcome) { answerLater(done, outcome); };
-    // A copy may take hours, a start of the server ends soon.
+    // A repair may take hours, so any action aborts it. Only a stop aborts a start of the server.
     m_queuedAction = QueuedAction{answer, next, isStop || m_repair.isRunning()};
     if (!isBusy())
         runQueuedAction();
@@ -233,7 +235,7 @@ void PostgresqlDriver::interrupt()
         ExecDriver::cutShort();
 }
 
-/// What nobody waits for, and has failed, is as if the server had ended.
+/// Completes the current action. If there is none, a failure is reported as the end of the server.
 void PostgresqlDriver::finishAction(const Outcome &outcome)
 {
     if (m_action.isOn())
@@ -260,7 +262,7 @@ void PostgresqlDriver::cutShort()
     }
 }
 
-// ---- actions
+// ---- Actions
 
 void PostgresqlDriver::start(const Activation &activation, Done done)
 {
@@ -271,7 +273,8 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
         if (m_diskProbe.hangs() && (isOfMaster || m_step != Step::Replica)) {
             fail(m_diskProbe.trouble());
         } else if (const QString missing = settings().placeFault(); !missing.isEmpty()) {
-            fail(missing); // A copy of the data would be in the way of pg_createcluster.
+            // A base backup must not fill the directory before pg_createcluster has run.
+            fail(missing);
         } else if (!isUsable() && isOfMaster) {
             fail(u"%1 holds no whole database: create one with initdb or pg_createcluster"_s.arg(
                 m_dataDirectory.path()));
@@ -279,7 +282,8 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
             promote();
         } else if (!isUsable() || m_step == Step::Replica
             || (m_isRebuildRequested && !isOfMaster && !m_topology.master.isEmpty())) {
-            finishAction(Outcome::ok()); // It is fetched, or runs already.
+            // The replica is already running, or a base backup follows.
+            finishAction(Outcome::ok());
             scheduleMasterPoll(0ms);
         } else {
             prepareStart();
@@ -316,7 +320,7 @@ void PostgresqlDriver::detachFromServer()
         m_slotWatch.noteOwn(m_dataDirectory.slotNames());
     m_localSession.close(u"the server has stopped"_s);
     m_slowSession.close(u"the server has stopped"_s);
-    // These would be taken for a part of it.
+    // The psql processes of these sessions would be mistaken for processes of the server.
     m_masterSession.close(u"the server here has stopped"_s);
     m_masterPollSession.close(u"the server here has stopped"_s);
     m_repair.cancelCleanup();
@@ -324,8 +328,9 @@ void PostgresqlDriver::detachFromServer()
         m_memory.setTablespaces(CopyPlaces::tablespacesOf(m_dataDirectory.path()));
 }
 
-/// A killed process that still waits for its disk confirms nothing more, and what it may finish
-/// there touches only this machine's copy: another one may take over.
+/// A stop counts as successful if only killed processes remain that are blocked on a hung disk.
+/// They cannot acknowledge commits and can only change the local data, so another machine may take
+/// over.
 Driver::Done PostgresqlDriver::stopHandler()
 {
     return whenOperationEnds([this](const Outcome &outcome) {
@@ -344,7 +349,7 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
         detachFromServer();
         setStep(Step::Stopping);
         stopForeignServer(clusterNow() + config().timeouts.stop, [this, activation] {
-            // After a crash, what is left of the server has nothing to finish.
+            // After a crash or on a hung disk, a clean shutdown is impossible.
             if (servicePid() == 0 || m_diskProbe.hangs()) {
                 ExecDriver::fence(activation, Duration::zero(),
                     m_diskProbe.hangs() ? kHungDiskKillTimeout : kKillWithin, stopHandler());
@@ -356,7 +361,8 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
     });
 }
 
-/// What was written since the last checkpoint would be written while nobody is served.
+/// Runs a checkpoint while clients are still served, which shortens the shutdown checkpoint and so
+/// the downtime.
 void PostgresqlDriver::prepareStop(const std::function<void()> &then)
 {
     if (m_step == Step::Primary && !m_diskProbe.hangs())
@@ -372,7 +378,7 @@ bool PostgresqlDriver::isForeignServerRunning() const
     return server && server->pid != servicePid() && m_dataDirectory.isServed();
 }
 
-/// A server that somebody else has started is shut down in order, too.
+/// Cleanly shuts down a server that runs in the data directory but was not started by clustd.
 void PostgresqlDriver::stopForeignServer(Instant until, const Continuation &then)
 {
     const auto server = m_dataDirectory.server();

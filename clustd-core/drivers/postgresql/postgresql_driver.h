@@ -33,26 +33,26 @@
 
 namespace clustd::drivers {
 
-/// A PostgreSQL server as a child of this process: the primary on the master, a replica of it on
-/// every other machine. As with PromotableDriver, start() for the master promotes what runs.
+/// Runs a PostgreSQL server as a child process: the primary on the master, and a replica on every
+/// other machine. As with PromotableDriver, start() on the master promotes the running server.
 ///
-/// Where the role ends, the server is shut down in order, which sends the replicas all that was
-/// written; its next start is that of a replica. A fence kills it: what follows is a crash
-/// recovery. Whoever goes on where it was, under the same mastership or after an orderly stop of
-/// all, starts as the primary that it was: PostgreSQL would empty unlogged tables otherwise.
+/// When a tenure ends, the server is shut down cleanly, which sends all WAL to the replicas, and it
+/// starts as a replica next. Fencing kills the server, so its next start is a crash recovery.
+/// Within the same tenure, or after a clean stop of the whole cluster, a primary restarts as a
+/// primary, because a start as a replica would empty its unlogged tables.
 ///
-/// A replica compares its history (WriteHistory) with that of the master before it follows it.
-/// Where they have parted, CopyRepair mends it. Meanwhile the copy is not whole, and counts for the
-/// election as it was before (D5 of docs/RULES.md).
+/// A replica compares its WriteHistory with the master's before it follows the master. If they have
+/// diverged, CopyRepair repairs the replica. Meanwhile the machine cannot become master, and votes
+/// with its position from before the repair (D5 of docs/RULES.md).
 ///
-/// Its parts by file: postgresql_driver.cpp the actions, postgresql_start.cpp what a server is
-/// started as, postgresql_primary.cpp promotion, postgresql_replica.cpp whom it follows,
-/// postgresql_position.cpp how far its data reach, postgresql_health.cpp its checks.
+/// The implementation is split into postgresql_driver.cpp (actions), postgresql_start.cpp (starting
+/// the server), postgresql_primary.cpp (promotion), postgresql_replica.cpp (following the master),
+/// postgresql_position.cpp (the data position) and postgresql_health.cpp (health checks).
 class PostgresqlDriver final : public ExecDriver
 {
     Q_OBJECT
 public:
-    /// @param config its `own` holds PostgresqlSettings
+    /// @param config has PostgresqlSettings in its member `own`
     PostgresqlDriver(DriverConfig config, ProcessScope scope, QObject *parent = nullptr);
 
     void start(const Activation &activation, Done done) override;
@@ -86,25 +86,26 @@ protected:
 
 private:
     enum class Step {
-        Down, ///< Nothing runs, or what was asked for has failed
-        Preparing, ///< What do the data say?
-        Resting, ///< Whole, and shut down as a primary: it waits for who is master
+        Down, ///< No server runs, or the last action has failed.
+        Preparing, ///< The data directory is being inspected before a start.
+        /// The data are consistent, and the server stays shut down until a master is known.
+        Resting,
         Launching,
         Replica,
         Promoting,
         Primary,
-        Repairing, ///< The copy is rewound or fetched
+        Repairing, ///< The server is being restarted, rewound or replaced by a base backup.
         Stopping
     };
     using Continuation = std::function<void()>;
-    /// A value of m_rulePresent that equals no rule, so that the next takeRule() sets one.
+    /// A value of m_appliedStandbyNames that matches no rule, which forces the next update.
     static constexpr QLatin1StringView kStandbyNamesUnknown{"?"};
     struct Position
     {
         WriteHistory history;
         quint64 end = 0;
-        bool isPaused = false; ///< The replay
-        bool hasReceived = false; ///< From a primary, since the server started.
+        bool isPaused = false; ///< WAL replay is paused.
+        bool hasReceived = false; ///< The server has received WAL since it started.
     };
 
     [[nodiscard]] const PostgresqlSettings &settings() const
@@ -114,15 +115,16 @@ private:
     [[nodiscard]] QString ownerName() const;
     [[nodiscard]] Result<bool> ensureReplicaAccess() const;
 
-    // One thing at a time: postgresql_driver.cpp
+    // Running one action at a time: postgresql_driver.cpp
     void setStep(Step step);
-    /// @return @p then, which does nothing once another step has begun
+    /// Wraps @p then so that it does nothing once setStep() has been called again.
     template <typename Then> [[nodiscard]] auto inStep(Then then)
     {
         return m_stepScope.whileOn(then);
     }
-    /// A continuation for what works on the process or its data, until the result is called: orders
-    /// wait for that, and an urgent one comes in the place of @p then.
+    /// Wraps the callback of an operation on the server process or its data. New actions are queued
+    /// until the callback is called. If an urgent action is queued by then, it runs instead of @p
+    /// then.
     template <typename Then> [[nodiscard]] auto whenOperationEnds(Then then)
     {
         m_isOperationRunning = true;
@@ -147,14 +149,14 @@ private:
     void awaitForeignServerExit(Instant until, const Continuation &then);
     [[nodiscard]] bool isForeignServerRunning() const;
 
-    // Whether it works: postgresql_health.cpp
+    // Health checks: postgresql_health.cpp
     void answerLater(const Done &done, const Outcome &outcome);
     void onProgress(const queries::Progress &row);
     [[nodiscard]] bool areWritesStalled(qint64 written);
     void pollSlotsAndSettings();
     void recheckReplicaAccess();
 
-    // What it is started as: postgresql_start.cpp
+    // Starting the server: postgresql_start.cpp
     void prepareStart();
     void onControlRead(const ControlData &control);
     void surveyDatabase(const QString &database);
@@ -181,7 +183,8 @@ private:
     void beginPromotion();
     void promoteFrom(const Position &position);
     void awaitPromotion(Instant until);
-    /// Sets the rule by which commits wait, if it is another one than the server has.
+    /// Returns the SQL that applies the commit rule, or an empty string if the server already has
+    /// the rule. The caller must run the SQL, because the rule counts as applied from now on.
     [[nodiscard]] QString commitRuleUpdateSql();
     void recordTenure();
     [[nodiscard]] bool restartWithOwnSettings();
@@ -209,12 +212,12 @@ private:
     void restartIfAllAreStreaming(const QString &why);
     void relaunch(const QString &why);
     [[nodiscard]] QString masterConninfo() const;
-    /// @param name by which the master counts this copy among those that confirm its writes
+    /// @param name the application_name, which the primary matches against its synchronous standbys
     [[nodiscard]] QString replicationConninfo(const QString &name) const;
     void reportRepairTrouble(const RepairTrouble &trouble);
 
-    // How far its data reach: postgresql_position.cpp
-    /// Nothing: it is not known yet.
+    // The data position: postgresql_position.cpp
+    /// Passes std::nullopt to @p then if the position is not known yet.
     void readPosition(const std::function<void(const std::optional<Position> &)> &then);
     [[nodiscard]] std::optional<Position> positionOf(const queries::LocalPosition &row);
     void findWalEnd(const std::function<void(quint64)> &then);
@@ -222,7 +225,7 @@ private:
     void readStoppedPosition(const DataRead &then);
     void readEndOfWal(const DataRead &then);
     [[nodiscard]] DataCopy toDataCopy(const Position &position) const;
-    /// There are data, and no rewind of them was interrupted: what that leaves cannot be trusted.
+    /// Whether the data directory holds data that no interrupted repair has left half changed.
     [[nodiscard]] bool isUsable() const
     {
         return m_dataDirectory.hasData() && !m_memory.isBroken();
@@ -230,68 +233,84 @@ private:
 
     const DataFolder m_dataDirectory;
     CopyMemory m_memory;
-    Activation m_activation; ///< Of the last start
+    Activation m_activation; ///< The activation passed to the last start().
     bool m_wasStarted = false;
     Topology m_topology;
     CommitRule m_commitRule;
 
     Step m_step = Step::Down;
-    PendingAction m_stepScope; ///< Nobody waits for its answer
-    PendingAction m_action; ///< What the chain waits for
-    bool m_isOperationRunning = false; ///< The process or a tool, on the data
+    PendingAction m_stepScope; ///< Cancels a step's callbacks when the step ends.
+    PendingAction m_action; ///< The action whose result the driver chain awaits.
+    /// The server is starting or stopping, or a tool is working on the data directory.
+    bool m_isOperationRunning = false;
     struct QueuedAction
     {
         Done done;
         Continuation next;
-        bool isUrgent = false; ///< What is under way is ended for it
+        bool isUrgent = false; ///< The running operation is aborted for this action.
     };
-    std::optional<QueuedAction> m_queuedAction; ///< Waits for what is under way
+    std::optional<QueuedAction> m_queuedAction; ///< Runs when the current operation has ended.
 
-    // The server here
-    std::optional<ControlData> m_controlData; ///< Before its last start
-    std::optional<Position> m_surveyedPosition; ///< Of data that were never clustd's
-    quint64 m_origin = 0; ///< See DataCopy
-    std::optional<quint64> m_walEnd; ///< Of what lay on disk before its last start
-    QStringList m_serverOptions; ///< Of its last start, beside those of the file
-    bool m_areCommitsEnforced = false; ///< Its options override settings that weaken commits.
-    QString m_slotName; ///< At the master, by slotName() at its last start
-    bool m_needsMasterWal = false; ///< Its last start could end only with WAL of the master
-    bool m_hasRaisedSettings
-        = false; ///< Its last start outweighed settings that were below the primary's
-    bool m_isRestartingWithOwnSettings = false; ///< restartWithOwnSettings() is under way.
-    Term m_ownSettingsRestartToken; ///< That restart is tried once for each fencing token.
+    // The local server
+    /// pg_control as it was read before the server's last start.
+    std::optional<ControlData> m_controlData;
+    /// The result of surveying a database that clustd has never run.
+    std::optional<Position> m_surveyedPosition;
+    /// The system identifier if the survey found user data; otherwise 0. See DataCopy::origin.
+    quint64 m_origin = 0;
+    /// The end of the WAL that was on disk before the server's last start.
+    std::optional<quint64> m_walEnd;
+    /// The command-line options that the driver added at the server's last start.
+    QStringList m_serverOptions;
+    /// The server's options override settings that would weaken synchronous commits.
+    bool m_areCommitsEnforced = false;
+    /// This replica's slot on the master, as of the last start; empty if it needs none.
+    QString m_slotName;
+    /// The server needs WAL from the master to complete its last start.
+    bool m_needsMasterWal = false;
+    /// The last start raised settings, such as max_connections, to the primary's values.
+    bool m_hasRaisedSettings = false;
+    /// restartWithOwnSettings() has begun a restart that is not yet complete.
+    bool m_isRestartingWithOwnSettings = false;
+    /// The token of the last restartWithOwnSettings(), which is tried once in each tenure.
+    Term m_ownSettingsRestartToken;
     QString m_settingsAlarmText;
-    Instant m_settingsComparedAt{}; ///< When the settings were compared with the primary's
-    quint64 m_lastCpuTicks = 0; ///< That its processes have made, at the last look
-    QFileSystemWatcher
-        m_standbySignalWatcher; ///< standby.signal: it goes when the server leaves recovery
-    QDateTime m_hbaModifiedAt; ///< Time of the pg_hba.conf that was seen last
-    QString m_appliedStandbyNames; ///< `synchronous_standby_names`, as clustd has set it
-    QStringList m_startOutput; ///< By a server that starts, the last lines
-    bool m_hasServerRun = false; ///< Since clustd's runner was started
-    bool m_isResumed = false; ///< A primary that goes on under the same mastership
+    Instant m_settingsComparedAt{};
+    quint64 m_lastCpuTicks = 0; ///< The server's CPU time at the last progress check.
+    /// Watches standby.signal, which the server deletes when it leaves recovery.
+    QFileSystemWatcher m_standbySignalWatcher;
+    QDateTime m_hbaModifiedAt; ///< The modification time of pg_hba.conf at the last check.
+    /// The value that clustd last gave to `synchronous_standby_names`.
+    QString m_appliedStandbyNames;
+    QStringList m_startOutput; ///< The last lines that the starting server has printed.
+    /// The server has been launched since clustd's runner started.
+    bool m_hasServerRun = false;
+    bool m_isResumed = false; ///< The primary was restarted within the same tenure.
     PsqlSession m_localSession;
-    PsqlSession m_slowSession; ///< What may take long, on the same server
-    ToolRun m_offlineTool; ///< Works on the data while the server is down
-    ToolRun m_auxiliaryTool; ///< Changes nothing
+    PsqlSession m_slowSession; ///< A second local session, for slow statements.
+    ToolRun m_offlineTool; ///< Runs tools on the data while the server is down.
+    ToolRun m_auxiliaryTool; ///< Runs tools that are safe beside a running server.
     ServerWatch m_serverWatch;
     DiskProbe m_diskProbe;
-    qint64 m_lastFlushed = 0; ///< By the primary, at the last check
-    Instant m_flushAdvancedAt{}; ///< When that last changed
+    qint64 m_lastFlushed = 0; ///< The primary's WAL position at the last check.
+    Instant m_flushAdvancedAt{}; ///< When m_lastFlushed last changed.
     ShutdownWatch m_shutdownWatch;
 
-    // Its place among the others
-    PsqlSession m_masterSession; ///< The other machine's server
-    PsqlSession m_masterPollSession; ///< The same, for a look now and then
-    const DriverNote m_portNote; ///< On which a primary was found last
-    quint16 m_masterPort; ///< That, or the one of the server here
-    QString m_followedConninfo; ///< Address that the server here was told
-    Term m_followedToken; ///< The mastership whose history it was compared with
-    WriteHistory m_masterHistory; ///< As it was compared last
+    // Replication
+    PsqlSession m_masterSession; ///< A session with the master's server.
+    /// A second session with the master's server, for periodic checks.
+    PsqlSession m_masterPollSession;
+    const DriverNote m_portNote; ///< Stores the port on which a primary was last found.
+    quint16 m_masterPort; ///< The port to try on the master: the stored or the local one.
+    QString m_followedConninfo; ///< The master that the local server is configured to follow.
+    /// The fencing token of the master whose history was last accepted.
+    Term m_followedToken;
+    WriteHistory m_masterHistory; ///< The master's history at the last comparison.
     QString m_masterSystemId;
-    bool m_wasRewound = false; ///< In vain, if it must be mended again
+    /// pg_rewind has already been tried. If the replica still diverges, it takes a base backup.
+    bool m_wasRewound = false;
     bool m_isRebuildRequested = false;
-    PendingAction m_masterQuery; ///< To the master; only the last one counts
+    PendingAction m_masterQuery; ///< Discards the results of all but the latest query.
     QTimer m_masterPollTimer;
     ReplicaWatch m_replicaWatch;
     ReplayWatch m_replayWatch;

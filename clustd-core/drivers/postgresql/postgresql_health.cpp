@@ -1,4 +1,4 @@
-// Whether the server works, and what is looked at while it does.
+// Health checks and periodic monitoring of the running server.
 
 #include "drivers/postgresql/postgresql_driver.h"
 #include "util/log_categories.h"
@@ -28,8 +28,8 @@ void PostgresqlDriver::checkStart(const Activation & /*activation*/, Done done)
             : Outcome::failed(u"it does not take connections yet"_s));
 }
 
-/// A start that this driver has begun by itself, as after a rewind, has timeouts.start like any
-/// other.
+/// The check passes while the server is neither a running replica nor a running primary. A start
+/// that the driver began itself, for example after a rewind, is limited by timeouts.start instead.
 void PostgresqlDriver::check(const Activation &activation, Done done)
 {
     if (m_step != Step::Replica && m_step != Step::Primary) {
@@ -82,7 +82,7 @@ void PostgresqlDriver::onProgress(const queries::Progress &row)
         checkSettingsAgainstPrimary();
 }
 
-/// A configuration management may have written the list anew.
+/// Restores clustd's lines in pg_hba.conf, which a configuration management tool may have replaced.
 void PostgresqlDriver::recheckReplicaAccess()
 {
     const QDateTime changedAt = QFileInfo(settings().hbaFile).lastModified();
@@ -103,7 +103,8 @@ void PostgresqlDriver::recheckReplicaAccess()
     m_localSession.ask(u"SELECT pg_reload_conf();"_s, config().timeouts.check, [](const auto &) {});
 }
 
-/// A disk that is only busy lets the WAL get on.
+/// Writes count as stalled only if both the disk probe and the WAL position are stuck. On a disk
+/// that is merely busy, the WAL still advances.
 bool PostgresqlDriver::areWritesStalled(qint64 written)
 {
     const Instant now = clusterNow();
@@ -112,10 +113,10 @@ bool PostgresqlDriver::areWritesStalled(qint64 written)
     return std::min(m_diskProbe.waited(), now - m_flushAdvancedAt) >= 2 * config().timeouts.check;
 }
 
-/// At the slots of other programs, and on a replica at the settings of its primary.
+/// Checks the replication slots of other programs and, on a replica, the primary's settings.
 void PostgresqlDriver::pollSlotsAndSettings()
 {
-    if (m_diskProbe.waited() > 1s) // This thread would wait for it, too.
+    if (m_diskProbe.waited() > 1s) // A slow disk would block this thread too.
         return;
     if (m_step == Step::Primary)
         m_slotWatch.look(scope().node, m_slowSession);
@@ -125,7 +126,8 @@ void PostgresqlDriver::pollSlotsAndSettings()
         return;
     m_slotWatch.look(m_topology.master, m_masterPollSession);
     m_primarySettings.look(m_topology.master, m_masterPollSession);
-    m_masterPollSession.ask(QString(), 5s, [this](const auto &) { // Others may need the connection.
+    // Free the connection slot on the master.
+    m_masterPollSession.ask(QString(), 5s, [this](const auto &) {
         if (m_masterPollSession.isIdle())
             m_masterPollSession.close({});
     });

@@ -1,4 +1,5 @@
-// D1, D2: how far the data reach here, whether the server runs or not.
+// Reads the data position that the election compares (D1, D2), whether or not the server is
+// running.
 
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/voting_position.h"
@@ -26,8 +27,9 @@ void PostgresqlDriver::readPosition(
         });
 }
 
-/// What was received counts, since that is confirmed, and whose writes those are: the tables say it
-/// only once they have been replayed.
+/// The position includes WAL that is received but not yet replayed, because the replica has
+/// acknowledged it. The history in the tables covers only replayed WAL, so the stored history is
+/// preferred.
 std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(
     const queries::LocalPosition &row)
 {
@@ -36,7 +38,7 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(
     const quint64 replayed = row.replayed;
     const WriteHistory &known = row.history;
     if (isReplica && received == 0 && !m_walEnd) {
-        // It has received nothing since its start, and may still have to replay what it had.
+        // The replica has received nothing since its start, but may have unreplayed WAL on disk.
         findWalEnd([this](quint64 end) { m_walEnd = end; });
         return std::nullopt;
     }
@@ -44,14 +46,15 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(
         = isReplica ? std::max(replayed, received > 0 ? received : *m_walEnd) : replayed;
     const WriteHistory recorded = m_memory.historyOf(m_controlData->system);
     const WriteHistory history = recorded.includes(known) ? recorded.upTo(end) : known;
-    // The machine that it follows has been elected anew, and has not been compared since.
+    // If the followed master was re-elected and its history has not been compared since, the term
+    // of the unreplayed WAL is unknown.
     const bool isHistoryStale = isReplica && replayed < end
         && m_followedConninfo == masterConninfo() && m_topology.token != m_followedToken;
     return isHistoryStale ? std::nullopt
                           : std::optional(Position{history, end, row.isReplayPaused, received > 0});
 }
 
-/// Of WAL that is on disk: by its last record.
+/// Finds the end of the last WAL record on disk. If that fails, @p then is not called.
 void PostgresqlDriver::findWalEnd(const std::function<void(quint64)> &then)
 {
     if (m_auxiliaryTool.isRunning() || !m_controlData)
@@ -73,14 +76,14 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
                 = lines ? file.endOfRecord(lines->value(0), m_controlData->pageSize) : std::nullopt;
             if (end)
                 then(*end);
-            else if (lines && file.begin >= file.size) // No record begins in it.
+            else if (lines && file.begin >= file.size) // No record begins in this file.
                 findWalEnd(WalFile{file.timeline, file.begin - file.size, file.size}, then);
         }));
 }
 
 DataCopy PostgresqlDriver::toDataCopy(const Position &position) const
 {
-    // D8: a cluster in which there is nothing is better than none, and that is all.
+    // D8: an empty database ranks above no data, and below every database in use.
     const bool isEmpty = position.history.last() == Term{} && m_origin == 0;
     return {position.history.last(), isEmpty ? 1 : position.end, true, m_origin};
 }
@@ -98,7 +101,8 @@ void PostgresqlDriver::readData(const DataRead &then)
         if (!position)
             return;
         DataCopy copy = toDataCopy(*position);
-        copy.isWhole = m_step == Step::Primary || !m_diskProbe.hangs(); // It could not be promoted.
+        // A replica on a hung disk could not be promoted.
+        copy.isWhole = m_step == Step::Primary || !m_diskProbe.hangs();
         copy.isReplicating = m_step == Step::Primary
             || (position->hasReceived && m_followedConninfo == masterConninfo()
                 && m_followedToken == m_topology.token);
@@ -145,8 +149,9 @@ void PostgresqlDriver::readEndOfWal(const DataRead &then)
         m_walEnd = end;
         DataCopy copy = toDataCopy(
             {m_surveyedPosition ? m_surveyedPosition->history : recorded.upTo(end), end});
-        // What was the primary has more than its replicas, unlogged tables, unless it has just
-        // given up the role. Whoever is only being started votes, and does not stand yet.
+        // A resting primary ranks one byte ahead of its replicas, because only it has the unlogged
+        // tables. That does not apply if it has just stepped down. A server that is still starting
+        // votes, but is not a candidate.
         copy.offset += isResting && !m_hasServerRun && copy.offset > 1 ? 1 : 0;
         copy.isWhole = isResting;
         then(copy);

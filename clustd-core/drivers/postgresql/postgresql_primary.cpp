@@ -1,4 +1,4 @@
-// A replica becomes the primary, or a primary goes on.
+// Promotes a replica, or resumes a primary after a restart.
 
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/shared_sql.h"
@@ -14,12 +14,14 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::chrono::milliseconds kPromotionPollInterval = 10ms;
-constexpr Duration kBlockingQueryGrace = 100ms; ///< So long they may hold up a promotion
+/// How long queries may block a promotion before they are terminated.
+constexpr Duration kBlockingQueryGrace = 100ms;
 
-/// A server that archives renames the last WAL file of its former timeline to NAME.partial. After
-/// two promotions within one file, it then cannot send the end of the timeline before that, and a
-/// replica that was away asks for ever. So the file is there under its own name too, marked as
-/// archived. No link: the server would reuse both names, and write to one file by them.
+/// With archiving on, a promotion renames the last WAL file of the previous timeline to
+/// NAME.partial. After two promotions within one file, the server cannot send the end of the older
+/// timeline, and a replica that was offline requests it forever. This script therefore copies the
+/// file back to its original name and marks it as archived. A hard link would not work: the server
+/// would recycle both names and write to one file through them.
 constexpr auto kKeepPartialWalScript = R"(cd "$1" && for f in *.partial; do
     n=${f%.partial}
     [ -e "$f" ] && [ ! -e "$n" ] || continue
@@ -31,7 +33,7 @@ done)";
 
 void PostgresqlDriver::promote()
 {
-    m_isRebuildRequested = false; // These data are the cluster's now.
+    m_isRebuildRequested = false; // The local data are now authoritative.
     setStep(Step::Promoting);
     beginPromotion();
 }
@@ -39,11 +41,12 @@ void PostgresqlDriver::promote()
 void PostgresqlDriver::beginPromotion()
 {
     readPosition(inStep([this](const std::optional<Position> &position) {
-        if (!position) // Right after its start it reads what lies on disk.
+        // Right after a start, the end of the WAL on disk is still being read.
+        if (!position)
             scheduleInStep(kPromotionPollInterval, [this] { beginPromotion(); });
         else if (position->isPaused)
             compareSettings([this, position](bool isTooSmall) {
-                if (isTooSmall) // Its promotion would end it.
+                if (isTooSmall) // The server would exit if it were promoted.
                     relaunch(u"the former primary had larger settings"_s);
                 else
                     promoteFrom(*position);
@@ -53,15 +56,16 @@ void PostgresqlDriver::beginPromotion()
     }));
 }
 
-/// The new mastership is noted first: what is written from now on belongs to it, even if the power
-/// fails before the data say so.
+/// Stores the new tenure before the promotion. Later writes then count for this tenure even if the
+/// power fails before the tables record it.
 void PostgresqlDriver::promoteFrom(const Position &position)
 {
     WriteHistory history = position.history;
     if (history.last() != m_activation.token)
         history.add({m_activation.token, position.end});
     m_memory.record(CopyMemory::Role::Primary, m_controlData->system, history);
-    (void)m_dataDirectory.endRestore(); // Of a replica that an earlier release has started
+    // An earlier release may have left the replica configured for a restore.
+    (void)m_dataDirectory.endRestore();
     m_localSession.ask(commitRuleUpdateSql() + u"SELECT pg_promote(false);"_s,
         config().timeouts.check, inStep([this](const Result<QStringList> &result) {
             if (result)
@@ -71,8 +75,8 @@ void PostgresqlDriver::promoteFrom(const Position &position)
         }));
 }
 
-/// A server that reloads its configuration while it is promoted takes wal_retrieve_retry_interval
-/// longer.
+/// Needless reloads are avoided, because a reload during a promotion delays it by
+/// wal_retrieve_retry_interval.
 QString PostgresqlDriver::commitRuleUpdateSql()
 {
     const QString rule = SynchronousStandbys::standbyNamesFor(m_commitRule);
@@ -80,8 +84,8 @@ QString PostgresqlDriver::commitRuleUpdateSql()
     return isPresent ? QString() : SynchronousStandbys::applySql(rule);
 }
 
-/// Queries of readers end where they hold it up: PostgreSQL would let them, for up to
-/// max_standby_streaming_delay.
+/// Polls until the server has left recovery, and terminates queries that block the replay.
+/// PostgreSQL would wait for them for up to max_standby_streaming_delay.
 void PostgresqlDriver::awaitPromotion(Instant until)
 {
     const Instant now = clusterNow();
@@ -103,8 +107,8 @@ void PostgresqlDriver::awaitPromotion(Instant until)
         }));
 }
 
-/// The first write of this mastership: by it every copy knows whose data it has. Nobody waits for
-/// the replicas here; whoever writes next does.
+/// Adds this tenure to the history in the database, so that every replica learns which master wrote
+/// its data. This first write does not wait for replicas, but the next commit does.
 void PostgresqlDriver::recordTenure()
 {
     m_localSession.ask(afterStatements(commitRuleUpdateSql(), queries::tenureStart()),
@@ -113,10 +117,11 @@ void PostgresqlDriver::recordTenure()
                 fail(tenure.error().text(), lastFatalLogLine());
                 return;
             }
-            // All is replayed, so the data know it best.
+            // All WAL is replayed, so the history in the tables is current.
             const Term token = m_activation.token;
             WriteHistory history = tenure->history;
-            if (history.last() == Term{}) // Somebody may have dropped the role that keeps it.
+            // The database role that stores the history may have been dropped.
+            if (history.last() == Term{})
                 history = m_memory.historyOf(m_controlData->system);
             if (history.last() != token)
                 history.add({token, tenure->position});
@@ -135,11 +140,12 @@ void PostgresqlDriver::recordTenure()
         }));
 }
 
-/// A replica must run with settings as large as its primary's. If each promoted replica kept them,
-/// they could never be lowered again. It has no clients yet, so this restart costs the least.
+/// Restarts a promoted server that runs with raised settings, and returns whether it does so. A
+/// replica needs settings as large as its primary's. If every promoted replica kept them, they
+/// could never be lowered. The server has no clients yet, so a restart costs the least now.
 bool PostgresqlDriver::restartWithOwnSettings()
 {
-    // With fewer prepared transactions than its data hold, the server would not start.
+    // The server would not start with max_prepared_transactions below the number in its data.
     if (!m_hasRaisedSettings || !m_serverOptions.filter(u"max_prepared_transactions="_s).isEmpty()
         || std::exchange(m_ownSettingsRestartToken, m_activation.token) == m_activation.token)
         return false;
@@ -163,7 +169,7 @@ void PostgresqlDriver::enterPrimaryRole()
     reportRepairTrouble({});
     finishAction(Outcome::ok());
     m_replicationRole.begin(m_memory.historyOf(m_controlData->system));
-    // Before a checkpoint, a copy that was rewound could not start.
+    // A rewound replica cannot start until the new primary has run a checkpoint.
     m_slowSession.ask(
         u"CHECKPOINT;"_s, 1h, inStep([this](const auto &) { m_repair.removeLeftovers(); }));
     m_auxiliaryTool.cancel();

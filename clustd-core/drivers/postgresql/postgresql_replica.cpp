@@ -1,4 +1,4 @@
-// A replica: whom it follows, and when its copy must be mended.
+// How a replica follows the master, and how its repair is started.
 
 #include "drivers/postgresql/follow_step.h"
 #include "drivers/postgresql/monitoring_queries.h"
@@ -21,10 +21,12 @@ namespace {
 
 constexpr std::chrono::milliseconds kQuickRetryDelay = 10ms;
 constexpr std::chrono::milliseconds kMasterPollInterval = 1s;
-constexpr Duration kStreamSilenceMax = 2s; ///< Then the master is asked what is wrong
-constexpr int kSlotSyncVersionMin = 17; ///< Version from which replicas can keep logical slots
-constexpr Duration kArchiveRecoveryTimeout
-    = 1min; ///< It may have what the master does not have any more
+/// If no WAL stream is seen for this long, the driver looks for the cause on the master.
+constexpr Duration kStreamSilenceMax = 2s;
+/// The first PostgreSQL version in which replicas can synchronize logical slots.
+constexpr int kSlotSyncVersionMin = 17;
+/// How long a replica may try the archive for WAL that the master has already removed.
+constexpr Duration kArchiveRecoveryTimeout = 1min;
 
 } // namespace
 
@@ -43,7 +45,7 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     if (m_step == Step::Replica && m_commitRule.isSynchronous() && topology.master != scope().node)
         m_replayWatch.begin(topology.host);
     m_wasRewound = false;
-    // Its start may have begun before the master was known.
+    // The server may have been launched before the master was known.
     const bool isWaitingForWal = m_step == Step::Launching && m_needsMasterWal && servicePid() > 0
         && topology.master != scope().node;
     if (isWaitingForWal && m_dataDirectory.writePassword(topology.password)
@@ -55,7 +57,7 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     scheduleMasterPoll(0ms);
 }
 
-/// A replica takes over the rule when it is promoted, at the latest.
+/// A running replica applies the rule now. If that fails, it applies the rule when it is promoted.
 void PostgresqlDriver::setCommitRule(const CommitRule &rule)
 {
     if (std::exchange(m_commitRule, rule) == rule)
@@ -82,8 +84,9 @@ void PostgresqlDriver::configureMasterSessions()
     m_masterPollSession.setServer(psql);
 }
 
-/// After a major upgrade Debian's new cluster here has the next free port, while the upgraded
-/// primary has kept its own. The replica follows all the same, and says that they differ.
+/// Alternates between the local port and the port on which a primary was last found. After a major
+/// upgrade on Debian, the new local cluster has the next free port, while the upgraded primary
+/// keeps its old one. The replica still follows, and reports the difference.
 void PostgresqlDriver::tryOtherPort()
 {
     const quint16 recorded = m_portNote.text().toUShort();
@@ -105,7 +108,8 @@ QString PostgresqlDriver::masterConninfo() const
         .trimmed();
 }
 
-/// A primary that shuts down waits for replicas: not for one that does not answer.
+/// The timeouts are short because a primary waits for its replicas when it shuts down, and must not
+/// wait long for an unresponsive one.
 QString PostgresqlDriver::replicationConninfo(const QString &name) const
 {
     return u"%1 passfile='%2' application_name=%3 connect_timeout=2 tcp_user_timeout=3000 "
@@ -118,7 +122,8 @@ void PostgresqlDriver::scheduleMasterPoll(std::chrono::milliseconds after)
     m_masterPollTimer.start(after);
 }
 
-/// Nothing happens where it leads, is not up, or follows already.
+/// Queries the master to decide how to follow it. No query is sent if this machine is the master,
+/// is busy with a start or a repair, or is already streaming.
 void PostgresqlDriver::pollMaster()
 {
     const bool shouldFollow = !m_topology.master.isEmpty() && m_topology.master != scope().node
@@ -128,7 +133,7 @@ void PostgresqlDriver::pollMaster()
         || (m_step == Step::Down && (!isUsable() || m_isRebuildRequested));
     if (!shouldFollow || !canFollow || !settings().placeFault().isEmpty())
         return;
-    if (m_diskProbe.hangs()) { // Whatever its server were told would hang, too.
+    if (m_diskProbe.hangs()) { // Any statement on the local server would hang too.
         m_replicaWatch.setReason(m_diskProbe.trouble());
         scheduleMasterPoll(kMasterPollInterval);
         return;
@@ -159,8 +164,8 @@ void PostgresqlDriver::pollMaster()
 void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
 {
     const WriteHistory masterHistory = master.history;
-    if (masterHistory.last()
-        != m_topology.token) { // It has been promoted, and has not noted where yet.
+    // The master is promoted but has not yet recorded its tenure.
+    if (masterHistory.last() != m_topology.token) {
         scheduleMasterPoll(kQuickRetryDelay);
         return;
     }
@@ -229,7 +234,8 @@ void PostgresqlDriver::compareHistories(const Position &local, const WriteHistor
     }
 }
 
-/// Its history is stored first: from then on the copy confirms what the master writes.
+/// Stores the master's history before streaming begins, because the replica acknowledges the
+/// master's commits from then on.
 void PostgresqlDriver::follow(const WriteHistory &master)
 {
     m_memory.record(CopyMemory::Role::Replica, m_controlData->system, master);
@@ -246,8 +252,8 @@ void PostgresqlDriver::follow(const WriteHistory &master)
         prepareReplicationSlots();
 }
 
-/// Logical slots that their users made for failover (PostgreSQL 17) are kept by the replicas too,
-/// which need a slot of their own for that.
+/// Returns the name of this replica's physical slot, or an empty string if it needs none. From
+/// PostgreSQL 17, a replica needs such a slot to synchronize logical failover slots.
 QString PostgresqlDriver::slotName() const
 {
     static const QRegularExpression invalidCharacters(u"[^a-z0-9]"_s);
@@ -258,7 +264,8 @@ QString PostgresqlDriver::slotName() const
         : QString();
 }
 
-/// Of the slots that the master has, the former primary must not have its own any more.
+/// Creates this replica's slot on the master. A former primary must also drop its own versions of
+/// the master's failover slots, so that they can be synchronized.
 void PostgresqlDriver::prepareReplicationSlots()
 {
     const Query<QStringList> query = queries::createSlotAndListFailoverSlots(m_slotName);
@@ -279,13 +286,13 @@ void PostgresqlDriver::prepareReplicationSlots()
     }));
 }
 
-/// @param more statements
+/// @param extraSql statements to run before the replication settings are changed
 void PostgresqlDriver::configureReplication(const QString &extraSql)
 {
-    // It may be the primary next: then commits wait from the first one on.
+    // The replica gets the commit rule now, so that even its first commit as a primary waits.
     const QString names = SynchronousStandbys::standbyNamesFor(m_commitRule);
     const QString rule = names.isEmpty() ? QString() : SynchronousStandbys::applySql(names);
-    // It follows at once, as commits may wait for it.
+    // The settings are reloaded at once, because commits may be waiting for this replica.
     m_localSession.ask(extraSql
             + u"ALTER SYSTEM SET primary_slot_name = '%1'; ALTER SYSTEM SET primary_conninfo = %2; "
               u"SELECT pg_reload_conf(); "_s.arg(
@@ -303,7 +310,7 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
             if (!names.isEmpty())
                 m_appliedStandbyNames = names;
             m_wasRewound = false;
-            m_masterSession.close({}); // Others may need the connection.
+            m_masterSession.close({}); // Free the connection slot on the master.
             qCInfo(lcDrivers).noquote()
                 << u"%1: replicates from %2"_s.arg(config().name, m_topology.master);
             reportRepairTrouble({});
@@ -312,8 +319,8 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
         }));
 }
 
-/// It was told whom to follow, and receives nothing. Either the master does not have the WAL any
-/// more that it needs next, or its server says why.
+/// Finds out why a configured replica receives no WAL. If the master refuses a replication
+/// connection, its error is reported. If it has removed the needed WAL, a base backup is taken.
 void PostgresqlDriver::diagnoseStalledStream()
 {
     const ChildSpec spec = toolSpec({settings().programs + u"/psql"_s, u"-XAtqw"_s, u"-d"_s,
@@ -352,22 +359,23 @@ void PostgresqlDriver::diagnoseStalledStream()
     }));
 }
 
-/// Somebody may have reset what the server here was told.
+/// Checks the replication settings of the local server, which an operator may have reset.
 void PostgresqlDriver::verifyReplicationSettings()
 {
     m_localSession.ask(queries::hasSettings({{u"primary_slot_name"_s, m_slotName},
                            {u"primary_conninfo"_s, replicationConninfo(scope().node)}}),
         config().timeouts.check, inStep([this](const Result<bool> &isConfigured) {
-            // The master drops the slot of a replica that is away for long.
+            // A replica with a slot is always configured again, because the master drops the slot
+            // after a long absence.
             if ((isConfigured && !*isConfigured) || !m_slotName.isEmpty())
                 m_followedConninfo.clear();
             scheduleMasterPoll(kMasterPollInterval);
         }));
 }
 
-// ---- mending
+// ---- Repair
 
-/// Whoever has promoted it, it must not take writes beside the master.
+/// Handles a replica that was promoted without clustd. It must not accept writes beside the master.
 void PostgresqlDriver::onLeftRecovery()
 {
     if (isPaused()) {
@@ -380,7 +388,8 @@ void PostgresqlDriver::onLeftRecovery()
     Q_EMIT alarmed(u"second-primary"_s, {});
 }
 
-/// Replicas that were started together find that out together, so each waits for its turn.
+/// Replicas that started together need a restart at the same time, so each delays it by its index
+/// in the list of machines.
 void PostgresqlDriver::scheduleRestart(const QString &why)
 {
     const auto turn = std::max<qsizetype>(m_topology.machines.indexOf(scope().node), 0);
@@ -388,7 +397,7 @@ void PostgresqlDriver::scheduleRestart(const QString &why)
         turn * kMasterPollInterval, this, inStep([this, why] { restartIfAllAreStreaming(why); }));
 }
 
-/// What keeps one from starting must not reach the next.
+/// Restarts only while all replicas are streaming, so that a bad setting cannot take them all down.
 void PostgresqlDriver::restartIfAllAreStreaming(const QString &why)
 {
     if (m_step != Step::Replica || isPaused() || m_topology.master.isEmpty())
@@ -402,7 +411,7 @@ void PostgresqlDriver::restartIfAllAreStreaming(const QString &why)
         }));
 }
 
-/// Stops the server and looks at its data anew.
+/// Stops the server, then decides again how to start it.
 void PostgresqlDriver::relaunch(const QString &why)
 {
     qCWarning(lcDrivers).noquote()
@@ -412,7 +421,7 @@ void PostgresqlDriver::relaunch(const QString &why)
     ExecDriver::stop(m_activation, whenOperationEnds([this](const Outcome &) { prepareStart(); }));
 }
 
-/// @param how it is mended once the server is down; onRepaired() follows
+/// @param repair starts the repair once the server is down; onRepaired() is called at its end
 void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &repair)
 {
     const auto stop = [this, what, repair] {
@@ -423,12 +432,12 @@ void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &re
         ExecDriver::stop(m_activation, whenOperationEnds([repair](const Outcome &) { repair(); }));
     };
     if (m_step != Step::Replica) {
-        if (!m_memory.hadData()) // It has confirmed nothing.
+        if (!m_memory.hadData()) // This machine has never acknowledged a commit.
             m_memory.recordPositionBeforeRepair({});
         stop();
         return;
     }
-    // D5: what it has now counts until the copy is as far again.
+    // D5: the machine votes with its current position until the repaired replica has caught up.
     readPosition(inStep([this, stop](const std::optional<Position> &position) {
         if (!position) {
             scheduleMasterPoll(kQuickRetryDelay);
@@ -447,7 +456,7 @@ void PostgresqlDriver::takeBaseBackup(const QString &why, CopyFetch::ExistingDat
     });
 }
 
-/// Also while one is being fetched: then from its beginning.
+/// Requests a new base backup. A base backup that is in progress starts over.
 void PostgresqlDriver::rebuild()
 {
     if (m_step == Step::Primary || m_step == Step::Promoting)
@@ -455,7 +464,8 @@ void PostgresqlDriver::rebuild()
     m_isRebuildRequested = true;
     if (m_repair.isRunning()) {
         m_repair.cancel();
-    } else if (m_step == Step::Launching) { // It may wait for WAL that nobody has.
+    } else if (m_step == Step::Launching) {
+        // The server may be waiting for WAL that no longer exists.
         m_memory.setBroken(true);
         interrupt();
     } else {
@@ -463,7 +473,8 @@ void PostgresqlDriver::rebuild()
     }
 }
 
-/// The server starts again, or what has waited for the end of this begins.
+/// Runs the action that was queued during the repair, or else restarts the server if its data are
+/// usable.
 void PostgresqlDriver::onRepaired(bool isRepaired)
 {
     if (isRepaired) {

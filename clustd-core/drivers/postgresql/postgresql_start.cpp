@@ -1,4 +1,4 @@
-// What the data say, and what their server is started as.
+// Inspects the data directory and starts the server in the right role.
 
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/server_parameters.h"
@@ -20,14 +20,16 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration kControlDataTimeout = 10s;
-constexpr Duration kSurveyTimeout = 24h; ///< It may begin with a crash recovery.
-/// A former primary that nobody elects votes like any replica from then on.
+constexpr Duration kSurveyTimeout = 24h; ///< A survey may begin with a crash recovery.
+/// A former primary that is not elected within this time starts as a replica.
 constexpr std::chrono::milliseconds kRestTimeout = 10s;
 constexpr Duration kSettingsCompareInterval = 10s;
-constexpr int kAllowAlterSystemVersionMin = 17; ///< From this version on
-constexpr qsizetype kStartOutputLinesMax = 50; ///< Lines that are kept while a server starts
+/// The first PostgreSQL version with the setting allow_alter_system.
+constexpr int kAllowAlterSystemVersionMin = 17;
+constexpr qsizetype kStartOutputLinesMax = 50;
 
-/// Of a server, not of a client that came too early.
+/// Whether @p line reports a fatal error of the server, rather than a client rejected during
+/// startup.
 bool isFatalLogLine(const QString &line)
 {
     return (line.contains("FATAL"_L1) || line.contains("PANIC"_L1))
@@ -42,10 +44,11 @@ ChildSpec PostgresqlDriver::toolSpec(const QStringList &argv) const
     spec.argv = argv;
     spec.environment = withEnvironment(forPostgresql(inheritedEnvironment()),
         commandEnvironment(scope(), config().name, {}, "check", m_activation, Duration::zero()));
-    // What tools print is read, and LANGUAGE outweighs every locale but "C".
+    // The output of tools is parsed, so it must be in English. LANGUAGE overrides every locale
+    // except "C".
     spec.environment = withEnvironment(
         spec.environment, {"LC_ALL=C.UTF-8", "LANGUAGE=", "PGPASSWORD=" + m_topology.password});
-    if (settings().owner) // libpq looks for certificates at home.
+    if (settings().owner) // libpq looks for certificates in the home directory.
         spec.environment = withEnvironment(spec.environment, settings().owner->environment());
     spec.account = settings().owner;
     spec.folder = "/";
@@ -98,7 +101,7 @@ void PostgresqlDriver::onControlRead(const ControlData &control)
     }
 }
 
-/// So it is after pg_upgrade, too.
+/// Whether clustd has no record of this database. That is also the case after pg_upgrade.
 bool PostgresqlDriver::needsSurvey() const
 {
     return !m_memory.isKnownDatabase(m_controlData->system) && !m_surveyedPosition
@@ -127,8 +130,8 @@ StartFacts PostgresqlDriver::startFacts() const
     return {copy, master, m_controlData->isShutDownAsPrimary(), m_hasServerRun, isPaused()};
 }
 
-/// Of data that were never clustd's nobody knows anything, and started as a replica they would lose
-/// what is in unlogged tables. So a server without clients tells of them.
+/// Inspects a database that clustd has never run. It uses single-user mode, because a start as a
+/// replica would empty the unlogged tables.
 void PostgresqlDriver::surveyDatabase(const QString &database)
 {
     QStringList argv{
@@ -140,14 +143,15 @@ void PostgresqlDriver::surveyDatabase(const QString &database)
              "default_transaction_read_only=off", "default_transaction_isolation=read committed",
              "statement_timeout=0"})
         argv += {u"-c"_s, QString::fromLatin1(setting)};
-    // By this account clustd speaks with the server, and not everybody has it.
+    // clustd connects as the owner of the data directory, whose database role may not exist yet.
     const QByteArray account = "DO $$BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = "
         + sqlText(ownerName()).toUtf8() + ") THEN CREATE ROLE \"" + ownerName().toUtf8()
         + "\" SUPERUSER LOGIN; END IF; END$$\n";
     const QByteArray create = database == u"postgres" ? "" : "CREATE DATABASE postgres\n";
     m_offlineTool.start(toolSpec(argv + QStringList{database}), u"postgres --single"_s,
         kSurveyTimeout, whenOperationEnds([this, database](const Result<QStringList> &lines) {
-            if (!lines && database == u"postgres") // It may be missing; all else fails there too.
+            // The database "postgres" may be missing. Any other error recurs with template1.
+            if (!lines && database == u"postgres")
                 surveyDatabase(u"template1"_s);
             else if (lines)
                 onSurveyed(*lines);
@@ -168,11 +172,11 @@ void PostgresqlDriver::onSurveyed(const QStringList &lines)
     m_origin = found->hasUserData || found->history.last() != Term{}
         ? m_controlData->system.toULongLong()
         : 0;
-    prepareStart(); // It has written since.
+    prepareStart(); // The survey has changed pg_control, so read it again.
 }
 
-/// A replica is known by its standby.signal, which goes when it leaves recovery. Where nobody has
-/// ordered that, it has taken writes of its own, which count for nothing.
+/// Detects a replica that has left recovery without clustd, which shows in a missing
+/// standby.signal. The writes that it has accepted since must be discarded.
 void PostgresqlDriver::detectManualPromotion()
 {
     const bool hasLeftRecovery = m_memory.role() == CopyMemory::Role::Replica
@@ -181,7 +185,8 @@ void PostgresqlDriver::detectManualPromotion()
     const WriteHistory history = m_memory.historyOf(m_controlData->system);
     if (!hasLeftRecovery || history.last() == Term{})
         return;
-    // On a timeline of its own it shows where that was; else all may be its own.
+    // If the promotion created a timeline, its start is the divergence point. Otherwise the point
+    // is unknown, which is recorded as 0.
     const quint64 newest = beginOfNewestTimeline(m_dataDirectory.path() + u"/pg_wal"_s);
     const quint64 divergence = newest > history.lastStart() ? newest : 0;
     qCWarning(lcDrivers).noquote()
@@ -203,7 +208,7 @@ void PostgresqlDriver::restUntilMasterIsKnown()
         scheduleInStep(kRestTimeout, [this] { launch(StartAs::Replica); });
 }
 
-// ---- its start
+// ---- Launching the server
 
 void PostgresqlDriver::launch(StartAs as)
 {
@@ -220,8 +225,8 @@ void PostgresqlDriver::launch(StartAs as)
     effective.isSynchronous = effective.isSynchronous || m_commitRule.isSynchronous();
     m_areCommitsEnforced = effective.isSynchronous;
     m_serverOptions = serverOptions(as, effective, serverConfig(), *m_controlData);
-    if (m_dataDirectory.version()
-        >= kAllowAlterSystemVersionMin) // By that a replica is told whom to follow.
+    // The driver configures replication with ALTER SYSTEM.
+    if (m_dataDirectory.version() >= kAllowAlterSystemVersionMin)
         m_serverOptions += {u"-c"_s, u"allow_alter_system=on"_s};
     m_hasRaisedSettings
         = as == StartAs::Replica && !tooSmallForReplica(serverConfig(), *m_controlData).isEmpty();
@@ -238,8 +243,8 @@ void PostgresqlDriver::launch(StartAs as)
 Result<void> PostgresqlDriver::writeStartFiles(StartAs as)
 {
     const bool isReplica = as == StartAs::Replica;
-    // What was rewound or fetched starts only with the WAL of its master, like what has lost its
-    // own.
+    // A server needs the master's WAL to start after a rewind or a base backup, or if it has lost
+    // its own WAL.
     m_needsMasterWal = isReplica
         && (m_memory.role() == CopyMemory::Role::Repaired
             || !WalFile::last(m_dataDirectory.path() + u"/pg_wal"_s, m_controlData->segmentSize));
@@ -286,7 +291,8 @@ Result<void> PostgresqlDriver::writeStartFiles(StartAs as)
     return {};
 }
 
-/// Other `parameters`: the server takes them over, or tells what has to wait for its next start.
+/// Writes changed `parameters` and reloads the server. Some of them take effect only at its next
+/// start.
 void PostgresqlDriver::onAdjusted()
 {
     if (m_step != Step::Replica && m_step != Step::Primary)
@@ -335,7 +341,7 @@ void PostgresqlDriver::onLaunched(StartAs as)
         setStep(Step::Replica);
         m_standbySignalWatcher.addPath(m_dataDirectory.signalFile());
         m_serverWatch.begin(false);
-        m_replicaWatch.noteStream(true); // Its silence begins now.
+        m_replicaWatch.noteStream(true); // Start measuring the time without a WAL stream.
         checkSettingsAgainstPrimary();
         if (m_activation.isOfMaster()) {
             promote();
@@ -360,8 +366,8 @@ bool PostgresqlDriver::mayWeakenCommits() const
         || !(delay.isEmpty() || delay.startsWith(u'0'));
 }
 
-/// PostgreSQL lets a replica get on only with settings as large as those of the primary, and stops
-/// its replay where that is given larger ones.
+/// Restarts the replica if settings such as max_connections are below the primary's. PostgreSQL
+/// pauses WAL replay in that case.
 void PostgresqlDriver::checkSettingsAgainstPrimary()
 {
     const Instant now = clusterNow();
@@ -414,7 +420,7 @@ void PostgresqlDriver::recordStartOutput(const QString &line)
         m_startOutput.removeFirst();
 }
 
-/// Where the server keeps a log of its own, they are there.
+/// Returns the end of the server's log file if it has one, and otherwise its captured output.
 QStringList PostgresqlDriver::recentLogLines() const
 {
     constexpr qint64 kLogTailBytes = 8192;
@@ -432,7 +438,7 @@ QStringList PostgresqlDriver::recentLogLines() const
     return QString::fromUtf8(log.readAll()).split(u'\n', Qt::SkipEmptyParts);
 }
 
-/// The reason for its end, not what it says after that.
+/// Returns the last FATAL or PANIC line, which gives the reason why the server exited.
 QString PostgresqlDriver::lastFatalLogLine() const
 {
     const QStringList lines = recentLogLines();
@@ -440,8 +446,9 @@ QString PostgresqlDriver::lastFatalLogLine() const
     return reason == lines.rend() ? QString() : *reason;
 }
 
-/// A copy that was fetched or rewound asks for it again and again, and would for ever. Of another
-/// one nobody may say so: it may hold what no other has.
+/// Whether a repaired replica keeps requesting WAL that the master has removed, which it would do
+/// forever. Other data directories are never given up this way, because they may hold commits that
+/// no other machine has.
 bool PostgresqlDriver::isWaitingForRemovedWal() const
 {
     constexpr int kFailedWalRequestsMin = 3;

@@ -2,37 +2,38 @@
 
 namespace clustd::drivers {
 
-/// What is known of a copy whose server is down, and of the machine that it lies on.
+/// The state of a data directory whose server is down, and of its machine.
 struct StartFacts
 {
     enum class Copy {
-        Unknown, ///< Never clustd's, and nobody has looked into it yet
-        Empty, ///< Never clustd's, and there is nothing in it
-        Used, ///< Never clustd's, and somebody would miss it
-        Restored, ///< A backup that a person has put there, to be recovered
-        Replica, ///< Also one that is being mended, or that somebody has promoted by hand
-        Primary, ///< Last written here, under an earlier mastership
-        Resumed ///< Last written here, under the mastership that it is started for
+        Unknown, ///< clustd has never run this database and has not surveyed it yet.
+        Empty, ///< clustd has never run this database, and it holds no user data.
+        Used, ///< clustd has never run this database, and it holds user data.
+        Restored, ///< A backup that an operator has put there for recovery.
+        Replica, ///< A replica, including one under repair or promoted by hand.
+        Primary, ///< This machine last ran it as the primary, in an earlier tenure.
+        Resumed ///< This machine last ran it as the primary, in the current tenure.
     };
     enum class Master { Here, Elsewhere, Unknown };
 
     Copy copy = Copy::Unknown;
     Master master = Master::Unknown;
-    bool isShutDown = false; ///< In order, as a primary
-    bool hasServerRun = false; ///< Its server has run since clustd's runner was started
-    bool isPaused = false; ///< The cluster
+    bool isShutDown = false; ///< The server was shut down cleanly as a primary.
+    bool hasServerRun = false; ///< The server has been launched since clustd's runner started.
+    bool isPaused = false; ///< The cluster is paused.
 };
 
 enum class StartStep {
-    Survey, ///< Look into it with a server that takes no clients, then ask again
-    Rest, ///< Leave it as it is until a master is known
-    Replica, ///< On the master it is promoted next
+    Survey, ///< Inspect the database in single-user mode, then decide again.
+    Rest, ///< Leave the server shut down until a master is known.
+    Replica, ///< Start as a replica. On the master, promotion follows.
     Primary,
-    Recover ///< To the moment that a person has named; then it opens
+    Recover ///< Run the point-in-time recovery that an operator has configured.
 };
 
-/// What is done with a copy at a start. A start as a replica empties unlogged tables, so a primary
-/// goes on as one wherever nobody can have been after it, and rests while that is open.
+/// Decides how to start the server. A start as a replica empties unlogged tables. A former primary
+/// therefore restarts as a primary if no other machine can have been master since, and stays shut
+/// down while that is uncertain.
 [[nodiscard]] constexpr StartStep startStep(const StartFacts &facts)
 {
     using Copy = StartFacts::Copy;
@@ -47,9 +48,10 @@ enum class StartStep {
         return StartStep::Replica;
     if (isMaster)
         return StartStep::Primary;
-    // Only at first: whoever has handed the role over is a replica next. In a pause nobody may have
-    // taken it, and tools such as pg_upgrade want to find a primary. D8: a database in use is not
-    // touched before it is known to be the master's.
+    // A server rests only before its first launch, because one that has stepped down becomes a
+    // replica. It also rests while the cluster is paused: there may be no successor, and tools such
+    // as pg_upgrade need a primary's data directory. D8: a database in use stays untouched until it
+    // is known to be the same as the master's.
     const bool mustWaitForMaster
         = facts.master == StartFacts::Master::Unknown || facts.copy == Copy::Used;
     return mustWaitForMaster && (!facts.hasServerRun || facts.isPaused) ? StartStep::Rest

@@ -20,7 +20,8 @@ constexpr std::chrono::milliseconds kSettingPollInterval = 20ms;
 constexpr Duration kQueryTimeout = 5s;
 constexpr Duration kReloadTimeout = 1s;
 constexpr Duration kCheckpointTimeout = 1h;
-constexpr Duration kCommitDelayAlarmAfter = 5s; ///< Replicas follow a new primary in less.
+/// Replicas normally connect to a new primary in less than this time.
+constexpr Duration kCommitDelayAlarmAfter = 5s;
 
 } // namespace
 
@@ -85,7 +86,8 @@ void SynchronousStandbys::begin()
 
 void SynchronousStandbys::resume()
 {
-    if (!m_hasBegun) { // A reload has made this object: what the one before it was allowed is over.
+    // A reload has created this object, so an earlier permission to commit alone has ended.
+    if (!m_hasBegun) {
         begin();
         return;
     }
@@ -118,14 +120,15 @@ void SynchronousStandbys::applySetting(bool doCommitsWait)
             if (generation != m_generation)
                 return;
             if (!result)
-                m_doCommitsWait = before; // The next look tries again.
+                m_doCommitsWait = before; // The next poll tries again.
             awaitSetting(clusterNow() + kReloadTimeout);
         });
 }
 
-/// Commits rest on a flag that only the checkpointer sets, and not while it writes a checkpoint. A
-/// new one begins with the settings as they are: from its end on every commit waits.
-/// @param until then it is set anew: somebody has taken it away
+/// Waits until the server has loaded the setting, then runs a checkpoint. Commits depend on a flag
+/// that only the checkpointer sets, and it does not do so during a checkpoint. A new checkpoint
+/// begins with the current settings, so every commit after its end waits.
+/// @param until the deadline after which the setting counts as overwritten and is applied again
 void SynchronousStandbys::awaitSetting(Instant until)
 {
     const quint64 generation = ++m_generation;
@@ -156,7 +159,7 @@ void SynchronousStandbys::awaitSetting(Instant until)
                         return;
                     if (end)
                         m_commitsWaitFrom = *end;
-                    else // Until then, no copy may take over.
+                    else // No replica may take over until a checkpoint has succeeded.
                         QTimer::singleShot(kSettingPollInterval, this, [this, generation, until] {
                             if (generation == m_generation)
                                 awaitSetting(until);
@@ -167,7 +170,7 @@ void SynchronousStandbys::awaitSetting(Instant until)
 
 void SynchronousStandbys::restoreSetting()
 {
-    if (!m_wasSettingApplied) { // Other machines than when the server was started
+    if (!m_wasSettingApplied) { // The rule has changed since the server started.
         applySetting(m_doCommitsWait);
         return;
     }
@@ -221,7 +224,7 @@ void SynchronousStandbys::handleReplicaStates(const queries::Standbys &standbys)
     applySetting(isBack);
 }
 
-/// To a client it only looks as if the database hung.
+/// Reports commits that wait for a missing replica, because clients only see the database hang.
 void SynchronousStandbys::updateDelayAlarm(bool isAnyNear)
 {
     const Instant now = clusterNow();

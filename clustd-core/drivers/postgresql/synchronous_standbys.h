@@ -10,40 +10,43 @@
 
 namespace clustd::drivers {
 
-/// D3, D4 on a primary: how many replicas a commit waits for, and which of them have all that was
-/// ever confirmed.
+/// Manages synchronous replication on a primary (D3, D4). It sets how many replicas a commit waits
+/// for, and reports which replicas have every acknowledged commit.
 ///
-/// Thread: the chain's. Owner: the driver. Errors: what the server does not answer is asked again.
+/// Thread: the driver chain's. Owner: the driver. Errors: failed queries are retried.
 class SynchronousStandbys : public QObject
 {
     Q_OBJECT
 public:
-    /// @param local, chores sessions with the server here; the second for what may take long
+    /// @param localSession, slowSession sessions with the local server; the second runs slow
+    /// statements
     SynchronousStandbys(
         PsqlSession &localSession, PsqlSession &slowSession, QString driver, QObject *parent);
 
-    /// The value of `synchronous_standby_names` for @p rule; empty if it is asynchronous.
+    /// Returns `synchronous_standby_names` for @p rule; empty if the rule is asynchronous.
     [[nodiscard]] static QString standbyNamesFor(const CommitRule &rule);
-    /// Whether @p value is what standbyNamesFor() writes: a server may still have it when it is
-    /// wanted no more.
+    /// Whether @p value has the form that standbyNamesFor() produces. A server may still have such
+    /// a value after synchronous replication has ended.
     [[nodiscard]] static bool isSetByClustd(const QString &value);
-    /// Statements that put it in force.
+    /// Returns the SQL that sets `synchronous_standby_names` to @p names and reloads.
     [[nodiscard]] static QString applySql(const QString &names);
 
     void setTopology(const Topology &topology) { m_permittedReport = topology.aloneSince; }
-    /// A primary that is running takes over the rule without a restart.
+    /// A running primary applies the rule without a restart.
     void setRule(const CommitRule &rule);
-    /// A new mastership: what the others have is not known yet.
+    /// Begins a new tenure, in which no replica is known to be complete yet.
     void begin();
-    /// Goes on with the same mastership, after a restart of the server.
+    /// Continues the same tenure after a restart of the server.
     void resume();
     void end();
 
 Q_SIGNALS:
     void copiesSeen(const clustd::drivers::CopiesSeen &seen);
-    /// Commits have waited for a while since no replica runs that has the data; or do no more.
+    /// Emitted when commits have waited for several seconds because no replica is nearly up to
+    /// date, and again when that ends.
     void delayed(bool isDelayed);
-    /// Somebody has changed it, and commits did not wait; it is in force again.
+    /// Emitted when `synchronous_standby_names` was changed outside clustd and has been set again.
+    /// Commits may not have waited in between.
     void restored();
 
 private:
@@ -62,19 +65,23 @@ private:
     PsqlSession &m_slowSession;
     const QString m_driverName;
     CommitRule m_rule;
-    quint64 m_permittedReport = 0; ///< See Topology.
-    bool m_isPrimary = false; ///< From begin() or resume() until end().
-    bool m_doCommitsWait = true; ///< A commit waits for replicas
-    bool m_isSettingApplied = false; ///< The server has heard of that
-    bool m_wasSettingApplied = false; ///< Since its start: who changes it now is not us
-    quint64 m_generation = 0; ///< Of changes to it
-    std::optional<quint64> m_commitsWaitFrom; ///< Who has this, has all that was ever confirmed
-    /// The copies as they were told last. Numbers of an earlier object of this kind do not come
-    /// again.
+    quint64 m_permittedReport = 0; ///< See Topology::aloneSince.
+    bool m_isPrimary = false; ///< True from begin() or resume() until end().
+    bool m_doCommitsWait = true; ///< False while the primary commits alone.
+    bool m_isSettingApplied = false; ///< The server has loaded the wanted setting.
+    /// The setting has been applied once, so a later mismatch is a change made outside clustd.
+    bool m_wasSettingApplied = false;
+    quint64 m_generation = 0; ///< Incremented to discard the results of earlier queries.
+    /// Every commit after this WAL position has waited for replicas. A replica that has reached it
+    /// has every acknowledged commit.
+    std::optional<quint64> m_commitsWaitFrom;
+    /// The last report to the election. Its number starts from the clock, so that the numbers of an
+    /// earlier instance are not reused.
     CopiesSeen m_lastReport{
         quint64(clusterNow().time_since_epoch() / std::chrono::milliseconds(1)), {}};
     bool m_hasBegun = false;
-    Instant m_commitsPossibleAt{}; ///< When there last was a replica for it, or a new mastership
+    /// When commits last had no reason to block, or the tenure began.
+    Instant m_commitsPossibleAt{};
     bool m_isDelayReported = false;
     QTimer m_pollTimer;
 };

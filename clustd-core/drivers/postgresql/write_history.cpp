@@ -66,13 +66,13 @@ bool WriteHistory::isPrefixOf(const WriteHistory &master, quint64 end) const
             return false;
         ++next;
     }
-    // What the master wrote since begins where this history ends, or behind that.
+    // The master's next tenure must begin at or after the end of the local data.
     return next == master.m_entries.end() || end <= next->from;
 }
 
 quint64 WriteHistory::divergenceFrom(const WriteHistory &master, quint64 end) const
 {
-    // The oldest may have been dropped from either.
+    // Find the first common entry, because either history may have dropped its oldest entries.
     auto own = m_entries.begin();
     auto theirs = master.m_entries.end();
     for (; own != m_entries.end() && theirs == master.m_entries.end(); ++own)

@@ -8,24 +8,24 @@
 
 namespace clustd::drivers {
 
-/// Under which masterships a copy of the data was written, the oldest first. It is kept in the
-/// data, so it travels with them. Timelines alone do not tell: two machines that are promoted
-/// without hearing of each other make the same one.
+/// The tenures in which a database was written, oldest first. The history is stored in the
+/// database, so it is replicated with the data. Timelines are not enough: two machines that are
+/// promoted independently create the same timeline number.
 class WriteHistory
 {
 public:
     struct Entry
     {
         Term token;
-        quint64 from = 0; ///< WAL position where it began
+        quint64 from = 0; ///< The WAL position at which the tenure began.
         friend bool operator==(const Entry &, const Entry &) = default;
     };
 
-    /// "5@50331648,7@83886080"; what is not of that form is left out.
+    /// Parses text such as "5@50331648,7@83886080". Malformed entries are skipped.
     [[nodiscard]] static WriteHistory fromText(const QString &text);
     [[nodiscard]] QString toText() const;
 
-    /// The newest ones are kept.
+    /// Appends @p entry, and drops the oldest entry if the history is full.
     void add(const Entry &entry);
     [[nodiscard]] Term last() const { return m_entries.empty() ? Term{} : m_entries.back().token; }
 
@@ -34,16 +34,17 @@ public:
         return m_entries.empty() ? 0 : m_entries.back().from;
     }
 
-    /// The history of data that reach up to @p end: without what began there or later.
+    /// Returns the history without the tenures that began at or after the WAL position @p end.
     [[nodiscard]] WriteHistory upTo(quint64 end) const;
-    /// Whether it goes on from @p older, or is the same.
+    /// Whether this history extends @p older or is equal to it.
     [[nodiscard]] bool includes(const WriteHistory &older) const;
 
-    /// Whether data with this history, that reach up to @p end, are the beginning of those of @p
-    /// master.
+    /// Whether data with this history that end at the WAL position @p end are a prefix of the data
+    /// of @p master.
     [[nodiscard]] bool isPrefixOf(const WriteHistory &master, quint64 end) const;
 
-    /// Where these data, which reach up to @p end and are not continued by @p master, part from it.
+    /// Returns the WAL position at which data with this history that end at @p end diverge from @p
+    /// master, or 0 if the histories share no tenure.
     [[nodiscard]] quint64 divergenceFrom(const WriteHistory &master, quint64 end) const;
 
     friend bool operator==(const WriteHistory &, const WriteHistory &) = default;
