@@ -27,8 +27,10 @@ struct ReplicaSummary
 {
     ReplicaSummary summary;
     for (const queries::Standbys::Standby &standby : standbys.streaming) {
-        const auto machine = std::find_if(members.cbegin(), members.cend(),
-            [&standby](const QString &member) { return nameInServer(member) == standby.name; });
+        const auto machine
+            = std::find_if(members.cbegin(), members.cend(), [&standby](const QString &member) {
+                  return truncatedServerName(member) == standby.name;
+              });
         if (machine == members.cend())
             continue;
         if (standby.flushed + kNearLagMax >= standbys.flushed)

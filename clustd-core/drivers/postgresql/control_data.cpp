@@ -19,7 +19,7 @@ std::optional<ControlData> ControlData::fromLines(const QStringList &lines)
     for (const QString &line : lines)
         fields[line.section(u':', 0, 0)] = line.section(u':', 1).trimmed();
     ControlData data;
-    data.system = fields[u"Database system identifier"_s];
+    data.systemIdentifier = fields[u"Database system identifier"_s];
     data.state = fields[u"Database cluster state"_s];
     data.timeline = fields[u"Latest checkpoint's TimeLineID"_s].toUInt();
     data.checkpoint = walPosition(fields[u"Latest checkpoint location"_s]).value_or(0);
@@ -31,9 +31,9 @@ std::optional<ControlData> ControlData::fromLines(const QStringList &lines)
              {u"max_wal_senders"_s, u"max_wal_senders setting"_s},
              {u"max_prepared_transactions"_s, u"max_prepared_xacts setting"_s},
              {u"max_locks_per_transaction"_s, u"max_locks_per_xact setting"_s}})
-        data.leastOfReplica[name] = fields[label].toInt();
-    const bool isComplete = !data.system.isEmpty() && !data.state.isEmpty() && data.timeline > 0
-        && data.segmentSize > 0;
+        data.replicaMinimums[name] = fields[label].toInt();
+    const bool isComplete = !data.systemIdentifier.isEmpty() && !data.state.isEmpty()
+        && data.timeline > 0 && data.segmentSize > 0;
     return isComplete ? std::optional(data) : std::nullopt;
 }
 

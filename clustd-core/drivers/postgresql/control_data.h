@@ -11,7 +11,7 @@ namespace clustd::drivers {
 /// The output of pg_controldata for a data directory. It is available even if the server is down.
 struct ControlData
 {
-    QString system; ///< The system identifier, which a primary and its replicas share.
+    QString systemIdentifier; ///< The system identifier, which a primary and its replicas share.
     QString state; ///< For example "shut down", "in production" or "in archive recovery".
     quint32 timeline = 0; ///< The timeline of the latest checkpoint.
     quint64 checkpoint = 0; ///< The WAL position of the latest checkpoint.
@@ -20,13 +20,13 @@ struct ControlData
     QString walLevel; ///< The wal_level with which the WAL was written.
     /// The minimum values that a replica needs, by setting name. They are the values of the primary
     /// that wrote the WAL.
-    QMap<QString, int> leastOfReplica;
+    QMap<QString, int> replicaMinimums;
 
     /// Whether the server shut down cleanly as a primary, so that its WAL ends with a shutdown
     /// checkpoint.
     [[nodiscard]] bool isShutDownAsPrimary() const { return state == QStringLiteral("shut down"); }
     /// Whether the server last ran as a primary, and so may have accepted writes.
-    [[nodiscard]] bool isOfPrimary() const
+    [[nodiscard]] bool lastRanAsPrimary() const
     {
         return isShutDownAsPrimary() || state == QStringLiteral("in production")
             || state == QStringLiteral("shutting down");

@@ -101,7 +101,7 @@ void CopyFetch::planDirectories()
         return;
     }
     m_masterSession.ask(
-        queries::tablespaces(), 30s, [this](const Result<CopyPlaces::Wanted> &wanted) {
+        queries::tablespaces(), 30s, [this](const Result<CopyPlaces::PrimaryLayout> &wanted) {
             if (!m_isRunning || m_isCancelled)
                 return;
             if (!wanted) {
@@ -126,7 +126,7 @@ void CopyFetch::makeRoom()
 {
     const bool hasRoom = m_places->hasRoom();
     const bool mustClearFirst = !hasRoom || (usesCopyCommand() && m_places->hasTablespaces());
-    if (m_existingData == ExistingData::OtherDatabase && !m_places->canKeep()) {
+    if (m_existingData == ExistingData::OtherDatabase && !m_places->canKeepOldData()) {
         reportAndRetry(
             {u"%1 holds another database than the master, and cannot be moved aside"_s.arg(
                  m_settings.dataFolder),
@@ -168,14 +168,14 @@ bool CopyFetch::usesCopyCommand() const
 
 void CopyFetch::runBackup()
 {
-    const QString fresh = m_places->fresh();
+    const QString fresh = m_places->stagingDirectory();
     const bool isCopyCommand = usesCopyCommand();
     QStringList argv = m_settings.copy.argv;
     if (!isCopyCommand)
         argv = QStringList{m_settings.programs + u"/pg_basebackup"_s, u"-D"_s, fresh, u"-X"_s,
                    u"stream"_s, u"-c"_s, u"fast"_s, u"-d"_s,
                    m_source.withKeepalives() + u" application_name='%1'"_s.arg(m_applicationName)}
-            + m_places->mapping();
+            + m_places->baseBackupOptions();
     if (!isCopyCommand && m_isMasterDamaged)
         argv += u"--no-verify-checksums"_s;
     m_copyingSince = clusterNow();
@@ -193,7 +193,7 @@ void CopyFetch::runBackup()
 /// verified.
 void CopyFetch::detectChecksumFailure()
 {
-    if (!QFile::exists(m_places->fresh() + u"/global/pg_control"_s)
+    if (!QFile::exists(m_places->stagingDirectory() + u"/global/pg_control"_s)
         || std::exchange(m_isMasterDamaged, true))
         return;
     qCWarning(lcDrivers).noquote()
@@ -212,7 +212,8 @@ void CopyFetch::installBackup()
     }
     m_memory.setBroken(false);
     m_isLastBackupUnproven = true;
-    removePaths(m_keptDataPath.isEmpty() ? QStringList() : m_places->keptBefore(m_keptDataPath),
+    removePaths(
+        m_keptDataPath.isEmpty() ? QStringList() : m_places->olderKeptDirectories(m_keptDataPath),
         [this] { end(true); });
 }
 
@@ -220,14 +221,14 @@ bool CopyFetch::removeOrKeepOldData(bool hasRoom)
 {
     m_keptDataPath.clear();
     Result<void> done;
-    if (hasRoom && m_existingData != ExistingData::Behind && m_places->canKeep()) {
-        const Result<QString> kept = m_places->keep();
+    if (hasRoom && m_existingData != ExistingData::Behind && m_places->canKeepOldData()) {
+        const Result<QString> kept = m_places->keepOldData();
         if (kept)
             m_keptDataPath = *kept;
         else
             done = fail(kept.error());
     } else {
-        done = m_places->clear();
+        done = m_places->moveOldDataToTrash();
     }
     if (!done)
         retryAfterError(done.error());

@@ -102,7 +102,7 @@ QStringList CopyPlaces::tablespacesOf(const QString &dataFolder)
 }
 
 Result<CopyPlaces> CopyPlaces::find(const QString &dataFolder, const std::optional<Account> &owner,
-    const QStringList &previousTablespaces, const Wanted &wanted)
+    const QStringList &previousTablespaces, const PrimaryLayout &wanted)
 {
     CopyPlaces places;
     places.m_versionDirectoryName = wanted.versionDirectoryName;
@@ -171,7 +171,7 @@ QStringList CopyPlaces::contentsOf(const QString &place) const
     return names;
 }
 
-QStringList CopyPlaces::mapping() const
+QStringList CopyPlaces::baseBackupOptions() const
 {
     const auto escaped
         = [](const QString &path) { return QString(path).replace(u"="_s, u"\\="_s); };
@@ -202,7 +202,7 @@ bool CopyPlaces::fitsOnDisks(qint64 (QStorageInfo::*bytes)() const) const
     });
 }
 
-bool CopyPlaces::canKeep() const
+bool CopyPlaces::canKeepOldData() const
 {
     if (!m_walDirectory.isEmpty() || !m_oldTablespaces.isEmpty() || isMountPoint(m_dataDirectory))
         return false;
@@ -256,7 +256,7 @@ Result<void> CopyPlaces::copyFiles(
     return {};
 }
 
-Result<void> CopyPlaces::clear() const
+Result<void> CopyPlaces::moveOldDataToTrash() const
 {
     const FileRights rights(m_owner);
     QStringList places = m_oldTablespaces;
@@ -277,7 +277,7 @@ Result<void> CopyPlaces::clear() const
 }
 
 /// The directory is moved with a single rename, so that a power failure cannot split it.
-Result<QString> CopyPlaces::keep() const
+Result<QString> CopyPlaces::keepOldData() const
 {
     const QFileInfo data(m_dataDirectory);
     const std::optional<Account> keeper = keeperOf(parentDirectory(), m_owner);
@@ -295,7 +295,7 @@ Result<QString> CopyPlaces::keep() const
     Result<void> done = createDirectory(m_dataDirectory, keeper);
     const FileRights ownerRights(m_owner);
     if (done && QFileInfo::exists(stagingPathIn(path)))
-        done = moveAll(path, m_dataDirectory, {QFileInfo(fresh()).fileName()});
+        done = moveAll(path, m_dataDirectory, {QFileInfo(stagingDirectory()).fileName()});
     if (!done)
         return fail(done.error());
     return path;
@@ -304,7 +304,7 @@ Result<QString> CopyPlaces::keep() const
 Result<void> CopyPlaces::install() const
 {
     const FileRights rights(m_owner);
-    const QString made = fresh();
+    const QString made = stagingDirectory();
     Result<void> done;
     if (!m_walDirectory.isEmpty()) {
         const QString link = made + u'/' + kWalDirectoryName;
@@ -371,7 +371,7 @@ QStringList CopyPlaces::leftovers() const
     return found;
 }
 
-QStringList CopyPlaces::keptBefore(const QString &newest) const
+QStringList CopyPlaces::olderKeptDirectories(const QString &newest) const
 {
     QStringList found;
     const QFileInfo data(m_dataDirectory);

@@ -32,7 +32,7 @@ public:
         qint64 size = 0;
     };
 
-    struct Wanted
+    struct PrimaryLayout
     {
         QList<Tablespace> tablespaces;
         /// The subdirectory that holds the database's files in each tablespace, such as
@@ -44,35 +44,35 @@ public:
     /// @param previousTablespaces the tablespace paths that earlier data on this machine used
     [[nodiscard]] static Result<CopyPlaces> find(const QString &dataFolder,
         const std::optional<Account> &owner, const QStringList &previousTablespaces,
-        const Wanted &wanted);
+        const PrimaryLayout &wanted);
 
     /// The tablespace paths of the database in @p dataFolder.
     [[nodiscard]] static QStringList tablespacesOf(const QString &dataFolder);
 
     /// The path at which the new data directory is staged. It does not exist yet.
-    [[nodiscard]] QString fresh() const { return stagingPathIn(m_dataDirectory); }
+    [[nodiscard]] QString stagingDirectory() const { return stagingPathIn(m_dataDirectory); }
     /// The pg_basebackup options that redirect WAL and tablespaces to their staging directories.
-    [[nodiscard]] QStringList mapping() const;
+    [[nodiscard]] QStringList baseBackupOptions() const;
     /// Whether the disks have room for the base backup in addition to the old data.
     [[nodiscard]] bool hasRoom() const { return fitsOnDisks(&QStorageInfo::bytesAvailable); }
     /// Whether the disks would have room for the base backup if they were empty.
     [[nodiscard]] bool areLargeEnough() const { return fitsOnDisks(&QStorageInfo::bytesTotal); }
     [[nodiscard]] bool hasTablespaces() const { return !m_tablespaces.isEmpty(); }
     /// Whether the old data can be kept by renaming the whole data directory.
-    [[nodiscard]] bool canKeep() const;
+    [[nodiscard]] bool canKeepOldData() const;
 
     /// Moves the old data into the trash subdirectories, for later deletion.
-    [[nodiscard]] Result<void> clear() const;
+    [[nodiscard]] Result<void> moveOldDataToTrash() const;
     /// Keeps the old data next to the data directory. Call it only if that was found to be
     /// possible.
     /// @return the new path of the old data; empty if there was no data
-    [[nodiscard]] Result<QString> keep() const;
+    [[nodiscard]] Result<QString> keepOldData() const;
     /// Moves the staged base backup into its final directories.
     [[nodiscard]] Result<void> install() const;
     /// The paths to delete: the trash subdirectories and the remains of an unfinished base backup.
     [[nodiscard]] QStringList leftovers() const;
     /// The old data directories that were kept for the current database, except @p newest.
-    [[nodiscard]] QStringList keptBefore(const QString &newest) const;
+    [[nodiscard]] QStringList olderKeptDirectories(const QString &newest) const;
 
 private:
     CopyPlaces() = default;

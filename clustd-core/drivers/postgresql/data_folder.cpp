@@ -98,7 +98,7 @@ bool DataFolder::isStandby() const
     return QFileInfo::exists(signalFile());
 }
 
-bool DataFolder::isRestored() const
+bool DataFolder::isRestorePending() const
 {
     return QFileInfo::exists(recoverySignalFile()) && !isStandby();
 }
@@ -205,7 +205,7 @@ Result<void> DataFolder::writePassword(const QByteArray &password) const
     return password.isEmpty() || isUpToDate ? Result<void>() : write(passwordFile(), text);
 }
 
-void DataFolder::forgetStrangeTimelines(quint32 own) const
+void DataFolder::removeUnusedTimelineHistories(quint32 own) const
 {
     const FileRights rights(m_owner);
     const QDir folder(m_path + u"/pg_wal"_s);
@@ -226,7 +226,7 @@ std::optional<Account> keeperOfFile(
     return isBeside && !info.isSymLink() ? keeperOf(info.path(), owner) : owner;
 }
 
-Result<bool> leaveStartToUs(const QString &startFile, const std::optional<Account> &keeper)
+Result<bool> disableAutoStart(const QString &startFile, const std::optional<Account> &keeper)
 {
     const FileRights rights(keeper);
     QFile file(startFile);
@@ -253,7 +253,7 @@ QString accessLines(const QString &owner)
     return u"local all %1 peer\nhost replication,postgres clustd all scram-sha-256\n"_s.arg(owner);
 }
 
-Result<bool> admitReplicas(
+Result<bool> addRequiredHbaRules(
     const QString &hbaFile, const QString &owner, const std::optional<Account> &keeper)
 {
     const FileRights rights(keeper);

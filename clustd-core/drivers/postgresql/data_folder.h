@@ -49,7 +49,7 @@ public:
     [[nodiscard]] Result<void> setStandby(bool isStandby) const;
     /// Whether this is a restored backup whose point-in-time recovery has not finished
     /// (recovery.signal exists and standby.signal does not).
-    [[nodiscard]] bool isRestored() const;
+    [[nodiscard]] bool isRestorePending() const;
     /// Removes recovery.signal. A replica leaves that file in place, and would enter recovery again
     /// after its promotion.
     [[nodiscard]] Result<void> endRestore() const;
@@ -85,7 +85,7 @@ public:
 
     /// Removes the history files of timelines after @p own for which there is no local WAL. The
     /// server would refuse to start if such a timeline began before the end of its data.
-    void forgetStrangeTimelines(quint32 own) const;
+    void removeUnusedTimelineHistories(quint32 own) const;
 
 private:
     /// Writes the file atomically, readable only by the owner of the data.
@@ -108,7 +108,7 @@ private:
 /// Changes Debian's start.conf from 'auto' to 'manual', so that the system does not start a second
 /// server.
 /// @return whether the file was changed
-[[nodiscard]] Result<bool> leaveStartToUs(
+[[nodiscard]] Result<bool> disableAutoStart(
     const QString &startFile, const std::optional<Account> &keeper);
 
 /// The pg_hba.conf rules that admit clustd's local connections and the other machines' replicas.
@@ -116,7 +116,7 @@ private:
 
 /// Adds clustd's rules at the top of pg_hba.conf, unless they are already there.
 /// @return whether the file was changed
-[[nodiscard]] Result<bool> admitReplicas(
+[[nodiscard]] Result<bool> addRequiredHbaRules(
     const QString &hbaFile, const QString &owner, const std::optional<Account> &keeper);
 
 } // namespace clustd::drivers

@@ -91,12 +91,12 @@ void DiskProbe::begin(Duration hangTimeout)
     m_timer.start(kDiskPollInterval);
 }
 
-Duration DiskProbe::waited() const
+Duration DiskProbe::pendingWriteAge() const
 {
     return m_round && !m_round->isFinished ? clusterNow() - m_roundStartedAt : Duration::zero();
 }
 
-QString DiskProbe::trouble() const
+QString DiskProbe::hangDescription() const
 {
     if (!m_round)
         return {};
@@ -108,7 +108,7 @@ void DiskProbe::poll()
 {
     if (const bool isHanging = hangs(); std::exchange(m_isAlarmRaised, isHanging) != isHanging)
         Q_EMIT alarmed(u"disk-hangs"_s,
-            isHanging ? trouble()
+            isHanging ? hangDescription()
                     + u" -> look at the storage, or for a backup that has frozen it; this machine "
                       u"cannot be the primary until then"_s
                       : QString());

@@ -29,11 +29,11 @@ public:
     /// Starts no further writes. A pending write is still monitored until it ends.
     void end() { m_isEnabled = false; }
 
-    [[nodiscard]] bool hangs() const { return waited() >= m_hangTimeout; }
+    [[nodiscard]] bool hangs() const { return pendingWriteAge() >= m_hangTimeout; }
     /// How long the pending write has been running; zero if there is none.
-    [[nodiscard]] Duration waited() const;
+    [[nodiscard]] Duration pendingWriteAge() const;
     /// Describes the hang, for example "the disk of /srv/db takes no writes".
-    [[nodiscard]] QString trouble() const;
+    [[nodiscard]] QString hangDescription() const;
 
 Q_SIGNALS:
     /// Raises or clears an alarm, like Driver::alarmed().

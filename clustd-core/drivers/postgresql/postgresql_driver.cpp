@@ -104,7 +104,8 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
         killNow();
         ExecDriver::cutShort();
     });
-    connect(&m_serverWatch, &ServerWatch::looking, this, &PostgresqlDriver::pollSlotsAndSettings);
+    connect(
+        &m_serverWatch, &ServerWatch::pollStarted, this, &PostgresqlDriver::pollSlotsAndSettings);
     connect(&m_serverWatch, &ServerWatch::restartWanted, this, &PostgresqlDriver::scheduleRestart);
     connect(&m_synchronousStandbys, &SynchronousStandbys::copiesSeen, this,
         [this](const CopiesSeen &seen) {
@@ -117,7 +118,7 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
             Q_EMIT said(ServiceReport(report));
         });
     connect(&m_synchronousStandbys, &SynchronousStandbys::restored, &m_serverWatch,
-        &ServerWatch::noteRuleRestored);
+        &ServerWatch::recordStandbyNamesRestored);
     connect(&m_synchronousStandbys, &SynchronousStandbys::delayed, this, [this](bool isDelayed) {
         Q_EMIT alarmed(u"no-synchronous-standby"_s,
             isDelayed
@@ -145,8 +146,8 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
     row.lagBytes = m_replicaWatch.lag();
     row.writtenBytes = m_replicaWatch.written();
     row.isLate = m_replicaWatch.isLate();
-    row.isDelayed
-        = m_replicaWatch.isDelayed() || (m_step == Step::Replica && m_serverWatch.sortsOtherwise());
+    row.isDelayed = m_replicaWatch.isDelayed()
+        || (m_step == Step::Replica && m_serverWatch.hasCollationMismatch());
     row.copy = m_repair.progress();
     if (m_step == Step::Resting && row.isUp() && row.detail.isEmpty()) {
         row.state = toText(Phase::Stopped);
@@ -169,7 +170,7 @@ QString PostgresqlDriver::ownerName() const
 Result<bool> PostgresqlDriver::ensureReplicaAccess() const
 {
     const PostgresqlSettings &own = settings();
-    return admitReplicas(
+    return addRequiredHbaRules(
         own.hbaFile, ownerName(), keeperOfFile(own.hbaFile, own.configFile, own.owner));
 }
 
@@ -271,8 +272,8 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
         m_wasStarted = true;
         const bool isOfMaster = activation.isOfMaster();
         if (m_diskProbe.hangs() && (isOfMaster || m_step != Step::Replica)) {
-            fail(m_diskProbe.trouble());
-        } else if (const QString missing = settings().placeFault(); !missing.isEmpty()) {
+            fail(m_diskProbe.hangDescription());
+        } else if (const QString missing = settings().locationError(); !missing.isEmpty()) {
             // A base backup must not fill the directory before pg_createcluster has run.
             fail(missing);
         } else if (!isUsable() && isOfMaster) {
@@ -317,7 +318,7 @@ void PostgresqlDriver::detachFromServer()
     m_failoverSlots.end();
     m_primarySettings.end();
     if (m_step == Step::Primary && !m_diskProbe.hangs())
-        m_slotWatch.noteOwn(m_dataDirectory.slotNames());
+        m_slotWatch.recordLocalSlots(m_dataDirectory.slotNames());
     m_localSession.close(u"the server has stopped"_s);
     m_slowSession.close(u"the server has stopped"_s);
     // The psql processes of these sessions would be mistaken for processes of the server.

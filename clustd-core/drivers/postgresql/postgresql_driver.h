@@ -206,7 +206,7 @@ private:
     void verifyReplicationSettings();
     void scheduleMasterPoll(std::chrono::milliseconds after);
     void stopAndRepair(const QString &what, const Continuation &repair);
-    void takeBaseBackup(const QString &why, CopyFetch::ExistingData former);
+    void takeBaseBackup(const QString &why, CopyFetch::ExistingData existingData);
     void onRepaired(bool isRepaired);
     void scheduleRestart(const QString &why);
     void restartIfAllAreStreaming(const QString &why);

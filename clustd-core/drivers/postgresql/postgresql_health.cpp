@@ -36,7 +36,7 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
         if (m_step == Step::Resting && isForeignServerRunning())
             stopForeignServer(clusterNow() + config().timeouts.stop, [this] { prepareStart(); });
         if (m_step == Step::Resting || (m_step == Step::Down && !isUsable()))
-            m_replicaWatch.noteStream(false);
+            m_replicaWatch.recordStreaming(false);
         answerLater(done, Outcome::ok());
         return;
     }
@@ -50,7 +50,7 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
             if (isOfMaster && row->isReplica)
                 done(Outcome::failed(u"the server is a replica"_s));
             else if (isOfMaster && areWritesStalled(row->received))
-                done(Outcome::failed(m_diskProbe.trouble()));
+                done(Outcome::failed(m_diskProbe.hangDescription()));
             else
                 done(Outcome::ok());
         });
@@ -63,12 +63,14 @@ void PostgresqlDriver::onProgress(const queries::Progress &row)
     ReplicaWatch::Progress progress{row.isReplica, row.isStreaming, row.received, row.replayed,
         row.primaryEnd, {}, row.isReplayDelayed};
     if (isPaused)
-        progress.heldBy = u"somebody has paused the replay here, so that this machine would take "
-                          u"over late -> SELECT pg_wal_replay_resume()"_s;
+        progress.replayBlocker
+            = u"somebody has paused the replay here, so that this machine would take "
+              u"over late -> SELECT pg_wal_replay_resume()"_s;
     else if (isInConflict)
-        progress.heldBy = u"a query holds up the replay here; a switchover to this machine would "
-                          u"end it"_s;
-    m_replicaWatch.note(progress);
+        progress.replayBlocker
+            = u"a query holds up the replay here; a switchover to this machine would "
+              u"end it"_s;
+    m_replicaWatch.recordProgress(progress);
     if (progress.isReceiving && progress.masterEnd > 0)
         m_repair.markStreaming();
     recheckReplicaAccess();
@@ -110,22 +112,23 @@ bool PostgresqlDriver::areWritesStalled(qint64 written)
     const Instant now = clusterNow();
     if (std::exchange(m_lastFlushed, written) != written)
         m_flushAdvancedAt = now;
-    return std::min(m_diskProbe.waited(), now - m_flushAdvancedAt) >= 2 * config().timeouts.check;
+    return std::min(m_diskProbe.pendingWriteAge(), now - m_flushAdvancedAt)
+        >= 2 * config().timeouts.check;
 }
 
 /// Checks the replication slots of other programs and, on a replica, the primary's settings.
 void PostgresqlDriver::pollSlotsAndSettings()
 {
-    if (m_diskProbe.waited() > 1s) // A slow disk would block this thread too.
+    if (m_diskProbe.pendingWriteAge() > 1s) // A slow disk would block this thread too.
         return;
     if (m_step == Step::Primary)
-        m_slotWatch.look(scope().node, m_slowSession);
+        m_slotWatch.syncFromPrimary(scope().node, m_slowSession);
     const bool isFollowing
         = m_followedConninfo == masterConninfo() && m_followedToken == m_topology.token;
     if (m_step != Step::Replica || !isFollowing || !m_masterPollSession.isIdle())
         return;
-    m_slotWatch.look(m_topology.master, m_masterPollSession);
-    m_primarySettings.look(m_topology.master, m_masterPollSession);
+    m_slotWatch.syncFromPrimary(m_topology.master, m_masterPollSession);
+    m_primarySettings.syncFromPrimary(m_topology.master, m_masterPollSession);
     // Free the connection slot on the master.
     m_masterPollSession.ask(QString(), 5s, [this](const auto &) {
         if (m_masterPollSession.isIdle())

@@ -44,7 +44,7 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(
     }
     const quint64 end
         = isReplica ? std::max(replayed, received > 0 ? received : *m_walEnd) : replayed;
-    const WriteHistory recorded = m_memory.historyOf(m_controlData->system);
+    const WriteHistory recorded = m_memory.historyOf(m_controlData->systemIdentifier);
     const WriteHistory history = recorded.includes(known) ? recorded.upTo(end) : known;
     // If the followed master was re-elected and its history has not been compared since, the term
     // of the unreplayed WAL is unknown.
@@ -124,9 +124,10 @@ void PostgresqlDriver::readStoppedPosition(const DataRead &then)
     facts.isSynchronous = m_commitRule.isSynchronous();
     facts.hadData = facts.isSynchronous && m_memory.hadData();
     facts.isWalReadable = (m_step == Step::Resting || m_step == Step::Launching) && m_controlData;
-    facts.isRestoredBackup = facts.isUsable && facts.isWalReadable && m_dataDirectory.isRestored();
+    facts.isRestoredBackup
+        = facts.isUsable && facts.isWalReadable && m_dataDirectory.isRestorePending();
     facts.isHistoryKnown = m_surveyedPosition
-        || (m_controlData && m_memory.historyOf(m_controlData->system).last() != Term{});
+        || (m_controlData && m_memory.historyOf(m_controlData->systemIdentifier).last() != Term{});
     switch (stoppedPosition(facts)) {
     case StoppedPosition::Unknown:
         return;
@@ -144,7 +145,7 @@ void PostgresqlDriver::readStoppedPosition(const DataRead &then)
 void PostgresqlDriver::readEndOfWal(const DataRead &then)
 {
     const bool isResting = m_step == Step::Resting;
-    const WriteHistory recorded = m_memory.historyOf(m_controlData->system);
+    const WriteHistory recorded = m_memory.historyOf(m_controlData->systemIdentifier);
     const auto report = [this, then, recorded, isResting](quint64 end) {
         m_walEnd = end;
         DataCopy copy = toDataCopy(

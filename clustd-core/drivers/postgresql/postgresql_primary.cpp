@@ -63,7 +63,7 @@ void PostgresqlDriver::promoteFrom(const Position &position)
     WriteHistory history = position.history;
     if (history.last() != m_activation.token)
         history.add({m_activation.token, position.end});
-    m_memory.record(CopyMemory::Role::Primary, m_controlData->system, history);
+    m_memory.record(CopyMemory::Role::Primary, m_controlData->systemIdentifier, history);
     // An earlier release may have left the replica configured for a restore.
     (void)m_dataDirectory.endRestore();
     m_localSession.ask(commitRuleUpdateSql() + u"SELECT pg_promote(false);"_s,
@@ -90,7 +90,7 @@ void PostgresqlDriver::awaitPromotion(Instant until)
 {
     const Instant now = clusterNow();
     const bool isGraceOver = now >= until - config().timeouts.start + kBlockingQueryGrace;
-    const QString end = isGraceOver ? endQueries() + u';' : QString();
+    const QString end = isGraceOver ? terminateBlockingQueriesSql() + u';' : QString();
     m_localSession.ask(afterStatements(end, queries::isInRecovery()), config().timeouts.check,
         inStep([this, until](const Result<bool> &isInRecovery) {
             const bool isPastDeadline = clusterNow() >= until;
@@ -122,16 +122,17 @@ void PostgresqlDriver::recordTenure()
             WriteHistory history = tenure->history;
             // The database role that stores the history may have been dropped.
             if (history.last() == Term{})
-                history = m_memory.historyOf(m_controlData->system);
+                history = m_memory.historyOf(m_controlData->systemIdentifier);
             if (history.last() != token)
                 history.add({token, tenure->position});
-            m_localSession.ask(ReplicationRole::noting(history), config().timeouts.check,
+            m_localSession.ask(ReplicationRole::storeHistorySql(history), config().timeouts.check,
                 inStep([this, history](const Result<QStringList> &written) {
                     if (!written) {
                         fail(written.error().text(), lastFatalLogLine());
                         return;
                     }
-                    m_memory.record(CopyMemory::Role::Primary, m_controlData->system, history);
+                    m_memory.record(
+                        CopyMemory::Role::Primary, m_controlData->systemIdentifier, history);
                     m_memory.setDivergence({});
                     m_memory.clearPositionBeforeRepair();
                     if (!restartWithOwnSettings())
@@ -168,7 +169,7 @@ void PostgresqlDriver::enterPrimaryRole()
     m_followedConninfo.clear();
     reportRepairTrouble({});
     finishAction(Outcome::ok());
-    m_replicationRole.begin(m_memory.historyOf(m_controlData->system));
+    m_replicationRole.begin(m_memory.historyOf(m_controlData->systemIdentifier));
     // A rewound replica cannot start until the new primary has run a checkpoint.
     m_slowSession.ask(
         u"CHECKPOINT;"_s, 1h, inStep([this](const auto &) { m_repair.removeLeftovers(); }));

@@ -131,16 +131,16 @@ void PostgresqlDriver::pollMaster()
     const bool canFollow = m_step == Step::Replica
         || (m_step == Step::Resting && !m_isOperationRunning)
         || (m_step == Step::Down && (!isUsable() || m_isRebuildRequested));
-    if (!shouldFollow || !canFollow || !settings().placeFault().isEmpty())
+    if (!shouldFollow || !canFollow || !settings().locationError().isEmpty())
         return;
     if (m_diskProbe.hangs()) { // Any statement on the local server would hang too.
-        m_replicaWatch.setReason(m_diskProbe.trouble());
+        m_replicaWatch.setNotStreamingReason(m_diskProbe.hangDescription());
         scheduleMasterPoll(kMasterPollInterval);
         return;
     }
     const bool isFollowing = m_step == Step::Replica && m_followedConninfo == masterConninfo()
         && m_followedToken == m_topology.token && !m_isRebuildRequested;
-    if (isFollowing && m_replicaWatch.silence() < kStreamSilenceMax) {
+    if (isFollowing && m_replicaWatch.timeWithoutProgress() < kStreamSilenceMax) {
         scheduleMasterPoll(kMasterPollInterval);
         return;
     }
@@ -149,7 +149,7 @@ void PostgresqlDriver::pollMaster()
         inStep(
             m_masterQuery.whileOn([this, isFollowing](const Result<queries::MasterState> &state) {
                 if (!state)
-                    m_replicaWatch.setReason(state.error().text());
+                    m_replicaWatch.setNotStreamingReason(state.error().text());
                 if (!state && !isFollowing)
                     tryOtherPort();
                 if (!state || !state->isPromoted)
@@ -177,7 +177,7 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
     const FollowFacts facts{
         .isRebuildRequested = m_isRebuildRequested || m_memory.isReplacementAsked(),
         .isUsable = isUsable(),
-        .isOtherDatabase = m_controlData && m_controlData->system != m_masterSystemId,
+        .isOtherDatabase = m_controlData && m_controlData->systemIdentifier != m_masterSystemId,
         .contents = m_surveyedPosition ? surveyed : Contents::Managed,
         .isMasterChosen = m_topology.isChosen,
         .isResting = m_step == Step::Resting};
@@ -216,7 +216,7 @@ void PostgresqlDriver::compareHistories(const Position &local, const WriteHistor
         .master = master,
         .recordedDivergence = m_memory.divergence(),
         .isJustRepaired = m_memory.role() == CopyMemory::Role::Repaired,
-        .isStreaming = m_replicaWatch.silence() < kStreamSilenceMax,
+        .isStreaming = m_replicaWatch.timeWithoutProgress() < kStreamSilenceMax,
         .wasRewound = m_wasRewound});
     switch (step.action) {
     case HistoryStep::Action::Follow:
@@ -238,11 +238,11 @@ void PostgresqlDriver::compareHistories(const Position &local, const WriteHistor
 /// master's commits from then on.
 void PostgresqlDriver::follow(const WriteHistory &master)
 {
-    m_memory.record(CopyMemory::Role::Replica, m_controlData->system, master);
+    m_memory.record(CopyMemory::Role::Replica, m_controlData->systemIdentifier, master);
     m_surveyedPosition.reset();
     recordMasterPort(m_masterPort);
     if (const Result<void> written = m_dataDirectory.writePassword(m_topology.password); !written) {
-        m_replicaWatch.setReason(written.error().text());
+        m_replicaWatch.setNotStreamingReason(written.error().text());
         scheduleMasterPoll(kMasterPollInterval);
         return;
     }
@@ -259,9 +259,9 @@ QString PostgresqlDriver::slotName() const
     static const QRegularExpression invalidCharacters(u"[^a-z0-9]"_s);
     const bool hasSlots = m_dataDirectory.version() >= kSlotSyncVersionMin
         && serverConfig().value(u"wal_level"_s).toLower() == u"logical";
-    return hasSlots
-        ? nameInServer(u"clustd_"_s + scope().node.toLower().replace(invalidCharacters, u"_"_s))
-        : QString();
+    return hasSlots ? truncatedServerName(
+               u"clustd_"_s + scope().node.toLower().replace(invalidCharacters, u"_"_s))
+                    : QString();
 }
 
 /// Creates this replica's slot on the master. A former primary must also drop its own versions of
@@ -271,13 +271,13 @@ void PostgresqlDriver::prepareReplicationSlots()
     const Query<QStringList> query = queries::createSlotAndListFailoverSlots(m_slotName);
     m_masterSession.ask(query, 5s, inStep([this](const Result<QStringList> &failoverSlots) {
         if (!failoverSlots) {
-            m_replicaWatch.setReason(failoverSlots.error().text());
+            m_replicaWatch.setNotStreamingReason(failoverSlots.error().text());
             scheduleMasterPoll(kMasterPollInterval);
             return;
         }
-        QStringList names{sqlText({})};
+        QStringList names{sqlLiteral({})};
         for (const QString &name : *failoverSlots)
-            names += sqlText(name);
+            names += sqlLiteral(name);
         configureReplication(
             u"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT "
             u"active AND NOT synced AND (slot_name LIKE 'clustd\\_%' OR slot_name IN (%1)); ALTER "
@@ -296,7 +296,7 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
     m_localSession.ask(extraSql
             + u"ALTER SYSTEM SET primary_slot_name = '%1'; ALTER SYSTEM SET primary_conninfo = %2; "
               u"SELECT pg_reload_conf(); "_s.arg(
-                  m_slotName, sqlText(replicationConninfo(scope().node)))
+                  m_slotName, sqlLiteral(replicationConninfo(scope().node)))
             + rule,
         config().timeouts.check,
         inStep([this, names, address = masterConninfo(), token = m_topology.token](
@@ -332,7 +332,7 @@ void PostgresqlDriver::diagnoseStalledStream()
     }
     m_auxiliaryTool.start(spec, u"psql"_s, 10s, inStep([this](const Result<QStringList> &lines) {
         if (!lines) {
-            m_replicaWatch.setReason(lines.error().text());
+            m_replicaWatch.setNotStreamingReason(lines.error().text());
             scheduleMasterPoll(kMasterPollInterval);
             return;
         }
@@ -348,7 +348,7 @@ void PostgresqlDriver::diagnoseStalledStream()
             m_masterSession.ask(query, 5s, inStep([this](const Result<bool> &hasWal) {
                 const bool isWaitingForArchive
                     = !serverConfig().value(u"restore_command"_s).isEmpty()
-                    && m_replicaWatch.silence() < kArchiveRecoveryTimeout;
+                    && m_replicaWatch.timeWithoutProgress() < kArchiveRecoveryTimeout;
                 if (hasWal && !*hasWal && !isWaitingForArchive)
                     takeBaseBackup(u"the master does not have the WAL that it needs next"_s,
                         CopyFetch::ExistingData::Behind);
@@ -448,11 +448,11 @@ void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &re
     }));
 }
 
-void PostgresqlDriver::takeBaseBackup(const QString &why, CopyFetch::ExistingData former)
+void PostgresqlDriver::takeBaseBackup(const QString &why, CopyFetch::ExistingData existingData)
 {
-    stopAndRepair(why, [this, former] {
+    stopAndRepair(why, [this, existingData] {
         m_isRebuildRequested = false;
-        m_repair.fetch({m_topology.host, masterConninfo()}, former);
+        m_repair.fetch({m_topology.host, masterConninfo()}, existingData);
     });
 }
 
@@ -480,7 +480,7 @@ void PostgresqlDriver::onRepaired(bool isRepaired)
     if (isRepaired) {
         m_memory.record(CopyMemory::Role::Repaired, m_masterSystemId, m_masterHistory);
         m_memory.setDivergence({});
-        m_primarySettings.noteCopied(m_topology.master);
+        m_primarySettings.recordCopiedFrom(m_topology.master);
         m_surveyedPosition.reset();
     }
     if (m_queuedAction)

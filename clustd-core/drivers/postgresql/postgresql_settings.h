@@ -48,7 +48,7 @@ struct PostgresqlSettings
     /// Returns missingClusterError(), or the reason and remedy if clustd must not use the data
     /// directory that postgresql.conf names. Root creates and moves the data directory, so the
     /// database's user must not be able to choose one that it does not own.
-    [[nodiscard]] QString placeFault() const
+    [[nodiscard]] QString locationError() const
     {
         if (!missingClusterError().isEmpty() || configFile.isEmpty() || !owner
             || controllerOf(configFile) == 0)

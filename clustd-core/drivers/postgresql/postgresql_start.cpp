@@ -85,7 +85,7 @@ void PostgresqlDriver::onControlRead(const ControlData &control)
 {
     m_controlData = control;
     m_walEnd.reset();
-    if (!m_dataDirectory.isRestored() && !needsSurvey())
+    if (!m_dataDirectory.isRestorePending() && !needsSurvey())
         detectManualPromotion();
     switch (startStep(startFacts())) {
     case StartStep::Survey:
@@ -104,7 +104,7 @@ void PostgresqlDriver::onControlRead(const ControlData &control)
 /// Whether clustd has no record of this database. That is also the case after pg_upgrade.
 bool PostgresqlDriver::needsSurvey() const
 {
-    return !m_memory.isKnownDatabase(m_controlData->system) && !m_surveyedPosition
+    return !m_memory.isKnownDatabase(m_controlData->systemIdentifier) && !m_surveyedPosition
         && !m_dataDirectory.isStandby();
 }
 
@@ -112,10 +112,10 @@ StartFacts PostgresqlDriver::startFacts() const
 {
     using Copy = StartFacts::Copy;
     using Master = StartFacts::Master;
-    const Term written = m_memory.historyOf(m_controlData->system).last();
+    const Term written = m_memory.historyOf(m_controlData->systemIdentifier).last();
     const bool isUntouched = !m_dataDirectory.isStandby() && !m_memory.positionBeforeRepair();
     Copy copy = Copy::Replica;
-    if (m_dataDirectory.isRestored())
+    if (m_dataDirectory.isRestorePending())
         copy = Copy::Restored;
     else if (needsSurvey())
         copy = Copy::Unknown;
@@ -145,7 +145,7 @@ void PostgresqlDriver::surveyDatabase(const QString &database)
         argv += {u"-c"_s, QString::fromLatin1(setting)};
     // clustd connects as the owner of the data directory, whose database role may not exist yet.
     const QByteArray account = "DO $$BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = "
-        + sqlText(ownerName()).toUtf8() + ") THEN CREATE ROLE \"" + ownerName().toUtf8()
+        + sqlLiteral(ownerName()).toUtf8() + ") THEN CREATE ROLE \"" + ownerName().toUtf8()
         + "\" SUPERUSER LOGIN; END IF; END$$\n";
     const QByteArray create = database == u"postgres" ? "" : "CREATE DATABASE postgres\n";
     m_offlineTool.start(toolSpec(argv + QStringList{database}), u"postgres --single"_s,
@@ -170,7 +170,7 @@ void PostgresqlDriver::onSurveyed(const QStringList &lines)
     }
     m_surveyedPosition = Position{found->history, 0};
     m_origin = found->hasUserData || found->history.last() != Term{}
-        ? m_controlData->system.toULongLong()
+        ? m_controlData->systemIdentifier.toULongLong()
         : 0;
     prepareStart(); // The survey has changed pg_control, so read it again.
 }
@@ -180,9 +180,9 @@ void PostgresqlDriver::onSurveyed(const QStringList &lines)
 void PostgresqlDriver::detectManualPromotion()
 {
     const bool hasLeftRecovery = m_memory.role() == CopyMemory::Role::Replica
-        && !m_dataDirectory.isStandby() && m_controlData->isOfPrimary()
+        && !m_dataDirectory.isStandby() && m_controlData->lastRanAsPrimary()
         && !m_memory.positionBeforeRepair();
-    const WriteHistory history = m_memory.historyOf(m_controlData->system);
+    const WriteHistory history = m_memory.historyOf(m_controlData->systemIdentifier);
     if (!hasLeftRecovery || history.last() == Term{})
         return;
     // If the promotion created a timeline, its start is the divergence point. Otherwise the point
@@ -204,7 +204,7 @@ void PostgresqlDriver::restUntilMasterIsKnown()
     finishAction(Outcome::ok());
     scheduleMasterPoll(0ms);
     const bool wasManagedPrimary = m_memory.role() == CopyMemory::Role::Primary;
-    if (wasManagedPrimary && !m_dataDirectory.isRestored())
+    if (wasManagedPrimary && !m_dataDirectory.isRestorePending())
         scheduleInStep(kRestTimeout, [this] { launch(StartAs::Replica); });
 }
 
@@ -229,7 +229,7 @@ void PostgresqlDriver::launch(StartAs as)
     if (m_dataDirectory.version() >= kAllowAlterSystemVersionMin)
         m_serverOptions += {u"-c"_s, u"allow_alter_system=on"_s};
     m_hasRaisedSettings
-        = as == StartAs::Replica && !tooSmallForReplica(serverConfig(), *m_controlData).isEmpty();
+        = as == StartAs::Replica && !settingsBelowPrimary(serverConfig(), *m_controlData).isEmpty();
     m_slotName = slotName();
     ExecDriver::start(m_activation, whenOperationEnds([this, as](const Outcome &outcome) {
         const QString fatalLine = outcome.isOk ? QString() : lastFatalLogLine();
@@ -268,11 +268,11 @@ Result<void> PostgresqlDriver::writeStartFiles(StartAs as)
     if (done)
         done = m_dataDirectory.writePassword(m_topology.password);
     if (done && isReplica)
-        m_dataDirectory.forgetStrangeTimelines(m_controlData->timeline);
+        m_dataDirectory.removeUnusedTimelineHistories(m_controlData->timeline);
     const Result<bool> admitted = done ? ensureReplicaAccess() : Result<bool>(false);
     const QString startFile = QFileInfo(settings().configFile).path() + u"/start.conf"_s;
     const Result<bool> isAutostartDisabled = admitted && !settings().configFile.isEmpty()
-        ? leaveStartToUs(
+        ? disableAutoStart(
             startFile, keeperOfFile(startFile, settings().configFile, settings().owner))
         : Result<bool>(false);
     for (const Result<bool> &step : {admitted, isAutostartDisabled}) {
@@ -329,7 +329,8 @@ void PostgresqlDriver::onLaunched(StartAs as)
         relaunch(u"replication became synchronous while it started"_s);
     } else if (as == StartAs::Primary) {
         setStep(Step::Promoting);
-        m_isResumed = m_memory.historyOf(m_controlData->system).last() == m_activation.token;
+        m_isResumed
+            = m_memory.historyOf(m_controlData->systemIdentifier).last() == m_activation.token;
         if (m_isResumed)
             enterPrimaryRole();
         else
@@ -341,7 +342,7 @@ void PostgresqlDriver::onLaunched(StartAs as)
         setStep(Step::Replica);
         m_standbySignalWatcher.addPath(m_dataDirectory.signalFile());
         m_serverWatch.begin(false);
-        m_replicaWatch.noteStream(true); // Start measuring the time without a WAL stream.
+        m_replicaWatch.recordStreaming(true); // Start measuring the time without a WAL stream.
         checkSettingsAgainstPrimary();
         if (m_activation.isOfMaster()) {
             promote();
@@ -392,7 +393,7 @@ void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)
                 then(false);
                 return;
             }
-            const QStringList smaller = tooSmallForReplica(serverConfig(), *control);
+            const QStringList smaller = settingsBelowPrimary(serverConfig(), *control);
             const QString text = smaller.isEmpty() ? QString()
                                                    : smaller.join(u", "_s)
                     + u" -> the replica runs with the larger value; set it here too, or this "
@@ -405,7 +406,7 @@ void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)
                 then(false);
                 return;
             }
-            m_localSession.ask(queries::hasSettingBelow(control->leastOfReplica),
+            m_localSession.ask(queries::hasSettingBelow(control->replicaMinimums),
                 config().timeouts.check,
                 inStep([then](const Result<bool> &isBelow) { then(isBelow && *isBelow); }));
         }));

@@ -202,7 +202,7 @@ public:
                 return {finding(Health::Fault, path + u" is missing"_s,
                     u"install PostgreSQL, such as with apt-get install postgresql"_s)};
         }
-        if (const QString missing = own.placeFault(); !missing.isEmpty())
+        if (const QString missing = own.locationError(); !missing.isEmpty())
             return {finding(
                 Health::Fault, missing.section(u"; "_s, 0, 0), missing.section(u"; "_s, 1))};
         if (const QString why = serverConfigOf(own).refusal(); !why.isEmpty())

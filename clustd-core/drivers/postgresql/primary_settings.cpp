@@ -73,7 +73,7 @@ PrimarySettings::PrimarySettings(PsqlSession &server, const DataFolder &folder,
 {
 }
 
-void PrimarySettings::noteCopied(const QString &master)
+void PrimarySettings::recordCopiedFrom(const QString &master)
 {
     m_lastSeenAutoConf.write(master.toUtf8() + '\n' + m_folder.autoConfText());
 }
@@ -83,7 +83,7 @@ void PrimarySettings::end()
     reportDifferences({});
 }
 
-void PrimarySettings::look(const QString &master, PsqlSession &primary)
+void PrimarySettings::syncFromPrimary(const QString &master, PsqlSession &primary)
 {
     primary.ask(queries::autoConf(), 5s, [this, master](const Result<QByteArray> &file) {
         if (file)

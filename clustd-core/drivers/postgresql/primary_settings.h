@@ -35,9 +35,9 @@ public:
     /// ones.
     /// @param master the name of the primary's machine
     /// @param primary a session with the primary
-    void look(const QString &master, PsqlSession &primary);
+    void syncFromPrimary(const QString &master, PsqlSession &primary);
     /// Records that the local data and settings have just been copied from @p master.
-    void noteCopied(const QString &master);
+    void recordCopiedFrom(const QString &master);
     void end();
 
 Q_SIGNALS:

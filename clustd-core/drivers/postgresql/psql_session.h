@@ -19,7 +19,7 @@
 namespace clustd::drivers {
 
 /// Quotes @p text as an SQL string literal.
-[[nodiscard]] inline QString sqlText(const QString &text)
+[[nodiscard]] inline QString sqlLiteral(const QString &text)
 {
     return u'\'' + QString(text).replace(u'\'', QStringLiteral("''")) + u'\'';
 }

@@ -27,12 +27,12 @@ ReplicaWatch::ReplicaWatch(
 {
 }
 
-void ReplicaWatch::note(const Progress &progress)
+void ReplicaWatch::recordProgress(const Progress &progress)
 {
     const qint64 reached = std::max(progress.received, progress.replayed);
     const bool isAdvancing = std::exchange(m_walEnd, reached) != reached;
     const bool isUpToDate = progress.isReceiving && reached >= m_topology.written;
-    noteStream(!progress.isReplica || isUpToDate || isAdvancing);
+    recordStreaming(!progress.isReplica || isUpToDate || isAdvancing);
     updateReplayAlarm(progress);
     updateLag(progress);
 }
@@ -67,7 +67,7 @@ void ReplicaWatch::updateLag(const Progress &progress)
 void ReplicaWatch::pause()
 {
     m_notStreamingReason.clear();
-    noteStream(true);
+    recordStreaming(true);
     updateReplayAlarm({});
     const bool wasKnown = m_lag || m_written;
     m_lag.reset();
@@ -77,7 +77,7 @@ void ReplicaWatch::pause()
 }
 
 /// Raises an alarm for a replica that receives no WAL, because it would otherwise appear healthy.
-void ReplicaWatch::noteStream(bool isReceiving)
+void ReplicaWatch::recordStreaming(bool isReceiving)
 {
     const Instant now = clusterNow();
     if (isReceiving || m_topology.master.isEmpty() || m_topology.master == m_localMachine)
@@ -102,11 +102,11 @@ void ReplicaWatch::noteStream(bool isReceiving)
 void ReplicaWatch::updateReplayAlarm(const Progress &progress)
 {
     const Instant now = clusterNow();
-    const bool isHeld = !progress.heldBy.isEmpty() && progress.replayed < progress.received;
+    const bool isHeld = !progress.replayBlocker.isEmpty() && progress.replayed < progress.received;
     if (!isHeld || std::exchange(m_replayed, progress.replayed) != progress.replayed)
         m_replayedAt = now;
     const QString text
-        = now - m_replayedAt < kReplayBlockedAlarmDelay ? QString() : progress.heldBy;
+        = now - m_replayedAt < kReplayBlockedAlarmDelay ? QString() : progress.replayBlocker;
     if (std::exchange(m_reportedReplayBlocker, text) != text)
         Q_EMIT alarmed(u"replay-held-up"_s, text);
 }

@@ -31,16 +31,16 @@ public:
         qint64 replayed = 0;
         /// The end of the master's WAL as the stream reports it; 0 if unknown.
         qint64 masterEnd = 0;
-        QString heldBy; ///< Describes what blocks the replay; empty if nothing does.
+        QString replayBlocker; ///< Describes what blocks the replay; empty if nothing does.
         bool isDelayed = false; ///< Whether recovery_min_apply_delay is set.
     };
-    void note(const Progress &progress);
+    void recordProgress(const Progress &progress);
     /// Records whether the replica is receiving WAL. Pass false on a machine that has no data yet.
-    void noteStream(bool isReceiving);
+    void recordStreaming(bool isReceiving);
     /// Clears the lag and the alarms, because the server is down or is not a replica.
     void pause();
     /// Sets the reason why the replica receives no WAL; empty if it is unknown.
-    void setReason(const QString &reason) { m_notStreamingReason = reason; }
+    void setNotStreamingReason(const QString &reason) { m_notStreamingReason = reason; }
 
     /// The replay lag in bytes; nothing if the server is not a replica or the lag is unknown.
     [[nodiscard]] std::optional<qint64> lag() const { return m_lag; }
@@ -52,7 +52,7 @@ public:
     /// Whether the replica is configured to delay its replay.
     [[nodiscard]] bool isDelayed() const { return m_isDelayed; }
     /// How long the replica has failed to receive WAL although it should be streaming.
-    [[nodiscard]] Duration silence() const { return clusterNow() - m_receivedAt; }
+    [[nodiscard]] Duration timeWithoutProgress() const { return clusterNow() - m_receivedAt; }
 
 Q_SIGNALS:
     void lagChanged();

@@ -123,18 +123,18 @@ Query<Survey> survey()
     return {sql, parse};
 }
 
-Query<CopyPlaces::Wanted> tablespaces()
+Query<CopyPlaces::PrimaryLayout> tablespaces()
 {
     const QString sql
         = u"SELECT 'PG_' || current_setting('server_version_num')::int / 10000 || '_' || "
           u"catalog_version_no FROM pg_control_system(); SELECT CASE WHEN pg_has_role("
           u"'pg_read_all_stats', 'USAGE') THEN pg_tablespace_size(oid) ELSE 0 END, "
           u"pg_tablespace_location(oid) FROM pg_tablespace;"_s;
-    const auto parse = [](const QStringList &rows) -> std::optional<CopyPlaces::Wanted> {
+    const auto parse = [](const QStringList &rows) -> std::optional<CopyPlaces::PrimaryLayout> {
         static const QRegularExpression directory(u"^PG_\\d+_\\d+$"_s);
         if (rows.size() < 2 || !directory.match(rows.constFirst()).hasMatch())
             return std::nullopt;
-        CopyPlaces::Wanted result;
+        CopyPlaces::PrimaryLayout result;
         result.versionDirectoryName = rows.constFirst();
         for (qsizetype i = 1; i < rows.size(); ++i) {
             RowReader row(rows.at(i));
@@ -153,7 +153,7 @@ Query<BackupProgress> backupProgress(const QString &applicationName)
     const QString sql
         = u"SELECT backup_streamed, backup_total FROM pg_stat_progress_basebackup JOIN "
           u"pg_stat_replication USING (pid) WHERE application_name = left(%1, 63);"_s.arg(
-              sqlText(applicationName));
+              sqlLiteral(applicationName));
     const auto parse = [](const QStringList &rows) -> std::optional<BackupProgress> {
         if (rows.isEmpty())
             return BackupProgress();
@@ -207,14 +207,15 @@ Query<bool> hasWalFile(const QString &nameEnd)
 {
     return booleanQuery(
         u"SELECT EXISTS (SELECT FROM pg_ls_dir('pg_wal', true, false) f WHERE f ~ "
-        u"'^[0-9A-F]{24}$' AND right(f, length(%1)) = %1);"_s.arg(sqlText(nameEnd)));
+        u"'^[0-9A-F]{24}$' AND right(f, length(%1)) = %1);"_s.arg(sqlLiteral(nameEnd)));
 }
 
 Query<bool> hasSettings(const QMap<QString, QString> &values)
 {
     QStringList conditions;
     for (auto it = values.begin(); it != values.end(); ++it)
-        conditions += u"current_setting(%1) = %2"_s.arg(sqlText(it.key()), sqlText(it.value()));
+        conditions
+            += u"current_setting(%1) = %2"_s.arg(sqlLiteral(it.key()), sqlLiteral(it.value()));
     return booleanQuery(u"SELECT %1;"_s.arg(conditions.join(u" AND "_s)));
 }
 
@@ -230,7 +231,7 @@ Query<bool> areAllStreaming(const QStringList &machines)
 {
     QStringList names;
     for (const QString &machine : machines)
-        names += sqlText(nameInServer(machine));
+        names += sqlLiteral(truncatedServerName(machine));
     return booleanQuery(
         u"SELECT count(DISTINCT application_name) >= %1 FROM pg_stat_replication WHERE state "
         u"= 'streaming' AND application_name IN (%2);"_s.arg(names.size() - 1)
@@ -241,10 +242,10 @@ Query<bool> unblockReplay(const QString &host)
 {
     const QString isCutOff
         = u"NOT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE %1 AND sender_host = %2)"_s.arg(
-            kIsStreaming, sqlText(host));
+            kIsStreaming, sqlLiteral(host));
     return afterStatements(
         u"%1 AND %2; SELECT CASE WHEN pg_is_wal_replay_paused() THEN pg_wal_replay_resume() END "
-        u"WHERE pg_is_in_recovery() AND %2; "_s.arg(endQueries(), isCutOff),
+        u"WHERE pg_is_in_recovery() AND %2; "_s.arg(terminateBlockingQueriesSql(), isCutOff),
         booleanQuery(u"SELECT %1;"_s.arg(kIsReplayBlocked)));
 }
 

@@ -75,7 +75,7 @@ struct Survey
 [[nodiscard]] Query<Survey> survey();
 
 /// The primary's tablespaces. Their sizes are 0 if a master of an earlier release hides them.
-[[nodiscard]] Query<CopyPlaces::Wanted> tablespaces();
+[[nodiscard]] Query<CopyPlaces::PrimaryLayout> tablespaces();
 
 struct BackupProgress
 {

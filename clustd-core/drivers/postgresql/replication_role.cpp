@@ -32,11 +32,11 @@ ReplicationRole::ReplicationRole(PsqlSession &server, QString driver, QObject *p
     connect(&m_timer, &QTimer::timeout, this, &ReplicationRole::checkRole);
 }
 
-QString ReplicationRole::noting(const WriteHistory &history)
+QString ReplicationRole::storeHistorySql(const WriteHistory &history)
 {
     return u"DO $$BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'clustd') THEN CREATE "
            u"ROLE clustd; END IF; END$$; ALTER ROLE clustd SET clustd.history = %1;"_s.arg(
-               sqlText(history.toText()));
+               sqlLiteral(history.toText()));
 }
 
 void ReplicationRole::setPassword(const QByteArray &password)
@@ -65,8 +65,8 @@ void ReplicationRole::createOrRestore()
           u"CONNECTION LIMIT -1 VALID UNTIL 'infinity' PASSWORD %2; GRANT CONNECT ON DATABASE "
           u"postgres TO clustd; GRANT pg_read_all_stats, pg_read_all_settings TO clustd; GRANT "
           u"EXECUTE ON FUNCTION %3 TO clustd; GRANT SELECT ON pg_roles, pg_db_role_setting, "
-          u"pg_settings TO clustd; "_s.arg(
-              noting(m_history), sqlText(QString::fromLatin1(m_password)), kRoleFunctions);
+          u"pg_settings TO clustd; "_s.arg(storeHistorySql(m_history),
+              sqlLiteral(QString::fromLatin1(m_password)), kRoleFunctions);
     const Query<QString> query = afterStatements(sql, queries::roleDigest());
     m_server.ask(query, 1min, [this, password = m_password](const Result<QString> &digest) {
         if (digest && password == m_password)

@@ -21,7 +21,7 @@ public:
     ReplicationRole(PsqlSession &server, QString driver, QObject *parent);
 
     /// SQL that creates the role if it is missing, and stores @p history in the role's settings.
-    [[nodiscard]] static QString noting(const WriteHistory &history);
+    [[nodiscard]] static QString storeHistorySql(const WriteHistory &history);
 
     void setPassword(const QByteArray &password);
     void begin(const WriteHistory &history);

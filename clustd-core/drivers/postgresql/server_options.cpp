@@ -65,7 +65,7 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
              "recovery_target_time", "recovery_target_xid"})
         set(QString::fromLatin1(name), {});
     if (as == StartAs::Replica) {
-        for (auto it = control.leastOfReplica.begin(); it != control.leastOfReplica.end(); ++it) {
+        for (auto it = control.replicaMinimums.begin(); it != control.replicaMinimums.end(); ++it) {
             if (effectiveValue(config, it.key()) < it.value())
                 set(it.key(), QString::number(it.value()));
         }
@@ -73,10 +73,10 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
     return options;
 }
 
-QStringList tooSmallForReplica(const ServerConfig &config, const ControlData &control)
+QStringList settingsBelowPrimary(const ServerConfig &config, const ControlData &control)
 {
     QStringList names;
-    for (auto it = control.leastOfReplica.begin(); it != control.leastOfReplica.end(); ++it) {
+    for (auto it = control.replicaMinimums.begin(); it != control.replicaMinimums.end(); ++it) {
         if (const int own = effectiveValue(config, it.key()); own < it.value())
             names
                 += u"%1 is %2 here and %3 on the primary"_s.arg(it.key()).arg(own).arg(it.value());

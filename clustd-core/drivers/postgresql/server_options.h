@@ -22,7 +22,7 @@ enum class StartAs {
     const ServerConfig &config, const ControlData &control);
 
 /// Describes each local setting that is below the minimum that a replica needs, with both values.
-[[nodiscard]] QStringList tooSmallForReplica(
+[[nodiscard]] QStringList settingsBelowPrimary(
     const ServerConfig &config, const ControlData &control);
 
 } // namespace clustd::drivers

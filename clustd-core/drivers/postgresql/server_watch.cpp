@@ -98,7 +98,7 @@ void ServerWatch::end()
         reportAlarm(code, {});
 }
 
-void ServerWatch::noteRuleRestored()
+void ServerWatch::recordStandbyNamesRestored()
 {
     m_standbyNamesRestoredAt = clusterNow();
     checkCommitSafety({});
@@ -121,7 +121,7 @@ void ServerWatch::poll()
         return;
     checkDiskSpace();
     checkCollations();
-    Q_EMIT looking();
+    Q_EMIT pollStarted();
     m_server.ask(
         queries::pendingRestart(), 5s, [this](const Result<queries::PendingRestart> &pending) {
             if (pending && m_timer.isActive())

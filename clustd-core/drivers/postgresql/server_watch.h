@@ -43,9 +43,9 @@ public:
     void end();
     void setSynchronous(bool isSynchronous) { m_isSynchronous = isSynchronous; }
     /// Records that clustd had to restore synchronous_standby_names after an outside change.
-    void noteRuleRestored();
+    void recordStandbyNamesRestored();
     /// Whether this machine's collation version differs from the one that built the indexes.
-    [[nodiscard]] bool sortsOtherwise() const
+    [[nodiscard]] bool hasCollationMismatch() const
     {
         return m_reportedAlarms.contains(QStringLiteral("collation-differs"));
     }
@@ -54,7 +54,7 @@ Q_SIGNALS:
     /// Raises or clears an alarm, like Driver::alarmed().
     void alarmed(const QString &code, const QString &what);
     /// Emitted at each poll, so that the driver can run its other periodic checks.
-    void looking();
+    void pollStarted();
     /// Asks the driver to restart the local replica, which does not interrupt the primary.
     void restartWanted(const QString &why);
 

@@ -27,7 +27,7 @@ inline constexpr QStringView kIsStreaming
 
 /// SQL that terminates the active client sessions if replay is blocked. It has no final ';', so
 /// that the caller can append conditions.
-[[nodiscard]] inline QString endQueries()
+[[nodiscard]] inline QString terminateBlockingQueriesSql()
 {
     return QStringLiteral(
         "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type "
@@ -36,7 +36,7 @@ inline constexpr QStringView kIsStreaming
 }
 
 /// Truncates @p name as PostgreSQL truncates application names and slot names.
-[[nodiscard]] inline QString nameInServer(const QString &name)
+[[nodiscard]] inline QString truncatedServerName(const QString &name)
 {
     constexpr qsizetype kNameLengthMax = 63;
     return name.left(kNameLengthMax);

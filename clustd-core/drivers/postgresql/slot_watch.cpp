@@ -14,7 +14,7 @@ constexpr Duration kLostSlotAlarmDuration = 1h;
 QString fromIdleMirrorSlot(const QString &name)
 {
     return u"FROM pg_replication_slots WHERE slot_name = %1 AND slot_type = 'physical' AND NOT "
-           u"active"_s.arg(sqlText(name));
+           u"active"_s.arg(sqlLiteral(name));
 }
 
 /// SQL that creates or advances the local mirror of a primary's slot. The mirror is recreated if it
@@ -29,10 +29,10 @@ QString syncMirrorSlotSql(const QString &name, const QString &position)
           u"xmin IS NOT NULL OR catalog_xmin IS NOT NULL); SELECT "
           u"pg_create_physical_replication_slot(%2, %3) WHERE NOT EXISTS (SELECT FROM "
           u"pg_replication_slots WHERE slot_name = %2); "_s.arg(
-              fromIdleMirrorSlot(name), sqlText(name), keeps);
+              fromIdleMirrorSlot(name), sqlLiteral(name), keeps);
     if (!position.isEmpty())
         sql += u"SELECT pg_replication_slot_advance(slot_name, %2) %1 AND restart_lsn < least(%2, "
-               u"pg_last_wal_replay_lsn()); "_s.arg(fromIdleMirrorSlot(name), sqlText(position));
+               u"pg_last_wal_replay_lsn()); "_s.arg(fromIdleMirrorSlot(name), sqlLiteral(position));
     return sql;
 }
 
@@ -62,7 +62,7 @@ void SlotWatch::storeKnownSlots(const QString &master, const QSet<QString> &name
         m_storedSlots.write((QStringList{master} + names.values()).join(u' ').toUtf8());
 }
 
-void SlotWatch::noteOwn(const QStringList &names)
+void SlotWatch::recordLocalSlots(const QStringList &names)
 {
     QSet<QString> others;
     for (const QString &name : names) {
@@ -78,7 +78,7 @@ void SlotWatch::end()
     reportAlarm(u"slot-unused"_s, {});
 }
 
-void SlotWatch::look(const QString &master, PsqlSession &primary)
+void SlotWatch::syncFromPrimary(const QString &master, PsqlSession &primary)
 {
     primary.ask(queries::foreignSlots(), 5s,
         [this, master, isLocalPrimary = &primary == &m_server](

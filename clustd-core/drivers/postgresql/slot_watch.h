@@ -29,10 +29,10 @@ public:
     /// Reads the primary's slots, and updates the local mirrors and the alarms.
     /// @param master the name of the primary's machine
     /// @param primary a session with the primary; on the primary itself, the constructor's session
-    void look(const QString &master, PsqlSession &primary);
+    void syncFromPrimary(const QString &master, PsqlSession &primary);
     /// Records the slots of the local primary as it stops, since some may be newer than the last
     /// poll.
-    void noteOwn(const QStringList &names);
+    void recordLocalSlots(const QStringList &names);
     void end();
 
 Q_SIGNALS:

@@ -40,7 +40,7 @@ QString SynchronousStandbys::standbyNamesFor(const CommitRule &rule)
 {
     QStringList names;
     for (const QString &machine : rule.members)
-        names += nameInServer(machine);
+        names += truncatedServerName(machine);
     return rule.isSynchronous() ? u"ANY %1 (\"%2\")"_s.arg(rule.acks).arg(names.join(u"\", \""_s))
                                 : QString();
 }
@@ -54,7 +54,7 @@ bool SynchronousStandbys::isSetByClustd(const QString &value)
 QString SynchronousStandbys::applySql(const QString &names)
 {
     return u"ALTER SYSTEM SET synchronous_standby_names = %1; SELECT pg_reload_conf(); "_s.arg(
-        sqlText(names));
+        sqlLiteral(names));
 }
 
 void SynchronousStandbys::setRule(const CommitRule &rule)

@@ -28,7 +28,7 @@ class TestCopyPlaces : public QObject
         QFile file(at(path));
         return file.open(QIODevice::ReadOnly) ? file.readAll() : "nothing";
     }
-    [[nodiscard]] CopyPlaces::Wanted wanted(qint64 size = 1) const
+    [[nodiscard]] CopyPlaces::PrimaryLayout wanted(qint64 size = 1) const
     {
         return {{{{}, size}, {at(u"fast"_s), size}}, u"PG_15_1"_s};
     }
@@ -36,7 +36,7 @@ class TestCopyPlaces : public QObject
     {
         return CopyPlaces::find(at(u"data"_s), std::nullopt, former, wanted(size));
     }
-    /// As pg_basebackup does it by mapping().
+    /// As pg_basebackup does it by baseBackupOptions().
     void makeFresh() const
     {
         write(u"data/clustd-new/PG_VERSION"_s, "15");
@@ -67,9 +67,9 @@ private Q_SLOTS:
     {
         const auto places = find();
         QVERIFY(places);
-        QVERIFY(places->mapping().contains(u"--waldir="_s + at(u"wal/clustd-new"_s)));
+        QVERIFY(places->baseBackupOptions().contains(u"--waldir="_s + at(u"wal/clustd-new"_s)));
         makeFresh();
-        QVERIFY(places->clear());
+        QVERIFY(places->moveOldDataToTrash());
         QVERIFY(places->install());
         QCOMPARE(read(u"data/base/1"_s), "new"_ba);
         QCOMPARE(read(u"data/pg_wal/0001"_s), "new"_ba);
@@ -90,7 +90,7 @@ private Q_SLOTS:
         makeFresh();
         QVERIFY(QFile::remove(at(u"data/clustd-new/pg_wal"_s)));
         write(u"data/clustd-new/pg_wal/0002"_s, "of the backup");
-        QVERIFY(places->clear());
+        QVERIFY(places->moveOldDataToTrash());
         QVERIFY(places->install());
         QCOMPARE(read(u"wal/0002"_s), "of the backup"_ba);
         QVERIFY(QFileInfo(at(u"data/pg_wal"_s)).isSymLink());
@@ -109,14 +109,14 @@ private Q_SLOTS:
 
     void onlyWhatLiesInOnePlaceCanBeKept()
     {
-        QVERIFY(!find()->canKeep());
+        QVERIFY(!find()->canKeepOldData());
         QVERIFY(
             QFile::remove(at(u"data/pg_wal"_s)) && QFile::remove(at(u"data/pg_tblspc/16384"_s)));
         QVERIFY(QDir(at(u"fast/PG_15_1"_s)).removeRecursively());
         write(u"data/clustd-new/PG_VERSION"_s, "15");
         const auto places = find();
-        QVERIFY(places && places->canKeep());
-        const Result<QString> kept = places->keep();
+        QVERIFY(places && places->canKeepOldData());
+        const Result<QString> kept = places->keepOldData();
         QVERIFY(kept);
         QVERIFY(kept->startsWith(at(u"data.replaced-"_s)));
         QVERIFY(QFile::exists(*kept + u"/base/1"_s));

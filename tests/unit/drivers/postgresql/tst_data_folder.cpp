@@ -39,18 +39,18 @@ private Q_SLOTS:
     void replicasAreAdmittedOnce()
     {
         const QString file = write(u"pg_hba.conf"_s, "# mine\nlocal all all peer\n");
-        QVERIFY(*admitReplicas(file, u"postgres"_s, {}));
-        QVERIFY(!*admitReplicas(file, u"postgres"_s, {}));
+        QVERIFY(*addRequiredHbaRules(file, u"postgres"_s, {}));
+        QVERIFY(!*addRequiredHbaRules(file, u"postgres"_s, {}));
         const QByteArray text = read(u"pg_hba.conf"_s);
         QVERIFY(text.contains("host replication,postgres clustd all scram-sha-256\n"));
         QVERIFY(text.endsWith("# mine\nlocal all all peer\n"));
-        QVERIFY(!admitReplicas(m_folder.filePath(u"none/pg_hba.conf"_s), u"postgres"_s, {}));
+        QVERIFY(!addRequiredHbaRules(m_folder.filePath(u"none/pg_hba.conf"_s), u"postgres"_s, {}));
         // What stands above them outweighs them.
         write(u"pg_hba.conf"_s, "host all all all reject\n" + text);
-        QVERIFY(*admitReplicas(file, u"postgres"_s, {}));
+        QVERIFY(*addRequiredHbaRules(file, u"postgres"_s, {}));
         // The mark alone lets nobody in.
         write(u"pg_hba.conf"_s, text.left(text.indexOf('\n') + 1) + "local all all peer\n");
-        QVERIFY(*admitReplicas(file, u"postgres"_s, {}));
+        QVERIFY(*addRequiredHbaRules(file, u"postgres"_s, {}));
     }
 
     void anAccessFileKeepsItsPlaceAndMode()
@@ -60,7 +60,7 @@ private Q_SLOTS:
             QFile::setPermissions(file, QFile::ReadOwner | QFile::WriteOwner | QFile::ReadGroup));
         const auto mode = QFile::permissions(file);
         QVERIFY(QFile::link(file, m_folder.filePath(u"link"_s)));
-        QVERIFY(*admitReplicas(m_folder.filePath(u"link"_s), u"postgres"_s, {}));
+        QVERIFY(*addRequiredHbaRules(m_folder.filePath(u"link"_s), u"postgres"_s, {}));
         QVERIFY(QFileInfo(m_folder.filePath(u"link"_s)).isSymLink());
         QVERIFY(read(u"rules"_s).contains("clustd"));
         QCOMPARE(QFile::permissions(file), mode);
@@ -71,10 +71,10 @@ private Q_SLOTS:
         QVERIFY(QDir(m_folder.path()).mkpath(u"restored"_s));
         const DataFolder folder(m_folder.filePath(u"restored"_s), std::nullopt);
         write(u"restored/recovery.signal"_s, {});
-        QVERIFY(folder.isRestored());
+        QVERIFY(folder.isRestorePending());
         QVERIFY(folder.setStandby(true));
         QVERIFY(folder.setStandby(false)); // As PostgreSQL does it when it promotes
-        QVERIFY(!folder.isRestored());
+        QVERIFY(!folder.isRestorePending());
     }
 
     void anotherProcessWithItsNumberIsNoServer()
@@ -105,13 +105,13 @@ private Q_SLOTS:
     void theSystemStartsItNoMore()
     {
         const QString file = write(u"start.conf"_s, "# auto, manual or disabled\n\nauto\n");
-        QVERIFY(*leaveStartToUs(file, {}));
+        QVERIFY(*disableAutoStart(file, {}));
         QCOMPARE(read(u"start.conf"_s), "# auto, manual or disabled\n\nmanual\n"_ba);
-        QVERIFY(!*leaveStartToUs(file, {}));
+        QVERIFY(!*disableAutoStart(file, {}));
         // Debian takes both of these for 'auto'.
-        QVERIFY(*leaveStartToUs(m_folder.filePath(u"none"_s), {}));
+        QVERIFY(*disableAutoStart(m_folder.filePath(u"none"_s), {}));
         QCOMPARE(read(u"none"_s), "manual\n"_ba);
-        QVERIFY(*leaveStartToUs(write(u"start.conf"_s, "auto # at boot\n"), {}));
+        QVERIFY(*disableAutoStart(write(u"start.conf"_s, "auto # at boot\n"), {}));
         QCOMPARE(read(u"start.conf"_s), "manual # at boot\n"_ba);
     }
 
@@ -135,7 +135,7 @@ private Q_SLOTS:
         for (const char *name : {"00000002.history", "00000003.history", "00000004.history",
                  "000000030000000000000001"})
             write(u"pg_wal/"_s + QString::fromLatin1(name), "1\t0/3000028\tparted\n");
-        DataFolder(m_folder.path(), std::nullopt).forgetStrangeTimelines(2);
+        DataFolder(m_folder.path(), std::nullopt).removeUnusedTimelineHistories(2);
         QCOMPARE(QDir(m_folder.filePath(u"pg_wal"_s)).entryList({u"*.history"_s}),
             QStringList({u"00000002.history"_s, u"00000003.history"_s}));
     }

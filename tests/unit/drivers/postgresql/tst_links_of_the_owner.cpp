@@ -85,8 +85,8 @@ private Q_SLOTS:
         (void)folder.setStandby(true);
         (void)folder.setOwn({{u"port"_s, u"5433"_s}});
         (void)folder.writePassword("abc");
-        (void)admitReplicas(at(u"home/data/pg_hba.conf"_s), u"postgres"_s, m_owner);
-        (void)leaveStartToUs(at(u"home/data/start.conf"_s), m_owner);
+        (void)addRequiredHbaRules(at(u"home/data/pg_hba.conf"_s), u"postgres"_s, m_owner);
+        (void)disableAutoStart(at(u"home/data/start.conf"_s), m_owner);
         QCOMPARE(whatIsRoots(), before);
         QVERIFY(folder.isStandby());
         QCOMPARE(QFileInfo(folder.signalFile()).ownerId(), m_owner.uid);
@@ -110,7 +110,7 @@ private Q_SLOTS:
         const QStringList before = whatIsRoots();
         const auto places = CopyPlaces::find(at(u"home/data"_s), m_owner, {}, {});
         QVERIFY(places);
-        QVERIFY(!places->clear());
+        QVERIFY(!places->moveOldDataToTrash());
         (void)places->install();
         QCOMPARE(whatIsRoots(), before);
     }
@@ -119,7 +119,7 @@ private Q_SLOTS:
     void tablespacesAreNotMadeInFoldersOfRoot()
     {
         const QStringList before = whatIsRoots();
-        const CopyPlaces::Wanted wanted{{{at(u"roots/space"_s), 1}}, u"PG_15_1"_s};
+        const CopyPlaces::PrimaryLayout wanted{{{at(u"roots/space"_s), 1}}, u"PG_15_1"_s};
         const auto places = CopyPlaces::find(at(u"home/data"_s), m_owner, {}, wanted);
         QVERIFY(!places);
         QVERIFY2(
@@ -135,8 +135,8 @@ private Q_SLOTS:
         QCOMPARE(QFileInfo(data).ownerId(), m_owner.uid);
         write(u"roots/15/data/PG_VERSION"_s, "15");
         const auto places = CopyPlaces::find(data, m_owner, {}, {});
-        QVERIFY(places && places->canKeep());
-        const Result<QString> kept = places->keep();
+        QVERIFY(places && places->canKeepOldData());
+        const Result<QString> kept = places->keepOldData();
         QVERIFY(kept && QFile::exists(*kept + u"/PG_VERSION"_s));
         QCOMPARE(QFileInfo(data).ownerId(), m_owner.uid);
         makeFolder(u"roots/15/data/pg_wal"_s, m_owner.uid);

@@ -36,13 +36,13 @@ private Q_SLOTS:
         constexpr qint64 kMegabyte = 1 << 20;
         ReplicaWatch watch({u"c"_s, u"cm-2"_s, m_root.path()}, u"db"_s, 16 * kMegabyte, nullptr);
         const ReplicaWatch::Progress frozen{true, true, kMegabyte, kMegabyte, kMegabyte, {}, false};
-        watch.note(frozen);
+        watch.recordProgress(frozen);
         QVERIFY(!watch.isLate());
         Topology topology;
         topology.master = u"cm-1"_s;
         topology.written = 60 * kMegabyte;
         watch.setTopology(topology);
-        watch.note(frozen);
+        watch.recordProgress(frozen);
         QVERIFY(watch.isLate());
         QCOMPARE(watch.lag(), std::optional(59 * kMegabyte));
     }

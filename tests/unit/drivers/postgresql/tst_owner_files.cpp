@@ -62,9 +62,9 @@ private Q_SLOTS:
         settings.owner = Account();
         settings.owner->uid = kDatabase;
         settings.dataFolder = path(u"own/15/main"_s);
-        QCOMPARE(settings.placeFault(), QString());
+        QCOMPARE(settings.locationError(), QString());
         settings.dataFolder = path(u"cron.d"_s);
-        QVERIFY(settings.placeFault().contains(u"install -d"));
+        QVERIFY(settings.locationError().contains(u"install -d"));
     }
 
 private:

@@ -78,7 +78,7 @@ QString shown(const queries::Standbys &row)
     return text;
 }
 
-QString shown(const CopyPlaces::Wanted &row)
+QString shown(const CopyPlaces::PrimaryLayout &row)
 {
     QString text = row.versionDirectoryName;
     for (const CopyPlaces::Tablespace &tablespace : row.tablespaces)

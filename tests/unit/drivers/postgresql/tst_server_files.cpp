@@ -46,7 +46,7 @@ class TestServerFiles : public QObject
     static ControlData control(int connections)
     {
         ControlData data;
-        data.leastOfReplica[u"max_connections"_s] = connections;
+        data.replicaMinimums[u"max_connections"_s] = connections;
         return data;
     }
 
@@ -103,10 +103,10 @@ private Q_SLOTS:
             u"Bytes per WAL segment:                16777216"_s};
         const auto data = ControlData::fromLines(lines);
         QVERIFY(data);
-        QCOMPARE(data->system, u"7721968849635991634"_s);
+        QCOMPARE(data->systemIdentifier, u"7721968849635991634"_s);
         QCOMPARE(data->checkpoint, 0x101500830ULL);
-        QCOMPARE(data->leastOfReplica.value(u"max_connections"_s), 200);
-        QVERIFY(!data->isOfPrimary());
+        QCOMPARE(data->replicaMinimums.value(u"max_connections"_s), 200);
+        QVERIFY(!data->lastRanAsPrimary());
         QVERIFY(!ControlData::fromLines({u"pg_controldata: could not open file"_s}));
     }
 
@@ -171,9 +171,9 @@ private Q_SLOTS:
         const QStringList restored
             = serverOptions(StartAs::Restored, settings, config, control(200));
         QVERIFY(!restored.contains(u"recovery_target_time="_s));
-        QCOMPARE(tooSmallForReplica(config, control(200)),
+        QCOMPARE(settingsBelowPrimary(config, control(200)),
             QStringList{u"max_connections is 100 here and 200 on the primary"_s});
-        QVERIFY(tooSmallForReplica(config, control(50)).isEmpty());
+        QVERIFY(settingsBelowPrimary(config, control(50)).isEmpty());
         config.set(u"synchronous_commit"_s, u"remote_apply"_s);
         QVERIFY(serverOptions(StartAs::Primary, settings, config, control(1))
                     .contains(u"synchronous_commit=remote_apply"_s));

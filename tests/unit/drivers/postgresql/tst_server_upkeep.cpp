@@ -73,11 +73,11 @@ private Q_SLOTS:
             [&alarms](const QString &code, const QString &what) { alarms[code] = what; });
 
         session.setServer(psqlWithSlot(u"debezium|logical||lost"_s));
-        watch.look(u"cm-1"_s, session);
+        watch.syncFromPrimary(u"cm-1"_s, session);
         QTRY_VERIFY(alarms.value(u"slot-lost"_s).contains(u"debezium has fallen behind"));
 
         session.setServer(psqlWithSlot(u"debezium|logical|0/3A|reserved"_s));
-        watch.look(u"cm-1"_s, session);
+        watch.syncFromPrimary(u"cm-1"_s, session);
         QTRY_COMPARE(alarms.value(u"slot-lost"_s), QString());
     }
 
