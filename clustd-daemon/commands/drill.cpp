@@ -20,7 +20,7 @@ using control::ClusterStatus;
 using wire::ResponseError;
 
 constexpr auto kLookEvery = 200ms;
-constexpr auto kProbeTimeout = 15s; ///< The alarm `address-unreachable` takes about 5 s.
+constexpr auto kAddressProbeTimeout = 15s; ///< The alarm `address-unreachable` takes about 5 s.
 
 /// Why this is no time to rehearse, or nothing.
 std::optional<ResponseError> objection(const ClusterStatus &status)
@@ -71,7 +71,7 @@ struct Probed
 /// Waits until every machine that probes has reached the master, or one has raised the alarm.
 Probed awaitProbes(ControlSession &session)
 {
-    const QDeadlineTimer deadline(kProbeTimeout);
+    const QDeadlineTimer deadline(kAddressProbeTimeout);
     Probed probed;
     do {
         const ControlSession::Answer answer = session.request(u"get_cluster"_s);
