@@ -77,6 +77,10 @@ private:
     QMap<QString, Admission> m_byId; ///< Keyed by the machine id in lower case.
 };
 
+/// In a sealed answer, this prefix marks an admission that the inviter has heard of but that its
+/// file does not reflect yet. The joiner needs its number, to sign a higher one.
+inline constexpr QLatin1StringView kPendingPrefix("pending: ");
+
 /// The line that binds a sealed answer to one joining machine. The nonce is hex-encoded, so the
 /// daemon cannot inject further lines through it.
 [[nodiscard]] QString nonceLine(const QString &nonce);

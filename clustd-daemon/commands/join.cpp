@@ -61,7 +61,9 @@ Result<OwnFile> ownFileOf(const JoinRequest &request, const JoinRequest::Answer 
     if (!yaml)
         return fail(yaml.error());
     own.loaded = config::parseConfig(*yaml, path);
-    own.admissions.add(request.key().sign(entry, own.admissions.numberOf(entry.id) + 1));
+    const quint64 latest
+        = std::max(own.admissions.numberOf(entry.id), answer.pending.numberOf(entry.id));
+    own.admissions.add(request.key().sign(entry, latest + 1));
     return own;
 }
 
@@ -175,7 +177,9 @@ Result<void> prepareState(const OwnFile &own, FirstStart &start, const JoinReque
     const std::optional<LocalDatabase> database = databaseOfJoiner(config);
     if (!done || !database)
         return done;
-    if (arguments.isSet(u"replace-data"_s) && database->isUsed())
+    // An unused database is always replaced. If it comes from the same disk image as the master's,
+    // it has the same system identifier but other WAL, and could never follow.
+    if (database->isUsed() ? arguments.isSet(u"replace-data"_s) : answer.hasMaster)
         database->requestReplacement();
     else
         database->cancelReplacement();

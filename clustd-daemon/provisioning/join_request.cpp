@@ -107,6 +107,12 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
             {}});
     answer.notes = JoinNotes::fromLines(lines);
     answer.admissions = runner::Admissions(*m_key, lines);
+    QStringList pending;
+    for (const QString &line : lines) {
+        if (line.startsWith(runner::kPendingPrefix))
+            pending += line.sliced(runner::kPendingPrefix.size());
+    }
+    answer.pending = runner::Admissions(*m_key, pending);
     return answer;
 }
 

@@ -36,11 +36,12 @@ public:
     /// From now on it has.
     [[nodiscard]] Result<void> noteDone() const { return writeNote(true); }
 
-    /// The seal covers the first three members. The others come from the inviter's daemon.
+    /// The seal covers the first four members. The others come from the inviter's daemon.
     struct Answer
     {
         QByteArray yaml;
         runner::Admissions admissions;
+        runner::Admissions pending; ///< See runner::kPendingPrefix.
         JoinNotes notes;
         bool isOpen = false; ///< The line is also for a machine that the file does not list
         bool hasMaster = false;

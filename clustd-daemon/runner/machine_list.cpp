@@ -42,6 +42,7 @@ void MachineList::follow()
     const auto handleOutcome = [this](const Outcome &outcome) {
         m_isBusy = false;
         if (outcome.known) {
+            m_knownLines = *outcome.known;
             m_host.setAlarm(u"admission-waits"_s, outcome.alarm);
             m_line.say(runner::AdmissionsKnown{*outcome.known, true});
         }
@@ -126,10 +127,15 @@ QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteAr
     return {};
 }
 
-void MachineList::complete(runner::ConfigReadFor &answer, const QString &nonce) const
+void MachineList::complete(
+    runner::ConfigReadFor &answer, const QString &nonce, const QStringList &known) const
 {
     if (const std::optional<JoinKey> key = JoinKey::readFrom(m_stateFolder)) {
         answer.admissions = Admissions::readFrom(*key, m_stateFolder).lines();
+        for (const QString &line : known) {
+            if (!answer.admissions.contains(line))
+                answer.admissions += runner::kPendingPrefix + line;
+        }
         answer.admissions
             += QString::fromUtf8(runner::readStateFile(m_stateFolder, runner::kJoinNotesName))
                    .split(u'\n', Qt::SkipEmptyParts);

@@ -28,7 +28,10 @@ public:
     /// Applies pending admissions. Call it when a new daemon has started, and after a reload.
     void follow();
     /// Adds the admissions, the join notes and the seal to the answer for a joining machine.
-    void complete(runner::ConfigReadFor &answer, const QString &nonce) const;
+    /// Thread: any. @param known a copy of knownLines()
+    void complete(
+        runner::ConfigReadFor &answer, const QString &nonce, const QStringList &known) const;
+    [[nodiscard]] const QStringList &knownLines() const { return m_knownLines; }
 
 private:
     struct Outcome
@@ -51,6 +54,7 @@ private:
     runner::DaemonLine &m_line;
     runner::ServicesHost &m_host;
     QStringList m_pendingLines; ///< Admissions from the daemon that are not yet processed.
+    QStringList m_knownLines; ///< The latest admission of each machine, stored or pending.
     bool m_isBusy = false;
     bool m_isRerunDue = false; ///< follow() was called while the worker was busy.
     // Only the worker thread uses these two.

@@ -282,9 +282,9 @@ void Runner::answer(const runner::ReadConfigFor &question)
     ++m_handouts;
     m_stateWorker.run(
         [question, &machines = std::as_const(m_machines), yaml = m_reader.latest().yaml,
-            file = m_setup.config.file] {
+            file = m_setup.config.file, known = m_machines.knownLines()] {
             runner::ConfigReadFor answer = readConfigFor(question, yaml, file);
-            machines.complete(answer, question.nonce);
+            machines.complete(answer, question.nonce, known);
             return answer;
         },
         [this, question](const runner::ConfigReadFor &read) {

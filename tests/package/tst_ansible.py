@@ -258,10 +258,7 @@ def takes_over_a_database(cluster):
     site = cluster.site = Site(cluster, "postgresql", f"--postgresql {version}/main")
     site.hosts["cm-3"] = {"clustd_role": "witness"}
     first = site.machines["cm-2"]
-    # The machines share one root. A separate installation has a database with its own system identifier.
-    recreate = f"pg_dropcluster --stop {version} main && pg_createcluster --start {version} main"
-    done = site.machines["cm-1"].enter("env", "-C", "/", "LC_ALL=C", "sh", "-c", recreate)
-    lab.check(f"no new database on cm-1: {done.stderr}", done.returncode == 0)
+    # The machines share one root, so their databases have the same system identifier.
     lab.until("the database runs", lambda: sql(first, "select 1").returncode == 0)
     for statement in ("create table kept as select 42", "alter system set listen_addresses = '*'"):
         lab.check(f"failed: {statement}", sql(first, statement).returncode == 0)

@@ -219,6 +219,23 @@ private Q_SLOTS:
             left.err.contains("cm-3: the configuration of cm-1 still lists"), left.err.constData());
     }
 
+    void aMachineRejoinsBeforeAToolHasRemovedIt()
+    {
+        growToThree();
+        for (const int i : {0, 1})
+            QVERIFY(QFile::setPermissions(m_hosts->file(i), QFile::ReadOwner));
+        const CommandResult left = m_hosts->clustd(2, {u"leave"_s});
+        QVERIFY2(left.code == 0, left.err.constData());
+        QTRY_VERIFY_WITH_TIMEOUT(says(0, "admission-waits"), kWait);
+        const CommandResult joined = m_hosts->clustd(2,
+            m_hosts->invite({u"--new"_s, u"cm-3"_s}).value(0)
+                + QStringList{u"--address"_s, m_hosts->member(2)});
+        QVERIFY2(joined.code == 0, joined.err.constData());
+        m_hosts->start(2);
+        QTRY_VERIFY_WITH_TIMEOUT(!says(0, "admission-waits"), kWait);
+        QTRY_COMPARE_WITH_TIMEOUT(voters(0), 3, kWait);
+    }
+
     void aNameMovesToAnotherAddressOnlyByInvitation()
     {
         join(1);
