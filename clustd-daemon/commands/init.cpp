@@ -11,9 +11,9 @@
 #include "provisioning/check_choice.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/differences.h"
+#include "provisioning/driver_hooks.h"
 #include "provisioning/invitations.h"
 #include "provisioning/keepalived.h"
-#include "provisioning/local_database.h"
 #include "provisioning/membership.h"
 #include "provisioning/neighbours.h"
 #include "provisioning/programs.h"
@@ -79,9 +79,9 @@ Result<bool> beginsAlone(const NewCluster &cluster, const config::Config &config
     const FirstStart &start, const Arguments &arguments)
 {
     const bool namesOthers = !cluster.others.isEmpty();
-    const std::optional<LocalDatabase> database = LocalDatabase::of(config);
+    const auto database = localDataOf(config);
     if (namesOthers
-        && (!start.startsClustd() || (database && !database->isUsed())
+        && (!start.startsClustd() || (database && !database->hasUserData())
             || cluster.preferred.value(0, cluster.self.id) != cluster.self.id))
         return false;
     if (const QString other = clustdElsewhere(config); !other.isEmpty()) {
@@ -107,11 +107,26 @@ Result<bool> beginsAlone(const NewCluster &cluster, const config::Config &config
 /// "nginx at 10.0.0.100"; empty: nothing is to run yet.
 QString serviceText(const NewCluster &cluster)
 {
-    QStringList names = QStringList{cluster.postgresql} + cluster.services << cluster.compose;
+    QStringList first;
+    QStringList last;
+    for (const TypeOption &option : typeOptions())
+        (option.startOrder == TypeOption::StartOrder::First ? first : last)
+            += cluster.optionValues.value(option.name);
+    QStringList names = first + cluster.services + last;
     names.removeAll(QString());
     const QString address = cluster.address.section(u'/', 0, 0);
     return names.join(u", "_s) + (names.isEmpty() || address.isEmpty() ? QString() : u" at "_s)
         + address;
+}
+
+QStringList takeoverEffects(const NewCluster &cluster)
+{
+    QStringList effects;
+    for (const TypeOption &option : typeOptions()) {
+        if (cluster.optionValues.contains(option.name) && !option.takeoverEffect.isEmpty())
+            effects += cluster.optionValues.value(option.name) + u' ' + option.takeoverEffect;
+    }
+    return effects;
 }
 
 QStringList changesFor(
@@ -125,9 +140,9 @@ QStringList changesFor(
     if (!isAlone && !serviceText(cluster).isEmpty())
         changes += u"%1 is DOWN until all machines have joined; without --machine it would be "
                    u"served at once"_s.arg(serviceText(cluster));
-    else if (!cluster.postgresql.isEmpty())
-        changes += u"%1 restarts once, for about 2 s"_s.arg(cluster.postgresql);
-    if (const auto database = LocalDatabase::of(config); isAlone && database && !database->isUsed())
+    else
+        changes += takeoverEffects(cluster);
+    if (const auto database = localDataOf(config); isAlone && database && !database->hasUserData())
         changes += u"%1 is EMPTY here, and the other machines will get a copy of it; if your data "
                    u"are on another machine, run init there"_s.arg(database->name());
     return changes;
@@ -234,9 +249,12 @@ ExitCode startFirst(const config::Loaded &loaded, FirstStart &start, const Argum
 /// The options that say what to set up. An interrupted init resumes only if they are the same.
 QString optionsKey(const Arguments &arguments)
 {
+    QStringList names{u"vip"_s, u"service"_s};
+    for (const TypeOption &option : typeOptions())
+        names += option.name;
+    names += QStringList{u"address"_s, u"interface"_s, u"machine"_s, u"prefer"_s};
     QStringList words;
-    for (const QString &name : {u"vip"_s, u"service"_s, u"postgresql"_s, u"compose"_s, u"address"_s,
-             u"interface"_s, u"machine"_s, u"prefer"_s})
+    for (const QString &name : std::as_const(names))
         words += arguments.values(name).join(u',');
     if (arguments.isSet(u"everywhere"_s))
         words += u"everywhere"_s;
@@ -402,40 +420,30 @@ Command initCommand()
           u"ADDRESS is 10.0.0.2, 10.0.0.2:3001 or NAME=10.0.0.2. With --instance NAME it sets up "
           u"one more clustd beside those that are here, on the next free port. Exit code 7: it is "
           u"unfinished, and the same command finishes it."_s;
-    command.options
-        = QList<QCommandLineOption>{{u"vip"_s,
-                                        u"A floating address for the master, e.g. 10.0.0.100/24."_s,
-                                        u"ADDRESS"_s},
-              {u"service"_s,
-                  u"A systemd unit to run, e.g. nginx or backup.timer; repeat it for each."_s,
-                  u"UNIT"_s},
-              {u"once"_s, u"The units run on the master alone (default)."_s},
-              {u"everywhere"_s,
-                  u"The units run on all machines, and only the address moves: for a web server or proxy."_s},
-              {u"no-check"_s, u"Do not probe the ports of the units, and write no health check."_s},
-              {u"postgresql"_s,
-                  u"The PostgreSQL cluster to run, as pg_lsclusters shows it, e.g. 15/main, or its "
-                  u"data "
-                  u"directory; the other machines become replicas."_s,
-                  u"CLUSTER"_s},
-              {u"compose"_s,
-                  u"The folder of the Docker Compose project to run, e.g. /srv/web. Its data stay "
-                  u"where "
-                  u"they are."_s,
-                  u"FOLDER"_s},
-              {u"address"_s,
-                  u"This machine, as the others reach it (default: its address beside the floating one, or its only one)."_s,
-                  u"ADDRESS"_s},
-              {u"interface"_s,
-                  u"The interface for the floating address (default: the one in its network)."_s,
-                  u"NAME"_s},
-              {u"machine"_s,
-                  u"Another machine; repeat it for each. The lines are then for these alone."_s,
-                  u"ADDRESS"_s},
-              {u"prefer"_s,
-                  u"The machine that should be master, by its host name; repeat it for the next best. It also sets failback: 5m, and each failback is a switchover."_s,
-                  u"NAME"_s}}
-        + FirstStart::options();
+    command.options = QList<QCommandLineOption>{
+        {u"vip"_s, u"A floating address for the master, e.g. 10.0.0.100/24."_s, u"ADDRESS"_s},
+        {u"service"_s, u"A systemd unit to run, e.g. nginx or backup.timer; repeat it for each."_s,
+            u"UNIT"_s},
+        {u"once"_s, u"The units run on the master alone (default)."_s},
+        {u"everywhere"_s,
+            u"The units run on all machines, and only the address moves: for a web server or proxy."_s},
+        {u"no-check"_s, u"Do not probe the ports of the units, and write no health check."_s}};
+    for (const TypeOption &option : typeOptions())
+        command.options += QCommandLineOption(option.name, option.description, option.valueName);
+    const QList<QCommandLineOption> machineOptions{
+        {u"address"_s,
+            u"This machine, as the others reach it (default: its address beside the floating one, or its only one)."_s,
+            u"ADDRESS"_s},
+        {u"interface"_s,
+            u"The interface for the floating address (default: the one in its network)."_s,
+            u"NAME"_s},
+        {u"machine"_s,
+            u"Another machine; repeat it for each. The lines are then for these alone."_s,
+            u"ADDRESS"_s},
+        {u"prefer"_s,
+            u"The machine that should be master, by its host name; repeat it for the next best. It also sets failback: 5m, and each failback is a switchover."_s,
+            u"NAME"_s}};
+    command.options += machineOptions + FirstStart::options();
     command.isLocal = true;
     command.run = executeInit;
     return command;

@@ -1,12 +1,11 @@
 #include "commands/init_answers.h"
 
 #include "config/host.h"
-#include "drivers/container/container_examination.h"
 #include "drivers/contract/interface_address.h"
+#include "provisioning/driver_hooks.h"
 #include "provisioning/neighbours.h"
 #include "util/words.h"
 
-#include <QFileInfo>
 #include <QHostAddress>
 
 namespace clustd::daemon {
@@ -26,6 +25,17 @@ tl::unexpected<Error> missing(const QString &option, const QString &remedy)
     return fail(ErrorCode::Usage, u"init"_s, u"--%1 is missing"_s.arg(option), remedy);
 }
 
+/// Makes @p word the value of the first option whose driver type recognizes it.
+void assignToTypeOption(NewCluster &cluster, const QString &word)
+{
+    for (const TypeOption &option : typeOptions()) {
+        if (option.type->provisioning().recognizesValue(word)) {
+            cluster.optionValues.insert(option.name, word);
+            return;
+        }
+    }
+}
+
 void askForService(NewCluster &cluster, Questions &questions)
 {
     const QStringList words
@@ -42,24 +52,25 @@ void askForService(NewCluster &cluster, Questions &questions)
             cluster.address = word;
         else if (!word.contains(u'/'))
             cluster.services += word;
-        else if (word.startsWith(u'/') && !QFileInfo::exists(word + u"/PG_VERSION"_s))
-            cluster.compose = word;
         else
-            cluster.postgresql = word;
+            assignToTypeOption(cluster, word);
     }
 }
 
 Result<void> readService(NewCluster &cluster, const Arguments &arguments, Questions &questions)
 {
     if (cluster.others.isEmpty() && cluster.address.isEmpty() && cluster.services.isEmpty()
-        && cluster.postgresql.isEmpty() && cluster.compose.isEmpty())
+        && cluster.optionValues.isEmpty())
         askForService(cluster, questions);
     if (const auto fault = cluster.address.isEmpty()
             ? std::nullopt
             : drivers::faultOfServiceAddress(cluster.address))
         return fail(ErrorCode::Config, u"--vip"_s, fault->what, fault->remedy);
-    if (!cluster.compose.isEmpty())
-        cluster.composeOptions = drivers::composeOptionsIn(cluster.compose);
+    for (const TypeOption &option : typeOptions()) {
+        if (const QString value = cluster.optionValues.value(option.name); !value.isEmpty())
+            cluster.detectedKeys.insert(
+                option.name, option.type->provisioning().detectEntryKeys(value));
+    }
     if (!cluster.services.isEmpty() && !cluster.address.isEmpty() && !cluster.areServicesEverywhere
         && !arguments.isSet(u"once"_s))
         cluster.areServicesEverywhere = questions.askYesOrNo(
@@ -155,8 +166,10 @@ Result<NewCluster> readRequestedCluster(const Arguments &arguments, int port)
     cluster.address = arguments.value(u"vip"_s);
     cluster.interface = arguments.value(u"interface"_s);
     cluster.services = arguments.values(u"service"_s);
-    cluster.postgresql = arguments.value(u"postgresql"_s);
-    cluster.compose = arguments.value(u"compose"_s);
+    for (const TypeOption &option : typeOptions()) {
+        if (const QString value = arguments.value(option.name); !value.isEmpty())
+            cluster.optionValues.insert(option.name, value);
+    }
     cluster.preferred = arguments.values(u"prefer"_s);
     cluster.areServicesEverywhere = arguments.isSet(u"everywhere"_s);
     if (cluster.areServicesEverywhere && arguments.isSet(u"once"_s))

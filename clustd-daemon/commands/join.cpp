@@ -9,8 +9,8 @@
 #include "output.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/differences.h"
+#include "provisioning/driver_hooks.h"
 #include "provisioning/join_request.h"
-#include "provisioning/local_database.h"
 #include "provisioning/membership.h"
 #include "provisioning/neighbours.h"
 #include "provisioning/programs.h"
@@ -83,9 +83,7 @@ QStringList databaseHosts(const config::Config &config, const QString &inviter)
 bool arePortsOpen(const JoinRequest &request, const config::Config &config)
 {
     const QString there = request.inviter().host();
-    const bool isWitness = config.cluster.role == MachineRole::Witness;
-    const std::optional<LocalDatabase> database
-        = isWitness ? std::nullopt : LocalDatabase::of(config);
+    const auto database = managedDataOf(config);
     // Where a server holds the port already, for this machine alone, listen at the outer address.
     std::list<QTcpServer> listeners;
     QList<quint16> ports;
@@ -127,10 +125,10 @@ bool look(FirstStart &start, const JoinRequest &request, const JoinRequest::Answ
     bool isReady = start.look(config, questions.isAnybodyThere());
     if (start.startsClustd())
         isReady = arePortsOpen(request, config) && isReady;
-    const std::optional<LocalDatabase> database = LocalDatabase::of(config);
+    const auto database = managedDataOf(config);
     // Before there is a master, the database here may be the one that is meant (D8).
-    if (database && config.cluster.role != MachineRole::Witness && answer.hasMaster
-        && database->isUsed() && !arguments.isSet(u"replace-data"_s)) {
+    if (database && answer.hasMaster && database->hasUserData()
+        && !arguments.isSet(u"replace-data"_s)) {
         printNote(answer.notes.isDatabaseEmpty
                 ? u"%1 has data here, but the cluster's database was EMPTY when this line was "
                   u"printed: you probably ran init on the wrong machine. Run 'clustd leave' there, "
@@ -143,18 +141,13 @@ bool look(FirstStart &start, const JoinRequest &request, const JoinRequest::Answ
     return isReady;
 }
 
-std::optional<LocalDatabase> databaseOfJoiner(const config::Config &config)
-{
-    return config.cluster.role == MachineRole::Witness ? std::nullopt : LocalDatabase::of(config);
-}
-
 QStringList changesToDatabase(const config::Config &config, const JoinNotes &notes)
 {
-    const std::optional<LocalDatabase> database = databaseOfJoiner(config);
+    const auto database = managedDataOf(config);
     QStringList changes
         = database ? database->missingAccessRules(notes.accessRules) : QStringList();
     for (QString &rule : changes)
-        rule.prepend(u"pg_hba.conf gets the line: "_s);
+        rule.prepend(database->accessFileName() + u" gets the line: "_s);
     return changes;
 }
 
@@ -174,15 +167,13 @@ Result<void> prepareState(const OwnFile &own, FirstStart &start, const JoinReque
     }
     if (done)
         done = storeJoinKey(config, request.key(), own.admissions);
-    const std::optional<LocalDatabase> database = databaseOfJoiner(config);
+    const auto database = managedDataOf(config);
     if (!done || !database)
         return done;
     // An unused database is always replaced. If it comes from the same disk image as the master's,
     // it has the same system identifier but other WAL, and could never follow.
-    if (database->isUsed() ? arguments.isSet(u"replace-data"_s) : answer.hasMaster)
-        database->requestReplacement();
-    else
-        database->cancelReplacement();
+    database->setReplacementRequested(
+        database->hasUserData() ? arguments.isSet(u"replace-data"_s) : answer.hasMaster);
     return database->addAccessRules(answer.notes.accessRules);
 }
 

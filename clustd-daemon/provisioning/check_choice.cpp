@@ -157,8 +157,8 @@ bool startsAfterItsBackends(const QString &unit, const NewCluster &cluster)
 {
     const QStringList later = cluster.services.mid(cluster.services.indexOf(unit) + 1);
     // A unit may reach the database at the virtual IP, which is added after the units.
-    return std::none_of(later.begin(), later.end(), isServiceUnit) && cluster.compose.isEmpty()
-        && cluster.postgresql.isEmpty();
+    return std::none_of(later.begin(), later.end(), isServiceUnit)
+        && cluster.optionValues.isEmpty();
 }
 
 QStringList addHealthChecks(NewCluster &cluster)

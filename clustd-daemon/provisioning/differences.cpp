@@ -1,12 +1,7 @@
 #include "provisioning/differences.h"
 
-#include "drivers/container/container_settings.h"
-#include "drivers/contract/driver_type.h"
-#include "drivers/systemd/systemd_settings.h"
-#include "provisioning/keepalived.h"
-#include "provisioning/local_database.h"
+#include "provisioning/driver_hooks.h"
 
-#include <QDir>
 #include <QHostAddress>
 
 #include <algorithm>
@@ -43,10 +38,7 @@ QString virtualIpDifference(const NewCluster &cluster, const config::Config &con
 QString unitDifference(const QString &unit, drivers::RunOn runOn, const config::Config &config)
 {
     for (const drivers::DriverConfig &driver : config.drivers) {
-        if (driver.type->name() != u"systemd")
-            continue;
-        const QString &configured = driver.own.as<drivers::SystemdSettings>().unit;
-        if (configured != unit && configured != unit + u".service"_s)
+        if (!driver.type->provisioning().runsUnit(driver, unit))
             continue;
         if (driver.runOn == runOn)
             return {};
@@ -56,12 +48,14 @@ QString unitDifference(const QString &unit, drivers::RunOn runOn, const config::
     return u"no driver runs the unit "_s + unit;
 }
 
-bool runsComposeProject(const QString &directory, const config::Config &config)
+QString serviceDifference(
+    const TypeOption &option, const QString &value, const config::Config &config)
 {
-    return std::ranges::any_of(config.drivers, [&](const drivers::DriverConfig &driver) {
-        return driver.type->name() == u"container"
-            && driver.own.as<drivers::ContainerSettings>().folder == QDir::cleanPath(directory);
-    });
+    for (const drivers::DriverConfig &driver : config.drivers) {
+        if (driver.type == option.type && driver.type->provisioning().runsService(driver, value))
+            return {};
+    }
+    return u"no driver runs the %1 %2"_s.arg(option.serviceKind, value);
 }
 
 bool listsMachine(const Member &member, const config::Config &config)
@@ -122,11 +116,11 @@ QStringList differencesFrom(const NewCluster &cluster, const config::Config &con
     for (const QString &unit : cluster.services)
         differences += unitDifference(unit,
             cluster.areServicesEverywhere ? drivers::RunOn::All : drivers::RunOn::Master, config);
-    if (const auto database = LocalDatabase::of(config); !cluster.postgresql.isEmpty()
-        && (!database || database->name() != QDir::cleanPath(cluster.postgresql)))
-        differences += u"no driver runs the PostgreSQL cluster "_s + cluster.postgresql;
-    if (!cluster.compose.isEmpty() && !runsComposeProject(cluster.compose, config))
-        differences += u"no driver runs the Compose project "_s + cluster.compose;
+    for (const TypeOption &option : typeOptions()) {
+        if (cluster.optionValues.contains(option.name))
+            differences
+                += serviceDifference(option, cluster.optionValues.value(option.name), config);
+    }
     for (const Member &other : cluster.others) {
         if (!listsMachine(other, config))
             differences += u"cluster.machines does not list %1%2"_s.arg(

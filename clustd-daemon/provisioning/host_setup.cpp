@@ -1,7 +1,7 @@
 #include "provisioning/host_setup.h"
 
+#include "provisioning/driver_hooks.h"
 #include "provisioning/keepalived_return.h"
-#include "provisioning/local_database.h"
 #include "provisioning/membership.h"
 #include "provisioning/programs.h"
 #include "provisioning/system_unit.h"
@@ -9,8 +9,6 @@
 #include <QCryptographicHash>
 #include <QFileInfo>
 #include <QJsonArray>
-
-#include <algorithm>
 
 namespace clustd::provisioning {
 
@@ -28,21 +26,18 @@ QStringList disabledUnitsOf(const Unfinished &record)
     return record.value(u"units"_s).toVariant().toStringList();
 }
 
-Result<void> permitDrivers(const config::Config &config, const config::Instance &instance)
+Result<void> installDropIns(const config::Config &config, const config::Instance &instance)
 {
-    const auto has = [&config](const QString &type) {
-        return config.cluster.role != election::MachineRole::Witness
-            && std::any_of(config.drivers.begin(), config.drivers.end(),
-                [&type](const auto &driver) { return driver.type->name() == type; });
-    };
-    Result<void> permitted;
-    if (has(u"vip"_s))
-        permitted = permitAddresses(instance);
-    if (permitted && has(u"postgresql"_s))
-        permitted = permitDatabases(instance);
-    if (permitted && has(u"container"_s))
-        permitted = permitContainers(instance);
-    return permitted;
+    if (config.cluster.role == election::MachineRole::Witness)
+        return {};
+    for (const drivers::DriverConfig &driver : config.drivers) {
+        const std::optional<drivers::DropIn> dropIn = driver.type->provisioning().dropIn();
+        if (!dropIn)
+            continue;
+        if (Result<void> installed = installDropIn(instance, *dropIn); !installed)
+            return installed;
+    }
+    return {};
 }
 
 } // namespace
@@ -160,16 +155,17 @@ Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon
     if (m_startsClustd) {
         // An interrupted command may have started clustd, and a restart would stop the service.
         const bool isCurrent = m_record.value(u"starting"_s).toBool() && daemon.isRunning();
-        Result<void> started = permitDrivers(config, m_instance);
+        Result<void> started = installDropIns(config, m_instance);
         if (started && !daemon.isRunning())
             started = m_record.store({{u"starting"_s, true}});
         if (started)
             started = startSystemUnit(m_instance, isCurrent ? Restart::No : Restart::Yes);
         if (!started)
             return fail(m_record.failure(started.error()));
-        const std::optional<LocalDatabase> database = LocalDatabase::of(config);
-        if (database && config.cluster.role != election::MachineRole::Witness)
-            database->resetSystemUnit();
+        if (config.cluster.role != election::MachineRole::Witness) {
+            for (const drivers::DriverConfig &driver : config.drivers)
+                driver.type->provisioning().finishTakeover(driver);
+        }
     }
     Unfinished::removeAllOf(m_file.path());
     return {};
@@ -177,8 +173,8 @@ Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon
 
 Result<void> HostSetup::startAgain(const config::Config &config) const
 {
-    const Result<void> permitted = permitDrivers(config, m_instance);
-    return permitted ? startSystemUnit(m_instance, Restart::No) : permitted;
+    const Result<void> installed = installDropIns(config, m_instance);
+    return installed ? startSystemUnit(m_instance, Restart::No) : installed;
 }
 
 } // namespace clustd::provisioning

@@ -1,6 +1,6 @@
 #include "provisioning/join_notes.h"
 
-#include "provisioning/local_database.h"
+#include "provisioning/driver_hooks.h"
 #include "provisioning/membership.h"
 
 namespace clustd::provisioning {
@@ -19,10 +19,10 @@ constexpr qsizetype kRulesLengthMax = qsizetype{32} * 1024;
 
 JoinNotes JoinNotes::ofThisHost(const config::Config &config)
 {
-    const std::optional<LocalDatabase> database = LocalDatabase::of(config);
-    if (!database || config.cluster.role == election::MachineRole::Witness)
+    const auto database = managedDataOf(config);
+    if (!database)
         return {};
-    JoinNotes notes{database->accessRules(), !database->isUsed()};
+    JoinNotes notes{database->accessRules(), !database->hasUserData()};
     // A part of the rules could admit clients that the whole rejects.
     if (notes.accessRules.join(u'\n').size() > kRulesLengthMax)
         notes.accessRules.clear();

@@ -12,7 +12,7 @@ namespace clustd::provisioning {
 /// lines, since they are not signed as admissions. Thread: main.
 struct JoinNotes
 {
-    QStringList accessRules = {}; ///< The rules of pg_hba.conf
+    QStringList accessRules = {}; ///< See drivers::LocalData::accessRules()
     bool isDatabaseEmpty = false;
 
     [[nodiscard]] static JoinNotes ofThisHost(const config::Config &config);

@@ -1,7 +1,6 @@
 #include "provisioning/keepalived.h"
 
-#include "drivers/contract/driver_type.h"
-#include "drivers/vip/vip_settings.h"
+#include "provisioning/driver_hooks.h"
 #include "provisioning/neighbours.h"
 #include "provisioning/programs.h"
 
@@ -61,18 +60,6 @@ std::chrono::milliseconds takeOverTime()
 }
 
 } // namespace
-
-std::vector<drivers::InterfaceAddress> floatingAddressesOf(const config::Config &config)
-{
-    std::vector<drivers::InterfaceAddress> addresses;
-    for (const drivers::DriverConfig &driver : config.drivers) {
-        if (driver.type->name() != u"vip")
-            continue;
-        const auto &own = driver.own.as<drivers::VipSettings>().addresses;
-        addresses.insert(addresses.end(), own.begin(), own.end());
-    }
-    return addresses;
-}
 
 QString addressOfKeepalived(const config::Config &config, const QString &directory)
 {

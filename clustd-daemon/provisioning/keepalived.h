@@ -1,7 +1,6 @@
 #pragma once
 
 #include "config/config.h"
-#include "drivers/contract/interface_address.h"
 #include "util/result.h"
 
 #include <QStringList>
@@ -10,10 +9,6 @@
 namespace clustd::provisioning {
 
 inline const QString kKeepalivedDirectory = QStringLiteral("/etc/keepalived");
-
-/// Of the drivers of @p config, with their prefix lengths.
-[[nodiscard]] std::vector<drivers::InterfaceAddress> floatingAddressesOf(
-    const config::Config &config);
 
 /// The first floating address of @p config that the files of keepalived name too; empty: none.
 [[nodiscard]] QString addressOfKeepalived(

@@ -1,7 +1,7 @@
 #include "provisioning/membership.h"
 
 #include "drivers/chain/former_run.h"
-#include "provisioning/local_database.h"
+#include "provisioning/driver_hooks.h"
 #include "storage/machine_names.h"
 #include "storage/settings.h"
 #include "storage/state_file.h"
@@ -36,8 +36,8 @@ Result<void> removeStateFiles(const config::Config &config, const QList<const ch
 /// Removes all that belongs to the cluster, except for the commitment.
 Result<void> removeMembership(const config::Config &config)
 {
-    if (const std::optional<LocalDatabase> database = LocalDatabase::of(config))
-        database->cancelReplacement();
+    if (const auto data = localDataOf(config))
+        data->setReplacementRequested(false);
     return removeStateFiles(config,
         {kVoteName, storage::kNamesName, storage::kSettingsName, drivers::kRunRecordName,
             runner::kJoinKeyName, runner::kAdmissionsName, runner::kDepartureName,

@@ -1,5 +1,8 @@
 #include "provisioning/new_cluster.h"
 
+#include "drivers/systemd/systemd_provisioning.h"
+#include "drivers/vip/vip_provisioning.h"
+#include "provisioning/driver_hooks.h"
 #include "util/ipv6_brackets.h"
 #include "util/words.h"
 
@@ -9,6 +12,7 @@
 namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
+using drivers::yamlQuoted;
 
 namespace {
 
@@ -23,41 +27,17 @@ const QString kPreferred
       "this\n"
       "                  # line to move only when the master fails\n"_s;
 
-const QString kService = u"  - name: %1\n"
-                         "    type: systemd\n"
-                         "    unit: %2\n"_s;
-
-const QString kPostgresql = u"  - name: db\n"
-                            "    type: postgresql\n"
-                            "    %1: %2\n"_s;
-
-const QString kCompose = u"  - name: containers\n"
-                         "    type: container\n"
-                         "    compose: %1\n"_s;
-
-const QString kSuspends
-    = u"    suspend: true  # during a network outage, freeze it instead of killing it\n"_s;
-
 const QString kRunsEverywhere
     = u"    run_on: all    # on every machine; delete this line if it must only run on the "
       u"master,\n"
       "                   # after 'systemctl disable --now' on every machine\n"_s;
 
-const QString kAddress = u"  - name: address\n"
-                         "    type: vip\n"
-                         "    address: %1\n"
-                         "    interface: %2\n"_s;
-
-/// A YAML text that means exactly @p value.
-QString single(const QString &value)
-{
-    return u'\'' + QString(value).replace(u'\'', u"''"_s) + u'\'';
-}
+const QString kVipDriverName = u"address"_s;
 
 QString entryOf(const Member &member)
 {
-    const QString uri = single(member.uri.toString());
-    return member.id.isEmpty() ? uri : u"{uri: %1, id: %2}"_s.arg(uri, single(member.id));
+    const QString uri = yamlQuoted(member.uri.toString());
+    return member.id.isEmpty() ? uri : u"{uri: %1, id: %2}"_s.arg(uri, yamlQuoted(member.id));
 }
 
 /// "backup" for backup.timer; with a number if that name is in @p taken.
@@ -70,6 +50,36 @@ QString driverNameFor(const QString &unit, const QStringList &taken)
     for (int number = 2; taken.contains(name, Qt::CaseInsensitive); ++number)
         name = u"%1-%2"_s.arg(base).arg(number);
     return name;
+}
+
+/// The entries of the drivers that options of driver types add at @p order.
+QString optionEntries(const NewCluster &cluster, TypeOption::StartOrder order)
+{
+    QString text;
+    for (const TypeOption &option : typeOptions()) {
+        if (option.startOrder == order && cluster.optionValues.contains(option.name))
+            text += u"  - name: %1\n    type: %2\n"_s.arg(option.driverName, option.type->name())
+                + option.type->provisioning().entryKeys(cluster.optionValues.value(option.name))
+                + cluster.detectedKeys.value(option.name);
+    }
+    return text;
+}
+
+QString unitEntries(const NewCluster &cluster)
+{
+    QStringList names{kVipDriverName};
+    for (const TypeOption &option : typeOptions())
+        names += option.driverName;
+    QString text;
+    for (const QString &unit : cluster.services) {
+        names += driverNameFor(unit, names);
+        text += drivers::systemdEntry(names.last(), unit, cluster.checks.value(unit));
+        if (cluster.areServicesEverywhere)
+            text += kRunsEverywhere;
+        else if (isServiceUnit(unit)) // Only processes can be frozen.
+            text += drivers::suspendKeyLine();
+    }
+    return text;
 }
 
 bool isLoopback(const QUrl &uri)
@@ -145,44 +155,20 @@ QByteArray configTextOf(const NewCluster &cluster)
     text += u"cluster:\n"_s;
     if (!cluster.name.isEmpty())
         text += u"  name: %1\n"_s.arg(cluster.name);
-    text += u"  secret: %1\n  machines:\n"_s.arg(single(QString::fromLatin1(cluster.secret)));
+    text += u"  secret: %1\n  machines:\n"_s.arg(yamlQuoted(QString::fromLatin1(cluster.secret)));
     for (const Member &member : QList<Member>{cluster.self} + cluster.others)
         text += u"    - %1\n"_s.arg(entryOf(member));
     if (!cluster.preferred.isEmpty())
         text += kPreferred.arg(cluster.preferred.join(u", "_s));
     if (!cluster.stateDir.isEmpty())
         text += u"state_dir: %1\n"_s.arg(cluster.stateDir);
-    const bool hasDriver = !cluster.address.isEmpty() || !cluster.services.isEmpty()
-        || !cluster.postgresql.isEmpty() || !cluster.compose.isEmpty();
-    if (hasDriver)
-        text += u"drivers:\n"_s;
-    if (!cluster.postgresql.isEmpty())
-        text += kPostgresql.arg(cluster.postgresql.startsWith(u'/') ? u"data_dir"_s : u"cluster"_s,
-            single(cluster.postgresql));
-    QStringList names{u"db"_s, u"address"_s, u"containers"_s};
-    for (const QString &unit : cluster.services) {
-        names += driverNameFor(unit, names);
-        text += kService.arg(names.last(), single(unit));
-        if (cluster.checks.contains(unit))
-            text += u"    check: %1\n"_s.arg(single(cluster.checks.value(unit).toString()));
-        if (cluster.areServicesEverywhere)
-            text += kRunsEverywhere;
-        else if (isServiceUnit(unit)) // Only processes can be frozen.
-            text += kSuspends;
-    }
+    QString entries = optionEntries(cluster, TypeOption::StartOrder::First) + unitEntries(cluster);
     if (!cluster.address.isEmpty())
-        text += kAddress.arg(single(cluster.address), single(cluster.interface));
-    if (cluster.isOnlyAddress)
-        text += u"    only_address: true  # it moves although the interface has no other\n"_s;
-    // After the address, to which its ports may be bound.
-    if (!cluster.compose.isEmpty())
-        text += kCompose.arg(single(cluster.compose)) + kSuspends;
-    if (!cluster.composeOptions.isEmpty()) {
-        QStringList words = cluster.composeOptions;
-        for (QString &word : words)
-            word = single(word);
-        text += u"    options: [%1]\n"_s.arg(words.join(u", "_s));
-    }
+        entries += drivers::vipEntry(
+            kVipDriverName, {cluster.address, cluster.interface}, cluster.isOnlyAddress);
+    entries += optionEntries(cluster, TypeOption::StartOrder::Last);
+    if (!entries.isEmpty())
+        text += u"drivers:\n"_s + entries;
     return text.toUtf8();
 }
 

@@ -37,10 +37,10 @@ struct NewCluster
     QStringList services; ///< The systemd units behind it
     QMap<QString, QUrl> checks; ///< The health check of each unit that has one
     bool areServicesEverywhere = false; ///< Else on the master alone
-    QString compose; ///< Folder of the Docker Compose project behind it; empty: none
-    QStringList composeOptions; ///< With which it was brought up
-    /// The database behind it, by Debian's name ("15/main") or its data directory; empty: none
-    QString postgresql;
+    /// The values of the options that driver types declare, by option name. No value is empty.
+    QMap<QString, QString> optionValues;
+    /// The result of TypeProvisioning::detectEntryKeys() for each of these options.
+    QMap<QString, QString> detectedKeys;
     QStringList preferred; ///< Machines that should be master, the best first
     QString stateDir; ///< Empty: beside the file
     QByteArray secret;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "util/result.h"
+#include "drivers/contract/system_programs.h"
 
 #include <QStringList>
 
@@ -13,14 +13,11 @@ namespace clustd::provisioning {
 /// Receives a sentence for the user about a step that is under way or done.
 using ProgressReport = std::function<void(const QString &)>;
 
-/// Runs a program in a session of its own, where ^C and a lost terminal do not reach it.
-/// Returns what the program printed. Errors: System, with its first line.
-[[nodiscard]] Result<QString> runProgram(const QStringList &argv);
-[[nodiscard]] Result<QString> systemctl(const QStringList &words);
+using drivers::runProgram;
+using drivers::systemctl;
+using drivers::waitUntil;
 
-/// Asks @p isDone again and again. False: it never was, within @p span.
-[[nodiscard]] bool waitUntil(const std::function<bool()> &isDone, std::chrono::milliseconds span);
-/// The same, but also false once DeferredSignals has recorded a signal.
+/// Like waitUntil(), but also returns false once DeferredSignals has recorded a signal.
 [[nodiscard]] bool waitUnlessInterrupted(
     const std::function<bool()> &isDone, std::chrono::milliseconds span);
 

@@ -1,6 +1,5 @@
 #include "provisioning/system_unit.h"
 
-#include "drop_ins.h"
 #include "provisioning/programs.h"
 
 #include <QDir>
@@ -26,30 +25,6 @@ Result<void> need(const QString &unit, const QStringList &words)
         u"see 'journalctl -u %1 -n 20' for the reason"_s.arg(unit));
 }
 
-/// Adds @p text to the unit as @p name, if it lacks one of @p capabilities.
-Result<void> permit(
-    const QString &unit, const QStringList &capabilities, const QString &name, const char *text)
-{
-    const QString has
-        = systemctl({u"show"_s, u"-P"_s, u"CapabilityBoundingSet"_s, unit}).value_or(QString());
-    if (std::all_of(capabilities.begin(), capabilities.end(),
-            [&has](const QString &one) { return has.contains(one); }))
-        return {};
-    const QString folder = u"/etc/systemd/system/%1.d"_s.arg(unit);
-    const QString path = folder + u'/' + name;
-    // A link to /dev/null is how an administrator turns such a file off. It is replaced, not
-    // written through.
-    if (QFileInfo(path).isSymLink())
-        QFile::remove(path);
-    QSaveFile file(path);
-    if (!QDir().mkpath(folder) || !file.open(QIODevice::WriteOnly) || file.write(text) < 0
-        || !file.commit())
-        return fail(ErrorCode::System, file.fileName(),
-            u"cannot be written: "_s + file.errorString(),
-            u"the drivers need it: copy resources/systemd/%1 there"_s.arg(name));
-    return need(unit, {u"daemon-reload"_s});
-}
-
 } // namespace
 
 bool hasSystemUnit(const config::Instance &instance)
@@ -59,20 +34,28 @@ bool hasSystemUnit(const config::Instance &instance)
         && systemctl({u"cat"_s, instance.unit()}).has_value();
 }
 
-Result<void> permitAddresses(const config::Instance &instance)
+Result<void> installDropIn(const config::Instance &instance, const drivers::DropIn &dropIn)
 {
-    return permit(instance.unit(), {u"cap_net_admin"_s, u"cap_net_raw"_s}, u"vip.conf"_s, kVipConf);
-}
-
-Result<void> permitDatabases(const config::Instance &instance)
-{
-    return permit(instance.unit(), {u"cap_dac_override"_s, u"cap_chown"_s}, u"postgresql.conf"_s,
-        kPostgresqlConf);
-}
-
-Result<void> permitContainers(const config::Instance &instance)
-{
-    return permit(instance.unit(), {u"cap_dac_read_search"_s}, u"container.conf"_s, kContainerConf);
+    const QString unit = instance.unit();
+    const QString granted
+        = systemctl({u"show"_s, u"-P"_s, u"CapabilityBoundingSet"_s, unit}).value_or(QString());
+    const auto isGranted
+        = [&granted](const QString &capability) { return granted.contains(capability); };
+    if (!dropIn.capabilities.isEmpty() && std::ranges::all_of(dropIn.capabilities, isGranted))
+        return {};
+    const QString folder = u"/etc/systemd/system/%1.d"_s.arg(unit);
+    const QString path = folder + u'/' + QFileInfo(dropIn.source).fileName();
+    // A link to /dev/null is how an administrator turns such a file off. It is replaced, not
+    // written through.
+    if (QFileInfo(path).isSymLink())
+        QFile::remove(path);
+    QSaveFile file(path);
+    if (!QDir().mkpath(folder) || !file.open(QIODevice::WriteOnly) || file.write(dropIn.text) < 0
+        || !file.commit())
+        return fail(ErrorCode::System, file.fileName(),
+            u"cannot be written: "_s + file.errorString(),
+            u"the drivers need it: copy %1 there"_s.arg(dropIn.source));
+    return need(unit, {u"daemon-reload"_s});
 }
 
 Result<void> disableUnits(const QStringList &units, const QString &directory)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "config/instance.h"
+#include "drivers/contract/type_provisioning.h"
 #include "util/result.h"
 
 #include <QStringList>
@@ -11,13 +12,9 @@ namespace clustd::provisioning {
 
 /// Whether systemd runs here, has that unit, and this user may start it.
 [[nodiscard]] bool hasSystemUnit(const config::Instance &instance);
-/// Lets drivers of the unit move addresses (`type: vip`): adds resources/systemd/vip.conf to it, if
-/// it lacks these permissions. Errors: System.
-[[nodiscard]] Result<void> permitAddresses(const config::Instance &instance);
-/// Lets the unit have what it needs for databases (`type: postgresql`) and postgresql.conf.
-[[nodiscard]] Result<void> permitDatabases(const config::Instance &instance);
-/// Lets the unit have what it needs for containers (`type: container`) and container.conf.
-[[nodiscard]] Result<void> permitContainers(const config::Instance &instance);
+/// Adds @p dropIn to the unit, unless the unit already has its capabilities. Errors: System.
+[[nodiscard]] Result<void> installDropIn(
+    const config::Instance &instance, const drivers::DropIn &dropIn);
 enum class Restart { No, Yes };
 /// Starts it now and at every boot; if it is running, @p restart decides. Returns when the daemon
 /// is ready. Errors: System.

@@ -1,7 +1,6 @@
 #include "provisioning/web_page.h"
 
-#include "drivers/contract/driver_type.h"
-#include "provisioning/keepalived.h"
+#include "provisioning/driver_hooks.h"
 
 #include <QDeadlineTimer>
 #include <QNetworkProxy>
@@ -52,9 +51,8 @@ QString pageSummary(const QString &address, quint16 port, const QByteArray &requ
 bool mayRunWebServer(const config::Config &config)
 {
     return config.cluster.role != election::MachineRole::Witness
-        && std::any_of(config.drivers.begin(), config.drivers.end(), [](const auto &driver) {
-               return driver.type->name() == u"systemd" || driver.type->name() == u"container";
-           });
+        && std::any_of(config.drivers.begin(), config.drivers.end(),
+            [](const auto &driver) { return driver.type->provisioning().mayRunWebServer(); });
 }
 
 } // namespace

@@ -1,5 +1,6 @@
 #include "drivers/container/container_driver.h"
 #include "drivers/container/container_examination.h"
+#include "drivers/container/container_provisioning.h"
 #include "drivers/contract/builtin_types.h"
 
 #include <QDir>
@@ -98,6 +99,11 @@ public:
         const DriverConfig &driver, const ProcessScope &scope) const override
     {
         return examineContainers(driver, scope);
+    }
+
+    [[nodiscard]] const TypeProvisioning &provisioning() const override
+    {
+        return containerProvisioning();
     }
 
     [[nodiscard]] std::unique_ptr<Driver> make(

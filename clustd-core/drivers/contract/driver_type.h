@@ -21,6 +21,7 @@
 namespace clustd::drivers {
 
 class Driver;
+class TypeProvisioning;
 
 /// A key of the file as people read of it: in the docs, in `clustd driver describe`, in
 /// completions.
@@ -120,6 +121,9 @@ public:
     /// second.
     [[nodiscard]] virtual QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope &scope) const;
+
+    /// The hooks for `init`, `join` and `leave`. The default suits a service that needs none.
+    [[nodiscard]] virtual const TypeProvisioning &provisioning() const;
 
     [[nodiscard]] virtual std::unique_ptr<Driver> make(
         const DriverConfig &driver, const ProcessScope &scope) const = 0;

@@ -3,6 +3,7 @@
 #include "drivers/postgresql/backup_places.h"
 #include "drivers/postgresql/owner_files.h"
 #include "drivers/postgresql/postgresql_driver.h"
+#include "drivers/postgresql/postgresql_provisioning.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/server_places.h"
 #include "drivers/processes/fence_command.h"
@@ -240,6 +241,11 @@ public:
                     writeAccessRemedy(path));
         }
         return found;
+    }
+
+    [[nodiscard]] const TypeProvisioning &provisioning() const override
+    {
+        return postgresqlProvisioning();
     }
 
     [[nodiscard]] std::unique_ptr<Driver> make(

@@ -2,6 +2,7 @@
 #include "drivers/systemd/stop_command.h"
 #include "drivers/systemd/systemd_driver.h"
 #include "drivers/systemd/systemd_examination.h"
+#include "drivers/systemd/systemd_provisioning.h"
 #include "drivers/systemd/unit_names.h"
 
 namespace clustd::drivers {
@@ -85,6 +86,11 @@ public:
         const DriverConfig &driver, const ProcessScope &) const override
     {
         return examineSystemd(driver);
+    }
+
+    [[nodiscard]] const TypeProvisioning &provisioning() const override
+    {
+        return systemdProvisioning();
     }
 
     [[nodiscard]] std::unique_ptr<Driver> make(

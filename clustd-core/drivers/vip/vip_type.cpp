@@ -1,6 +1,7 @@
 #include "drivers/contract/builtin_types.h"
 #include "drivers/vip/vip_driver.h"
 #include "drivers/vip/vip_interface.h"
+#include "drivers/vip/vip_provisioning.h"
 #include "drivers/vip/vip_settings.h"
 #include "util/capability.h"
 #include "util/ip_prefix.h"
@@ -326,6 +327,11 @@ public:
             list.push_back(
                 {u"driver"_s, Health::Warning, driver.name + u": "_s + far, kOutOfReachRemedy});
         return list;
+    }
+
+    [[nodiscard]] const TypeProvisioning &provisioning() const override
+    {
+        return vipProvisioning();
     }
 
     [[nodiscard]] std::unique_ptr<Driver> make(

@@ -167,7 +167,7 @@ private Q_SLOTS:
     void aDatabaseStartsBeforeItsAddress()
     {
         NewCluster cluster = sample();
-        cluster.postgresql = u"15/main"_s;
+        cluster.optionValues[u"postgresql"_s] = u"15/main"_s;
         cluster.address = u"10.0.0.100/24"_s;
         cluster.interface = u"eth0"_s;
         const config::Loaded loaded = readOn(u"db"_s, u"10.0.0.2"_s, configTextOf(cluster));
@@ -176,17 +176,17 @@ private Q_SLOTS:
         QCOMPARE(loaded.config->drivers[0].type->name(), u"postgresql"_s);
         QCOMPARE(loaded.config->drivers[1].type->name(), u"vip"_s);
 
-        cluster.postgresql = u"/var/lib/pgsql/15/data"_s;
+        cluster.optionValues[u"postgresql"_s] = u"/var/lib/pgsql/15/data"_s;
         const config::Loaded byFolder = readOn(u"db"_s, u"10.0.0.2"_s, configTextOf(cluster));
         QVERIFY2(byFolder.config, qPrintable(byFolder.faultText()));
         const drivers::DriverConfig &database = byFolder.config->drivers[0];
-        QCOMPARE(database.type->describe(database), cluster.postgresql);
+        QCOMPARE(database.type->describe(database), cluster.optionValues[u"postgresql"_s]);
     }
 
     void containersStartBehindTheirAddress()
     {
         NewCluster cluster = sample();
-        cluster.compose = u"/srv/our web"_s;
+        cluster.optionValues[u"compose"_s] = u"/srv/our web"_s;
         cluster.address = u"10.0.0.100/24"_s;
         cluster.interface = u"eth0"_s;
         const config::Loaded loaded = readOn(u"db"_s, u"10.0.0.2"_s, configTextOf(cluster));

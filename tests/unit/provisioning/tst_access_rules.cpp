@@ -1,7 +1,7 @@
 // Does a machine that joins get the rules of pg_hba.conf that it lacks, in an order that keeps
 // their meaning?
 
-#include "provisioning/access_rules.h"
+#include "drivers/postgresql/access_rules.h"
 #include "provisioning/join_notes.h"
 #include "runner/admissions.h"
 
@@ -18,9 +18,9 @@ class TestAccessRules : public QObject
 private Q_SLOTS:
     void readsOnlyRulesThatWorkElsewhere()
     {
-        QCOMPARE(portableRules(u"# TYPE\n\nlocal\tall   all peer # own\n"
-                               u"host \"a  #b\" all \\\n 10.0.0.0/24 md5\n"
-                               u"include more.conf\nhost all @admins all trust\n"_s),
+        QCOMPARE(drivers::portableRules(u"# TYPE\n\nlocal\tall   all peer # own\n"
+                                        u"host \"a  #b\" all \\\n 10.0.0.0/24 md5\n"
+                                        u"include more.conf\nhost all @admins all trust\n"_s),
             (QStringList{u"local all all peer"_s, u"host \"a  #b\" all 10.0.0.0/24 md5"_s}));
     }
 
@@ -43,10 +43,11 @@ private Q_SLOTS:
         QFETCH(QString, own);
         QFETCH(QString, theirs);
         QFETCH(QString, merged);
-        const MergedRules once = mergeRules(own, portableRules(theirs));
-        QCOMPARE(portableRules(once.text), portableRules(merged));
+        const drivers::MergedRules once = drivers::mergeRules(own, drivers::portableRules(theirs));
+        QCOMPARE(drivers::portableRules(once.text), drivers::portableRules(merged));
         QVERIFY(once.text.endsWith(u'\n'));
-        const MergedRules twice = mergeRules(once.text, portableRules(theirs));
+        const drivers::MergedRules twice
+            = drivers::mergeRules(once.text, drivers::portableRules(theirs));
         QCOMPARE(twice.text, once.text);
         QCOMPARE(twice.added, QStringList());
     }

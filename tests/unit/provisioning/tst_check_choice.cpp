@@ -73,7 +73,7 @@ private Q_SLOTS:
         cluster.services = {u"nginx"_s, u"app"_s, u"backup.timer"_s};
         QVERIFY(!startsAfterItsBackends(u"nginx"_s, cluster));
         QVERIFY(startsAfterItsBackends(u"app"_s, cluster));
-        cluster.compose = u"/srv/web"_s;
+        cluster.optionValues[u"compose"_s] = u"/srv/web"_s;
         QVERIFY(!startsAfterItsBackends(u"app"_s, cluster));
     }
 

@@ -22,7 +22,7 @@ private Q_SLOTS:
         made.address = u"10.0.0.100/24"_s;
         made.interface = u"eth0"_s;
         made.services = {u"nginx"_s, u"backup.timer"_s};
-        made.compose = u"/srv/web"_s;
+        made.optionValues[u"compose"_s] = u"/srv/web"_s;
         made.preferred = {u"cm-2"_s, u"cm-1"_s};
         made.secret = "q3Zk8Xv1LmN0pR7sT2uW9yB4cD6eF5gHjK1aS3dF7gQ=";
         const config::Loaded loaded = config::parseConfig(
@@ -33,18 +33,21 @@ private Q_SLOTS:
             requested.*member = value;
             return differencesFrom(requested, *loaded.config).join(u"; "_s);
         };
+        const auto withOption = [&](const QString &name, const QString &value) {
+            return after(&NewCluster::optionValues, QMap<QString, QString>{{name, value}});
+        };
 
         QCOMPARE(differencesFrom(made, *loaded.config), QStringList());
         QCOMPARE(differencesFrom(NewCluster(), *loaded.config), QStringList());
         QCOMPARE(after(&NewCluster::services, QStringList{u"nginx.service"_s}), QString());
-        QCOMPARE(after(&NewCluster::compose, u"/srv/web/"_s), QString());
+        QCOMPARE(withOption(u"compose"_s, u"/srv/web/"_s), QString());
         QCOMPARE(after(&NewCluster::address, u"10.0.0.100/16"_s),
             u"the virtual IP is 10.0.0.100/24, not 10.0.0.100/16"_s);
         QVERIFY(after(&NewCluster::interface, u"eth1"_s).contains(u"not on eth1"));
         QVERIFY(after(&NewCluster::areServicesEverywhere, true).contains(u"not 'run_on: all'"));
         QVERIFY(after(&NewCluster::services, QStringList{u"backup"_s}).contains(u"unit backup"));
-        QVERIFY(after(&NewCluster::postgresql, u"15/main"_s).contains(u"15/main"));
-        QVERIFY(after(&NewCluster::compose, u"/srv/shop"_s).contains(u"/srv/shop"));
+        QVERIFY(withOption(u"postgresql"_s, u"15/main"_s).contains(u"15/main"));
+        QVERIFY(withOption(u"compose"_s, u"/srv/shop"_s).contains(u"/srv/shop"));
         QVERIFY(after(&NewCluster::others, QList{*readMember(u"127.0.0.4"_s)}).contains(u"0.0.4"));
         QVERIFY(after(&NewCluster::preferred, QStringList{u"cm-1"_s}).contains(u"prefer"));
     }

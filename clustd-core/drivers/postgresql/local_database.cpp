@@ -1,12 +1,12 @@
-#include "provisioning/local_database.h"
+#include "drivers/postgresql/local_database.h"
 
 #include "drivers/contract/driver_type.h"
+#include "drivers/contract/system_programs.h"
+#include "drivers/postgresql/access_rules.h"
 #include "drivers/postgresql/copy_memory.h"
 #include "drivers/postgresql/data_folder.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/processes/file_rights.h"
-#include "provisioning/access_rules.h"
-#include "provisioning/programs.h"
 
 #include <QDirIterator>
 #include <QFileInfo>
@@ -14,27 +14,21 @@
 
 #include <unistd.h>
 
-namespace clustd::provisioning {
+namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 
-std::optional<LocalDatabase> LocalDatabase::of(const config::Config &config)
+LocalDatabase::LocalDatabase(const DriverConfig &driver, ProcessScope scope)
+    : m_scope(std::move(scope))
+    , m_driverName(driver.name)
+    , m_settings(driver.own.as<PostgresqlSettings>())
 {
-    for (const drivers::DriverConfig &driver : config.drivers) {
-        if (driver.type->name() != u"postgresql")
-            continue;
-        LocalDatabase database;
-        database.m_scope = config::scopeOf(config);
-        database.m_driver = driver.name;
-        database.m_settings = driver.own.as<drivers::PostgresqlSettings>();
-        for (const drivers::ExclusiveResource &owned : driver.type->owned(driver.own)) {
-            if (owned.kind == drivers::ExclusiveResource::Kind::Unit)
-                database.m_unit = owned.name;
-        }
-        return database;
+    const QList<ExclusiveResource> resources = driver.type->owned(driver.own);
+    for (const ExclusiveResource &resource : resources) {
+        if (resource.kind == ExclusiveResource::Kind::Unit)
+            m_unit = resource.name;
     }
-    return std::nullopt;
 }
 
 QString LocalDatabase::name() const
@@ -43,55 +37,56 @@ QString LocalDatabase::name() const
                                            : m_settings.configFile.section(u'/', 3, 4);
 }
 
-bool LocalDatabase::isUsed() const
+bool LocalDatabase::hasUserData() const
 {
-    constexpr uint kFirstOfUsers = 16384; // FirstNormalObjectId; files are called by their number
+    constexpr uint kFirstNormalObjectId = 16384; // Files and directories are named after their OID.
     QDirIterator files(m_settings.dataFolder + u"/base"_s, QDir::AllEntries | QDir::NoDotAndDotDot,
         QDirIterator::Subdirectories);
     while (files.hasNext()) {
-        if (files.nextFileInfo().fileName().toUInt() >= kFirstOfUsers)
+        if (files.nextFileInfo().fileName().toUInt() >= kFirstNormalObjectId)
             return true;
     }
     return !QDir(m_settings.dataFolder + u"/pg_tblspc"_s).isEmpty();
 }
 
-Result<void> LocalDatabase::giveBack() const
+Result<void> LocalDatabase::handBack() const
 {
-    const drivers::DataFolder folder(m_settings.dataFolder, m_settings.owner);
-    drivers::DataFolder::Own own{{u"synchronous_standby_names"_s, {}}, {u"primary_conninfo"_s, {}},
+    const DataFolder folder(m_settings.dataFolder, m_settings.owner);
+    DataFolder::Own own{{u"synchronous_standby_names"_s, {}}, {u"primary_conninfo"_s, {}},
         {u"primary_slot_name"_s, {}}};
-    // clustd has passed these two on the command line, and clients depend on them.
+    // clustd has passed these two settings on the command line, and clients depend on them.
     QMap<QString, QString> effective{
         {u"listen_addresses"_s, u"*"_s}, {u"port"_s, QString::number(m_settings.port)}};
     for (const auto &[name, value] : m_settings.parameters) {
         if (effective.contains(name.toLower()))
             effective[name.toLower()] = value.isNull() ? u""_s : value;
     }
-    drivers::ServerConfig files(m_settings.fileOfServer());
+    ServerConfig files(m_settings.fileOfServer());
     files.readOwnOf(m_settings.dataFolder);
     for (auto it = effective.cbegin(); it != effective.cend(); ++it) {
         if (files.value(it.key()) != it.value())
             own[it.key()] = it.value();
     }
-    Result<void> alone = folder.setStandby(false);
-    if (alone)
-        alone = folder.setOwn(own);
-    if (!alone)
-        return alone;
-    // In folders of the owner, with his rights. Slots that nobody reads would fill the disk.
+    Result<void> detached = folder.setStandby(false);
+    if (detached)
+        detached = folder.setOwn(own);
+    if (!detached)
+        return detached;
+    // The database user controls these directories, so the commands run with its privileges.
+    // Unused replication slots would fill the disk.
     const QStringList asOwner = m_settings.owner
         ? QStringList{u"setpriv"_s, u"--reuid=%1"_s.arg(m_settings.owner->uid),
             u"--regid=%1"_s.arg(m_settings.owner->gid), u"--clear-groups"_s}
         : QStringList();
     QList<QStringList> commands{asOwner
         + QStringList{u"sh"_s, u"-c"_s, u"rm -rf \"$0\"/pg_replslot/clustd_*"_s, folder.path()}};
-    const bool isOfDebian = !m_settings.configFile.isEmpty();
+    const bool isDebianCluster = !m_settings.configFile.isEmpty();
     const QString startFile = QFileInfo(m_settings.configFile).path() + u"/start.conf"_s;
-    if (isOfDebian && QFileInfo::exists(startFile))
+    if (isDebianCluster && QFileInfo::exists(startFile))
         commands += asOwner + QStringList{u"sed"_s, u"-i"_s, u"s/^manual/auto/"_s, startFile};
     if (!m_unit.isEmpty()) {
-        commands += isOfDebian ? QStringList{u"systemctl"_s, u"start"_s, m_unit}
-                               : QStringList{u"systemctl"_s, u"enable"_s, u"--now"_s, m_unit};
+        commands += isDebianCluster ? QStringList{u"systemctl"_s, u"start"_s, m_unit}
+                                    : QStringList{u"systemctl"_s, u"enable"_s, u"--now"_s, m_unit};
     }
     for (const QStringList &command : std::as_const(commands)) {
         if (const Result<QString> done = runProgram(command); !done)
@@ -126,24 +121,24 @@ void LocalDatabase::resetSystemUnit() const
     static_cast<void>(systemctl({u"reset-failed"_s, m_unit}));
 }
 
-void LocalDatabase::requestReplacement() const
+void LocalDatabase::setReplacementRequested(bool isRequested) const
 {
-    drivers::CopyMemory(m_scope, m_driver).setReplacementAsked(true);
+    CopyMemory(m_scope, m_driverName).setReplacementAsked(isRequested);
 }
 
-void LocalDatabase::cancelReplacement() const
+QString LocalDatabase::accessFileName() const
 {
-    drivers::CopyMemory(m_scope, m_driver).setReplacementAsked(false);
+    return u"pg_hba.conf"_s;
 }
 
-std::optional<drivers::Account> LocalDatabase::accessFileKeeper() const
+std::optional<Account> LocalDatabase::accessFileAccount() const
 {
-    return drivers::keeperOfFile(m_settings.hbaFile, m_settings.configFile, m_settings.owner);
+    return keeperOfFile(m_settings.hbaFile, m_settings.configFile, m_settings.owner);
 }
 
 std::optional<QString> LocalDatabase::readAccessFile() const
 {
-    const drivers::FileRights rights(accessFileKeeper());
+    const FileRights rights(accessFileAccount());
     QFile file(m_settings.hbaFile);
     if (!QFileInfo(file).isFile() || !file.open(QIODevice::ReadOnly))
         return std::nullopt;
@@ -155,8 +150,9 @@ QStringList LocalDatabase::accessRules() const
 {
     const QStringList rules = portableRules(readAccessFile().value_or(QString()));
     // The second of clustd's two rules does not depend on the owner.
-    const QStringList ofClustd = portableRules(drivers::accessLines(u"postgres"_s));
-    return rules.value(ofClustd.size() - 1) == ofClustd.last() ? rules.mid(ofClustd.size()) : rules;
+    const QStringList clustdRules = portableRules(accessLines(u"postgres"_s));
+    return rules.value(clustdRules.size() - 1) == clustdRules.last() ? rules.mid(clustdRules.size())
+                                                                     : rules;
 }
 
 QStringList LocalDatabase::missingAccessRules(const QStringList &rules) const
@@ -173,17 +169,17 @@ Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
     if (!before || missingAccessRules(rules).isEmpty())
         return {};
     const QByteArray text = mergeRules(*before, rules).text.toLatin1();
-    const std::optional<drivers::Account> keeper = accessFileKeeper();
-    const drivers::FileRights rights(keeper);
+    const std::optional<Account> account = accessFileAccount();
+    const FileRights rights(account);
     const QFileInfo present(QFileInfo(m_settings.hbaFile).canonicalFilePath());
     QSaveFile file(present.filePath());
-    // A keeper other than root may be unable to give the file away, and then owns it.
+    // An account other than root may be unable to change the owner. It then owns the new file.
     if (!file.open(QIODevice::WriteOnly)
-        || (::fchown(file.handle(), present.ownerId(), present.groupId()) != 0 && !keeper)
+        || (::fchown(file.handle(), present.ownerId(), present.groupId()) != 0 && !account)
         || file.write(text) != text.size() || !file.commit())
         return fail(
             ErrorCode::System, m_settings.hbaFile, u"cannot be written: "_s + file.errorString());
     return {};
 }
 
-} // namespace clustd::provisioning
+} // namespace clustd::drivers

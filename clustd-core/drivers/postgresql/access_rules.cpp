@@ -1,10 +1,10 @@
-#include "provisioning/access_rules.h"
+#include "drivers/postgresql/access_rules.h"
 
 #include <QRegularExpression>
 
 #include <algorithm>
 
-namespace clustd::provisioning {
+namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
@@ -67,4 +67,4 @@ MergedRules mergeRules(const QString &text, const QStringList &rules)
     return {lines.join(u'\n'), added};
 }
 
-} // namespace clustd::provisioning
+} // namespace clustd::drivers

@@ -4,7 +4,7 @@
 #include <QStringList>
 
 /// The rules in the text of a pg_hba.conf. Thread: any; no I/O.
-namespace clustd::provisioning {
+namespace clustd::drivers {
 
 /// The rules of @p text that mean the same on another host, in their order and without comments.
 /// Rules that name other files are left out: a server does not start if such a file is missing.
@@ -19,4 +19,4 @@ struct MergedRules
 /// one is inserted directly after its predecessor in @p rules.
 [[nodiscard]] MergedRules mergeRules(const QString &text, const QStringList &rules);
 
-} // namespace clustd::provisioning
+} // namespace clustd::drivers

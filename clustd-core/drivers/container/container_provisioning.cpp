@@ -1,0 +1,92 @@
+#include "drivers/container/container_provisioning.h"
+
+#include "drivers/container/container_examination.h"
+#include "drivers/container/container_settings.h"
+#include "drivers/contract/driver_note.h"
+#include "drivers/contract/system_programs.h"
+#include "drop_in.h"
+
+#include <QDir>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+class ContainerProvisioning final : public TypeProvisioning
+{
+public:
+    [[nodiscard]] std::optional<InitOption> initOption() const override
+    {
+        return InitOption{.name = u"compose"_s,
+            .description = u"The folder of the Docker Compose project to run, e.g. /srv/web. Its "
+                           u"data stay where they are."_s,
+            .valueName = u"FOLDER"_s,
+            .serviceKind = u"Compose project"_s,
+            .driverName = u"containers"_s,
+            .startOrder = InitOption::StartOrder::Last};
+    }
+
+    [[nodiscard]] bool recognizesValue(const QString &word) const override
+    {
+        return word.startsWith(u'/');
+    }
+
+    [[nodiscard]] QString entryKeys(const QString &value) const override
+    {
+        return u"    compose: %1\n"_s.arg(yamlQuoted(value)) + suspendKeyLine();
+    }
+
+    [[nodiscard]] QString detectEntryKeys(const QString &value) const override
+    {
+        QStringList options = composeOptionsIn(value);
+        for (QString &option : options)
+            option = yamlQuoted(option);
+        return options.isEmpty() ? QString() : u"    options: [%1]\n"_s.arg(options.join(u", "_s));
+    }
+
+    [[nodiscard]] bool runsService(const DriverConfig &driver, const QString &value) const override
+    {
+        return driver.own.as<ContainerSettings>().folder == QDir::cleanPath(value);
+    }
+
+    [[nodiscard]] bool mayRunWebServer() const override { return true; }
+
+    [[nodiscard]] std::optional<DropIn> dropIn() const override
+    {
+        return DropIn{QString::fromLatin1(kDropInSource), kDropInText, {u"cap_dac_read_search"_s}};
+    }
+
+    /// Restores the restart policies that RestartPolicies has recorded.
+    [[nodiscard]] Result<QString> handBack(
+        const DriverConfig &driver, const HandBackContext &context) const override
+    {
+        const DriverNote policies(context.scope, driver.name, u"containers"_s);
+        const QStringList lines
+            = QString::fromUtf8(policies.text()).split(u'\n', Qt::SkipEmptyParts);
+        for (const QString &line : lines) {
+            const QString id = line.section(u' ', 0, 0);
+            const QString policy = line.section(u' ', 1, 1);
+            if (policy == u"no")
+                continue;
+            Result<QString> done
+                = runProgram({u"docker"_s, u"update"_s, u"--restart"_s, policy, id});
+            if (done && policy != u"on-failure")
+                done = runProgram({u"docker"_s, u"start"_s, id});
+            if (!done)
+                return done;
+        }
+        return u"runs on, and Docker restarts it as its file says"_s;
+    }
+};
+
+} // namespace
+
+const TypeProvisioning &containerProvisioning()
+{
+    static const ContainerProvisioning hooks;
+    return hooks;
+}
+
+} // namespace clustd::drivers

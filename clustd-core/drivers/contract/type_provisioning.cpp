@@ -1,0 +1,109 @@
+#include "drivers/contract/type_provisioning.h"
+
+#include "drivers/contract/driver_type.h"
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+const TypeProvisioning &DriverType::provisioning() const
+{
+    static const TypeProvisioning defaults;
+    return defaults;
+}
+
+std::optional<InitOption> TypeProvisioning::initOption() const
+{
+    return std::nullopt;
+}
+
+bool TypeProvisioning::recognizesValue(const QString & /*word*/) const
+{
+    return false;
+}
+
+QString TypeProvisioning::entryKeys(const QString & /*value*/) const
+{
+    return {};
+}
+
+QString TypeProvisioning::detectEntryKeys(const QString & /*value*/) const
+{
+    return {};
+}
+
+bool TypeProvisioning::runsService(const DriverConfig & /*driver*/, const QString & /*value*/) const
+{
+    return false;
+}
+
+bool TypeProvisioning::runsUnit(const DriverConfig & /*driver*/, const QString & /*unit*/) const
+{
+    return false;
+}
+
+std::vector<InterfaceAddress> TypeProvisioning::virtualIps(const DriverConfig & /*driver*/) const
+{
+    return {};
+}
+
+bool TypeProvisioning::mayRunWebServer() const
+{
+    return false;
+}
+
+std::unique_ptr<LocalData> TypeProvisioning::localData(
+    const DriverConfig & /*driver*/, const ProcessScope & /*scope*/) const
+{
+    return nullptr;
+}
+
+QList<Finding> TypeProvisioning::checkOwnAddress(const DriverConfig & /*driver*/,
+    const QString & /*host*/, const std::function<QString()> & /*resolve*/) const
+{
+    return {};
+}
+
+QList<Finding> TypeProvisioning::checkHeartbeatInterface(
+    const DriverConfig & /*driver*/, const QString & /*interface*/) const
+{
+    return {};
+}
+
+std::optional<DropIn> TypeProvisioning::dropIn() const
+{
+    return std::nullopt;
+}
+
+void TypeProvisioning::finishTakeover(const DriverConfig & /*driver*/) const
+{
+}
+
+Result<QString> TypeProvisioning::handBack(
+    const DriverConfig & /*driver*/, const HandBackContext & /*context*/) const
+{
+    return u"is stopped, since only clustd started it"_s;
+}
+
+Result<void> TypeProvisioning::verifyHandBack(
+    const DriverConfig & /*driver*/, const HandBackContext & /*context*/) const
+{
+    return {};
+}
+
+bool TypeProvisioning::restartAfterLeaving(const DriverConfig & /*driver*/) const
+{
+    return false;
+}
+
+QString yamlQuoted(const QString &value)
+{
+    return u'\'' + QString(value).replace(u'\'', u"''"_s) + u'\'';
+}
+
+QString suspendKeyLine()
+{
+    return u"    suspend: true  # during a network outage, freeze it instead of killing it\n"_s;
+}
+
+} // namespace clustd::drivers

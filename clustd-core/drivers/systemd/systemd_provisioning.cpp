@@ -1,0 +1,61 @@
+#include "drivers/systemd/systemd_provisioning.h"
+
+#include "drivers/contract/system_programs.h"
+#include "drivers/systemd/systemd_settings.h"
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+class SystemdProvisioning final : public TypeProvisioning
+{
+public:
+    [[nodiscard]] bool runsUnit(const DriverConfig &driver, const QString &unit) const override
+    {
+        const QString &configured = driver.own.as<SystemdSettings>().unit;
+        return configured == unit || configured == unit + u".service"_s;
+    }
+
+    [[nodiscard]] bool mayRunWebServer() const override { return true; }
+
+    [[nodiscard]] Result<QString> handBack(
+        const DriverConfig &driver, const HandBackContext &context) const override
+    {
+        const auto &own = driver.own.as<SystemdSettings>();
+        if (own.isOfUser)
+            return TypeProvisioning::handBack(driver, context);
+        Result<QString> done = systemctl({u"enable"_s, u"--now"_s, own.unit});
+        if (done)
+            done = systemctl({u"is-active"_s, own.unit});
+        return done ? u"runs on, and is enabled"_s : done;
+    }
+
+    [[nodiscard]] bool restartAfterLeaving(const DriverConfig &driver) const override
+    {
+        const auto &own = driver.own.as<SystemdSettings>();
+        return !own.isOfUser && systemctl({u"is-enabled"_s, own.unit})
+            && systemctl({u"start"_s, own.unit});
+    }
+};
+
+} // namespace
+
+const TypeProvisioning &systemdProvisioning()
+{
+    static const SystemdProvisioning hooks;
+    return hooks;
+}
+
+QString systemdEntry(const QString &name, const QString &unit, const QUrl &check)
+{
+    QString text = u"  - name: %1\n"
+                   "    type: systemd\n"
+                   "    unit: %2\n"_s.arg(name, yamlQuoted(unit));
+    if (!check.isEmpty())
+        text += u"    check: %1\n"_s.arg(yamlQuoted(check.toString()));
+    return text;
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,150 @@
+#include "drivers/vip/vip_provisioning.h"
+
+#include "drivers/contract/system_programs.h"
+#include "drivers/vip/announcer.h"
+#include "drivers/vip/vip_settings.h"
+#include "drop_in.h"
+
+#include <QHostAddress>
+#include <QNetworkInterface>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+bool isAssignedOnThisHost(const InterfaceAddress &vip)
+{
+    const QHostAddress host(vip.address.section(u'/', 0, 0));
+    const QList<QNetworkInterface> interfaces = QNetworkInterface::allInterfaces();
+    for (const QNetworkInterface &interface : interfaces) {
+        const QList<QNetworkAddressEntry> entries = interface.addressEntries();
+        for (const QNetworkAddressEntry &entry : entries) {
+            if (entry.ip() == host)
+                return true;
+        }
+    }
+    return false;
+}
+
+/// The address is missing if this machine was not master when clustd stopped.
+Result<void> addIfMissing(const InterfaceAddress &vip)
+{
+    if (isAssignedOnThisHost(vip))
+        return {};
+    const Result<QString> added
+        = runProgram({u"ip"_s, u"address"_s, u"add"_s, vip.address, u"dev"_s, vip.interface});
+    if (!added)
+        return fail(added.error());
+    RouteSocket routes;
+    NetworkInterface interface;
+    Announcer announcer;
+    const std::optional<IpPrefix> prefix = parseIpPrefix(vip.address.toStdString());
+    if (prefix && findInterface(routes, vip.interface.toStdString(), interface) == 0
+        && announcer.open(interface, {*prefix}).isEmpty())
+        announcer.announce();
+    return {};
+}
+
+/// If keepalived uses another prefix length, the interface has the address twice, and keepalived
+/// would later remove only its own.
+void removeIfDuplicate(const InterfaceAddress &vip)
+{
+    const QString host = vip.address.section(u'/', 0, 0);
+    const Result<QString> listing = runProgram(
+        {u"ip"_s, u"-o"_s, u"address"_s, u"show"_s, u"dev"_s, vip.interface, u"to"_s, host});
+    if (listing && listing->contains(u'\n'))
+        static_cast<void>(
+            runProgram({u"ip"_s, u"address"_s, u"del"_s, vip.address, u"dev"_s, vip.interface}));
+}
+
+class VipProvisioning final : public TypeProvisioning
+{
+public:
+    [[nodiscard]] std::vector<InterfaceAddress> virtualIps(
+        const DriverConfig &driver) const override
+    {
+        return driver.own.as<VipSettings>().addresses;
+    }
+
+    /// Reading the configuration detects a machine's own address only if no host name hides it.
+    [[nodiscard]] QList<Finding> checkOwnAddress(const DriverConfig &driver, const QString &host,
+        const std::function<QString()> &resolve) const override
+    {
+        const auto &own = driver.own.as<VipSettings>();
+        const QString address = driver.needsLease() && own.mayBeOnlyAddress ? resolve() : QString();
+        if (address.isEmpty())
+            return {};
+        for (const InterfaceAddress &vip : own.addresses) {
+            if (QHostAddress(address) == QHostAddress(vip.address.section(u'/', 0, 0)))
+                return {{u"driver"_s, Health::Fault,
+                    u"%1: the other machines reach this one at %2 (%3), so it must not move"_s.arg(
+                        driver.name, address, host),
+                    u"correct `address`, or remove `only_address`"_s}};
+        }
+        return {};
+    }
+
+    [[nodiscard]] QList<Finding> checkHeartbeatInterface(
+        const DriverConfig &driver, const QString &interface) const override
+    {
+        const auto &own = driver.own.as<VipSettings>();
+        if (!driver.needsLease() || own.interface == interface)
+            return {};
+        QStringList remedies;
+        if (own.trackedInterfaces.isEmpty())
+            remedies += u"if %1 keeps its carrier without a cable, as a bridge does, name its "
+                        u"uplink in `track_interface`"_s.arg(own.interface);
+        remedies += own.isProbed
+            ? u"watch the alarm address-unreachable, and run 'clustd switchover' when it comes"_s
+            : u"remove `probe: false` to get the alarm address-unreachable"_s;
+        return {{u"driver"_s, Health::Warning,
+            u"%1: heartbeats use %2 and the virtual IP uses %3, so a master that clients cannot "
+            u"reach stays master as long as its interfaces have a carrier"_s.arg(
+                driver.name, interface, own.interface),
+            remedies.join(u"; "_s)}};
+    }
+
+    [[nodiscard]] std::optional<DropIn> dropIn() const override
+    {
+        return DropIn{QString::fromLatin1(kDropInSource), kDropInText,
+            {u"cap_net_admin"_s, u"cap_net_raw"_s}};
+    }
+
+    [[nodiscard]] Result<QString> handBack(
+        const DriverConfig &driver, const HandBackContext &context) const override
+    {
+        for (const InterfaceAddress &vip : driver.own.as<VipSettings>().addresses) {
+            if (context.doesKeepalivedMoveAddresses)
+                removeIfDuplicate(vip);
+            else if (const Result<void> added = addIfMissing(vip); !added)
+                return fail(added.error());
+        }
+        return context.doesKeepalivedMoveAddresses
+            ? u"is keepalived's again; on its backups, run 'systemctl enable --now keepalived'"_s
+            : u"stays until the next boot: add it to this machine's network configuration"_s;
+    }
+};
+
+} // namespace
+
+const TypeProvisioning &vipProvisioning()
+{
+    static const VipProvisioning hooks;
+    return hooks;
+}
+
+QString vipEntry(const QString &name, const InterfaceAddress &vip, bool isOnlyAddress)
+{
+    QString text
+        = u"  - name: %1\n"
+          "    type: vip\n"
+          "    address: %2\n"
+          "    interface: %3\n"_s.arg(name, yamlQuoted(vip.address), yamlQuoted(vip.interface));
+    if (isOnlyAddress)
+        text += u"    only_address: true  # it moves although the interface has no other\n"_s;
+    return text;
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,15 @@
+#pragma once
+
+#include "drivers/contract/type_provisioning.h"
+
+namespace clustd::drivers {
+
+/// The hooks of `type: vip` for `init`, `join` and `leave`.
+[[nodiscard]] const TypeProvisioning &vipProvisioning();
+
+/// Returns the entry of `drivers:` that `init --vip` writes.
+/// @param isOnlyAddress the interface already has the address, and no other
+[[nodiscard]] QString vipEntry(
+    const QString &name, const InterfaceAddress &vip, bool isOnlyAddress);
+
+} // namespace clustd::drivers

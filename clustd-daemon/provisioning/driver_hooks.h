@@ -1,0 +1,28 @@
+#pragma once
+
+#include "config/config.h"
+#include "drivers/contract/driver_type.h"
+#include "drivers/contract/type_provisioning.h"
+
+/// Queries the provisioning hooks of all drivers or all driver types. Thread: main.
+namespace clustd::provisioning {
+
+/// An option of `init`, together with the driver type that declares it.
+struct TypeOption : drivers::InitOption
+{
+    const drivers::DriverType *type = nullptr;
+};
+
+/// The options of all driver types, in the order in which their drivers start.
+[[nodiscard]] const QList<TypeOption> &typeOptions();
+
+/// Returns the replicated data of @p config on this machine, or null if no driver has any.
+[[nodiscard]] std::unique_ptr<drivers::LocalData> localDataOf(const config::Config &config);
+/// Like localDataOf(), but returns null on a witness, which runs no driver.
+[[nodiscard]] std::unique_ptr<drivers::LocalData> managedDataOf(const config::Config &config);
+
+/// The virtual IPs of all drivers of @p config, with their prefix lengths.
+[[nodiscard]] std::vector<drivers::InterfaceAddress> floatingAddressesOf(
+    const config::Config &config);
+
+} // namespace clustd::provisioning
