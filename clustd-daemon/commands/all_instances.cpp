@@ -20,29 +20,31 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-struct Reply
+struct InstanceResult
 {
     QString name;
     ExitCode exitCode = ExitCode::Failed;
-    QByteArray out;
-    QByteArray notes;
+    QByteArray output;
+    QByteArray errorOutput;
 };
 
 /// From the best on.
 int severity(ExitCode code)
 {
-    static constexpr std::array kRising{ExitCode::Done, ExitCode::Degraded, ExitCode::TimedOut,
-        ExitCode::Forbidden, ExitCode::Config, ExitCode::Failed, ExitCode::Unreachable,
-        ExitCode::NoMaster};
-    return static_cast<int>(std::find(kRising.begin(), kRising.end(), code) - kRising.begin());
+    static constexpr std::array kCodesBySeverity{ExitCode::Done, ExitCode::Degraded,
+        ExitCode::TimedOut, ExitCode::Forbidden, ExitCode::Config, ExitCode::Failed,
+        ExitCode::Unreachable, ExitCode::NoMaster};
+    return static_cast<int>(std::find(kCodesBySeverity.begin(), kCodesBySeverity.end(), code)
+        - kCodesBySeverity.begin());
 }
 
-std::vector<Reply> askAll(const QList<config::Instance> &instances, bool isExact)
+std::vector<InstanceResult> runForEachInstance(
+    const QList<config::Instance> &instances, bool needsExactExitCode)
 {
     QStringList words = QCoreApplication::arguments().mid(1);
     words.removeAll(u"--all"_s);
     words.removeAll(u"--nagios"_s); // The worst code is translated once, by the caller.
-    if (isExact && !words.contains(u"--exit-code"_s))
+    if (needsExactExitCode && !words.contains(u"--exit-code"_s))
         words += u"--exit-code"_s;
     std::vector<std::unique_ptr<QProcess>> running;
     for (const config::Instance &one : instances) {
@@ -50,36 +52,38 @@ std::vector<Reply> askAll(const QList<config::Instance> &instances, bool isExact
         running.back()->start(QString::fromLatin1(DaemonProcess::kSameProgram),
             words + QStringList{u"--instance"_s, one.name()}, QIODevice::ReadOnly);
     }
-    std::vector<Reply> replies;
+    std::vector<InstanceResult> results;
     for (qsizetype i = 0; i < instances.size(); ++i) {
         QProcess &process = *running[std::size_t(i)];
         process.waitForFinished(-1); // Every command has limits of its own.
         const bool hasExited = process.exitStatus() == QProcess::NormalExit
             && process.error() != QProcess::FailedToStart;
-        replies.push_back({instances[i].name(),
+        results.push_back({instances[i].name(),
             hasExited ? static_cast<ExitCode>(process.exitCode()) : ExitCode::Failed,
             process.readAllStandardOutput(), process.readAllStandardError()});
     }
-    std::stable_sort(replies.begin(), replies.end(),
-        [](const Reply &a, const Reply &b) { return severity(a.exitCode) > severity(b.exitCode); });
-    return replies;
+    std::stable_sort(
+        results.begin(), results.end(), [](const InstanceResult &a, const InstanceResult &b) {
+            return severity(a.exitCode) > severity(b.exitCode);
+        });
+    return results;
 }
 
-void printText(const std::vector<Reply> &replies, Extent extent)
+void printInstanceResults(const std::vector<InstanceResult> &results, Extent extent)
 {
     qsizetype width = 0;
-    for (const Reply &reply : replies)
-        width = std::max(width, reply.name.size());
-    for (const Reply &reply : replies) {
+    for (const InstanceResult &result : results)
+        width = std::max(width, result.name.size());
+    for (const InstanceResult &result : results) {
         if (extent == Extent::Everything) {
-            printOut(reply.name + u":\n"_s + QString::fromUtf8(reply.out));
-            if (!reply.notes.isEmpty())
-                printError(QString::fromUtf8(reply.notes).trimmed());
+            printOut(result.name + u":\n"_s + QString::fromUtf8(result.output));
+            if (!result.errorOutput.isEmpty())
+                printError(QString::fromUtf8(result.errorOutput).trimmed());
             continue;
         }
-        const QByteArray &said = reply.out.isEmpty() ? reply.notes : reply.out;
-        printOut(reply.name.leftJustified(width) + u"  "_s
-            + QString::fromUtf8(said.left(said.indexOf('\n'))) + u'\n');
+        const QByteArray &text = result.output.isEmpty() ? result.errorOutput : result.output;
+        printOut(result.name.leftJustified(width) + u"  "_s
+            + QString::fromUtf8(text.left(text.indexOf('\n'))) + u'\n');
     }
 }
 
@@ -103,22 +107,22 @@ ExitCode runForAll(const Arguments &arguments, Extent extent)
         return report({ErrorCode::Config, u"/etc/clustd"_s, u"has no configuration"_s,
                           u"create one with 'clustd init'"_s},
             arguments);
-    const bool hasDegrees = std::any_of(arguments.command().options.begin(),
+    const bool hasExitCodeOption = std::any_of(arguments.command().options.begin(),
         arguments.command().options.end(),
         [](const QCommandLineOption &option) { return option.names().contains(u"exit-code"_s); });
-    const std::vector<Reply> replies = askAll(instances, hasDegrees);
-    const ExitCode worst = replies.front().exitCode;
-    const bool isDone = worst == ExitCode::Degraded && hasDegrees
+    const std::vector<InstanceResult> results = runForEachInstance(instances, hasExitCodeOption);
+    const ExitCode worst = results.front().exitCode;
+    const bool isDone = worst == ExitCode::Degraded && hasExitCodeOption
         && !arguments.isSet(u"exit-code"_s) && !arguments.isSet(u"nagios"_s);
     const ExitCode exitCode = isDone ? ExitCode::Done : worst;
     if (arguments.isJson()) {
         QJsonObject all;
-        for (const Reply &reply : replies)
-            all.insert(reply.name, QJsonDocument::fromJson(reply.out).object());
+        for (const InstanceResult &result : results)
+            all.insert(result.name, QJsonDocument::fromJson(result.output).object());
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, exitCode == ExitCode::Done},
             {u"instances"_s, all}});
     } else {
-        printText(replies, extent);
+        printInstanceResults(results, extent);
     }
     return exitCode;
 }

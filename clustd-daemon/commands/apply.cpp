@@ -29,7 +29,7 @@ void finishChange(const FileChange &change)
         printNote(finished.error().text());
 }
 
-ExitCode receive(const QString &file)
+ExitCode serveRemoteApply(const QString &file)
 {
     OwnDaemonAccess daemon(config::loadConfig(file).asFarAsRead);
     FileChange change(file, daemon, examineLastNets);
@@ -80,7 +80,7 @@ ExitCode executeApply(const Arguments &arguments)
     if (!file)
         return report(file.error(), arguments);
     if (arguments.isSet(u"receive"_s))
-        return receive(*file);
+        return serveRemoteApply(*file);
     const QString source = arguments.positional(0);
     const config::Loaded read = config::loadConfig(source.isEmpty() ? *file : source);
     // Relative paths start where it will be.

@@ -10,14 +10,14 @@ using election::Timing;
 
 namespace {
 
-QString tensOfMs(Duration span)
+QString roundedDurationText(Duration span)
 {
     return control::durationText(
         std::chrono::round<std::chrono::milliseconds>(span / 10).count() * 10);
 }
 
 /// Why the file itself stands against a smaller value; empty: it does not.
-QString obstacleIn(const config::Config &config)
+QString obstacleToFasterFailover(const config::Config &config)
 {
     if (config.cluster.election != config::ElectionMode::Quorum)
         return u"delays are measured with election: quorum only"_s;
@@ -35,7 +35,7 @@ QString obstacleIn(const config::Config &config)
 
 /// The advice to raise `failover_within`, if a delay has used more than half of the tolerated
 /// stall.
-std::optional<Finding> adviseSlower(const control::ClusterStatus &status)
+std::optional<Finding> adviseSlowerFailover(const control::ClusterStatus &status)
 {
     std::chrono::microseconds worst{};
     QString where;
@@ -50,7 +50,7 @@ std::optional<Finding> adviseSlower(const control::ClusterStatus &status)
         return std::nullopt;
     return Finding{u"slower"_s, Health::Warning,
         u"heartbeats were up to %1 late on %2, and a stall of more than %3 can cause a failover"_s
-            .arg(tensOfMs(worst), where, tensOfMs(tolerated)),
+            .arg(roundedDurationText(worst), where, roundedDurationText(tolerated)),
         u"set 'failover_within: %1' in every file, and restart clustd on one machine after the "
         u"other, the master last"_s.arg(
             durationText(election::comfortableFailoverWithin(worst, status.suspends)))};
@@ -60,22 +60,24 @@ std::optional<Finding> adviseSlower(const control::ClusterStatus &status)
 
 Finding examineDelays(const config::Config &config, const control::ClusterStatus &status)
 {
-    if (const std::optional<Finding> slower = adviseSlower(status))
+    if (const std::optional<Finding> slower = adviseSlowerFailover(status))
         return *slower;
     const QString subject = u"faster"_s;
-    const QString obstacle = obstacleIn(config);
+    const QString obstacle = obstacleToFasterFailover(config);
     const control::TimingAdvice advice
         = obstacle.isEmpty() ? control::adviseTiming(status) : control::TimingAdvice{{}, obstacle};
-    const Timing now = Timing::derive(std::chrono::milliseconds(status.failoverWithinMs));
+    const Timing current = Timing::derive(std::chrono::milliseconds(status.failoverWithinMs));
     if (!advice.withinMs)
         return {subject, Health::Ok,
-            u"keep failover_within at %1: %2"_s.arg(durationText(now.failoverWithin), advice.why),
+            u"keep failover_within at %1: %2"_s.arg(
+                durationText(current.failoverWithin), advice.why),
             {}};
-    const Timing then = Timing::derive(std::chrono::milliseconds(*advice.withinMs));
+    const Timing advised = Timing::derive(std::chrono::milliseconds(*advice.withinMs));
     return {subject, Health::Ok,
         u"failover_within: %1 would do: %2. After a power cut another machine would take over in about %3 instead of %4, but a forced stop would have %5 instead of %6"_s
-            .arg(durationText(then.failoverWithin), advice.why, tensOfMs(then.promise),
-                tensOfMs(now.promise), tensOfMs(then.fence), tensOfMs(now.fence)),
+            .arg(durationText(advised.failoverWithin), advice.why,
+                roundedDurationText(advised.promise), roundedDurationText(current.promise),
+                roundedDurationText(advised.fence), roundedDurationText(current.fence)),
         u"if that is enough to end your service, set it in every file and restart clustd on one machine after the other, the master last"_s};
 }
 

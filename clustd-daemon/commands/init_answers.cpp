@@ -15,12 +15,12 @@ using namespace provisioning;
 
 namespace {
 
-tl::unexpected<Error> at(const QString &where, const Error &error)
+tl::unexpected<Error> failAt(const QString &where, const Error &error)
 {
     return fail(error.code, error.where.isEmpty() ? where : error.where, error.what, error.remedy);
 }
 
-tl::unexpected<Error> missing(const QString &option, const QString &remedy)
+tl::unexpected<Error> failMissingOption(const QString &option, const QString &remedy)
 {
     return fail(ErrorCode::Usage, u"init"_s, u"--%1 is missing"_s.arg(option), remedy);
 }
@@ -102,7 +102,7 @@ Result<QString> ownAddress(const NewCluster &cluster, Questions &questions)
         u"Address of this machine, as the others reach it (%1)"_s.arg(own.join(u", "_s)));
     if (!answer.isEmpty())
         return answer;
-    return missing(u"address"_s,
+    return failMissingOption(u"address"_s,
         u"give the address at which other machines reach this one"_s
             + (own.isEmpty() ? QString() : u": "_s + own.join(u" or "_s)));
 }
@@ -125,7 +125,7 @@ Result<Member> readOwnMember(const QString &text, int port)
 {
     Result<Member> self = readMember(text, port);
     if (!self)
-        return at(u"--address"_s, self.error());
+        return failAt(u"--address"_s, self.error());
     const config::Host host = config::Host::ofThisMachine();
     const QHostAddress address(self->uri.host());
     if (!address.isNull() && !address.isLoopback() && !host.hasAddress(self->uri.host()))
@@ -147,7 +147,7 @@ Result<Member> readRequestedMember(const Arguments &arguments, int port)
     if (given.isEmpty())
         return Member();
     const Result<Member> self = readMember(given, port);
-    return self ? self : at(u"--address"_s, self.error());
+    return self ? self : failAt(u"--address"_s, self.error());
 }
 
 Result<NewCluster> readRequestedCluster(const Arguments &arguments, int port)
@@ -156,7 +156,7 @@ Result<NewCluster> readRequestedCluster(const Arguments &arguments, int port)
     for (const QString &text : arguments.values(u"machine"_s)) {
         const Result<Member> member = readMember(text, port);
         if (!member)
-            return at(u"--machine"_s, member.error());
+            return failAt(u"--machine"_s, member.error());
         cluster.others += *member;
     }
     const Result<Member> self = readRequestedMember(arguments, port);
@@ -203,15 +203,15 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
                 u"use its host name, such as cm-2; repeat --prefer for the next best"_s);
     }
     if (cluster.interface.isEmpty()) {
-        const QStringList beside = ownAddresses(cluster.address);
+        const QStringList candidates = ownAddresses(cluster.address);
         const QString own = cluster.self.uri.host();
         const QString holder = interfaceOf(cluster.address.section(u'/', 0, 0));
         cluster.interface = isOnlyAddressOf(holder, cluster.address)
             ? holder
-            : interfaceOf(beside.size() == 1 ? beside.first() : own);
+            : interfaceOf(candidates.size() == 1 ? candidates.first() : own);
     }
     if (!cluster.address.isEmpty() && cluster.interface.isEmpty())
-        return missing(u"interface"_s,
+        return failMissingOption(u"interface"_s,
             u"give the interface for the floating address, as 'ip link' shows it"_s);
     cluster.isOnlyAddress
         = isOnlyAddressOf(cluster.interface, cluster.address) && isClusterIndependentOfVip(cluster);

@@ -31,14 +31,14 @@ ExitCode printDeparture(
         return report(outcome.error(), arguments);
     const QString earlier = file + u".old"_s;
     if (arguments.isJson())
-        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, outcome->areServicesWell},
+        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, outcome->areServicesWorking},
             {u"changed"_s, true}, {u"last"_s, outcome->wasLast}, {u"file"_s, outcome->keptFile}});
     else
         printOut(
             u"This machine has left. Its configuration, with the secret, is kept as %1%2\n"_s.arg(
                 outcome->keptFile,
                 QFile::exists(earlier) ? u", an earlier one as "_s + earlier : QString()));
-    return outcome->areServicesWell ? ExitCode::Done : ExitCode::Failed;
+    return outcome->areServicesWorking ? ExitCode::Done : ExitCode::Failed;
 }
 
 /// An interrupted command may have left no configuration. Nothing if none is unfinished.
@@ -72,12 +72,12 @@ bool isInNoCluster(const QString &file)
     const std::optional<config::Instance> instance = config::Instance::ofFile(file);
     if (!instance)
         return true;
-    config::Config lost;
-    lost.stateDir = instance->stateFolder();
-    if (storedVoters(lost).isEmpty())
+    config::Config withoutFile;
+    withoutFile.stateDir = instance->stateFolder();
+    if (storedVoters(withoutFile).isEmpty())
         return true;
     printNote(u"%1 is missing, but %2 shows that this machine is still a member; restore the "
-              u"file from another machine"_s.arg(file, lost.stateDir));
+              u"file from another machine"_s.arg(file, withoutFile.stateDir));
     return false;
 }
 

@@ -9,7 +9,7 @@ namespace clustd::daemon {
 using namespace Qt::Literals::StringLiterals;
 
 Questions::Questions(const Arguments &arguments)
-    : m_isAnybodyThere(
+    : m_isInteractive(
         !arguments.isJson() && !arguments.isSet(u"yes"_s) && isatty(STDIN_FILENO) != 0)
 {
 }
@@ -21,7 +21,7 @@ QCommandLineOption Questions::yesOption()
 
 QString Questions::ask(const QString &question)
 {
-    if (!m_isAnybodyThere || m_isCancelled)
+    if (!m_isInteractive || m_isCancelled)
         return {};
     printOut(question + u": "_s);
     const QString line = m_input.readLine();
@@ -29,11 +29,11 @@ QString Questions::ask(const QString &question)
     return line.trimmed();
 }
 
-bool Questions::askYesOrNo(const QString &question, bool usual)
+bool Questions::askYesOrNo(const QString &question, bool defaultAnswer)
 {
-    const QString answer = ask(question + (usual ? u" [Y/n]"_s : u" [y/N]"_s));
+    const QString answer = ask(question + (defaultAnswer ? u" [Y/n]"_s : u" [y/N]"_s));
     return !m_isCancelled
-        && (answer.isEmpty() ? usual : answer.startsWith(u'y', Qt::CaseInsensitive));
+        && (answer.isEmpty() ? defaultAnswer : answer.startsWith(u'y', Qt::CaseInsensitive));
 }
 
 bool Questions::confirm(const QStringList &changes)

@@ -16,13 +16,13 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr std::chrono::milliseconds kProbeTimeout{2000};
-constexpr int kGreetingWaitMs = 300;
+constexpr int kGreetingTimeoutMs = 300;
 constexpr qsizetype kProbedPortsMax = 8;
 /// From here on, Linux assigns ports at random: such a port is another one after a restart.
 constexpr quint16 kEphemeralPortMin = 32768;
 
 /// These servers log, count or block clients that connect and leave, or start a job for each.
-bool resentsEmptyConnections(const Listener &listener)
+bool penalizesEmptyConnections(const Listener &listener)
 {
     // FTP, SSH, Telnet, mail, BGP, printers, SQL Server, Oracle, iSCSI, MySQL, RDP, Galera, VNC
     static const QList<int> ports{21, 22, 23, 25, 110, 143, 465, 587, 993, 995, 179, 515, 9100,
@@ -78,7 +78,7 @@ QString obstacleOf(const Listener &listener)
         return u"is bound to %1 only"_s.arg(listener.address.toString());
     if (listener.port >= kEphemeralPortMin)
         return u"may have been assigned at random"_s;
-    if (resentsEmptyConnections(listener))
+    if (penalizesEmptyConnections(listener))
         return u"may log or block clients that only connect"_s;
     return {};
 }
@@ -93,7 +93,7 @@ PortProbes PortProbes::real()
         socket.connectToHost(address.host(), quint16(address.port()));
         if (!socket.waitForConnected(int(kProbeTimeout.count())))
             return Reaction::Refuses;
-        if (socket.waitForReadyRead(kGreetingWaitMs))
+        if (socket.waitForReadyRead(kGreetingTimeoutMs))
             return Reaction::Greets;
         return socket.error() == QAbstractSocket::SocketTimeoutError ? Reaction::Waits
                                                                      : Reaction::Refuses;

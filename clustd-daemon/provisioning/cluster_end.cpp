@@ -16,7 +16,7 @@ ClusterEnd::ClusterEnd(
     config::Config config, DaemonAccess &daemon, Ask ask, Departure::Options options)
     : m_config(std::move(config))
     , m_daemon(daemon)
-    , m_ask(std::move(ask))
+    , m_askHost(std::move(ask))
     , m_options(std::move(options))
     , m_record(m_config.file, Unfinished::Kind::LeaveAll)
 {
@@ -30,25 +30,25 @@ Result<void> ClusterEnd::check()
         return fail(ErrorCode::Usage, u"--all"_s, u"is not for a witness, nor with etcd"_s,
             u"run it on the machine that is to keep the service, or without --all on each"_s);
     // A machine that was interrupted late in its departure is no longer in the configuration.
-    m_names = m_record.value(u"others"_s).toObject();
-    m_hosts = m_names.keys();
-    const bool isOnlyThisLeft = m_record.exists() ? m_hosts.isEmpty() && !m_daemon.isRunning()
-                                                  : m_config.cluster.machines.empty();
-    if (isOnlyThisLeft)
+    m_idsByHost = m_record.value(u"others"_s).toObject();
+    m_hosts = m_idsByHost.keys();
+    const bool isLastMachine = m_record.exists() ? m_hosts.isEmpty() && !m_daemon.isRunning()
+                                                 : m_config.cluster.machines.empty();
+    if (isLastMachine)
         return {};
     const Result<control::ClusterStatus> status = m_daemon.status();
-    Result<void> checked = status ? findOthers(*status) : fail(status.error());
+    Result<void> checked = status ? findOtherMachines(*status) : fail(status.error());
     if (checked)
-        checked = takeService(true);
+        checked = moveServiceHere(true);
     for (qsizetype i = 0; checked && i < m_hosts.size(); ++i) {
-        if (const auto answer = m_ask(m_hosts[i], {{u"step"_s, u"check"_s}}); !answer)
-            checked = fail(ErrorCode::Refused, m_names.value(m_hosts[i]).toString(),
+        if (const auto answer = m_askHost(m_hosts[i], {{u"step"_s, u"check"_s}}); !answer)
+            checked = fail(ErrorCode::Refused, m_idsByHost.value(m_hosts[i]).toString(),
                 answer.error().what, answer.error().remedy);
     }
     return checked || !m_record.exists() ? checked : fail(m_record.failure(checked.error()));
 }
 
-Result<void> ClusterEnd::findOthers(const control::ClusterStatus &status)
+Result<void> ClusterEnd::findOtherMachines(const control::ClusterStatus &status)
 {
     const QStringList gone = m_record.value(u"gone"_s).toVariant().toStringList();
     QStringList down;
@@ -60,15 +60,15 @@ Result<void> ClusterEnd::findOthers(const control::ClusterStatus &status)
             continue;
         if (row.link != u"up") {
             const bool isForced = m_options.force != Departure::Force::None;
-            if (!isForced && !m_names.contains(host))
+            if (!isForced && !m_idsByHost.contains(host))
                 down += name;
             if (isForced) {
-                m_names.remove(host);
+                m_idsByHost.remove(host);
                 m_hosts.removeAll(host);
             }
             continue;
         }
-        m_names[host] = name;
+        m_idsByHost[host] = name;
         m_hosts.removeAll(host);
         // Witnesses leave first, while the machines with data still have a majority.
         m_hosts.insert(row.role == u"witness" ? 0 : m_hosts.size(), host);
@@ -81,7 +81,7 @@ Result<void> ClusterEnd::findOthers(const control::ClusterStatus &status)
 }
 
 /// Moves the service here first, so that it moves only once.
-Result<void> ClusterEnd::takeService(bool isDryRun)
+Result<void> ClusterEnd::moveServiceHere(bool isDryRun)
 {
     if (m_hosts.isEmpty())
         return {};
@@ -103,42 +103,43 @@ Result<Departure::Outcome> ClusterEnd::run()
 {
     const DeferredSignals deferred;
     bool hasChanged = m_record.exists();
-    const auto stop = [&](const Error &why) {
+    const auto failWith = [&](const Error &why) {
         if (hasChanged || why.code == ErrorCode::Timeout)
             return fail(m_record.failure(why));
         m_record.remove();
         return fail(why);
     };
-    if (const Result<void> stored = m_record.store({{u"others"_s, m_names}}); !stored)
+    if (const Result<void> stored = m_record.store({{u"others"_s, m_idsByHost}}); !stored)
         return fail(stored.error());
-    if (const Result<void> moved = takeService(false); !moved)
-        return stop(moved.error());
+    if (const Result<void> moved = moveServiceHere(false); !moved)
+        return failWith(moved.error());
     QJsonArray gone = m_record.value(u"gone"_s).toArray();
     for (const QString &host : std::as_const(m_hosts)) {
-        const QString name = m_names.value(host).toString();
+        const QString name = m_idsByHost.value(host).toString();
         if (DeferredSignals::isInterrupted())
-            return stop(
+            return failWith(
                 {ErrorCode::Timeout, {}, u"it was interrupted before %1 left"_s.arg(name), {}});
         m_options.report(name + u" leaves"_s);
-        const Result<QJsonObject> left = m_ask(host,
+        const Result<QJsonObject> left = m_askHost(host,
             {{u"step"_s, u"leave"_s}, {u"force"_s, m_options.force != Departure::Force::None}});
         hasChanged = hasChanged || left || left.error().code != ErrorCode::Refused;
         if (!left)
-            return stop({left.error().code, name, left.error().what, left.error().remedy});
+            return failWith({left.error().code, name, left.error().what, left.error().remedy});
         for (const QString &note : left->value(u"notes"_s).toVariant().toStringList())
             m_options.report(name + u": "_s + note);
-        m_names.remove(host);
+        m_idsByHost.remove(host);
         gone += host;
-        if (const auto stored = m_record.store({{u"others"_s, m_names}, {u"gone"_s, gone}});
+        if (const auto stored = m_record.store({{u"others"_s, m_idsByHost}, {u"gone"_s, gone}});
             !stored)
-            return stop(stored.error());
+            return failWith(stored.error());
     }
-    Result<Departure::Outcome> outcome = leaveLast();
+    Result<Departure::Outcome> outcome = leaveAsLastMachine();
     // The error of an unfinished Departure already names the command line.
-    return outcome || outcome.error().code == ErrorCode::Timeout ? outcome : stop(outcome.error());
+    return outcome || outcome.error().code == ErrorCode::Timeout ? outcome
+                                                                 : failWith(outcome.error());
 }
 
-Result<Departure::Outcome> ClusterEnd::leaveLast()
+Result<Departure::Outcome> ClusterEnd::leaveAsLastMachine()
 {
     // A read-only configuration still lists the machines that have left, so the master must
     // disregard them.

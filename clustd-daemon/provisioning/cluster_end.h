@@ -24,16 +24,16 @@ public:
     [[nodiscard]] Result<Departure::Outcome> run();
 
 private:
-    [[nodiscard]] Result<void> findOthers(const control::ClusterStatus &status);
-    [[nodiscard]] Result<void> takeService(bool isDryRun);
-    [[nodiscard]] Result<Departure::Outcome> leaveLast();
+    [[nodiscard]] Result<void> findOtherMachines(const control::ClusterStatus &status);
+    [[nodiscard]] Result<void> moveServiceHere(bool isDryRun);
+    [[nodiscard]] Result<Departure::Outcome> leaveAsLastMachine();
 
     const config::Config m_config;
     DaemonAccess &m_daemon;
-    const Ask m_ask;
+    const Ask m_askHost;
     const Departure::Options m_options;
     Unfinished m_record;
-    QJsonObject m_names; ///< Host -> id, of the machines that have yet to leave
+    QJsonObject m_idsByHost; ///< Host -> id, of the machines that have yet to leave
     QStringList m_hosts; ///< The other hosts, in the order in which they leave.
 };
 

@@ -5,7 +5,7 @@ namespace clustd::provisioning {
 namespace {
 
 volatile std::sig_atomic_t s_isInterrupted = 0;
-int s_deferrals = 0;
+int s_nestingDepth = 0;
 
 void recordSignal(int number)
 {
@@ -18,13 +18,13 @@ void recordSignal(int number)
 
 DeferredSignals::DeferredSignals()
 {
-    ++s_deferrals;
+    ++s_nestingDepth;
     struct sigaction action = {};
     action.sa_handler = recordSignal;
     action.sa_flags = SA_RESTART;
     for (std::size_t i = 0; i < kSignals.size(); ++i) {
-        ::sigaction(kSignals[i], nullptr, &m_previous[i]);
-        if (m_previous[i].sa_handler != SIG_IGN) // As under nohup.
+        ::sigaction(kSignals[i], nullptr, &m_previousActions[i]);
+        if (m_previousActions[i].sa_handler != SIG_IGN) // As under nohup.
             ::sigaction(kSignals[i], &action, nullptr);
     }
 }
@@ -33,12 +33,12 @@ DeferredSignals::~DeferredSignals()
 {
     for (std::size_t i = 0; i < kSignals.size(); ++i) {
         // Qt ignores SIGPIPE from its first write on, and relies on that.
-        struct sigaction present = {};
-        ::sigaction(kSignals[i], nullptr, &present);
-        if (present.sa_handler == recordSignal)
-            ::sigaction(kSignals[i], &m_previous[i], nullptr);
+        struct sigaction current = {};
+        ::sigaction(kSignals[i], nullptr, &current);
+        if (current.sa_handler == recordSignal)
+            ::sigaction(kSignals[i], &m_previousActions[i], nullptr);
     }
-    if (--s_deferrals == 0)
+    if (--s_nestingDepth == 0)
         s_isInterrupted = 0;
 }
 

@@ -25,7 +25,7 @@ public:
 
 private:
     static constexpr std::array kSignals{SIGINT, SIGHUP, SIGTERM, SIGQUIT, SIGPIPE};
-    std::array<struct sigaction, kSignals.size()> m_previous{};
+    std::array<struct sigaction, kSignals.size()> m_previousActions{};
 };
 
 } // namespace clustd::provisioning

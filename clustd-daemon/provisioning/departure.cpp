@@ -23,10 +23,11 @@ namespace {
 constexpr std::chrono::milliseconds kAnnouncementTimeout = 10s;
 
 // The record's "stage" is the last of these steps that has been reached.
-const QString kStage = u"stage"_s;
-const QString kRequested = u"requested"_s; ///< The daemon is asked to give up the membership
-const QString kRemoved = u"removed"_s; ///< The others no longer count on this host, or it is last
-const QString kStopped = u"stopped"_s; ///< clustd is stopped and disabled
+const QString kStageKey = u"stage"_s;
+const QString kStageRequested = u"requested"_s; ///< The daemon is asked to give up the membership
+const QString kStageRemoved
+    = u"removed"_s; ///< The others no longer count on this host, or it is last
+const QString kStageStopped = u"stopped"_s; ///< clustd is stopped and disabled
 
 /// With these errors the daemon has changed nothing.
 bool isRefusal(const wire::ResponseError &error)
@@ -56,13 +57,13 @@ Departure::Departure(config::Config config, DaemonAccess &daemon, Options option
 
 bool Departure::isOnlyRequested(const Unfinished &record)
 {
-    return record.kind() == Unfinished::Kind::Leave && record.value(kStage) == kRequested;
+    return record.kind() == Unfinished::Kind::Leave && record.value(kStageKey) == kStageRequested;
 }
 
 std::optional<Departure::Outcome> Departure::finishRenamed(const QString &file)
 {
     const Unfinished record(file, Unfinished::Kind::Leave);
-    if (record.value(kStage) != kStopped || QFile::exists(file))
+    if (record.value(kStageKey) != kStageStopped || QFile::exists(file))
         return std::nullopt;
     Unfinished::removeAllOf(file);
     return Outcome{.wasLast = record.value(u"last"_s).toBool(), .keptFile = file + u".left"_s};
@@ -86,7 +87,7 @@ Result<Departure::Plan> Departure::plan()
     if ((!isRunning || (isForced && !hasAnswered)) && isLastByStoredState())
         return Plan{.isLast = true};
     if (isForced)
-        return Plan{.whyUnannounced = why.what};
+        return Plan{.announcementError = why.what};
     if (hasAnswered && isLastIfForced())
         return fail(ErrorCode::Refused, {},
             u"this machine is the only voter, but its configuration still lists machines that are "
@@ -95,7 +96,7 @@ Result<Departure::Plan> Departure::plan()
     why.remedy += (why.remedy.isEmpty() ? u"with"_s : u". With"_s)
         + u" --force this machine leaves all the same, which can stop the service or lose data "
           u"that only this machine has"_s;
-    if (m_isRequested)
+    if (m_isRemovalRequested)
         return fail(m_record.failure(why));
     if (why.code == ErrorCode::Timeout) // A dry run has changed nothing.
         why.code = ErrorCode::Unreachable;
@@ -104,13 +105,13 @@ Result<Departure::Plan> Departure::plan()
 
 std::optional<Departure::Plan> Departure::resumedPlan()
 {
-    const QString stage = m_record.value(kStage).toString();
-    m_isRequested = stage == kRequested;
-    if (stage != kRemoved && stage != kStopped)
+    const QString stage = m_record.value(kStageKey).toString();
+    m_isRemovalRequested = stage == kStageRequested;
+    if (stage != kStageRemoved && stage != kStageStopped)
         return std::nullopt;
     const Plan resumed{.isLast = m_record.value(u"last"_s).toBool(),
         .isRemoved = true,
-        .isStopped = stage == kStopped};
+        .isStopped = stage == kStageStopped};
     if (resumed.isStopped && storedVoters(m_config).isEmpty())
         return resumed;
     // clustd may have run since the interruption, and the voters may have changed meanwhile.
@@ -119,8 +120,8 @@ std::optional<Departure::Plan> Departure::resumedPlan()
     if (!m_daemon.isRunning())
         return isOnlyVoter(m_config) ? std::nullopt : std::optional(resumed);
     const Result<control::ClusterStatus> status = m_daemon.status();
-    const bool isOut = status && !status->set.voters.contains(m_id) && status->master != m_id;
-    return isOut ? std::optional(resumed) : std::nullopt;
+    const bool isNonMember = status && !status->set.voters.contains(m_id) && status->master != m_id;
+    return isNonMember ? std::optional(resumed) : std::nullopt;
 }
 
 /// Whether other machines have got a vote since this one was found to be the last.
@@ -152,11 +153,11 @@ Result<Departure::Plan> Departure::planWithDaemon()
 {
     Result<Plan> planned = Plan();
     if (m_config.cluster.election != config::ElectionMode::Quorum) {
-        planned = planWithoutVotes();
+        planned = planWithoutVoterSet();
     } else if (const DaemonAccess::Answer reply = m_daemon.send({}, u"leave"_s,
                    {{u"dry_run"_s, true}, {u"force"_s, m_options.force != Force::None}},
                    DaemonAccess::kUsualTimeout)) {
-        m_isRequested = reply->value(u"leaving"_s).toBool();
+        m_isRemovalRequested = reply->value(u"leaving"_s).toBool();
         planned = Plan{.isLast = reply->value(u"last"_s).toBool(),
             .voters = textsIn(reply->value(u"voters"_s)),
             .down = textsIn(reply->value(u"down"_s)),
@@ -185,7 +186,7 @@ Result<Departure::Plan> Departure::planWithDaemon()
 }
 
 /// With etcd or the naive election there is no voter set that could decide.
-Result<Departure::Plan> Departure::planWithoutVotes()
+Result<Departure::Plan> Departure::planWithoutVoterSet()
 {
     const Result<control::ClusterStatus> status = m_daemon.status();
     if (!status)
@@ -222,10 +223,10 @@ QStringList Departure::consequences(const Plan &plan) const
                      u"that was done"_s.arg(others.join(u", "_s));
         return lines;
     }
-    if (!plan.whyUnannounced.isEmpty())
+    if (!plan.announcementError.isEmpty())
         return {u"this machine leaves, and the service stays stopped here"_s,
             u"the other machines are not told (%1), so they go on counting on this one: remove it "
-            u"from cluster.machines there"_s.arg(plan.whyUnannounced)};
+            u"from cluster.machines there"_s.arg(plan.announcementError)};
     QStringList lines{
         u"this machine leaves; the service runs on the others, and stays stopped here"_s};
     if (plan.voters.size() == 1)
@@ -258,8 +259,8 @@ Result<Departure::Outcome> Departure::run(Plan plan)
             return fail(stopped.error());
         return cleanUp(true);
     }
-    if (plan.whyUnannounced.isEmpty() && m_config.cluster.election != config::ElectionMode::Etcd)
-        announce();
+    if (plan.announcementError.isEmpty() && m_config.cluster.election != config::ElectionMode::Etcd)
+        announceDeparture();
     Result<void> stopped = stopClustd();
     if (stopped)
         stopped = recordStop(false);
@@ -269,24 +270,25 @@ Result<Departure::Outcome> Departure::run(Plan plan)
 Result<void> Departure::endMembership(Plan &plan)
 {
     using config::ElectionMode;
-    if (!plan.isLast && plan.whyUnannounced.isEmpty()
+    if (!plan.isLast && plan.announcementError.isEmpty()
         && m_config.cluster.election != ElectionMode::Etcd) {
-        if (Result<void> stored = m_record.store({{kStage, kRequested}}); !stored)
+        if (Result<void> stored = m_record.store({{kStageKey, kStageRequested}}); !stored)
             return stored;
         Result<void> removed
             = m_config.cluster.election == ElectionMode::Naive ? handOver() : awaitRemoval(plan);
         if (!removed && m_options.force == Force::Always && !DeferredSignals::isInterrupted()) {
-            plan.whyUnannounced = removed.error().what;
+            plan.announcementError = removed.error().what;
             m_options.report(consequences(plan).constLast());
-        } else if (!removed && m_isRequested) {
+        } else if (!removed && m_isRemovalRequested) {
             return fail(m_record.failure(removed.error()));
         } else if (!removed) {
             m_record.remove();
             return removed;
         }
     }
-    const Result<void> stored = m_record.store({{kStage, kRemoved}, {u"last"_s, plan.isLast},
-        {u"voters"_s, QJsonArray::fromStringList(storedVoters(m_config))}});
+    const Result<void> stored
+        = m_record.store({{kStageKey, kStageRemoved}, {u"last"_s, plan.isLast},
+            {u"voters"_s, QJsonArray::fromStringList(storedVoters(m_config))}});
     return stored || !m_record.exists() ? stored : fail(m_record.failure(stored.error()));
 }
 
@@ -298,7 +300,7 @@ Result<void> Departure::awaitRemoval(Plan &plan)
     const auto isDecided = [&] {
         const DaemonAccess::Answer reply = m_daemon.send({}, u"leave"_s,
             {{u"force"_s, m_options.force != Force::None}}, DaemonAccess::kUsualTimeout);
-        if (!reply && !m_isRequested && isRefusal(reply.error())) {
+        if (!reply && !m_isRemovalRequested && isRefusal(reply.error())) {
             result = fail(control::toError(reply.error(), {}));
             return true;
         }
@@ -312,7 +314,7 @@ Result<void> Departure::awaitRemoval(Plan &plan)
         }
         // A request without an answer may have been recorded too. While the master hands over,
         // the daemon answers that there is none.
-        m_isRequested = true;
+        m_isRemovalRequested = true;
         if (reply && reply->value(u"done"_s).toBool())
             return true;
         waitsFor = reply ? reply->value(u"waits_for"_s).toString() : reply.error().message;
@@ -336,7 +338,7 @@ Result<void> Departure::handOver()
         const Result<QCborMap> moved = m_daemon.request(u"switchover"_s,
             {{u"wait_ms"_s, qint64(m_options.removalTimeout.count())}},
             m_options.removalTimeout + 5s);
-        m_isRequested = !moved && moved.error().code == ErrorCode::Timeout;
+        m_isRemovalRequested = !moved && moved.error().code == ErrorCode::Timeout;
         if (!moved)
             return fail(moved.error());
     }
@@ -348,7 +350,7 @@ Result<void> Departure::handOver()
 
 /// Asks the other machines to remove this one from their files. It no longer votes, so a machine
 /// that misses the announcement only shows it as unreachable.
-void Departure::announce()
+void Departure::announceDeparture()
 {
     const Result<control::ClusterStatus> before = m_daemon.status();
     Result<void> sent = before ? storeDeparture(m_config) : fail(before.error());
@@ -360,28 +362,29 @@ void Departure::announce()
                          u"cluster.machines there"_s.arg(sent.error().what));
         return;
     }
-    QStringList listing;
+    QStringList stillListing;
     for (const control::NodeRow &row : before->nodes) {
         if (row.link != u"up")
             continue;
         bool isListed = true;
-        const auto hasHeard = [&] {
-            const Result<control::ClusterStatus> there = m_daemon.status(QUrl(row.uri));
+        const auto hasReceivedAnnouncement = [&] {
+            const Result<control::ClusterStatus> remote = m_daemon.status(QUrl(row.uri));
             // A machine whose port is closed hears the announcement over the link that it dialled.
-            isListed = there && there->find(m_id) != nullptr;
+            isListed = remote && remote->find(m_id) != nullptr;
             return !isListed
-                || std::any_of(there->alarms.begin(), there->alarms.end(), [&](const auto &alarm) {
-                       return alarm.code == u"admission-waits" && alarm.node == row.id
-                           && alarm.text.contains(m_id);
-                   });
+                || std::any_of(
+                    remote->alarms.begin(), remote->alarms.end(), [&](const auto &alarm) {
+                        return alarm.code == u"admission-waits" && alarm.node == row.id
+                            && alarm.text.contains(m_id);
+                    });
         };
-        static_cast<void>(waitUntil(hasHeard, kAnnouncementTimeout));
+        static_cast<void>(waitUntil(hasReceivedAnnouncement, kAnnouncementTimeout));
         if (isListed)
-            listing += row.id;
+            stillListing += row.id;
     }
-    if (!listing.isEmpty())
+    if (!stillListing.isEmpty())
         m_options.report(u"the configuration of %1 still lists this machine: remove it from "
-                         u"cluster.machines there"_s.arg(listing.join(u", "_s)));
+                         u"cluster.machines there"_s.arg(stillListing.join(u", "_s)));
 }
 
 Result<void> Departure::stopAsLast()
@@ -400,12 +403,12 @@ Result<void> Departure::stopAsLast()
     }
     bool wasMaster = false;
     if (m_daemon.isRunning()) {
-        const DaemonAccess::Answer armed
+        const DaemonAccess::Answer released
             = m_daemon.send({}, u"let_go"_s, {}, DaemonAccess::kUsualTimeout);
-        if (!armed && armed.error().code == u"refused"
+        if (!released && released.error().code == u"refused"
             && !(m_options.force == Force::Always && isLastByStoredState()))
-            return refuse(control::toError(armed.error(), {}));
-        wasMaster = armed && armed->value(u"master"_s).toBool();
+            return refuse(control::toError(released.error(), {}));
+        wasMaster = released && released->value(u"master"_s).toBool();
     }
     if (const Result<void> stopped = stopClustd(); !stopped)
         return fail(m_record.failure(stopped.error()));
@@ -440,20 +443,20 @@ Result<void> Departure::recordStop(bool mayHaveHadMaster)
         std::this_thread::sleep_for(
             std::max(storedCommitment(m_config).promise, m_config.timing.promise));
     }
-    return m_record.store({{kStage, kStopped}});
+    return m_record.store({{kStageKey, kStageStopped}});
 }
 
 Result<Departure::Outcome> Departure::cleanUp(bool isLast)
 {
     // First, so that a clustd that is started by mistake no longer serves.
-    if (const Result<void> left = recordLeft(m_config); !left)
+    if (const Result<void> left = markAsLeft(m_config); !left)
         return fail(m_record.failure(left.error()));
     Outcome outcome{.wasLast = isLast, .keptFile = m_config.file + u".left"_s};
     if (isLast)
-        outcome.areServicesWell = giveServicesBack(m_config, m_options.report);
+        outcome.areServicesWorking = giveServicesBack(m_config, m_options.report);
     else
         keepServicesStopped(m_config, m_options.report);
-    if (!outcome.areServicesWell && m_options.force != Force::Always)
+    if (!outcome.areServicesWorking && m_options.force != Force::Always)
         return fail(m_record.failure({ErrorCode::System, {}, u"a service does not work"_s,
             u"correct that, or add --force to leave it as it is"_s}));
     QFile::remove(NewConfigFile::joinNoteOf(m_config.file));

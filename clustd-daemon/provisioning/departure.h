@@ -37,12 +37,12 @@ public:
         QStringList voters = {}; ///< The voters afterwards; empty if the election has none
         QStringList down = {}; ///< Machines that are unreachable
         bool endsSynchronous = false;
-        QString whyUnannounced = {}; ///< With Force::Always: why the others cannot be told
+        QString announcementError = {}; ///< With Force::Always: why the others cannot be told
     };
     struct Outcome
     {
         bool wasLast = false;
-        bool areServicesWell = true; ///< False only with Force::Always
+        bool areServicesWorking = true; ///< False only with Force::Always
         QString keptFile = {}; ///< Where the configuration is now
     };
 
@@ -68,14 +68,14 @@ public:
 private:
     [[nodiscard]] std::optional<Plan> resumedPlan();
     [[nodiscard]] Result<Plan> planWithDaemon();
-    [[nodiscard]] Result<Plan> planWithoutVotes();
+    [[nodiscard]] Result<Plan> planWithoutVoterSet();
     [[nodiscard]] bool isLastIfForced();
     [[nodiscard]] bool isLastByStoredState() const;
     [[nodiscard]] bool haveVotersChanged() const;
     [[nodiscard]] Result<void> endMembership(Plan &plan);
     [[nodiscard]] Result<void> awaitRemoval(Plan &plan);
     [[nodiscard]] Result<void> handOver();
-    void announce();
+    void announceDeparture();
     [[nodiscard]] Result<void> stopAsLast();
     [[nodiscard]] Result<void> stopClustd();
     [[nodiscard]] Result<void> recordStop(bool mayHaveHadMaster);
@@ -86,7 +86,7 @@ private:
     DaemonAccess &m_daemon;
     const Options m_options;
     Unfinished m_record;
-    bool m_isRequested = false; ///< The daemon may have recorded the departure
+    bool m_isRemovalRequested = false; ///< The daemon may have recorded the departure
 };
 
 } // namespace clustd::provisioning

@@ -83,12 +83,12 @@ bool prefersMachines(const QStringList &preferred, const config::Config &config)
                 return false;
             continue;
         }
-        const std::int64_t usual = config::Cluster().priority;
-        const std::int64_t priority = named->priority.value_or(usual);
+        const std::int64_t defaultPriority = config::Cluster().priority;
+        const std::int64_t priority = named->priority.value_or(defaultPriority);
         machines.erase(named);
         const auto isNotBelow
             = [&](const config::Machine &other) { return other.priority >= priority; };
-        if (priority <= usual || std::ranges::any_of(machines, isNotBelow))
+        if (priority <= defaultPriority || std::ranges::any_of(machines, isNotBelow))
             return false;
     }
     return true;

@@ -18,26 +18,26 @@ bool movesVirtualIp(const drivers::DriverConfig &driver)
 
 } // namespace
 
-QString factOf(const Finding &one)
+QString factOf(const Finding &finding)
 {
-    return one.output.isEmpty() ? one.what : u"%1 (%2)"_s.arg(one.what, one.output);
+    return finding.output.isEmpty() ? finding.what : u"%1 (%2)"_s.arg(finding.what, finding.output);
 }
 
 QList<Finding> examineDrivers(const config::Config &config)
 {
-    QList<Finding> list;
+    QList<Finding> findings;
     if (config.cluster.role == election::MachineRole::Witness)
-        return list;
+        return findings;
     drivers::ProcessScope scope = config::scopeOf(config);
     scope.isReadOnly = true;
     const QUrl &self = config.server.remoteAddress;
     const auto resolve = [&self] { return addressTowards(self).value_or(QString()); };
     for (const drivers::DriverConfig &driver : config.drivers)
-        list += driver.type->examine(driver, scope)
+        findings += driver.type->examine(driver, scope)
             + driver.type->provisioning().checkOwnAddress(driver, self.host(), resolve);
     if (config.lastResort == config::LastResort::Reset)
-        list.removeIf([](const Finding &one) { return one.isForLastResort; });
-    return list;
+        findings.removeIf([](const Finding &finding) { return finding.isForLastResort; });
+    return findings;
 }
 
 QList<Finding> examineHeartbeatInterface(const config::Config &config)
@@ -50,18 +50,18 @@ QList<Finding> examineHeartbeatInterface(const config::Config &config)
     for (const config::Machine &machine : config.cluster.machines)
         uris += machine.uri;
     uris += config.server.remoteAddress;
-    QString heartbeats;
-    for (auto uri = uris.cbegin(); uri != uris.cend() && heartbeats.isEmpty(); ++uri) {
+    QString heartbeatInterface;
+    for (auto uri = uris.cbegin(); uri != uris.cend() && heartbeatInterface.isEmpty(); ++uri) {
         const Result<QString> source = addressTowards(*uri);
         if (source && !QHostAddress(*source).isLoopback())
-            heartbeats = interfaceOf(*source).section(u':', 0, 0);
+            heartbeatInterface = interfaceOf(*source).section(u':', 0, 0);
     }
-    if (heartbeats.isEmpty())
+    if (heartbeatInterface.isEmpty())
         return {};
-    QList<Finding> list;
+    QList<Finding> findings;
     for (const drivers::DriverConfig &driver : config.drivers)
-        list += driver.type->provisioning().checkHeartbeatInterface(driver, heartbeats);
-    return list;
+        findings += driver.type->provisioning().checkHeartbeatInterface(driver, heartbeatInterface);
+    return findings;
 }
 
 } // namespace clustd::provisioning

@@ -12,7 +12,7 @@ using drivers::Finding;
 using drivers::Health;
 
 /// With what a program printed of it, for those who may read the configuration anyway.
-[[nodiscard]] QString factOf(const Finding &one);
+[[nodiscard]] QString factOf(const Finding &finding);
 
 /// What the type of each driver finds out about this machine. Empty on a witness, which runs no
 /// driver.

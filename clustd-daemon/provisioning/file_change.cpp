@@ -28,7 +28,7 @@ Result<QJsonObject> FileChange::ask(const QJsonObject &question)
         m_offer = question;
         return check();
     }
-    if (!m_fresh.config || (step != u"put" && step != u"undo"))
+    if (!m_proposed.config || (step != u"put" && step != u"undo"))
         return fail(ErrorCode::Usage, {}, u"this is no step of 'clustd apply'"_s);
     const DeferredSignals deferred;
     const Result<void> done = step == u"put"
@@ -41,9 +41,9 @@ Result<QJsonObject> FileChange::ask(const QJsonObject &question)
 
 Result<QJsonObject> FileChange::check()
 {
-    m_former = config::loadConfig(m_file);
-    if (m_former.yaml.isEmpty() || m_former.isOfOthers)
-        return fail(ErrorCode::Refused, {}, m_former.faultText().section(u'\n', 0, 0),
+    m_previous = config::loadConfig(m_file);
+    if (m_previous.yaml.isEmpty() || m_previous.isOfOthers)
+        return fail(ErrorCode::Refused, {}, m_previous.faultText().section(u'\n', 0, 0),
             u"a new machine gets its file by 'clustd join'"_s);
     if (!m_lock) {
         Result<CommandLock> lock = CommandLock::acquire(m_file);
@@ -51,32 +51,32 @@ Result<QJsonObject> FileChange::check()
             return fail(lock.error());
         m_lock.emplace(std::move(*lock));
     }
-    m_fresh = config::parseConfig(
+    m_proposed = config::parseConfig(
         QByteArray::fromBase64(m_offer[u"config"_s].toString().toLatin1()), m_file);
-    if (!m_fresh.config)
-        return fail(ErrorCode::Config, {}, m_fresh.faultText());
-    const config::Config &fresh = *m_fresh.config;
-    const config::Config &former = m_former.asFarAsRead;
-    if (m_former.config && fresh.cluster.id != former.cluster.id)
+    if (!m_proposed.config)
+        return fail(ErrorCode::Config, {}, m_proposed.faultText());
+    const config::Config &proposed = *m_proposed.config;
+    const config::Config &previous = m_previous.asFarAsRead;
+    if (m_previous.config && proposed.cluster.id != previous.cluster.id)
         return fail(ErrorCode::Refused, m_file,
             u"would make this machine %1, and it is %2"_s.arg(
-                QString::fromStdString(fresh.cluster.id.value()),
-                QString::fromStdString(former.cluster.id.value())),
+                QString::fromStdString(proposed.cluster.id.value()),
+                QString::fromStdString(previous.cluster.id.value())),
             u"remove cluster.id; to rename a machine, copy the file yourself"_s);
-    if (fresh.drivers != former.drivers) {
-        for (const Finding &one : examineDrivers(fresh)) {
+    if (proposed.drivers != previous.drivers) {
+        for (const Finding &one : examineDrivers(proposed)) {
             if (one.health == Health::Fault && !one.isGuess && !one.isOfFile && !one.isInUse)
                 return fail(ErrorCode::Refused, {}, one.what, one.remedy);
         }
     }
-    if (fresh.lastResort != former.lastResort || fresh.watchdog != former.watchdog) {
-        for (const Finding &one : m_checkLastResort(fresh)) {
+    if (proposed.lastResort != previous.lastResort || proposed.watchdog != previous.watchdog) {
+        for (const Finding &one : m_checkLastResort(proposed)) {
             if (one.health == Health::Fault)
                 return fail(ErrorCode::Refused, {}, one.what, one.remedy);
         }
     }
     QStringList lines;
-    for (const config::Difference &one : config::configDifferences(former, fresh))
+    for (const config::Difference &one : config::configDifferences(previous, proposed))
         lines += u"%1: %2%3"_s.arg(one.key, one.what,
             one.needsRestart ? u" (takes effect when the daemon is restarted)"_s : QString());
     if (isEditedInPlace()) {
@@ -86,11 +86,11 @@ Result<QJsonObject> FileChange::check()
         lines = *unread;
     }
     return QJsonObject{{u"ok"_s, true}, {u"changes"_s, QJsonArray::fromStringList(lines)},
-        {u"previous"_s, QString::fromLatin1(m_former.yaml.toBase64())}};
+        {u"previous"_s, QString::fromLatin1(m_previous.yaml.toBase64())}};
 }
 
 /// A person, or clustd for a machine that joins, may change the file while apply waits.
-Result<void> FileChange::expectFile(const QByteArray &yaml) const
+Result<void> FileChange::checkFileContent(const QByteArray &yaml) const
 {
     if (config::loadConfig(m_file).yaml == yaml)
         return {};
@@ -100,27 +100,27 @@ Result<void> FileChange::expectFile(const QByteArray &yaml) const
 
 Result<void> FileChange::put()
 {
-    if (Result<void> unchanged = expectFile(m_former.yaml); !unchanged)
+    if (Result<void> unchanged = checkFileContent(m_previous.yaml); !unchanged)
         return unchanged;
     Result<void> done;
     if (!isEditedInPlace()) {
-        m_backup = config::loadConfig(m_file + u".old"_s).yaml;
+        m_previousBackup = config::loadConfig(m_file + u".old"_s).yaml;
         // A replaced file keeps its mode, and an old backup may be world-readable.
         QFile::remove(m_file + u".old"_s);
-        done = replaceTrustedFile(m_file + u".old"_s, m_former.yaml);
-        if (!hasSecretFile(m_fresh.yaml))
+        done = replaceTrustedFile(m_file + u".old"_s, m_previous.yaml);
+        if (!hasSecretFile(m_proposed.yaml))
             QFile::setPermissions(m_file, QFile::permissions(m_file) & ~QFile::ReadOther);
         if (done)
-            done = replaceTrustedFile(m_file, m_fresh.yaml);
+            done = replaceTrustedFile(m_file, m_proposed.yaml);
     }
     if (done)
-        m_formerRevision = runner::recordApply(m_fresh);
+        m_previousRevision = runner::recordApply(m_proposed);
     const Result<QStringList> reloaded = done ? reload(false) : fail(done.error());
     m_isInstalled = reloaded.has_value();
     if (m_isInstalled)
         return {};
-    if (m_formerRevision)
-        runner::undoApplyRecord(m_fresh, *m_formerRevision);
+    if (m_previousRevision)
+        runner::undoApplyRecord(m_proposed, *m_previousRevision);
     // A reload without an answer may have taken effect.
     Error why = reloaded.error();
     const bool mayBeInForce = why.code == ErrorCode::Timeout || why.code == ErrorCode::Unreachable;
@@ -133,12 +133,12 @@ Result<void> FileChange::put()
 Result<void> FileChange::restoreFiles() const
 {
     const QString backup = m_file + u".old"_s;
-    if (config::loadConfig(m_file).yaml != m_former.yaml) {
-        if (Result<void> written = replaceTrustedFile(m_file, m_former.yaml); !written)
+    if (config::loadConfig(m_file).yaml != m_previous.yaml) {
+        if (Result<void> written = replaceTrustedFile(m_file, m_previous.yaml); !written)
             return written;
     }
-    if (!m_backup.isEmpty())
-        return replaceTrustedFile(backup, m_backup);
+    if (!m_previousBackup.isEmpty())
+        return replaceTrustedFile(backup, m_previousBackup);
     QFile::remove(backup);
     return {};
 }
@@ -146,30 +146,30 @@ Result<void> FileChange::restoreFiles() const
 Result<void> FileChange::undo(const QByteArray &previous)
 {
     m_isInstalled = false;
-    if (Result<void> unchanged = expectFile(m_fresh.yaml); !unchanged)
+    if (Result<void> unchanged = checkFileContent(m_proposed.yaml); !unchanged)
         return unchanged;
-    if (m_formerRevision)
-        runner::undoApplyRecord(m_fresh, *m_formerRevision);
+    if (m_previousRevision)
+        runner::undoApplyRecord(m_proposed, *m_previousRevision);
     const auto reloadAfter = [this](const Result<void> &written) {
         const Result<QStringList> reloaded = written ? reload(false) : fail(written.error());
         return reloaded ? Result<void>() : fail(reloaded.error());
     };
     if (!isEditedInPlace())
         return reloadAfter(restoreFiles());
-    const QByteArray record = m_formerRevision.value_or(QByteArray());
-    if (!m_daemon.isRunning() || runner::isRecordOf(record, m_fresh))
+    const QByteArray record = m_previousRevision.value_or(QByteArray());
+    if (!m_daemon.isRunning() || runner::isRecordOf(record, m_proposed))
         return {}; // apply has put nothing into force here.
     // Another machine supplied the previous text, and must not choose what root runs here.
-    const config::Loaded back = config::parseConfig(previous, m_file);
-    if (!back.config || back.config->cluster.id != m_fresh.config->cluster.id
-        || !runner::isRecordOf(record, back))
+    const config::Loaded restored = config::parseConfig(previous, m_file);
+    if (!restored.config || restored.config->cluster.id != m_proposed.config->cluster.id
+        || !runner::isRecordOf(record, restored))
         return fail(ErrorCode::Refused, m_file, u"was edited in place, and has no previous text"_s);
     // The daemon reloads only from the file, so the edit waits in a copy meanwhile.
     const QString edit = m_file + u".edited"_s;
-    if (Result<void> saved = replaceTrustedFile(edit, m_fresh.yaml); !saved)
+    if (Result<void> saved = replaceTrustedFile(edit, m_proposed.yaml); !saved)
         return saved;
     Result<void> reloaded = reloadAfter(replaceTrustedFile(m_file, previous));
-    if (Result<void> written = replaceTrustedFile(m_file, m_fresh.yaml); !written)
+    if (Result<void> written = replaceTrustedFile(m_file, m_proposed.yaml); !written)
         return written;
     QFile::remove(edit);
     return reloaded;
@@ -188,7 +188,7 @@ Result<QStringList> FileChange::reload(bool isDryRun) const
 
 Result<void> FileChange::finish() const
 {
-    const config::Config &config = m_former.asFarAsRead;
+    const config::Config &config = m_previous.asFarAsRead;
     const auto key = runner::JoinKey::fromText(m_offer[u"key"_s].toString().toLatin1());
     if (!m_isInstalled || !key)
         return {};

@@ -44,19 +44,19 @@ private:
     [[nodiscard]] Result<void> put();
     [[nodiscard]] Result<void> undo(const QByteArray &previous);
     [[nodiscard]] Result<void> restoreFiles() const;
-    [[nodiscard]] Result<void> expectFile(const QByteArray &yaml) const;
+    [[nodiscard]] Result<void> checkFileContent(const QByteArray &yaml) const;
     [[nodiscard]] Result<QStringList> reload(bool isDryRun) const;
-    [[nodiscard]] bool isEditedInPlace() const { return m_former.yaml == m_fresh.yaml; }
+    [[nodiscard]] bool isEditedInPlace() const { return m_previous.yaml == m_proposed.yaml; }
 
     const QString m_file;
     DaemonAccess &m_daemon;
     const HostCheck m_checkLastResort;
     std::optional<CommandLock> m_lock;
     QJsonObject m_offer; ///< The question that was checked
-    config::Loaded m_former;
-    config::Loaded m_fresh;
-    std::optional<QByteArray> m_formerRevision; ///< From runner::recordApply()
-    QByteArray m_backup; ///< FILE.old before `put`; empty if there was none
+    config::Loaded m_previous;
+    config::Loaded m_proposed;
+    std::optional<QByteArray> m_previousRevision; ///< From runner::recordApply()
+    QByteArray m_previousBackup; ///< FILE.old before `put`; empty if there was none
     bool m_isInstalled = false;
 };
 

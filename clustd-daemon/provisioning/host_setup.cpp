@@ -137,7 +137,7 @@ Result<void> HostSetup::write(
 {
     Result<void> done = prepareState();
     if (done)
-        done = forgetLeft(*loaded.config);
+        done = clearLeftMark(*loaded.config);
     // With --force, what was recorded for the replaced configuration still holds.
     const bool hasEndedKeepalived = m_record.value(u"keepalived"_s).toBool();
     if (done && (hasEndedKeepalived || !QFileInfo::exists(m_file.path())))

@@ -17,13 +17,14 @@ using namespace Qt::Literals::StringLiterals;
 Result<JoinRequest> JoinRequest::read(
     const QString &address, const QString &text, const QString &file, Sender sender)
 {
-    const Result<Member> there = readMember(address);
-    if (!there)
-        return fail(there.error().code, u"join"_s, there.error().what, there.error().remedy);
+    const Result<Member> inviterMember = readMember(address);
+    if (!inviterMember)
+        return fail(inviterMember.error().code, u"join"_s, inviterMember.error().what,
+            inviterMember.error().remedy);
     const QList<QByteArray> parts = text.trimmed().toLatin1().split(',');
     JoinRequest request;
     request.m_sender = std::move(sender);
-    request.m_inviter = there->uri;
+    request.m_inviter = inviterMember->uri;
     request.m_token = parts.first();
     request.m_key = runner::JoinKey::fromText(parts.value(1));
     const auto token = crypto::parseToken(request.m_token);
@@ -34,13 +35,13 @@ Result<JoinRequest> JoinRequest::read(
                     QString::fromLatin1(crypto::toText(token->role)))
                 : u"this is not a complete token"_s,
             u"copy the whole line that 'clustd init' or 'clustd invite' has printed"_s);
-    request.m_note = NewConfigFile::joinNoteOf(file);
-    request.m_name = QByteArray::fromStdString(token->name);
-    const QList<QByteArray> noted
-        = readTrustedFile(request.m_note, 1024).value_or(QByteArray()).trimmed().split(' ');
-    const bool isAgain = noted.size() > 1 && noted.first() == request.m_name;
-    request.m_nonce = isAgain ? noted[1] : runner::JoinKey::fresh().text();
-    request.m_isDone = isAgain && noted.size() > 2 && QFileInfo::exists(file);
+    request.m_recordPath = NewConfigFile::joinNoteOf(file);
+    request.m_invitationName = QByteArray::fromStdString(token->name);
+    const QList<QByteArray> recorded
+        = readTrustedFile(request.m_recordPath, 1024).value_or(QByteArray()).trimmed().split(' ');
+    const bool isRetry = recorded.size() > 1 && recorded.first() == request.m_invitationName;
+    request.m_nonce = isRetry ? recorded[1] : runner::JoinKey::fresh().text();
+    request.m_isDone = isRetry && recorded.size() > 2 && QFileInfo::exists(file);
     return request;
 }
 
@@ -61,9 +62,10 @@ bool JoinRequest::isFor(const config::Config &config) const
     });
 }
 
-Result<void> JoinRequest::writeNote(bool isDone) const
+Result<void> JoinRequest::writeRecord(bool isDone) const
 {
-    return replaceTrustedFile(m_note, m_name + ' ' + m_nonce + (isDone ? " done\n" : "\n"));
+    return replaceTrustedFile(
+        m_recordPath, m_invitationName + ' ' + m_nonce + (isDone ? " done\n" : "\n"));
 }
 
 tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
@@ -72,8 +74,8 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     const config::Host host = config::Host::ofThisMachine();
     QCborMap params{{u"id"_s, host.id}, {u"host"_s, host.name},
         {u"addresses"_s, QCborArray::fromStringList(host.addresses)}};
-    if (const Result<void> noted = writeNote(false); !noted)
-        return tl::unexpected(wire::ResponseError{u"failed"_s, noted.error().text(), {}});
+    if (const Result<void> recorded = writeRecord(false); !recorded)
+        return tl::unexpected(wire::ResponseError{u"failed"_s, recorded.error().text(), {}});
     QCborArray numbers;
     for (const quint16 port : ports)
         numbers += QString::number(port);

@@ -34,7 +34,7 @@ public:
     /// Whether this very line has written the file before.
     [[nodiscard]] bool isDone() const { return m_isDone; }
     /// From now on it has.
-    [[nodiscard]] Result<void> noteDone() const { return writeNote(true); }
+    [[nodiscard]] Result<void> noteDone() const { return writeRecord(true); }
 
     /// The seal covers the first four members. The others come from the inviter's daemon.
     struct Answer
@@ -56,14 +56,14 @@ public:
         const QList<quint16> &ports = {}, std::optional<bool> isWitness = {}) const;
 
 private:
-    [[nodiscard]] Result<void> writeNote(bool isDone) const;
+    [[nodiscard]] Result<void> writeRecord(bool isDone) const;
 
     Sender m_sender;
     QUrl m_inviter;
     QByteArray m_token;
     std::optional<runner::JoinKey> m_key;
-    QString m_note; ///< Path of the file that holds the next three
-    QByteArray m_name; ///< Of the invitation
+    QString m_recordPath; ///< Path of the file that holds the next three
+    QByteArray m_invitationName; ///< Of the invitation
     QByteArray m_nonce;
     bool m_isDone = false;
 };

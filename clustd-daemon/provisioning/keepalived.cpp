@@ -16,10 +16,10 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-const QString kKeepalived = u"keepalived.service"_s;
+const QString kKeepalivedUnit = u"keepalived.service"_s;
 
 /// All that it may include, without comments.
-QString configurationText(const QString &directory = kKeepalivedDirectory)
+QString keepalivedConfigText(const QString &directory = kKeepalivedDirectory)
 {
     constexpr qsizetype kFilesMax = 1000;
     static const QRegularExpression comment(u"[#!].*"_s);
@@ -49,11 +49,11 @@ QString configurationText(const QString &directory = kKeepalivedDirectory)
 }
 
 /// RFC 5798, 6.1: a backup takes over after less than four intervals of silence.
-std::chrono::milliseconds takeOverTime()
+std::chrono::milliseconds backupTakeoverTime()
 {
     static const QRegularExpression interval(u"\\badvert_int\\s+([0-9.]+)"_s);
     double seconds = 1;
-    const QString text = configurationText();
+    const QString text = keepalivedConfigText();
     for (const QRegularExpressionMatch &match : interval.globalMatch(text))
         seconds = std::max(seconds, match.captured(1).toDouble());
     return std::chrono::milliseconds(qRound64((4 * seconds + 1) * 1000));
@@ -63,8 +63,8 @@ std::chrono::milliseconds takeOverTime()
 
 QString addressOfKeepalived(const config::Config &config, const QString &directory)
 {
-    static const QRegularExpression between(u"[\\s/{}=]+"_s);
-    const QStringList words = configurationText(directory).split(between);
+    static const QRegularExpression separators(u"[\\s/{}=]+"_s);
+    const QStringList words = keepalivedConfigText(directory).split(separators);
     for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
         const QString host = one.address.section(u'/', 0, 0);
         if (words.contains(host, Qt::CaseInsensitive))
@@ -75,10 +75,10 @@ QString addressOfKeepalived(const config::Config &config, const QString &directo
 
 QStringList keepalivedExtras()
 {
-    static const QRegularExpression extra(
+    static const QRegularExpression keyword(
         u"\\b(vrrp_script|track_(process|file)|notify(_[a-z]+)?|virtual_(routes|rules|server))(?=\\s)"_s);
     QStringList found;
-    for (const QRegularExpressionMatch &match : extra.globalMatch(configurationText()))
+    for (const QRegularExpressionMatch &match : keyword.globalMatch(keepalivedConfigText()))
         found += match.captured();
     found.removeDuplicates();
     return found;
@@ -87,17 +87,17 @@ QStringList keepalivedExtras()
 bool keepalivedUsesOwnInterface(const QString &directory)
 {
     static const QRegularExpression option(u"\\buse_(vmac|ipvlan)\\b"_s);
-    return option.match(configurationText(directory)).hasMatch();
+    return option.match(keepalivedConfigText(directory)).hasMatch();
 }
 
 QStringList otherAddressesOfKeepalived(const config::Config &config, const QString &directory)
 {
     static const QRegularExpression block(u"\\bvirtual_ipaddress(?:_excluded)?\\s*\\{([^}]*)"_s);
-    static const QRegularExpression first(
+    static const QRegularExpression leadingAddress(
         u"^\\s*([0-9a-fA-F:.]{3,})"_s, QRegularExpression::MultilineOption);
     QStringList others;
-    for (const QRegularExpressionMatch &list : block.globalMatch(configurationText(directory))) {
-        for (const QRegularExpressionMatch &line : first.globalMatch(list.captured(1)))
+    for (const QRegularExpressionMatch &list : block.globalMatch(keepalivedConfigText(directory))) {
+        for (const QRegularExpressionMatch &line : leadingAddress.globalMatch(list.captured(1)))
             others += line.captured(1).toLower();
     }
     for (const drivers::InterfaceAddress &one : floatingAddressesOf(config))
@@ -107,31 +107,33 @@ QStringList otherAddressesOfKeepalived(const config::Config &config, const QStri
 
 bool isKeepalivedOn()
 {
-    return systemctl({u"is-active"_s, kKeepalived}) || systemctl({u"is-enabled"_s, kKeepalived});
+    return systemctl({u"is-active"_s, kKeepalivedUnit})
+        || systemctl({u"is-enabled"_s, kKeepalivedUnit});
 }
 
 Result<void> replaceKeepalived()
 {
-    if (const auto disabled = systemctl({u"disable"_s, kKeepalived}); !disabled)
+    if (const auto disabled = systemctl({u"disable"_s, kKeepalivedUnit}); !disabled)
         return fail(disabled.error());
     // Stopped first: each of its processes tidies up when it sees another one die.
-    static_cast<void>(systemctl({u"kill"_s, u"--signal=STOP"_s, kKeepalived}));
-    static_cast<void>(systemctl({u"kill"_s, u"--signal=KILL"_s, kKeepalived}));
-    const auto stopped = systemctl({u"stop"_s, kKeepalived});
-    static_cast<void>(systemctl({u"reset-failed"_s, kKeepalived}));
+    static_cast<void>(systemctl({u"kill"_s, u"--signal=STOP"_s, kKeepalivedUnit}));
+    static_cast<void>(systemctl({u"kill"_s, u"--signal=KILL"_s, kKeepalivedUnit}));
+    const auto stopped = systemctl({u"stop"_s, kKeepalivedUnit});
+    static_cast<void>(systemctl({u"reset-failed"_s, kKeepalivedUnit}));
     return stopped ? Result<void>() : fail(stopped.error());
 }
 
 bool doesBackupTakeOver(const QString &floating, int port)
 {
-    return waitUnlessInterrupted([&] { return isTakenElsewhere(floating, port); }, takeOverTime());
+    return waitUnlessInterrupted(
+        [&] { return isTakenElsewhere(floating, port); }, backupTakeoverTime());
 }
 
 Result<void> restoreKeepalived()
 {
-    if (const auto started = systemctl({u"enable"_s, u"--now"_s, kKeepalived}); !started)
+    if (const auto started = systemctl({u"enable"_s, u"--now"_s, kKeepalivedUnit}); !started)
         return fail(started.error());
-    std::this_thread::sleep_for(takeOverTime());
+    std::this_thread::sleep_for(backupTakeoverTime());
     return {};
 }
 

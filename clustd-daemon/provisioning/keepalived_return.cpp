@@ -34,7 +34,7 @@ KeepalivedReturn KeepalivedReturn::onThisHost(const QString &file)
 }
 
 KeepalivedReturn::KeepalivedReturn(std::vector<config::Config> others, QString directory)
-    : m_others(std::move(others))
+    : m_otherInstances(std::move(others))
     , m_directory(std::move(directory))
 {
 }
@@ -42,11 +42,11 @@ KeepalivedReturn::KeepalivedReturn(std::vector<config::Config> others, QString d
 Result<void> KeepalivedReturn::record(const config::Config &config, bool hasEnded) const
 {
     // The first instance ends keepalived for all, and whichever leaves last starts it again.
-    const bool isEnded
-        = hasEnded || std::any_of(m_others.begin(), m_others.end(), [this](const auto &other) {
-              return !addressOfKeepalived(other, m_directory).isEmpty()
-                  && mayHaveEndedKeepalived(other);
-          });
+    const bool isEnded = hasEnded
+        || std::any_of(m_otherInstances.begin(), m_otherInstances.end(), [this](const auto &other) {
+               return !addressOfKeepalived(other, m_directory).isEmpty()
+                   && mayHaveEndedKeepalived(other);
+           });
     return writeStateFile(config, kKeepalivedStateName, isEnded ? "ended\n" : "untouched\n");
 }
 
@@ -68,7 +68,7 @@ KeepalivedReturn::Decision KeepalivedReturn::decide(const config::Config &config
 
 QString KeepalivedReturn::addressOfOtherInstance() const
 {
-    for (const config::Config &other : m_others) {
+    for (const config::Config &other : m_otherInstances) {
         if (QString address = addressOfKeepalived(other, m_directory); !address.isEmpty())
             return address;
     }

@@ -31,7 +31,7 @@ public:
     [[nodiscard]] QString addressOfOtherInstance() const;
 
 private:
-    const std::vector<config::Config> m_others;
+    const std::vector<config::Config> m_otherInstances;
     const QString m_directory;
 };
 

@@ -75,7 +75,7 @@ Result<void> forgetCluster(const config::Config &config)
     return removed ? removeStateFiles(config, {kCommitmentName}) : removed;
 }
 
-Result<void> recordLeft(const config::Config &config)
+Result<void> markAsLeft(const config::Config &config)
 {
     const Result<void> written = writeStateFile(config, kCommitmentName, "left\n");
     return written ? removeMembership(config) : written;
@@ -86,7 +86,7 @@ bool hasLeftCluster(const config::Config &config)
     return storedCommitment(config).hasLeft && storedVoters(config).isEmpty();
 }
 
-Result<void> forgetLeft(const config::Config &config)
+Result<void> clearLeftMark(const config::Config &config)
 {
     return storedCommitment(config).hasLeft ? removeStateFiles(config, {kCommitmentName})
                                             : Result<void>();

@@ -15,11 +15,11 @@ namespace clustd::provisioning {
 [[nodiscard]] Result<void> forgetCluster(const config::Config &config);
 
 /// The same, and the machine remembers that it has left: it never starts a cluster by itself (V4).
-[[nodiscard]] Result<void> recordLeft(const config::Config &config);
+[[nodiscard]] Result<void> markAsLeft(const config::Config &config);
 /// Whether recordLeft() still holds: the machine has not been taken into a cluster since.
 [[nodiscard]] bool hasLeftCluster(const config::Config &config);
 /// Withdraws recordLeft(), for a machine that begins or joins a cluster.
-[[nodiscard]] Result<void> forgetLeft(const config::Config &config);
+[[nodiscard]] Result<void> clearLeftMark(const config::Config &config);
 
 /// The ids in the stored voter set, sorted. Empty if there is no valid vote.
 [[nodiscard]] QStringList storedVoters(const config::Config &config);

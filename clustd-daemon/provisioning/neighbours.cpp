@@ -23,11 +23,11 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr int kLookupMs = 5000;
-constexpr int kAnswerMs = 1200; ///< So long that one lost packet is sent again
+constexpr int kLookupTimeoutMs = 5000;
+constexpr int kConnectTimeoutMs = 1200; ///< So long that one lost packet is sent again
 
 /// Bridges that only containers and virtual machines of this host are on.
-bool isInternal(const QString &interface)
+bool isHostOnlyBridge(const QString &interface)
 {
     return interface.startsWith(u"docker") || interface.startsWith(u"br-")
         || interface.startsWith(u"virbr") || interface.startsWith(u"podman")
@@ -39,11 +39,12 @@ QHostAddress hostOf(const QString &floating)
     return QHostAddress(floating.section(u'/', 0, 0));
 }
 
-QList<QNetworkAddressEntry> outerEntries()
+QList<QNetworkAddressEntry> externalAddressEntries()
 {
     QList<QNetworkAddressEntry> entries;
     for (const QNetworkInterface &interface : QNetworkInterface::allInterfaces()) {
-        if (isInternal(interface.name()) || !interface.flags().testFlag(QNetworkInterface::IsUp)
+        if (isHostOnlyBridge(interface.name())
+            || !interface.flags().testFlag(QNetworkInterface::IsUp)
             || interface.flags().testFlag(QNetworkInterface::IsLoopBack))
             continue;
         for (const QNetworkAddressEntry &entry : interface.addressEntries()) {
@@ -58,7 +59,7 @@ QList<QNetworkAddressEntry> outerEntries()
 /// Asks the link with an ARP probe (RFC 5227), which also works for an address of this machine.
 bool isClaimedByNeighbour(const QString &floating, const QString &interfaceName)
 {
-    constexpr int kProbeMs = 300;
+    constexpr int kProbeTimeoutMs = 300;
     const std::optional<IpPrefix> address = parseIpPrefix(floating.toStdString());
     RouteSocket routes;
     NetworkInterface interface;
@@ -75,13 +76,13 @@ bool isClaimedByNeighbour(const QString &floating, const QString &interfaceName)
     link.sll_ifindex = interface.index;
     link.sll_halen = ETH_ALEN;
     std::fill_n(link.sll_addr, ETH_ALEN, std::uint8_t{0xff});
-    const auto *everybody = reinterpret_cast<const sockaddr *>(&link);
+    const auto *broadcast = reinterpret_cast<const sockaddr *>(&link);
     const Descriptor socket(::socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const drivers::Packet probe = drivers::arpProbe(*address, *interface.mac);
-    if (::bind(socket.get(), everybody, sizeof link) != 0
-        || ::sendto(socket.get(), probe.data(), probe.size(), 0, everybody, sizeof link) < 0)
+    if (::bind(socket.get(), broadcast, sizeof link) != 0
+        || ::sendto(socket.get(), probe.data(), probe.size(), 0, broadcast, sizeof link) < 0)
         return false;
-    for (const QDeadlineTimer end(kProbeMs); !end.hasExpired();) {
+    for (const QDeadlineTimer end(kProbeTimeoutMs); !end.hasExpired();) {
         pollfd readable{socket.get(), POLLIN, 0};
         ::poll(&readable, 1, int(end.remainingTime()));
         std::array<std::byte, ETH_DATA_LEN> packet{};
@@ -102,7 +103,7 @@ Result<QString> addressTowards(const QUrl &other)
 {
     QUdpSocket socket;
     socket.connectToHost(other.host(), static_cast<quint16>(other.port()));
-    if (!socket.waitForConnected(kLookupMs) || socket.localAddress().isNull())
+    if (!socket.waitForConnected(kLookupTimeoutMs) || socket.localAddress().isNull())
         return fail(ErrorCode::Usage, u"--machine"_s,
             u"there is no way to %1: %2"_s.arg(other.host(), socket.errorString()),
             u"correct it, or give this machine's own address with --address"_s);
@@ -113,18 +114,18 @@ Result<QString> addressTowards(const QUrl &other)
 
 QStringList ownAddresses(const QString &floating)
 {
-    QStringList beside;
-    QStringList four;
-    QStringList six;
-    for (const QNetworkAddressEntry &entry : outerEntries()) {
+    QStringList sameSubnet;
+    QStringList ipv4;
+    QStringList ipv6;
+    for (const QNetworkAddressEntry &entry : externalAddressEntries()) {
         if (entry.ip() == hostOf(floating))
             continue;
         const QString text = entry.ip().toString();
         if (hostOf(floating).isInSubnet(entry.ip(), entry.prefixLength()))
-            beside += text;
-        (entry.ip().protocol() == QAbstractSocket::IPv4Protocol ? four : six) += text;
+            sameSubnet += text;
+        (entry.ip().protocol() == QAbstractSocket::IPv4Protocol ? ipv4 : ipv6) += text;
     }
-    return !beside.isEmpty() ? beside : !four.isEmpty() ? four : six;
+    return !sameSubnet.isEmpty() ? sameSubnet : !ipv4.isEmpty() ? ipv4 : ipv6;
 }
 
 QString interfaceOf(const QString &host)
@@ -154,21 +155,21 @@ bool isListening(const QString &host, int port)
 {
     QTcpSocket socket;
     socket.connectToHost(host, quint16(port));
-    return socket.waitForConnected(kAnswerMs);
+    return socket.waitForConnected(kConnectTimeoutMs);
 }
 
 bool isHostUp(const QString &host, int port)
 {
     QTcpSocket socket;
     socket.connectToHost(host, quint16(port));
-    return socket.waitForConnected(kAnswerMs)
+    return socket.waitForConnected(kConnectTimeoutMs)
         || socket.error() == QAbstractSocket::ConnectionRefusedError;
 }
 
 bool isTakenElsewhere(const QString &floating, int port)
 {
     const QHostAddress address = hostOf(floating);
-    const QList<QNetworkAddressEntry> entries = outerEntries();
+    const QList<QNetworkAddressEntry> entries = externalAddressEntries();
     const bool isOnLink = std::any_of(entries.begin(), entries.end(),
         [&](const auto &entry) { return address.isInSubnet(entry.ip(), entry.prefixLength()); });
     if (const QString interface = interfaceOf(address.toString()); !interface.isEmpty())
@@ -178,9 +179,9 @@ bool isTakenElsewhere(const QString &floating, int port)
     if (isHostUp(address.toString(), port))
         return true;
     // Behind a firewall it has still answered the kernel's question for its hardware address.
-    const Result<QString> known = runProgram(
+    const Result<QString> neighbourEntry = runProgram(
         {u"ip"_s, u"neighbour"_s, u"show"_s, address.toString(), u"nud"_s, u"reachable"_s});
-    return known && !known->isEmpty();
+    return neighbourEntry && !neighbourEntry->isEmpty();
 }
 
 } // namespace clustd::provisioning

@@ -4,14 +4,14 @@
 
 namespace clustd::provisioning {
 
-bool waitUnlessInterrupted(const std::function<bool()> &isDone, std::chrono::milliseconds span)
+bool waitUnlessInterrupted(const std::function<bool()> &isDone, std::chrono::milliseconds timeout)
 {
     bool hasSucceeded = false;
     const auto isOver = [&] {
         hasSucceeded = isDone();
         return hasSucceeded || DeferredSignals::isInterrupted();
     };
-    return waitUntil(isOver, span) && hasSucceeded;
+    return waitUntil(isOver, timeout) && hasSucceeded;
 }
 
 } // namespace clustd::provisioning

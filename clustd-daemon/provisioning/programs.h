@@ -19,6 +19,6 @@ using drivers::waitUntil;
 
 /// Like waitUntil(), but also returns false once DeferredSignals has recorded a signal.
 [[nodiscard]] bool waitUnlessInterrupted(
-    const std::function<bool()> &isDone, std::chrono::milliseconds span);
+    const std::function<bool()> &isDone, std::chrono::milliseconds timeout);
 
 } // namespace clustd::provisioning

@@ -12,21 +12,21 @@ namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
-std::vector<RolloutTarget> rolloutTargets(
-    const config::Config &fresh, const control::ClusterStatus &status, const QStringList &without)
+std::vector<RolloutTarget> rolloutTargets(const config::Config &proposed,
+    const control::ClusterStatus &status, const QStringList &excluded)
 {
-    const std::vector<config::Machine> &listed = fresh.cluster.machines;
+    const std::vector<config::Machine> &listed = proposed.cluster.machines;
     std::vector<RolloutTarget> targets;
     for (const control::NodeRow &row : status.nodes) {
         const auto entry = std::ranges::find_if(listed, [&row](const config::Machine &one) {
             return one.uri == QUrl(row.uri) || one.id == NodeId(row.id.toStdString());
         });
         // The daemon has no rights, so it must not choose who gets the secret.
-        const QUrl uri = entry != listed.end()                     ? entry->uri
-            : fresh.cluster.election == config::ElectionMode::Etcd ? QUrl(row.uri)
-                                                                   : QUrl();
-        if (row.id != status.self && !uri.host().isEmpty() && !without.contains(row.id)
-            && !without.contains(uri.host()))
+        const QUrl uri = entry != listed.end()                        ? entry->uri
+            : proposed.cluster.election == config::ElectionMode::Etcd ? QUrl(row.uri)
+                                                                      : QUrl();
+        if (row.id != status.self && !uri.host().isEmpty() && !excluded.contains(row.id)
+            && !excluded.contains(uri.host()))
             targets.push_back({row.id.isEmpty() ? uri.host() : row.id, uri, row.link == u"up"});
     }
     targets.push_back({status.self});
@@ -47,12 +47,12 @@ Result<QJsonObject> rolloutOffer(const config::Loaded &loaded, bool renewsJoinKe
     if (config.cluster.machines.empty())
         return offer;
     // A new key is stored only by the machines that install the file.
-    const runner::JoinKey present
+    const runner::JoinKey current
         = runner::JoinKey::readFrom(config.stateDir).value_or(runner::JoinKey::fresh());
-    const runner::JoinKey key = renewsJoinKey ? runner::JoinKey::fresh() : present;
+    const runner::JoinKey key = renewsJoinKey ? runner::JoinKey::fresh() : current;
     offer[u"key"_s] = QString::fromLatin1(key.text());
     const QList<runner::Admission> known
-        = runner::Admissions::readFrom(present, config.stateDir).all();
+        = runner::Admissions::readFrom(current, config.stateDir).all();
     QJsonArray admissions;
     for (const runner::Admission &one : known)
         admissions += key.sign(one.entry, one.number).line;
@@ -63,7 +63,7 @@ Result<QJsonObject> rolloutOffer(const config::Loaded &loaded, bool renewsJoinKe
 RolloutCheck checkRollout(const std::vector<RolloutTarget> &targets, const QJsonObject &offer)
 {
     RolloutCheck check;
-    QHash<QString, QStringList> places;
+    QHash<QString, QStringList> machinesByChange;
     for (const RolloutTarget &target : targets) {
         const Result<QJsonObject> answer = target.ask(offer);
         if (!answer) {
@@ -73,13 +73,14 @@ RolloutCheck checkRollout(const std::vector<RolloutTarget> &targets, const QJson
         if (!target.uri.isEmpty())
             check.previous = (*answer)[u"previous"_s].toString();
         for (const QString &change : (*answer)[u"changes"_s].toVariant().toStringList()) {
-            if (!places.contains(change))
+            if (!machinesByChange.contains(change))
                 check.changes += change;
-            places[change] += target.name;
+            machinesByChange[change] += target.name;
         }
     }
     for (QString &change : check.changes) {
-        if (const QStringList &names = places[change]; std::size_t(names.size()) < targets.size())
+        if (const QStringList &names = machinesByChange[change];
+            std::size_t(names.size()) < targets.size())
             change += u" (on %1)"_s.arg(names.join(u", "_s));
     }
     return check;

@@ -24,8 +24,8 @@ struct RolloutTarget
 /// The machines of the running cluster that @p fresh still lists, in the order in which they
 /// reload: the other followers, this machine, and the master last. Their addresses come from
 /// @p fresh. With etcd it lists none, so a person must confirm those of @p status.
-[[nodiscard]] std::vector<RolloutTarget> rolloutTargets(
-    const config::Config &fresh, const control::ClusterStatus &status, const QStringList &without);
+[[nodiscard]] std::vector<RolloutTarget> rolloutTargets(const config::Config &proposed,
+    const control::ClusterStatus &status, const QStringList &excluded);
 
 /// The `check` question for @p loaded. Changes nothing. Errors: Refused.
 [[nodiscard]] Result<QJsonObject> rolloutOffer(

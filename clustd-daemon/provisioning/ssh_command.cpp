@@ -14,11 +14,11 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr int kWaitMs = 300'000; ///< Somebody may have to type a password
+constexpr int kSshTimeoutMs = 300'000; ///< Somebody may have to type a password
 /// An answer may hold a configuration of 1 MiB in base64.
 constexpr qint64 kAnswerBytesMax = qint64{4} * 1024 * 1024;
 
-QString shellWord(const QString &word)
+QString shellQuoted(const QString &word)
 {
     return u'\'' + QString(word).replace(u'\'', u"'\\''"_s) + u'\'';
 }
@@ -26,7 +26,7 @@ QString shellWord(const QString &word)
 } // namespace
 
 SshCommand::SshCommand(
-    const SshAccess &access, const QString &host, const QString &file, const QStringList &words)
+    const SshAccess &access, const QString &host, const QString &file, const QStringList &arguments)
     : m_host(host)
 {
     QStringList ssh = QProcess::splitCommand(access.command);
@@ -34,8 +34,8 @@ SshCommand::SshCommand(
         ssh += u"ssh"_s;
     const std::optional<config::Instance> instance = config::Instance::ofFile(file);
     const QString line
-        = u"%1clustd %2 %3"_s.arg(access.usesSudo ? u"sudo -n "_s : QString(), words.join(u' '),
-            instance ? u"-i "_s + instance->name() : u"--config "_s + shellWord(file));
+        = u"%1clustd %2 %3"_s.arg(access.usesSudo ? u"sudo -n "_s : QString(), arguments.join(u' '),
+            instance ? u"-i "_s + instance->name() : u"--config "_s + shellQuoted(file));
     m_process.setProcessChannelMode(QProcess::ForwardedErrorChannel);
     // ssh stays in this session, since it may ask for a password on the terminal.
     m_process.setChildProcessModifier([] {
@@ -67,7 +67,7 @@ Result<QJsonObject> SshCommand::ask(const QJsonObject &question)
 {
     m_process.write(QJsonDocument(question).toJson(QJsonDocument::Compact) + '\n');
     qint64 received = 0;
-    while (m_process.canReadLine() || m_process.waitForReadyRead(kWaitMs)) {
+    while (m_process.canReadLine() || m_process.waitForReadyRead(kSshTimeoutMs)) {
         if (received + m_process.bytesAvailable() > kAnswerBytesMax) {
             m_process.kill();
             return fail(ErrorCode::System, m_host, u"its answer is longer than 4 MiB"_s,
@@ -99,7 +99,7 @@ QJsonObject SshCommand::answerFor(const Result<QJsonObject> &result)
 Result<void> SshCommand::finish()
 {
     m_process.closeWriteChannel();
-    if (m_process.state() != QProcess::NotRunning && !m_process.waitForFinished(kWaitMs))
+    if (m_process.state() != QProcess::NotRunning && !m_process.waitForFinished(kSshTimeoutMs))
         m_process.kill();
     const bool isDone = m_process.state() == QProcess::NotRunning
         && m_process.error() != QProcess::FailedToStart

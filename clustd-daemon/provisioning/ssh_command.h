@@ -23,7 +23,7 @@ public:
     /// @param file the configuration, which is at the same place there
     /// @param words "leave", "--yes"
     SshCommand(const SshAccess &access, const QString &host, const QString &file,
-        const QStringList &words);
+        const QStringList &arguments);
     /// Ends its input, and waits for it.
     ~SshCommand();
     SshCommand(const SshCommand &) = delete;

@@ -16,9 +16,9 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-Result<void> need(const QString &unit, const QStringList &words)
+Result<void> controlUnit(const QString &unit, const QStringList &arguments)
 {
-    const Result<QString> done = systemctl(words);
+    const Result<QString> done = systemctl(arguments);
     if (done)
         return {};
     return fail(ErrorCode::System, unit, done.error().what,
@@ -55,7 +55,7 @@ Result<void> installDropIn(const config::Instance &instance, const drivers::Drop
         return fail(ErrorCode::System, file.fileName(),
             u"cannot be written: "_s + file.errorString(),
             u"the drivers need it: copy %1 there"_s.arg(dropIn.source));
-    return need(unit, {u"daemon-reload"_s});
+    return controlUnit(unit, {u"daemon-reload"_s});
 }
 
 Result<void> disableUnits(const QStringList &units, const QString &directory)
@@ -76,15 +76,15 @@ Result<void> disableUnits(const QStringList &units, const QString &directory)
 
 Result<void> stopSystemUnit(const config::Instance &instance)
 {
-    return need(instance.unit(), {u"disable"_s, u"--quiet"_s, u"--now"_s, instance.unit()});
+    return controlUnit(instance.unit(), {u"disable"_s, u"--quiet"_s, u"--now"_s, instance.unit()});
 }
 
 Result<void> startSystemUnit(const config::Instance &instance, Restart restart)
 {
     const QString unit = instance.unit();
-    if (Result<void> enabled = need(unit, {u"enable"_s, u"--quiet"_s, unit}); !enabled)
+    if (Result<void> enabled = controlUnit(unit, {u"enable"_s, u"--quiet"_s, unit}); !enabled)
         return enabled;
-    return need(unit, {restart == Restart::Yes ? u"restart"_s : u"start"_s, unit});
+    return controlUnit(unit, {restart == Restart::Yes ? u"restart"_s : u"start"_s, unit});
 }
 
 } // namespace clustd::provisioning

@@ -21,7 +21,7 @@ namespace {
 constexpr qsizetype kRecordBytesMax = qsizetype{64} * 1024;
 
 /// "/etc/clustd/.config.yml.lock" for the suffix "lock".
-QString companionOf(const QString &file, const QString &suffix)
+QString companionPathOf(const QString &file, const QString &suffix)
 {
     const QFileInfo info(file);
     QString directory = info.absolutePath();
@@ -32,7 +32,7 @@ QString companionOf(const QString &file, const QString &suffix)
     return u"%1/.%2.%3"_s.arg(directory, info.fileName(), suffix);
 }
 
-struct flock wholeFile()
+struct flock wholeFileLock()
 {
     struct flock range = {};
     range.l_type = F_WRLCK;
@@ -47,7 +47,7 @@ Unfinished::Unfinished(QString file, Kind kind)
     , m_kind(kind)
 {
     // A user who may not read the record still learns that it exists.
-    const QString path = companionOf(m_file, suffix());
+    const QString path = companionPathOf(m_file, suffix());
     m_exists = QFileInfo::exists(path);
     if (const auto bytes = readTrustedFile(path, kRecordBytesMax))
         m_values = QJsonDocument::fromJson(*bytes).object();
@@ -113,14 +113,14 @@ Result<void> Unfinished::store(const QJsonObject &values)
     for (auto it = values.begin(); it != values.end(); ++it)
         m_values[it.key()] = it.value();
     Result<void> written
-        = replaceTrustedFile(companionOf(m_file, suffix()), QJsonDocument(m_values).toJson());
+        = replaceTrustedFile(companionPathOf(m_file, suffix()), QJsonDocument(m_values).toJson());
     m_exists = m_exists || written;
     return written;
 }
 
 void Unfinished::remove()
 {
-    const QFileInfo info(companionOf(m_file, suffix()));
+    const QFileInfo info(companionPathOf(m_file, suffix()));
     m_values = {};
     m_exists = false;
     if (!QFile::remove(info.filePath()))
@@ -143,7 +143,7 @@ CommandLock::CommandLock(QString path, Descriptor descriptor)
 
 Result<CommandLock> CommandLock::acquire(const QString &file)
 {
-    const QString path = companionOf(file, u"lock"_s);
+    const QString path = companionPathOf(file, u"lock"_s);
     const QByteArray name = QFile::encodeName(path);
     for (;;) {
         Descriptor descriptor(
@@ -151,7 +151,7 @@ Result<CommandLock> CommandLock::acquire(const QString &file)
         if (!descriptor.isOpen())
             return fail(ErrorCode::System, path, errnoText(u"cannot be created"_s, errno),
                 u"run this as root"_s);
-        struct flock range = wholeFile();
+        struct flock range = wholeFileLock();
         if (::fcntl(descriptor.get(), F_OFD_SETLK, &range) != 0) {
             if (errno != EAGAIN && errno != EACCES)
                 return fail(ErrorCode::System, path, errnoText(u"cannot be locked"_s, errno));
@@ -168,9 +168,10 @@ Result<CommandLock> CommandLock::acquire(const QString &file)
 
 bool CommandLock::isHeld(const QString &file)
 {
-    const Descriptor descriptor(::open(QFile::encodeName(companionOf(file, u"lock"_s)).constData(),
-        O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-    struct flock range = wholeFile();
+    const Descriptor descriptor(
+        ::open(QFile::encodeName(companionPathOf(file, u"lock"_s)).constData(),
+            O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    struct flock range = wholeFileLock();
     return descriptor.isOpen() && ::fcntl(descriptor.get(), F_OFD_GETLK, &range) == 0
         && range.l_type != F_UNLCK;
 }

@@ -99,7 +99,7 @@ private Q_SLOTS:
 
     void aMachineThatHasLeftMayBeginAgain()
     {
-        QVERIFY(recordLeft(*m_loaded.config));
+        QVERIFY(markAsLeft(*m_loaded.config));
         HostSetup setup(*m_file, kInit, false);
         QVERIFY(setup.begin(m_loaded, {}, {}));
         QVERIFY(setup.write(m_loaded, [] { return Result<void>(); }));
