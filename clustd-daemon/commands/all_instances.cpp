@@ -28,7 +28,7 @@ struct InstanceResult
     QByteArray errorOutput;
 };
 
-/// From the best on.
+/// Ranks an exit code. A higher rank is worse.
 int severity(ExitCode code)
 {
     static constexpr std::array kCodesBySeverity{ExitCode::Done, ExitCode::Degraded,
@@ -43,7 +43,7 @@ std::vector<InstanceResult> runForEachInstance(
 {
     QStringList words = QCoreApplication::arguments().mid(1);
     words.removeAll(u"--all"_s);
-    words.removeAll(u"--nagios"_s); // The worst code is translated once, by the caller.
+    words.removeAll(u"--nagios"_s); // The caller converts the worst exit code itself.
     if (needsExactExitCode && !words.contains(u"--exit-code"_s))
         words += u"--exit-code"_s;
     std::vector<std::unique_ptr<QProcess>> running;
@@ -55,7 +55,7 @@ std::vector<InstanceResult> runForEachInstance(
     std::vector<InstanceResult> results;
     for (qsizetype i = 0; i < instances.size(); ++i) {
         QProcess &process = *running[std::size_t(i)];
-        process.waitForFinished(-1); // Every command has limits of its own.
+        process.waitForFinished(-1); // Each command has its own timeout.
         const bool hasExited = process.exitStatus() == QProcess::NormalExit
             && process.error() != QProcess::FailedToStart;
         results.push_back({instances[i].name(),

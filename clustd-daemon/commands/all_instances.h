@@ -4,14 +4,14 @@
 
 namespace clustd::daemon {
 
-/// `--all`, for a command that takes it.
+/// The option --all, for commands that support runForAll().
 [[nodiscard]] QCommandLineOption allOption();
 
-/// What is printed of each instance.
+/// How much of each instance's output is printed.
 enum class Extent { FirstLine, Everything };
 
-/// Runs this command for every clustd of this machine (config::Instance) and prints the worst
-/// first.
+/// Runs the current command for every clustd instance on this machine, and prints the results, the
+/// worst first.
 /// @return the worst exit code
 /// Thread: main; blocks until all have ended.
 [[nodiscard]] ExitCode runForAll(const Arguments &arguments, Extent extent);

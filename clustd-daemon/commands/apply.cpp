@@ -38,7 +38,8 @@ ExitCode serveRemoteApply(const QString &file)
     return ExitCode::Done;
 }
 
-/// ssh would wait for minutes. A host on which only clustd is stopped still gets the file.
+/// Fails early if a host is down, since ssh would wait for minutes. A host on which only clustd is
+/// stopped still gets the file.
 Result<void> checkHostsAreUp(const std::vector<RolloutTarget> &targets)
 {
     QStringList down;
@@ -83,7 +84,7 @@ ExitCode executeApply(const Arguments &arguments)
         return serveRemoteApply(*file);
     const QString source = arguments.positional(0);
     const config::Loaded read = config::loadConfig(source.isEmpty() ? *file : source);
-    // Relative paths start where it will be.
+    // Relative paths in the new text are resolved against the place where it will be installed.
     const config::Loaded loaded = source.isEmpty() || read.yaml.isEmpty() || read.isOfOthers
         ? read
         : config::parseConfig(read.yaml, *file);
@@ -113,7 +114,7 @@ ExitCode executeApply(const Arguments &arguments)
             target.ask = [&own](const QJsonObject &question) { return own.ask(question); };
             continue;
         }
-        // One after the other, since each may ask for a password.
+        // Connections are opened on first use, one at a time, since each may ask for a password.
         target.ask = [&arguments, path, host = target.uri.host(),
                          ssh = std::shared_ptr<SshCommand>()](const QJsonObject &question) mutable {
             if (!ssh)

@@ -1,4 +1,4 @@
-// What etcd lets this machine do, asked as the daemon asks.
+// The checks of `clustd doctor` for etcd. They use the same credentials as the daemon.
 
 #include "commands/doctor_checks.h"
 #include "config/certificates.h"
@@ -32,7 +32,7 @@ Result<QJsonObject> ask(etcd::Servers &server, const QString &path, const QJsonO
     return answer;
 }
 
-/// Full servers go on refusing when there is room again.
+/// After running out of space, etcd refuses writes until its NOSPACE alarm is disarmed.
 QList<Finding> examineSpaceAlarm(etcd::Servers &server)
 {
     const Result<QJsonObject> answer

@@ -16,7 +16,7 @@ QString roundedDurationText(Duration span)
         std::chrono::round<std::chrono::milliseconds>(span / 10).count() * 10);
 }
 
-/// Why the file itself stands against a smaller value; empty: it does not.
+/// Returns why the configuration rules out a smaller `failover_within`, or an empty string.
 QString obstacleToFasterFailover(const config::Config &config)
 {
     if (config.cluster.election != config::ElectionMode::Quorum)

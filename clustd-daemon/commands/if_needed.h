@@ -18,7 +18,7 @@ namespace clustd::daemon {
 /// Whether an init, join or leave has begun to change this machine and has not ended.
 [[nodiscard]] bool isMembershipUnfinished(const QString &file);
 
-/// Why @p loaded is not the configuration of a member, as differences; empty if it is.
+/// Returns the reasons why @p loaded is not the configuration of a cluster member, if any.
 [[nodiscard]] QStringList membershipDifferences(const config::Loaded &loaded);
 
 [[nodiscard]] ExitCode reportDifferences(

@@ -47,7 +47,7 @@ void askForService(NewCluster &cluster, Questions &questions)
               .split(u' ', Qt::SkipEmptyParts);
     for (const QString &word : words) {
         const QString head = word.section(u'/', 0, 0);
-        // To Qt "15" is an address too.
+        // QHostAddress would also accept the "15" of "15/main" as an address.
         if (!QHostAddress(head).isNull() && (head.count(u'.') == 3 || head.contains(u':')))
             cluster.address = word;
         else if (!word.contains(u'/'))
@@ -81,7 +81,7 @@ Result<void> readService(NewCluster &cluster, const Arguments &arguments, Questi
     return {};
 }
 
-/// As the others reach this machine.
+/// Determines the address at which the other machines reach this one.
 Result<QString> ownAddress(const NewCluster &cluster, Questions &questions)
 {
     const QStringList own = ownAddresses(cluster.address);
@@ -113,7 +113,7 @@ bool isClusterIndependentOfVip(const NewCluster &cluster)
     const QList<Member> members = QList<Member>{cluster.self} + cluster.others;
     return std::all_of(members.begin(), members.end(), [&cluster](const Member &member) {
         const Result<QString> source = addressTowards(member.uri);
-        // A host name that leads to the loopback here may lead the others to any address.
+        // A host name that resolves to a loopback address here may resolve to anything elsewhere.
         return source && !QHostAddress(*source).isLoopback()
             && QHostAddress(*source) != QHostAddress(cluster.address.section(u'/', 0, 0));
     });
@@ -132,7 +132,7 @@ Result<Member> readOwnMember(const QString &text, int port)
         return fail(ErrorCode::Usage, u"--address"_s,
             u"%1 is not an address of this machine (%2)"_s.arg(self->uri.host(), host.text()),
             u"use one that is; behind NAT, use a host name that leads here"_s);
-    // Its name is written down, so that hosts that were cloned from it are told apart.
+    // The id is written to the file, so that hosts that are cloned from this one can be told apart.
     if (self->id.isEmpty())
         self->id = host.id.isEmpty() ? host.shortName() : host.id;
     if (!isName(self->id))

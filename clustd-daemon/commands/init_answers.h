@@ -5,21 +5,22 @@
 
 namespace clustd::daemon {
 
-/// What the command line of `clustd init` says, and what a person answers for the rest; without
-/// name, state folder and secret. Thread: main; blocks. Errors: Usage, Refused.
-/// @param port where an address has none
+/// Builds the new cluster from the options of `clustd init`, and asks the user for missing values.
+/// The caller fills in the name, the state directory and the secret. Thread: main; blocks. Errors:
+/// Usage, Refused.
+/// @param port the default for addresses without a port
 [[nodiscard]] Result<provisioning::NewCluster> readNewCluster(
     const Arguments &arguments, Questions &questions, int port);
 
-/// Only what the command line says. It asks nothing and fills in no defaults. Errors: Usage.
+/// Reads only the options, without asking the user or filling in defaults. Errors: Usage.
 [[nodiscard]] Result<provisioning::NewCluster> readRequestedCluster(
     const Arguments &arguments, int port);
 
-/// The machine that --address names; empty without that option. Errors: Usage.
+/// Returns the machine that --address names, or an empty Member without that option. Errors: Usage.
 [[nodiscard]] Result<provisioning::Member> readRequestedMember(
     const Arguments &arguments, int port);
 
-/// This machine as @p text names it, with the host's name where that has no id. Errors: Usage,
+/// Parses @p text as the address of this machine. The id defaults to the host name. Errors: Usage,
 /// Refused.
 [[nodiscard]] Result<provisioning::Member> readOwnMember(const QString &text, int port);
 

@@ -41,7 +41,8 @@ ExitCode printDeparture(
     return outcome->areServicesWorking ? ExitCode::Done : ExitCode::Failed;
 }
 
-/// An interrupted command may have left no configuration. Nothing if none is unfinished.
+/// Finishes or undoes an interrupted command that left no configuration file. Returns nothing if
+/// there is no such command.
 std::optional<ExitCode> leaveWithoutFile(const QString &file, const Arguments &arguments)
 {
     if (const std::optional<Departure::Outcome> outcome = Departure::finishRenamed(file))

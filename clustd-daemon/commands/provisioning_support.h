@@ -26,17 +26,17 @@ private:
     const config::Config m_config;
 };
 
-/// --ssh and --sudo.
+/// The options --ssh, --sudo and --receive.
 [[nodiscard]] QList<QCommandLineOption> sshOptions();
 [[nodiscard]] provisioning::SshAccess sshAccessOf(const Arguments &arguments);
 
-/// The other side of an SshCommand: answers each line of standard input until that ends.
+/// The remote side of an SshCommand: replies to each line of standard input until the input ends.
 void answerQuestions(const std::function<Result<QJsonObject>(const QJsonObject &)> &answer);
 
 /// The command line of this process, quoted for a shell.
 [[nodiscard]] QString typedLine();
 
-/// The configuration that the command line means, whether or not it exists.
+/// The path of the configuration that the command line selects, whether or not the file exists.
 [[nodiscard]] QString meantConfigFile(const Arguments &arguments);
 
 } // namespace clustd::daemon

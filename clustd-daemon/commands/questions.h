@@ -10,28 +10,28 @@
 
 namespace clustd::daemon {
 
-/// What a command asks a person at a terminal. Without one, or with --yes or --json, nobody is
-/// asked. Thread: main; blocks.
+/// Asks the user questions at a terminal. It asks nothing without a terminal, or with --yes or
+/// --json. Thread: main; blocks.
 class Questions
 {
 public:
-    /// @param arguments of a command that has yesOption()
+    /// @param arguments the arguments of a command that has yesOption()
     explicit Questions(const Arguments &arguments);
 
     [[nodiscard]] static QCommandLineOption yesOption();
     [[nodiscard]] bool isAnybodyThere() const { return m_isInteractive; }
-    /// The input has ended instead of an answer.
+    /// Whether the input ended while an answer was expected.
     [[nodiscard]] bool isCancelled() const { return m_isCancelled; }
 
-    /// Empty where nobody is there.
+    /// Returns the user's answer, or an empty string if the command is not interactive.
     [[nodiscard]] QString ask(const QString &question);
     [[nodiscard]] bool askYesOrNo(const QString &question, bool defaultAnswer);
-    /// Says what is about to happen. False: the person does not want it.
+    /// Prints @p changes and asks for confirmation. Returns false if the user declines.
     [[nodiscard]] bool confirm(const QStringList &changes);
 
 private:
     const bool m_isInteractive;
-    QTextStream m_input{stdin}; ///< One for all, since it reads ahead
+    QTextStream m_input{stdin}; ///< Shared by all questions, since it reads ahead
     bool m_isCancelled = false;
 };
 

@@ -4,7 +4,8 @@
 
 #include <QString>
 
-/// What a configuration promises about failovers and stalls, for `init`, `check` and `doctor`.
+/// Computes the failover time and the tolerated stall of a configuration, for `init`, `check` and
+/// `doctor`.
 namespace clustd::daemon {
 
 /// Why this machine would kill the service when its lease runs out; empty if it would suspend it.
@@ -12,7 +13,8 @@ namespace clustd::daemon {
 
 [[nodiscard]] Duration toleratedStallOf(const config::Config &config);
 
-/// "fails over in about 1.1 s; tolerates a stall of 960 ms"; empty for a naive election.
+/// Returns a text such as "fails over in about 1.1 s; tolerates a stall of 960 ms". It is empty for
+/// the naive election.
 [[nodiscard]] QString tradeOffOf(const config::Config &config);
 
 } // namespace clustd::daemon

@@ -66,7 +66,7 @@ tl::expected<AwaitedStatus, ExitCode> awaitStatus(
         last.isReached = meetsGoal(*last.answer, wait.goal);
         return last.isReached;
     };
-    // The deadline may pass just after a round that made no session.
+    // The deadline may pass just after an attempt that created no session. The caller needs one.
     if (!provisioning::waitUntil(isOver, wait.timeout) && !last.session)
         static_cast<void>(isOver());
     if (failure)

@@ -2,7 +2,7 @@
 
 #include "commands/control_session.h"
 
-/// `status --wait`. Thread: main; blocks.
+/// The implementation of `clustd status --wait`. Thread: main; blocks.
 namespace clustd::daemon {
 
 struct StatusWait
@@ -12,7 +12,7 @@ struct StatusWait
     std::chrono::milliseconds timeout = {};
 };
 
-/// Reads --wait and --for. Nothing without them. Errors: Usage.
+/// Reads --wait and --for. Returns nothing if neither is given. Errors: Usage.
 [[nodiscard]] Result<std::optional<StatusWait>> readStatusWait(const Arguments &arguments);
 
 struct AwaitedStatus

@@ -18,7 +18,7 @@ namespace {
 constexpr std::chrono::milliseconds kProbeTimeout{2000};
 constexpr int kGreetingTimeoutMs = 300;
 constexpr qsizetype kProbedPortsMax = 8;
-/// From here on, Linux assigns ports at random: such a port is another one after a restart.
+/// Linux assigns ports from this number upward at random, so such a port changes with a restart.
 constexpr quint16 kEphemeralPortMin = 32768;
 
 /// These servers log, count or block clients that connect and leave, or start a job for each.
@@ -31,7 +31,7 @@ bool penalizesEmptyConnections(const Listener &listener)
     return ports.contains(listener.port) || programs.contains(listener.program);
 }
 
-/// These servers would take an HTTP request for data, for a protocol error or for an attack.
+/// These servers would treat an HTTP request as data, as a protocol error or as an attack.
 bool speaksAnotherProtocol(const Listener &listener)
 {
     // DNS, SMB, LDAP, TLS, syslog, MQTT, Graphite, NFS, ZooKeeper, PostgreSQL, AMQP, Redis, Kafka,
@@ -71,7 +71,7 @@ QUrl loopbackUrl(const QString &scheme, const Listener &listener)
     return url;
 }
 
-/// Why no check may name the port of @p listener; empty if one may.
+/// Returns why the port of @p listener is unsuitable for a check, or an empty string.
 QString obstacleOf(const Listener &listener)
 {
     if (!isWildcard(listener.address) && !listener.address.isLoopback())

@@ -13,7 +13,7 @@ namespace clustd::provisioning {
 struct PortProbes
 {
     enum class Reaction { Refuses, Greets, Waits };
-    /// What the server does with a client that sends nothing.
+    /// Connects without sending anything, and returns the server's reaction.
     std::function<Reaction(const QUrl &address)> connect;
     /// Runs @p check once, as the driver will.
     std::function<bool(const QUrl &check)> passes;
@@ -23,16 +23,16 @@ struct PortProbes
 
 struct CheckChoice
 {
-    QUrl check; ///< Empty: no port is suitable
-    QString text; ///< What was chosen and what it notices, or why nothing was
+    QUrl check; ///< Empty if no port is suitable
+    QString text; ///< Explains the choice to the user, or why there is none
 };
 
 /// @param mayUseHttp false if the pages may depend on something that clustd starts later
 [[nodiscard]] CheckChoice chooseCheck(
     QList<Listener> listeners, bool mayUseHttp, const PortProbes &probes);
 
-/// Whether all that the pages of @p unit may depend on is ready when clustd starts the unit. Its
-/// start waits for its check, so a page that needs a later driver would keep it from starting.
+/// Whether everything that the pages of @p unit may depend on is running when clustd starts the
+/// unit. The start waits for the health check, so a page that needs a later driver would block it.
 [[nodiscard]] bool startsAfterItsBackends(const QString &unit, const NewCluster &cluster);
 
 /// Fills in the checks of @p cluster from its running units. Returns a note for each service.

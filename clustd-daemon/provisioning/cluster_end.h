@@ -6,21 +6,22 @@
 
 namespace clustd::provisioning {
 
-/// Lets all other machines leave, and then this one as the last: the steps of `clustd leave --all`.
-/// The caller holds the CommandLock. Thread: main; blocks. Errors: as Departure.
+/// The steps of `clustd leave --all`: all other machines leave, and then this one leaves as the
+/// last. The caller holds the CommandLock. Thread: main; blocks. Errors: as Departure.
 class ClusterEnd
 {
 public:
-    /// Passes a question to the RemoteDeparture on @p host, always through the same connection.
+    /// Sends a request to the RemoteDeparture on @p host, always through the same connection.
     using Ask = std::function<Result<QJsonObject>(const QString &host, const QJsonObject &)>;
 
-    /// @p daemon outlives this object. With any force, machines that are down are skipped.
+    /// @p daemon outlives this object. Unless `options.force` is None, machines that are down are
+    /// skipped.
     ClusterEnd(config::Config config, DaemonAccess &daemon, Ask ask, Departure::Options options);
 
     /// Checks that every machine can be reached, and that this one can keep the service. Changes
     /// nothing.
     [[nodiscard]] Result<void> check();
-    /// Only after check().
+    /// Makes the machines leave. Call this only after check() has succeeded.
     [[nodiscard]] Result<Departure::Outcome> run();
 
 private:
@@ -33,13 +34,14 @@ private:
     const Ask m_askHost;
     const Departure::Options m_options;
     Unfinished m_record;
-    QJsonObject m_idsByHost; ///< Host -> id, of the machines that have yet to leave
+    QJsonObject m_idsByHost; ///< The ids of the machines that have yet to leave
     QStringList m_hosts; ///< The other hosts, in the order in which they leave.
 };
 
-/// Another machine's part in `leave --all`. The step `check` takes the CommandLock. The step
-/// `leave` leaves, never as the last machine, and answers with the `notes` for the user. Both
-/// succeed on a machine that has left already. Thread: main; blocks. Errors: as Departure.
+/// The remote side of `leave --all`. The step `check` acquires the CommandLock. The step `leave`
+/// takes this machine out of the cluster, unless it is the last, and replies with `notes` for the
+/// user. Both steps succeed on a machine that has already left. Thread: main; blocks. Errors: as
+/// Departure.
 class RemoteDeparture
 {
 public:

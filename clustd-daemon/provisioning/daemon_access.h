@@ -8,8 +8,8 @@
 
 namespace clustd::provisioning {
 
-/// The daemon of this host, as the provisioning steps need it. The commands connect it to the real
-/// daemon, and tests to a scripted one. Thread: main; all functions block.
+/// The interface through which provisioning reaches the daemon of this host. The commands implement
+/// it with the real daemon, and tests with a scripted one. Thread: main; all functions block.
 class DaemonAccess
 {
 public:
@@ -26,7 +26,7 @@ public:
     [[nodiscard]] virtual Answer send(const QUrl &machine, const QString &method,
         const QCborMap &params, std::chrono::milliseconds timeout)
         = 0;
-    /// Stops a clustd that no unit has started, and waits for its end. Errors: System.
+    /// Stops a clustd that was not started by systemd, and waits for it to exit. Errors: System.
     [[nodiscard]] virtual Result<void> stop() = 0;
 
     /// Sends a request to the daemon of this host. Errors: as control::toError().
@@ -35,7 +35,7 @@ public:
     [[nodiscard]] Result<control::ClusterStatus> status(const QUrl &machine = {});
 };
 
-/// The texts in the array @p value of a reply.
+/// Converts the CBOR array @p value to a list of strings.
 [[nodiscard]] QStringList textsIn(const QCborValue &value);
 
 } // namespace clustd::provisioning

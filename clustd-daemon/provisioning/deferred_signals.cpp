@@ -9,7 +9,7 @@ int s_nestingDepth = 0;
 
 void recordSignal(int number)
 {
-    // SIGPIPE may come from a connection to another machine, and asks nothing to stop.
+    // SIGPIPE may come from a connection to another machine. It is not a request to stop.
     if (number != SIGPIPE)
         s_isInterrupted = 1;
 }
@@ -24,7 +24,8 @@ DeferredSignals::DeferredSignals()
     action.sa_flags = SA_RESTART;
     for (std::size_t i = 0; i < kSignals.size(); ++i) {
         ::sigaction(kSignals[i], nullptr, &m_previousActions[i]);
-        if (m_previousActions[i].sa_handler != SIG_IGN) // As under nohup.
+        // An ignored signal, as under nohup, stays ignored.
+        if (m_previousActions[i].sa_handler != SIG_IGN)
             ::sigaction(kSignals[i], &action, nullptr);
     }
 }

@@ -24,9 +24,10 @@ constexpr std::chrono::milliseconds kAnnouncementTimeout = 10s;
 
 // The record's "stage" is the last of these steps that has been reached.
 const QString kStageKey = u"stage"_s;
-const QString kStageRequested = u"requested"_s; ///< The daemon is asked to give up the membership
+/// The daemon was asked to give up this machine's membership.
+const QString kStageRequested = u"requested"_s;
 const QString kStageRemoved
-    = u"removed"_s; ///< The others no longer count on this host, or it is last
+    = u"removed"_s; ///< The other machines have removed this one, or it is the last machine.
 const QString kStageStopped = u"stopped"_s; ///< clustd is stopped and disabled
 
 /// With these errors the daemon has changed nothing.
@@ -124,7 +125,7 @@ std::optional<Departure::Plan> Departure::resumedPlan()
     return isNonMember ? std::optional(resumed) : std::nullopt;
 }
 
-/// Whether other machines have got a vote since this one was found to be the last.
+/// Whether other machines have become voters since this one was found to be the last.
 bool Departure::haveVotersChanged() const
 {
     return !isOnlyVoter(m_config)
@@ -141,7 +142,7 @@ bool Departure::isLastIfForced()
 bool Departure::isLastByStoredState() const
 {
     const config::Cluster &cluster = m_config.cluster;
-    // The naive election keeps whatever voter set it has found.
+    // The naive election never updates the stored voter set, so the machine list must be empty too.
     if (cluster.election == config::ElectionMode::Naive)
         return cluster.machines.empty() && storedVoters(m_config).size() == 1;
     // A learner may lack the data.
@@ -193,7 +194,7 @@ Result<Departure::Plan> Departure::planWithoutVoterSet()
         return fail(status.error());
     if (m_config.cluster.election == config::ElectionMode::Etcd)
         return Plan();
-    // The daemon confirms this when it is asked to let the services go.
+    // The daemon confirms that this machine is the last when it receives the request `let_go`.
     if (m_config.cluster.machines.empty())
         return Plan{.isLast = true};
     if (!status->master)
@@ -245,7 +246,7 @@ Result<Departure::Outcome> Departure::run(Plan plan)
 {
     const DeferredSignals deferred;
     if (plan.isStopped) {
-        // Somebody may have started clustd again.
+        // clustd may have been started again since the interruption.
         if (const Result<void> stopped = stopClustd(); !stopped)
             return fail(m_record.failure(stopped.error()));
         return cleanUp(plan.isLast);
@@ -348,8 +349,8 @@ Result<void> Departure::handOver()
     return {};
 }
 
-/// Asks the other machines to remove this one from their files. It no longer votes, so a machine
-/// that misses the announcement only shows it as unreachable.
+/// Asks the other machines to remove this one from their configuration files. This machine no
+/// longer votes, so a machine that misses the announcement merely shows it as unreachable.
 void Departure::announceDeparture()
 {
     const Result<control::ClusterStatus> before = m_daemon.status();
@@ -369,7 +370,8 @@ void Departure::announceDeparture()
         bool isListed = true;
         const auto hasReceivedAnnouncement = [&] {
             const Result<control::ClusterStatus> remote = m_daemon.status(QUrl(row.uri));
-            // A machine whose port is closed hears the announcement over the link that it dialled.
+            // A machine whose port is closed still receives the announcement over its outgoing
+            // link.
             isListed = remote && remote->find(m_id) != nullptr;
             return !isListed
                 || std::any_of(
@@ -412,8 +414,8 @@ Result<void> Departure::stopAsLast()
     }
     if (const Result<void> stopped = stopClustd(); !stopped)
         return fail(m_record.failure(stopped.error()));
-    // Only now can the voter set no longer change. A machine that has got a vote since the plan was
-    // made could start the service beside this host.
+    // The voter set is final only once clustd has stopped. A machine that has become a voter since
+    // the plan was made could start the service while it also runs here.
     if (haveVotersChanged()) {
         const std::optional<config::Instance> instance = config::Instance::ofFile(m_config.file);
         const bool isRestarted = instance && hasSystemUnit(*instance) && startSystemUnit(*instance);
@@ -448,7 +450,7 @@ Result<void> Departure::recordStop(bool mayHaveHadMaster)
 
 Result<Departure::Outcome> Departure::cleanUp(bool isLast)
 {
-    // First, so that a clustd that is started by mistake no longer serves.
+    // This step comes first, so that a clustd that is started by mistake runs no service.
     if (const Result<void> left = markAsLeft(m_config); !left)
         return fail(m_record.failure(left.error()));
     Outcome outcome{.wasLast = isLast, .keptFile = m_config.file + u".left"_s};

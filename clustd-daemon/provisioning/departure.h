@@ -18,7 +18,7 @@ class Departure
 public:
     enum class Force {
         None,
-        AskMaster, ///< The master may disregard machines that are down, but it still decides
+        AskMaster, ///< The master decides, but may disregard machines that are down
         Always ///< This host leaves even if the other machines cannot be told
     };
     struct Options
@@ -33,36 +33,38 @@ public:
     {
         bool isLast = false; ///< The cluster ends, and its services stay on this host
         bool isRemoved = false; ///< An interrupted departure has already ended the membership
-        bool isStopped = false; ///< It has also stopped clustd
-        QStringList voters = {}; ///< The voters afterwards; empty if the election has none
+        bool isStopped = false; ///< That departure has also stopped clustd
+        QStringList voters = {}; ///< The remaining voters; empty without a voter set
         QStringList down = {}; ///< Machines that are unreachable
         bool endsSynchronous = false;
-        QString announcementError = {}; ///< With Force::Always: why the others cannot be told
+        /// Why the other machines cannot be notified. Only set with Force::Always.
+        QString announcementError = {};
     };
     struct Outcome
     {
         bool wasLast = false;
-        bool areServicesWorking = true; ///< False only with Force::Always
-        QString keptFile = {}; ///< Where the configuration is now
+        bool areServicesWorking = true; ///< Can be false only with Force::Always
+        QString keptFile = {}; ///< The new path of the configuration file
     };
 
     /// @p daemon outlives this object.
     Departure(config::Config config, DaemonAccess &daemon, Options options);
 
-    /// Changes nothing.
+    /// Determines what run() would do, without changing anything.
     [[nodiscard]] Result<Plan> plan();
     [[nodiscard]] Result<Outcome> run(Plan plan);
 
-    /// One sentence for each consequence of @p plan, to be shown before run().
+    /// Returns one sentence for each consequence of @p plan, for the user to confirm.
     [[nodiscard]] QStringList consequences(const Plan &plan) const;
-    /// The consequences on the host where the cluster of @p config ends.
+    /// Returns the consequences for the last machine of the cluster of @p config.
     [[nodiscard]] static QStringList consequencesOfEnd(const config::Config &config);
 
-    /// Whether @p record is of a `leave` that has only asked the daemon so far. The daemon then has
-    /// the alarm `leave-unfinished`, and `maintenance off` cancels the departure.
+    /// Whether @p record belongs to a `leave` that has only sent its request to the daemon so far.
+    /// The daemon then has the alarm `leave-unfinished`, and `maintenance off` cancels the
+    /// departure.
     [[nodiscard]] static bool isOnlyRequested(const Unfinished &record);
-    /// Ends a departure that was interrupted after it had renamed the configuration @p file.
-    /// Nothing if there is none.
+    /// Finishes a departure that was interrupted after it had renamed the configuration @p file.
+    /// Returns nothing if there is no such departure.
     [[nodiscard]] static std::optional<Outcome> finishRenamed(const QString &file);
 
 private:

@@ -6,8 +6,8 @@
 #include <QStringList>
 
 /// Compares an existing configuration with what `init` or `join` is asked to set up. Each
-/// difference is one sentence. Only what is requested counts, so the configuration may have gained
-/// machines, drivers and keys since. Thread: main; no I/O.
+/// difference is one sentence. Only the requested settings are compared, so the configuration may
+/// have additional machines, drivers and keys. Thread: main; no I/O.
 namespace clustd::provisioning {
 
 /// @param self an empty id or address matches any

@@ -45,7 +45,8 @@ QList<Finding> examineHeartbeatInterface(const config::Config &config)
     if (config.cluster.role == election::MachineRole::Witness
         || std::none_of(config.drivers.begin(), config.drivers.end(), movesVirtualIp))
         return {};
-    // The own entry comes last, for a machine that is still alone or whose name leads nowhere else.
+    // This machine's address is the fallback, in case it is still alone or no other machine's name
+    // resolves to a remote address.
     QList<QUrl> uris;
     for (const config::Machine &machine : config.cluster.machines)
         uris += machine.uri;

@@ -11,11 +11,12 @@ namespace clustd::provisioning {
 using drivers::Finding;
 using drivers::Health;
 
-/// With what a program printed of it, for those who may read the configuration anyway.
+/// Returns the text of @p finding with the program output. That output may contain secrets, so show
+/// it only to users who may read the configuration.
 [[nodiscard]] QString factOf(const Finding &finding);
 
-/// What the type of each driver finds out about this machine. Empty on a witness, which runs no
-/// driver.
+/// Runs the preflight checks of all drivers on this machine. Returns no findings on a witness,
+/// which runs no driver.
 [[nodiscard]] QList<Finding> examineDrivers(const config::Config &config);
 
 /// Warns of each virtual IP on another interface than the one that carries the heartbeats.

@@ -89,7 +89,8 @@ Result<QJsonObject> FileChange::check()
         {u"previous"_s, QString::fromLatin1(m_previous.yaml.toBase64())}};
 }
 
-/// A person, or clustd for a machine that joins, may change the file while apply waits.
+/// Fails unless the file still contains @p yaml. A user may edit the file while `apply` waits, and
+/// clustd rewrites it when a machine joins.
 Result<void> FileChange::checkFileContent(const QByteArray &yaml) const
 {
     if (config::loadConfig(m_file).yaml == yaml)
@@ -158,13 +159,13 @@ Result<void> FileChange::undo(const QByteArray &previous)
         return reloadAfter(restoreFiles());
     const QByteArray record = m_previousRevision.value_or(QByteArray());
     if (!m_daemon.isRunning() || runner::isRecordOf(record, m_proposed))
-        return {}; // apply has put nothing into force here.
+        return {}; // `apply` has changed nothing here.
     // Another machine supplied the previous text, and must not choose what root runs here.
     const config::Loaded restored = config::parseConfig(previous, m_file);
     if (!restored.config || restored.config->cluster.id != m_proposed.config->cluster.id
         || !runner::isRecordOf(record, restored))
         return fail(ErrorCode::Refused, m_file, u"was edited in place, and has no previous text"_s);
-    // The daemon reloads only from the file, so the edit waits in a copy meanwhile.
+    // The daemon reloads only from the file, so the user's edit is kept in a copy meanwhile.
     const QString edit = m_file + u".edited"_s;
     if (Result<void> saved = replaceTrustedFile(edit, m_proposed.yaml); !saved)
         return saved;
@@ -175,7 +176,8 @@ Result<void> FileChange::undo(const QByteArray &previous)
     return reloaded;
 }
 
-/// What has changed, or would. Empty if no daemon runs: it reads the file when it starts.
+/// Reloads the daemon and returns the changes; a dry run only lists them. Returns no changes if no
+/// daemon runs, since it will read the file when it starts.
 Result<QStringList> FileChange::reload(bool isDryRun) const
 {
     if (!m_daemon.isRunning())

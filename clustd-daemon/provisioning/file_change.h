@@ -11,17 +11,17 @@
 
 namespace clustd::provisioning {
 
-/// One machine's part in `clustd apply`, as questions and answers that can travel through ssh. The
-/// `step` of a question is one of these:
+/// The steps of `clustd apply` on one machine, as JSON requests and replies that can travel through
+/// ssh. The `step` of a request is one of these:
 ///
 /// - `check` reads `config` as this machine would, and checks that it could run the drivers. The
 ///   answer has `changes`, and the present file as `previous`.
 /// - `put` writes the file, keeps the previous one as FILE.old, and reloads.
 /// - `undo` restores what `put` has changed. If the file was edited in place, the daemon goes back
-///   to `previous` of the question, provided that this was in force here. The edit stays in the
+///   to `previous` of the request, provided that this was in force here. The edit stays in the
 ///   file.
 ///
-/// It holds the CommandLock from `check` on.
+/// This object holds the CommandLock from `check` on.
 ///
 /// Thread: main; blocks.
 /// Errors: after a failed `put`, Refused means that nothing has changed.
@@ -35,8 +35,9 @@ public:
     FileChange(QString file, DaemonAccess &daemon, HostCheck checkLastResort);
 
     [[nodiscard]] Result<QJsonObject> ask(const QJsonObject &question);
-    /// Call this after the last question. If the file was installed, it stores the offered join
-    /// key, with which machines that were set up by hand learn who joins or leaves.
+    /// Call this after the last request. If the file was installed, this function stores the
+    /// offered join key. Machines that were set up by hand need that key to verify joins and
+    /// departures.
     [[nodiscard]] Result<void> finish() const;
 
 private:
@@ -52,7 +53,7 @@ private:
     DaemonAccess &m_daemon;
     const HostCheck m_checkLastResort;
     std::optional<CommandLock> m_lock;
-    QJsonObject m_offer; ///< The question that was checked
+    QJsonObject m_offer; ///< The `check` request
     config::Loaded m_previous;
     config::Loaded m_proposed;
     std::optional<QByteArray> m_previousRevision; ///< From runner::recordApply()

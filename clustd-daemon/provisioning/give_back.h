@@ -3,14 +3,15 @@
 #include "config/config.h"
 #include "provisioning/programs.h"
 
-/// Decides who starts the services after clustd has stopped for good. The functions report what
-/// they do and what is left to the user, and can be repeated. Thread: main; all block.
+/// Hands the services back to the system after clustd has stopped for good. The functions report
+/// what they do and what the user must still do. They can be repeated. Thread: main; all block.
 namespace clustd::provisioning {
 
-/// On the last machine the services keep running, and start at boot. False if one does not work.
+/// For the last machine: keeps the services running, and makes them start at boot. Returns false if
+/// a service does not work.
 [[nodiscard]] bool giveServicesBack(const config::Config &config, const ProgressReport &report);
 
-/// On any other machine, only enabled units with `run_on: all` are started again.
+/// For any other machine: restarts only the enabled units that have `run_on: all`.
 void keepServicesStopped(const config::Config &config, const ProgressReport &report);
 
 } // namespace clustd::provisioning

@@ -52,7 +52,8 @@ HostSetup::HostSetup(const NewConfigFile &file, Unfinished::Kind kind, bool star
 
 bool HostSetup::hasWritten(const Unfinished &record, const QString &file)
 {
-    // The checksum covers the moment between the file and the flag, and the flag a later edit.
+    // The checksum covers an interruption between writing the file and storing the flag. The flag
+    // covers a later edit of the file.
     return record.exists() && QFileInfo::exists(file)
         && (record.value(u"written"_s).toBool()
             || record.value(u"checksum"_s) == checksumOf(config::loadConfig(file).yaml));
@@ -99,7 +100,7 @@ Result<QList<Finding>> HostSetup::begin(
     if (!units.isEmpty()) {
         if (const auto done = disableUnits(units); !done)
             return fail(m_record.failure(done.error()));
-        // What else starts them shows only now.
+        // Other things that start the units become visible only once the units are disabled.
         for (const Finding &one : examineDrivers(*loaded.config)) {
             if (one.health == Health::Warning)
                 warnings += one;
@@ -138,7 +139,7 @@ Result<void> HostSetup::write(
     Result<void> done = prepareState();
     if (done)
         done = clearLeftMark(*loaded.config);
-    // With --force, what was recorded for the replaced configuration still holds.
+    // With --force, the keepalived record of the replaced configuration remains valid.
     const bool hasEndedKeepalived = m_record.value(u"keepalived"_s).toBool();
     if (done && (hasEndedKeepalived || !QFileInfo::exists(m_file.path())))
         done = KeepalivedReturn::onThisHost(m_file.path())

@@ -19,7 +19,7 @@ namespace clustd::provisioning {
 class HostSetup
 {
 public:
-    /// What else starts the service or moves its address today.
+    /// Other software that currently starts the service or moves its virtual IP.
     struct Obstacles
     {
         QStringList enabledUnits = {};
@@ -34,13 +34,13 @@ public:
     /// Whether the command of @p record has written its configuration @p file.
     [[nodiscard]] static bool hasWritten(const Unfinished &record, const QString &file);
     /// Undoes an `init` or `join` that was interrupted before it wrote the configuration @p file.
-    /// False if there was none. Errors: System.
+    /// Returns false if there was no such command. Errors: System.
     [[nodiscard]] static Result<bool> abandon(const QString &file);
 
     [[nodiscard]] Unfinished &record() { return m_record; }
 
-    /// Records the command with @p details, and removes the obstacles.
-    /// @return the warnings that the obstacles had hidden
+    /// Records the command with @p details, disables the units and stops keepalived.
+    /// @return the preflight warnings that remain once the units are disabled
     [[nodiscard]] Result<QList<Finding>> begin(
         const config::Loaded &loaded, const Obstacles &obstacles, QJsonObject details);
     /// Stops a clustd that runs for the previous configuration, and deletes its membership.
@@ -50,7 +50,7 @@ public:
     /// Runs @p prepareState, then writes the configuration.
     [[nodiscard]] Result<void> write(
         const config::Loaded &loaded, const std::function<Result<void>()> &prepareState);
-    /// Starts clustd unless the user does, and removes the record.
+    /// Starts clustd, unless that is left to the user, and removes the record of the command.
     [[nodiscard]] Result<void> start(const config::Config &config, DaemonAccess &daemon);
     /// Starts clustd on a host that is already set up. It needs no record. Errors: System.
     [[nodiscard]] Result<void> startAgain(const config::Config &config) const;

@@ -9,7 +9,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-// No id of a machine contains a colon, so these never begin an admission.
+// Machine ids contain no colon, so these lines cannot be mistaken for admissions.
 const QString kRulePrefix = u"pg_hba: "_s;
 const QString kEmptyDatabase = u"database: empty"_s;
 /// The notes share one message with the configuration.
@@ -23,7 +23,7 @@ JoinNotes JoinNotes::ofThisHost(const config::Config &config)
     if (!database)
         return {};
     JoinNotes notes{database->accessRules(), !database->hasUserData()};
-    // A part of the rules could admit clients that the whole rejects.
+    // A truncated list could admit clients that the complete list rejects.
     if (notes.accessRules.join(u'\n').size() > kRulesLengthMax)
         notes.accessRules.clear();
     return notes;

@@ -7,9 +7,9 @@
 
 namespace clustd::provisioning {
 
-/// What a joining machine learns about the inviting host, beyond the configuration. `invite` stores
-/// it, and the runner appends it to the sealed list of admissions. An earlier release ignores these
-/// lines, since they are not signed as admissions. Thread: main.
+/// Information about the inviting host that a joining machine needs besides the configuration.
+/// `invite` stores these notes, and the runner appends them to the sealed list of admissions.
+/// Earlier releases ignore the lines, since they are not signed as admissions. Thread: main.
 struct JoinNotes
 {
     QStringList accessRules = {}; ///< See drivers::LocalData::accessRules()
@@ -19,7 +19,7 @@ struct JoinNotes
     /// Reads the notes among the @p lines of a `join` reply whose seal was verified.
     [[nodiscard]] static JoinNotes fromLines(const QStringList &lines);
     [[nodiscard]] QStringList lines() const;
-    /// Errors: System.
+    /// Writes the notes to the state directory. Errors: System.
     [[nodiscard]] Result<void> store(const config::Config &config) const;
 };
 

@@ -95,7 +95,8 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     for (const QCborValue port : data->value(u"closed"_s).toArray())
         answer.closed += quint16(port.toInteger());
     const QStringList lines = textsIn(data->value(u"admissions"_s));
-    // The file holds commands for root, and has passed through a process that strangers reach.
+    // The configuration contains commands that root runs. It has passed through the inviter's
+    // daemon, which is exposed to the network, so its seal must be verified.
     if (m_key->seal(answer.yaml, lines) != data->value(u"seal"_s).toString().toLatin1())
         return tl::unexpected(wire::ResponseError{u"refused"_s,
             u"the configuration that it sent does not go with this line; copy the whole line "

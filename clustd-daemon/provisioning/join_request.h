@@ -12,7 +12,7 @@
 
 namespace clustd::provisioning {
 
-/// The side of the machine that joins in docs/PROTOCOL.md, Joining. Thread: main; blocks.
+/// The joining machine's side of the protocol in docs/PROTOCOL.md, "Joining". Thread: main; blocks.
 class JoinRequest
 {
 public:
@@ -20,8 +20,8 @@ public:
     using Sender = std::function<DaemonAccess::Answer(
         crypto::Credentials token, const QUrl &inviter, const QCborMap &params)>;
 
-    /// From the line that `clustd invite` has printed. Errors: Usage.
-    /// @param text the token, with the join key behind a comma
+    /// Parses the arguments of the join command that `clustd invite` has printed. Errors: Usage.
+    /// @param text the token, followed by a comma and the join key
     /// @param file the configuration that is to be written
     [[nodiscard]] static Result<JoinRequest> read(
         const QString &address, const QString &text, const QString &file, Sender sender);
@@ -31,9 +31,9 @@ public:
     /// Whether the command was printed by the cluster of @p config, even if its token is used or
     /// has expired. Sends nothing.
     [[nodiscard]] bool isFor(const config::Config &config) const;
-    /// Whether this very line has written the file before.
+    /// Whether the same join command has already written the configuration.
     [[nodiscard]] bool isDone() const { return m_isDone; }
-    /// From now on it has.
+    /// Records that this join command has written the configuration.
     [[nodiscard]] Result<void> noteDone() const { return writeRecord(true); }
 
     /// The seal covers the first four members. The others come from the inviter's daemon.
@@ -43,14 +43,15 @@ public:
         runner::Admissions admissions;
         runner::Admissions pending; ///< See runner::kPendingPrefix.
         JoinNotes notes;
-        bool isOpen = false; ///< The line is also for a machine that the file does not list
+        bool isOpen = false; ///< The token also admits a machine that the file does not list
         bool hasMaster = false;
         bool reservesRole = false; ///< An earlier release refuses a request that names a role.
-        QList<quint16> closed; ///< Of the ports that were asked about
+        QList<quint16> closed; ///< The requested ports that the inviter could not reach
     };
-    /// May be asked again, by this machine alone. Errors: those of the protocol.
+    /// Sends the join request. This machine may repeat it, but no other machine can use the token
+    /// afterwards. Errors: those of the protocol.
     /// @param name the id that this machine takes if it is not listed
-    /// @param ports of this machine, to which the other one tries to connect
+    /// @param ports the ports of this machine that the inviter should try to reach
     /// @param isWitness reserves the role; only for the last request before the file is written
     [[nodiscard]] tl::expected<Answer, wire::ResponseError> ask(const QString &name,
         const QList<quint16> &ports = {}, std::optional<bool> isWitness = {}) const;
@@ -62,8 +63,8 @@ private:
     QUrl m_inviter;
     QByteArray m_token;
     std::optional<runner::JoinKey> m_key;
-    QString m_recordPath; ///< Path of the file that holds the next three
-    QByteArray m_invitationName; ///< Of the invitation
+    QString m_recordPath; ///< The file that stores the next three members
+    QByteArray m_invitationName; ///< The name in the join token
     QByteArray m_nonce;
     bool m_isDone = false;
 };

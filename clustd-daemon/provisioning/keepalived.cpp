@@ -18,7 +18,8 @@ namespace {
 
 const QString kKeepalivedUnit = u"keepalived.service"_s;
 
-/// All that it may include, without comments.
+/// Returns the text of keepalived's configuration files and of the files that they include, without
+/// comments.
 QString keepalivedConfigText(const QString &directory = kKeepalivedDirectory)
 {
     constexpr qsizetype kFilesMax = 1000;
@@ -115,7 +116,7 @@ Result<void> replaceKeepalived()
 {
     if (const auto disabled = systemctl({u"disable"_s, kKeepalivedUnit}); !disabled)
         return fail(disabled.error());
-    // Stopped first: each of its processes tidies up when it sees another one die.
+    // SIGSTOP comes first, because each keepalived process cleans up when it sees another one die.
     static_cast<void>(systemctl({u"kill"_s, u"--signal=STOP"_s, kKeepalivedUnit}));
     static_cast<void>(systemctl({u"kill"_s, u"--signal=KILL"_s, kKeepalivedUnit}));
     const auto stopped = systemctl({u"stop"_s, kKeepalivedUnit});

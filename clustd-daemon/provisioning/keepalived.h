@@ -5,35 +5,38 @@
 
 #include <QStringList>
 
-/// A keepalived that moves the same floating address. Thread: main; all block.
+/// Detects, stops and restores a keepalived that moves the same virtual IP as clustd. Thread: main;
+/// all block.
 namespace clustd::provisioning {
 
 inline const QString kKeepalivedDirectory = QStringLiteral("/etc/keepalived");
 
-/// The first floating address of @p config that the files of keepalived name too; empty: none.
+/// Returns the first virtual IP of @p config that keepalived's files also name, or an empty string.
 [[nodiscard]] QString addressOfKeepalived(
     const config::Config &config, const QString &directory = kKeepalivedDirectory);
 
-/// Those of its keywords that check a service or run a script, and are in its files.
+/// Returns the keywords in keepalived's files for features that clustd does not take over, such as
+/// health checks, notification scripts and routes.
 [[nodiscard]] QStringList keepalivedExtras();
-/// Whether it puts addresses on an interface of its own, from which clustd would not remove them.
+/// Whether keepalived puts addresses on an interface of its own, from which clustd would not remove
+/// them.
 [[nodiscard]] bool keepalivedUsesOwnInterface(const QString &directory = kKeepalivedDirectory);
-/// The addresses that it moves and that no driver of @p config has.
+/// Returns the addresses that keepalived moves and that no driver of @p config has.
 [[nodiscard]] QStringList otherAddressesOfKeepalived(
     const config::Config &config, const QString &directory = kKeepalivedDirectory);
 
-/// Whether it runs, or would after a boot.
+/// Whether keepalived is running or enabled.
 [[nodiscard]] bool isKeepalivedOn();
 
-/// Ends it for good, so abruptly that it takes no address away. Errors: System.
+/// Disables keepalived and kills it, so that it cannot remove its addresses. Errors: System.
 [[nodiscard]] Result<void> replaceKeepalived();
 
-/// Whether a backup takes @p floating over after replaceKeepalived(). Blocks for as long as a
-/// backup would wait.
+/// Whether a keepalived backup on another machine takes over the virtual IP @p floating after
+/// replaceKeepalived(). Blocks for as long as a backup would wait.
 [[nodiscard]] bool doesBackupTakeOver(const QString &floating, int port);
 
-/// Starts it for good, and waits until it is master. It takes the address away first, which a
-/// clustd that still runs puts back. Errors: System.
+/// Enables and starts keepalived, and waits long enough for it to become master. keepalived first
+/// removes the virtual IP, and a clustd that is still running adds it again. Errors: System.
 [[nodiscard]] Result<void> restoreKeepalived();
 
 } // namespace clustd::provisioning

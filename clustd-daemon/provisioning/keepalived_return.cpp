@@ -14,7 +14,8 @@ namespace {
 
 constexpr const char *kKeepalivedStateName = "keepalived.state";
 
-/// Also true without a record, because earlier releases ended keepalived without writing one.
+/// Also returns true without a record, because earlier releases stopped keepalived without writing
+/// one.
 bool mayHaveEndedKeepalived(const config::Config &config)
 {
     return runner::readStateFile(config.stateDir, kKeepalivedStateName) != "untouched";
@@ -41,7 +42,7 @@ KeepalivedReturn::KeepalivedReturn(std::vector<config::Config> others, QString d
 
 Result<void> KeepalivedReturn::record(const config::Config &config, bool hasEnded) const
 {
-    // The first instance ends keepalived for all, and whichever leaves last starts it again.
+    // The first instance stops keepalived for all instances, and the last one to leave restarts it.
     const bool isEnded = hasEnded
         || std::any_of(m_otherInstances.begin(), m_otherInstances.end(), [this](const auto &other) {
                return !addressOfKeepalived(other, m_directory).isEmpty()

@@ -14,20 +14,21 @@ public:
     struct Decision
     {
         bool isStarted = false;
-        QString text
-            = {}; ///< For the user. Empty if keepalived's files name none of the addresses.
+        /// The explanation for the user. Empty if keepalived's files name none of the virtual IPs.
+        QString text = {};
     };
 
-    /// For the instance with the configuration @p file, beside the other instances of this host.
+    /// Reads the configurations of all instances on this host, except the one in @p file.
     [[nodiscard]] static KeepalivedReturn onThisHost(const QString &file);
     /// @param others the configurations of the other instances
     /// @param directory contains keepalived's files
     KeepalivedReturn(std::vector<config::Config> others, QString directory);
 
-    /// Stores whether `init` or `join` has ended keepalived. Errors: System.
+    /// Stores whether `init` or `join` has stopped keepalived. Errors: System.
     [[nodiscard]] Result<void> record(const config::Config &config, bool hasEnded) const;
     [[nodiscard]] Decision decide(const config::Config &config) const;
-    /// An address in keepalived's files that another instance drives. Empty if there is none.
+    /// Returns an address in keepalived's files that another clustd instance manages, or an empty
+    /// string.
     [[nodiscard]] QString addressOfOtherInstance() const;
 
 private:

@@ -32,7 +32,7 @@ QHostAddress parseKernelAddress(const QByteArray &hex)
                            : QHostAddress(reinterpret_cast<const quint8 *>(words.data()));
 }
 
-/// Each listening socket by the target of its links in /proc/PID/fd: "socket:[4711]".
+/// Returns all listening sockets, keyed by their link target in /proc/PID/fd: "socket:[4711]".
 QHash<QByteArray, Listener> listeningSockets()
 {
     QHash<QByteArray, Listener> sockets;

@@ -27,13 +27,14 @@ Result<void> removeStateFiles(const config::Config &config, const QList<const ch
             return fail(ErrorCode::System, file.fileName(),
                 u"cannot be deleted: "_s + file.errorString(), u"run this as root"_s);
     }
-    // After a power cut, a vote must not come back beside a new configuration.
+    // Sync the directory, so that a power cut cannot bring the old vote back beside a new
+    // configuration.
     if (const auto folder = TrustedFolder::open(QFile::encodeName(config.stateDir).toStdString()))
         static_cast<void>(folder->sync());
     return {};
 }
 
-/// Removes all that belongs to the cluster, except for the commitment.
+/// Removes all state that belongs to the cluster, except for the file `commitment`.
 Result<void> removeMembership(const config::Config &config)
 {
     if (const auto data = localDataOf(config))
@@ -52,7 +53,8 @@ Result<void> createStateDirectory(const config::Config &config)
     for (const auto &[path, missing] :
         {std::pair(QFileInfo(config.stateDir).path(), Missing::MadeWithParents),
             std::pair(config.stateDir, Missing::Made)}) {
-        // A sticky folder above it is none to write in, and is there already.
+        // An existing directory is not checked: the parent may be sticky and world-writable, like
+        // /tmp.
         if (QFileInfo::exists(path))
             continue;
         const auto folder = TrustedFolder::open(QFile::encodeName(path).toStdString(), missing);
@@ -155,7 +157,8 @@ Result<runner::JoinKey> joinKeyOf(const config::Config &config)
 Result<void> storeJoinKey(
     const config::Config &config, const runner::JoinKey &key, const runner::Admissions &admissions)
 {
-    // These first: with the key alone, what the file has had long ago would count again.
+    // The admissions are written first. With the key but without them, old admissions would be
+    // applied to the configuration again.
     const Result<void> stored = writeStateFile(config, runner::kAdmissionsName, admissions.text());
     return stored ? writeStateFile(config, runner::kJoinKeyName, key.text() + '\n') : stored;
 }

@@ -24,9 +24,9 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr int kLookupTimeoutMs = 5000;
-constexpr int kConnectTimeoutMs = 1200; ///< So long that one lost packet is sent again
+constexpr int kConnectTimeoutMs = 1200; ///< Long enough for one SYN retransmission
 
-/// Bridges that only containers and virtual machines of this host are on.
+/// Whether @p interface is a bridge for the containers or virtual machines of this host.
 bool isHostOnlyBridge(const QString &interface)
 {
     return interface.startsWith(u"docker") || interface.startsWith(u"br-")
@@ -56,7 +56,7 @@ QList<QNetworkAddressEntry> externalAddressEntries()
     return entries;
 }
 
-/// Asks the link with an ARP probe (RFC 5227), which also works for an address of this machine.
+/// Sends an ARP probe (RFC 5227), which also works for an address that this machine has.
 bool isClaimedByNeighbour(const QString &floating, const QString &interfaceName)
 {
     constexpr int kProbeTimeoutMs = 300;
@@ -178,7 +178,7 @@ bool isTakenElsewhere(const QString &floating, int port)
         return false;
     if (isHostUp(address.toString(), port))
         return true;
-    // Behind a firewall it has still answered the kernel's question for its hardware address.
+    // A host behind a firewall has still answered the kernel's ARP or neighbour discovery request.
     const Result<QString> neighbourEntry = runProgram(
         {u"ip"_s, u"neighbour"_s, u"show"_s, address.toString(), u"nud"_s, u"reachable"_s});
     return neighbourEntry && !neighbourEntry->isEmpty();

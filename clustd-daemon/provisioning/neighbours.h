@@ -6,32 +6,33 @@
 #include <QString>
 #include <QUrl>
 
-/// This machine in its network, as `init` and `join` must know it. Thread: main; all block, for a
-/// few seconds at most.
+/// Inspects this machine's addresses and probes its network, for `init` and `join`. Thread: main;
+/// all functions block, for a few seconds at most.
 namespace clustd::provisioning {
 
-/// The address from which this machine connects to @p other. Sends nothing there; a name is looked
-/// up. Errors: Usage.
+/// Returns the source address that this machine uses to reach @p other. It may resolve a host name,
+/// but sends nothing to @p other. Errors: Usage.
 [[nodiscard]] Result<QString> addressTowards(const QUrl &other);
 
-/// Those by which others could know this machine, IPv4 if it has any. Where some are in the network
-/// of @p floating ("10.0.0.100/24"; may be empty), only these, and never that address itself.
+/// Returns the addresses at which other machines could reach this one. It prefers those in the
+/// subnet of the virtual IP @p floating ("10.0.0.100/24"; may be empty), and then IPv4 addresses.
+/// The virtual IP itself is never included.
 [[nodiscard]] QStringList ownAddresses(const QString &floating);
 
-/// Which has the address @p host; empty: none.
+/// Returns the name of the interface that has the address @p host, or an empty string.
 [[nodiscard]] QString interfaceOf(const QString &host);
 
 /// Whether @p interface has @p floating and no other address of its family, link-local ones aside.
 [[nodiscard]] bool isOnlyAddressOf(const QString &interface, const QString &floating);
 
-/// Whether a connection to that port of @p host can be made.
+/// Whether @p host accepts a TCP connection on @p port.
 [[nodiscard]] bool isListening(const QString &host, int port);
 
-/// Whether the host accepts or refuses a connection to that port, which shows that it is up.
+/// Whether @p host accepts or refuses a connection on @p port. Either shows that it is up.
 [[nodiscard]] bool isHostUp(const QString &host, int port);
 
-/// Whether another machine of this link has @p floating. If this machine has it too, that can be
-/// found out for IPv4 only.
+/// Whether another machine on the local network has the virtual IP @p floating. If this machine has
+/// the address too, the check works only for IPv4.
 [[nodiscard]] bool isTakenElsewhere(const QString &floating, int port);
 
 } // namespace clustd::provisioning

@@ -7,7 +7,7 @@
 #include <chrono>
 #include <functional>
 
-/// For commands that set up this machine. Thread: main; all block.
+/// Helpers for the commands that set up this machine. Thread: main; all block.
 namespace clustd::provisioning {
 
 /// Receives a sentence for the user about a step that is under way or done.

@@ -21,7 +21,7 @@ std::vector<RolloutTarget> rolloutTargets(const config::Config &proposed,
         const auto entry = std::ranges::find_if(listed, [&row](const config::Machine &one) {
             return one.uri == QUrl(row.uri) || one.id == NodeId(row.id.toStdString());
         });
-        // The daemon has no rights, so it must not choose who gets the secret.
+        // The daemon is unprivileged, so it must not choose which hosts receive the secret.
         const QUrl uri = entry != listed.end()                        ? entry->uri
             : proposed.cluster.election == config::ElectionMode::Etcd ? QUrl(row.uri)
                                                                       : QUrl();

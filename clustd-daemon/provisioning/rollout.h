@@ -16,26 +16,28 @@ struct RolloutTarget
 {
     QString name;
     QUrl uri = {}; ///< Empty for this machine
-    bool isConnected = true; ///< The daemon of this machine has a link to it
-    /// Passes a question to its FileChange. Errors: System, if the answer was lost.
+    bool isConnected = true; ///< The local daemon has a link to that machine
+    /// Sends a request to the machine's FileChange. Errors: System, if the reply was lost.
     std::function<Result<QJsonObject>(const QJsonObject &)> ask = {};
 };
 
-/// The machines of the running cluster that @p fresh still lists, in the order in which they
-/// reload: the other followers, this machine, and the master last. Their addresses come from
-/// @p fresh. With etcd it lists none, so a person must confirm those of @p status.
+/// Returns the machines of the running cluster that @p proposed still lists, in the order in which
+/// they reload: the other followers, this machine, and the master last. Their addresses come from
+/// @p proposed. With etcd the file lists no machines, so the user must confirm those of @p status.
 [[nodiscard]] std::vector<RolloutTarget> rolloutTargets(const config::Config &proposed,
     const control::ClusterStatus &status, const QStringList &excluded);
 
-/// The `check` question for @p loaded. Changes nothing. Errors: Refused.
+/// Builds the `check` request for @p loaded, without changing anything. Errors: Refused.
 [[nodiscard]] Result<QJsonObject> rolloutOffer(
     const config::Loaded &loaded, bool renewsJoinKey = false);
 
 struct RolloutCheck
 {
-    QStringList changes; ///< Each once, with the machines if it does not apply to all
+    /// Each distinct change. A change that affects only some machines names them.
+    QStringList changes;
     QList<Error> refusals;
-    QString previous; ///< The present file of the last other machine, in base64; may be empty
+    /// The current file of the last remote machine that was checked, in base64. May be empty.
+    QString previous;
 };
 [[nodiscard]] RolloutCheck checkRollout(
     const std::vector<RolloutTarget> &targets, const QJsonObject &offer);

@@ -14,7 +14,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr int kSshTimeoutMs = 300'000; ///< Somebody may have to type a password
+constexpr int kSshTimeoutMs = 300'000; ///< The user may have to type a password
 /// An answer may hold a configuration of 1 MiB in base64.
 constexpr qint64 kAnswerBytesMax = qint64{4} * 1024 * 1024;
 
@@ -75,7 +75,7 @@ Result<QJsonObject> SshCommand::ask(const QJsonObject &question)
         }
         if (!m_process.canReadLine())
             continue;
-        // A shell may greet first.
+        // Lines that are not replies are skipped, since the remote shell may print a banner.
         const QByteArray line = m_process.readLine();
         received += line.size();
         const QJsonObject answer = QJsonDocument::fromJson(line).object();

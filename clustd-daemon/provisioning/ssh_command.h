@@ -14,28 +14,30 @@ struct SshAccess
     bool usesSudo = false;
 };
 
-/// A command of clustd on another machine, through the user's own ssh: nothing behind clustd's port
-/// can write a file that root obeys. Its standard error is passed through. ^C and a lost terminal
-/// end ssh only if they end this process. Thread: main; blocks.
+/// Runs a clustd command on another machine through the user's own ssh. clustd's port is not used,
+/// because no process behind that port may write a file that root trusts. The command's standard
+/// error is passed through. ^C and a lost terminal end ssh only if they end this process. Thread:
+/// main; blocks.
 class SshCommand
 {
 public:
-    /// @param file the configuration, which is at the same place there
-    /// @param words "leave", "--yes"
+    /// @param file the path of the configuration, which is the same on both machines
+    /// @param arguments the arguments for clustd, such as "leave", "--receive"
     SshCommand(const SshAccess &access, const QString &host, const QString &file,
         const QStringList &arguments);
-    /// Ends its input, and waits for it.
+    /// Closes the command's input, and waits for it to exit.
     ~SshCommand();
     SshCommand(const SshCommand &) = delete;
     SshCommand &operator=(const SshCommand &) = delete;
 
-    /// Writes one line and reads one. Errors: Refused or Timeout, as answerFor() has passed them
-    /// on; System, if there is no answer.
+    /// Sends one JSON line and reads the reply. Errors: Refused or Timeout, as answerFor() has
+    /// encoded them; System, if there is no reply.
     [[nodiscard]] Result<QJsonObject> ask(const QJsonObject &question);
-    /// Errors: System, unless it ends with 0.
+    /// Closes the command's input, and waits for it to exit. Errors: System, unless it exits with
+    /// 0.
     [[nodiscard]] Result<void> finish();
 
-    /// The line with which the other side answers a question.
+    /// Encodes @p result as the reply that the remote command prints.
     [[nodiscard]] static QJsonObject answerFor(const Result<QJsonObject> &result);
 
 private:

@@ -6,21 +6,21 @@
 
 #include <QStringList>
 
-/// The unit of an instance in this machine's systemd. Thread: main; all block while systemctl
-/// works.
+/// Controls the systemd unit of a clustd instance. Thread: main; all functions block while
+/// systemctl runs.
 namespace clustd::provisioning {
 
-/// Whether systemd runs here, has that unit, and this user may start it.
+/// Whether systemd runs here, the unit of @p instance exists, and this process runs as root.
 [[nodiscard]] bool hasSystemUnit(const config::Instance &instance);
 /// Adds @p dropIn to the unit, unless the unit already has its capabilities. Errors: System.
 [[nodiscard]] Result<void> installDropIn(
     const config::Instance &instance, const drivers::DropIn &dropIn);
 enum class Restart { No, Yes };
-/// Starts it now and at every boot; if it is running, @p restart decides. Returns when the daemon
-/// is ready. Errors: System.
+/// Enables and starts the unit. If it is already running, @p restart decides whether it is
+/// restarted. Returns when the daemon is ready. Errors: System.
 [[nodiscard]] Result<void> startSystemUnit(
     const config::Instance &instance, Restart restart = Restart::Yes);
-/// Stops it, which hands over first; it no longer starts at boot. Errors: System.
+/// Disables and stops the unit. A master first hands its services over. Errors: System.
 [[nodiscard]] Result<void> stopSystemUnit(const config::Instance &instance);
 
 /// Disables the @p units of a service. Units that are linked into @p directory stay known to

@@ -20,6 +20,7 @@ namespace {
 
 constexpr qsizetype kRecordBytesMax = qsizetype{64} * 1024;
 
+/// Returns the path of a hidden file that belongs to @p file, such as
 /// "/etc/clustd/.config.yml.lock" for the suffix "lock".
 QString companionPathOf(const QString &file, const QString &suffix)
 {

@@ -8,9 +8,9 @@
 
 #include <optional>
 
-/// How a command that changes a host survives a kill or a power cut, and excludes other commands.
-/// The files lie beside the configuration, or in the state directory if the configuration's
-/// directory is read-only. Thread: main.
+/// The record and the lock by which a command that changes a host survives a kill or a power cut,
+/// and excludes other commands. Their files are beside the configuration, or in the state directory
+/// if the configuration's directory is read-only. Thread: main.
 namespace clustd::provisioning {
 
 /// The record of a command that has begun to change this host. It is on disk before the first
@@ -29,11 +29,11 @@ public:
 
     [[nodiscard]] bool exists() const { return m_exists; }
     [[nodiscard]] Kind kind() const { return m_kind; }
-    /// "init", "leave --all"
+    /// The name of the command, such as "init" or "leave --all".
     [[nodiscard]] QString command() const;
-    /// "type 'clustd leave --yes' again to finish it"
+    /// The advice for the user, such as "type 'clustd leave --yes' again to finish it".
     [[nodiscard]] QString remedy() const;
-    /// "'clustd leave' is unfinished on this machine; type ... again to finish it"
+    /// The complete message: "'clustd leave' is unfinished on this machine", followed by remedy().
     [[nodiscard]] QString text() const;
     [[nodiscard]] QJsonValue value(const QString &key) const { return m_values.value(key); }
 
@@ -43,7 +43,7 @@ public:
     [[nodiscard]] Result<void> store(const QJsonObject &values = {});
     void remove();
 
-    /// @p cause as the error of a command that is unfinished, not refused: Timeout (exit code 7).
+    /// Wraps @p cause in the error of an unfinished command, which is Timeout (exit code 7).
     [[nodiscard]] Error failure(const Error &cause) const;
 
 private:
@@ -55,12 +55,12 @@ private:
     bool m_exists = false;
 };
 
-/// Held by the one command that may change the host for a configuration. The kernel releases it
-/// when the process dies.
+/// A file lock that lets only one command at a time change the host for a configuration. The kernel
+/// releases the lock when the process dies.
 class CommandLock
 {
 public:
-    /// Does not wait. Errors: Refused, if another command holds it; System.
+    /// Acquires the lock without waiting. Errors: Refused, if another command holds it; System.
     [[nodiscard]] static Result<CommandLock> acquire(const QString &file);
     [[nodiscard]] static bool isHeld(const QString &file);
 

@@ -19,7 +19,8 @@ struct WebServers
 /// not answer in HTTP.
 [[nodiscard]] QString webPageWarning(const WebServers &servers);
 
-/// The first warning for a virtual IP of @p config, if this machine would run a unit or container.
+/// Returns the first webPageWarning() for a virtual IP of @p config, provided that a driver on this
+/// machine may run a web server.
 [[nodiscard]] QString webPageWarningFor(const config::Config &config);
 
 } // namespace clustd::provisioning
