@@ -105,7 +105,8 @@ const QList<AlarmText> &alarmTable()
             u"check the provider's status, its request limit and the token; clustd keeps trying, "
             u"and does not move the service"_s},
         {u"job-failed"_s, u"the most recent run of a timer's job failed; the timer keeps running"_s,
-            u"read the job's log (`journalctl -u`); the alarm clears when a run succeeds, or after "
+            u"read the job's log in systemd's journal; the alarm clears when a run succeeds, or "
+            u"after "
             u"`systemctl reset-failed`"_s},
         {u"job-skipped"_s,
             u"a timer was due around a change of master, so that run may have been skipped or "

@@ -95,6 +95,7 @@ QStringList FileOrders::acceptConfig(const FreshConfig &fresh)
 {
     QStringList lines;
     bool needsRestart = false;
+    m_changedKeys.clear();
     // Compare with the drivers of the last reload, even if they have not taken effect yet.
     config::Config accepted = m_self.config;
     accepted.drivers = m_rollout.wanted();
@@ -102,6 +103,7 @@ QStringList FileOrders::acceptConfig(const FreshConfig &fresh)
         lines << u"%1: %2%3"_s.arg(difference.key, difference.what,
             difference.needsRestart ? u" (takes effect when the daemon is restarted)"_s
                                     : QString());
+        m_changedKeys += difference.key;
         needsRestart = needsRestart || difference.needsRestart;
     }
     if (m_pendingReloads.front().isDryRun)

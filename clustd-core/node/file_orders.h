@@ -34,6 +34,8 @@ public:
     /// Reloads run one at a time and never block. @p onFinished is called once, possibly before
     /// this function returns.
     void reload(bool isDryRun, ReloadHandler onFinished);
+    /// Returns the configuration keys that the reload changes. Valid while its handler runs.
+    [[nodiscard]] const QStringList &changedKeys() const { return m_changedKeys; }
     /// Ends a preflight check that has timed out. Call it about once a second.
     void look();
 
@@ -61,6 +63,7 @@ private:
     /// Set while the preflight check of the new drivers runs, at most until m_preflightDeadline.
     std::optional<FreshConfig> m_configUnderPreflight;
     Instant m_preflightDeadline{};
+    QStringList m_changedKeys;
 };
 
 } // namespace clustd::node

@@ -64,10 +64,11 @@ void Requests::order(const QString &name, const serving::Asker &asker, const ser
 void Requests::reload(bool dryRun, const serving::Asker &asker, serving::Reply reply)
 {
     m_parts.file.reload(
-        dryRun, [dryRun, asker, reply = std::move(reply)](const Result<QStringList> &lines) {
+        dryRun, [this, dryRun, asker, reply = std::move(reply)](const Result<QStringList> &lines) {
             if (!lines)
                 return refuse(reply, u"refused"_s, lines.error().text());
             reply(QCborMap{{u"changes"_s, QCborArray::fromStringList(*lines)},
+                {u"keys"_s, QCborArray::fromStringList(m_parts.file.changedKeys())},
                 {u"dry_run"_s, dryRun}, {u"by"_s, asker}});
         });
 }

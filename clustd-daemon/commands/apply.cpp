@@ -69,12 +69,6 @@ bool confirmHosts(const std::vector<RolloutTarget> &targets, const Arguments &ar
             u"Send the file, with its secret, to %1?"_s.arg(hosts.join(u", "_s)), true);
 }
 
-bool changesSecret(const RolloutCheck &check)
-{
-    return std::ranges::any_of(
-        check.changes, [](const QString &line) { return line.startsWith(u"cluster.secret:"); });
-}
-
 ExitCode executeApply(const Arguments &arguments)
 {
     const Result<QString> file = config::findConfigFile(arguments.config());
@@ -126,7 +120,8 @@ ExitCode executeApply(const Arguments &arguments)
     RolloutCheck check = checkRollout(targets, *offer);
     // Every join command contains the join key, so a leak of the secret may include that key.
     if (offer->contains(u"key"_s) && check.refusals.isEmpty()
-        && (arguments.isSet(u"new-join-key"_s) || changesSecret(check))) {
+        && (arguments.isSet(u"new-join-key"_s)
+            || check.changedKeys.contains(u"cluster.secret"_s))) {
         check = checkRollout(targets, rolloutOffer(loaded, true).value_or(*offer));
         check.changes += u"the join key is replaced, so earlier join commands no longer work"_s;
     }

@@ -31,4 +31,15 @@ QStringList textsIn(const QCborValue &value)
     return texts;
 }
 
+QStringList changedKeysIn(const QCborMap &reply)
+{
+    if (reply.contains(u"keys"_s))
+        return textsIn(reply.value(u"keys"_s));
+    // An earlier release sends only one line per change, which begins with the key.
+    QStringList keys = textsIn(reply.value(u"changes"_s));
+    for (QString &key : keys)
+        key = key.section(u':', 0, 0);
+    return keys;
+}
+
 } // namespace clustd::provisioning

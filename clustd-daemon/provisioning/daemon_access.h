@@ -38,4 +38,7 @@ public:
 /// Converts the CBOR array @p value to a list of strings.
 [[nodiscard]] QStringList textsIn(const QCborValue &value);
 
+/// Returns the configuration keys that change, from a reply to `reload` or to a check of `apply`.
+[[nodiscard]] QStringList changedKeysIn(const QCborMap &reply);
+
 } // namespace clustd::provisioning

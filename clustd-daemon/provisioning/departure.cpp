@@ -44,6 +44,14 @@ KeepalivedReturn::Decision keepalivedDecisionFor(const config::Config &config)
     return !decision.text.isEmpty() && hasSystemUnit({}) ? decision : KeepalivedReturn::Decision();
 }
 
+/// Returns true if @p machine cannot write a join or a departure into its configuration file.
+bool hasPendingAdmission(const control::ClusterStatus &status, const QString &machine)
+{
+    return std::ranges::any_of(status.alarms, [&machine](const control::AlarmRow &alarm) {
+        return alarm.code == u"admission-waits" && alarm.node == machine;
+    });
+}
+
 } // namespace
 
 Departure::Departure(config::Config config, DaemonAccess &daemon, Options options)
@@ -373,12 +381,9 @@ void Departure::announceDeparture()
             // A machine whose port is closed still receives the announcement over its outgoing
             // link.
             isListed = remote && remote->find(m_id) != nullptr;
+            // An alarm that was raised before the announcement says nothing about it.
             return !isListed
-                || std::any_of(
-                    remote->alarms.begin(), remote->alarms.end(), [&](const auto &alarm) {
-                        return alarm.code == u"admission-waits" && alarm.node == row.id
-                            && alarm.text.contains(m_id);
-                    });
+                || (hasPendingAdmission(*remote, row.id) && !hasPendingAdmission(*before, row.id));
         };
         static_cast<void>(waitUntil(hasReceivedAnnouncement, kAnnouncementTimeout));
         if (isListed)

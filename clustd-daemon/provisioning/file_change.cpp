@@ -76,16 +76,21 @@ Result<QJsonObject> FileChange::check()
         }
     }
     QStringList lines;
-    for (const config::Difference &one : config::configDifferences(previous, proposed))
+    QStringList keys;
+    for (const config::Difference &one : config::configDifferences(previous, proposed)) {
         lines += u"%1: %2%3"_s.arg(one.key, one.what,
             one.needsRestart ? u" (takes effect when the daemon is restarted)"_s : QString());
+        keys += one.key;
+    }
     if (isEditedInPlace()) {
-        const Result<QStringList> unread = reload(true);
+        const Result<QCborMap> unread = reload(true);
         if (!unread)
             return fail(unread.error());
-        lines = *unread;
+        lines = textsIn(unread->value(u"changes"_s));
+        keys = changedKeysIn(*unread);
     }
     return QJsonObject{{u"ok"_s, true}, {u"changes"_s, QJsonArray::fromStringList(lines)},
+        {u"keys"_s, QJsonArray::fromStringList(keys)},
         {u"previous"_s, QString::fromLatin1(m_previous.yaml.toBase64())}};
 }
 
@@ -116,7 +121,7 @@ Result<void> FileChange::put()
     }
     if (done)
         m_previousRevision = runner::recordApply(m_proposed);
-    const Result<QStringList> reloaded = done ? reload(false) : fail(done.error());
+    const Result<QCborMap> reloaded = done ? reload(false) : fail(done.error());
     m_isInstalled = reloaded.has_value();
     if (m_isInstalled)
         return {};
@@ -152,7 +157,7 @@ Result<void> FileChange::undo(const QByteArray &previous)
     if (m_previousRevision)
         runner::undoApplyRecord(m_proposed, *m_previousRevision);
     const auto reloadAfter = [this](const Result<void> &written) {
-        const Result<QStringList> reloaded = written ? reload(false) : fail(written.error());
+        const Result<QCborMap> reloaded = written ? reload(false) : fail(written.error());
         return reloaded ? Result<void>() : fail(reloaded.error());
     };
     if (!isEditedInPlace())
@@ -178,14 +183,11 @@ Result<void> FileChange::undo(const QByteArray &previous)
 
 /// Reloads the daemon and returns the changes; a dry run only lists them. Returns no changes if no
 /// daemon runs, since it will read the file when it starts.
-Result<QStringList> FileChange::reload(bool isDryRun) const
+Result<QCborMap> FileChange::reload(bool isDryRun) const
 {
     if (!m_daemon.isRunning())
-        return QStringList();
-    const Result<QCborMap> reply = m_daemon.request(u"reload"_s, {{u"dry_run"_s, isDryRun}});
-    if (!reply)
-        return fail(reply.error());
-    return textsIn(reply->value(u"changes"_s));
+        return QCborMap();
+    return m_daemon.request(u"reload"_s, {{u"dry_run"_s, isDryRun}});
 }
 
 Result<void> FileChange::finish() const

@@ -46,7 +46,7 @@ private:
     [[nodiscard]] Result<void> undo(const QByteArray &previous);
     [[nodiscard]] Result<void> restoreFiles() const;
     [[nodiscard]] Result<void> checkFileContent(const QByteArray &yaml) const;
-    [[nodiscard]] Result<QStringList> reload(bool isDryRun) const;
+    [[nodiscard]] Result<QCborMap> reload(bool isDryRun) const;
     [[nodiscard]] bool isEditedInPlace() const { return m_previous.yaml == m_proposed.yaml; }
 
     const QString m_file;

@@ -43,8 +43,8 @@ bool hasUnreadChanges(DaemonAccess &daemon)
     QStringList changes;
     const auto isSettled = [&] {
         const Result<QCborMap> reply = daemon.request(u"reload"_s, {{u"dry_run"_s, true}});
-        changes = reply ? textsIn(reply->value(u"changes"_s)) : QStringList();
-        return changes.size() != 1 || !changes.constFirst().startsWith(u"cluster.machines:");
+        changes = reply ? changedKeysIn(*reply) : QStringList();
+        return changes != QStringList{u"cluster.machines"_s};
     };
     return !waitUntil(isSettled, kReloadTimeout) || !changes.isEmpty();
 }

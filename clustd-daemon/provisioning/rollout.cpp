@@ -1,5 +1,6 @@
 #include "provisioning/rollout.h"
 
+#include "provisioning/daemon_access.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/invitations.h"
 #include "runner/admissions.h"
@@ -70,6 +71,7 @@ RolloutCheck checkRollout(const std::vector<RolloutTarget> &targets, const QJson
             check.refusals += Error{{}, target.name, answer.error().what, answer.error().remedy};
             continue;
         }
+        check.changedKeys += changedKeysIn(QCborMap::fromJsonObject(*answer));
         if (!target.uri.isEmpty())
             check.previous = (*answer)[u"previous"_s].toString();
         for (const QString &change : (*answer)[u"changes"_s].toVariant().toStringList()) {

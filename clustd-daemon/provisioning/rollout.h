@@ -38,6 +38,7 @@ struct RolloutCheck
     QList<Error> refusals;
     /// The current file of the last remote machine that was checked, in base64. May be empty.
     QString previous;
+    QStringList changedKeys; ///< The configuration keys that change on any machine.
 };
 [[nodiscard]] RolloutCheck checkRollout(
     const std::vector<RolloutTarget> &targets, const QJsonObject &offer);

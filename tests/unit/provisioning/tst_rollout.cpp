@@ -199,6 +199,19 @@ private Q_SLOTS:
         QCOMPARE(inForce, m_fresh);
     }
 
+    void changedKeysAreKnownFromEveryRelease()
+    {
+        const QCborArray lines{u"cluster.secret: is changed"_s};
+        QCOMPARE(changedKeysIn({{u"changes"_s, lines}}), QStringList{u"cluster.secret"_s});
+        QCOMPARE(changedKeysIn({{u"changes"_s, lines}, {u"keys"_s, QCborArray{u"log"_s}}}),
+            QStringList{u"log"_s});
+        FileChange change(host(kOwn).file(), host(kOwn).daemon, nullptr);
+        const RolloutCheck check = checkRollout(
+            {{u"a"_s, QUrl(), true, [&change](const QJsonObject &q) { return change.ask(q); }}},
+            {{u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(m_fresh.toBase64())}});
+        QCOMPARE(check.changedKeys, QStringList{u"log.level"_s});
+    }
+
     void anEditWhileItAsksIsNotOverwritten()
     {
         const QByteArray edit = ScriptedHost::yaml() + "# meanwhile\n";
