@@ -19,17 +19,17 @@ def pages():
 
 
 def commands_in(text):
-    """(line number, command) of a page: what is indented, fenced, or stands as `code` in a sentence. Fences of a
-    language are skipped; one without shows what is printed, too."""
+    """(line number, command) of a page: what is indented, fenced, or stands as `code` in a sentence. A fence may be
+    indented under a list item. Fences of a language other than sh are skipped; one without shows what is printed, too."""
     fence = None
     prose = []
     for number, line in enumerate(text.splitlines(), 1):
         words = line.split()
         prose.append("")
-        if line.startswith("```"):
-            fence = line[3:].strip() if fence is None else None
+        if line.lstrip().startswith("```"):
+            fence = line.strip()[3:].strip() if fence is None else None
         elif fence is not None:
-            if not fence and words and words[0] in PROGRAMS:
+            if fence in ("", "sh") and words and words[0] in PROGRAMS:
                 yield number, line.strip()
         elif line.startswith("    ") and words and not "".join(prose[-2:]).strip():  # After text it continues a list item.
             if words[0] not in PROGRAMS:
