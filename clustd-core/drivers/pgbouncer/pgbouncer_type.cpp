@@ -28,12 +28,12 @@ public:
 
     [[nodiscard]] QList<KeyText> keys() const override
     {
-        return {{u"poolers"_s, u"list of `host=... port=6432 user=...`"_s, u"needed"_s,
-                    u"how to connect to the console of each PgBouncer"_s},
+        return {{u"poolers"_s, u"list of `host=... port=6432 user=...`"_s, u"required"_s,
+                    u"the connection parameters for the admin console of each PgBouncer"_s},
             {u"databases"_s, u"list of names"_s, u"all"_s,
-                u"those that are held, as clients name them: where a pooler also serves other servers"_s},
-            {u"user"_s, u"name or number"_s, u"postgres, if there is one"_s,
-                u"the user of this machine that connects, and in whose `~/.pgpass` the password is"_s}};
+                u"the databases to pause, by the names that clients use"_s},
+            {u"user"_s, u"name or number"_s, u"postgres, if it exists"_s,
+                u"the local account that connects; its `~/.pgpass` holds the password"_s}};
     }
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override

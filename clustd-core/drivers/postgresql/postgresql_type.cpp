@@ -91,26 +91,25 @@ public:
 
     [[nodiscard]] QList<KeyText> keys() const override
     {
-        return {{u"cluster"_s, u"`VERSION/NAME`"_s, u"none"_s,
-                    u"a cluster of Debian's, as `pg_lsclusters` shows it: `15/main`"_s},
+        return {
+            {u"cluster"_s, u"`VERSION/NAME`"_s, u"none"_s,
+                u"the Debian database cluster, as `pg_lsclusters` shows it, such as `15/main`"_s},
             {u"data_dir"_s, u"path"_s, u"as in `postgresql.conf`"_s,
-                u"instead of `cluster`: the data directory"_s},
-            {u"bin_dir"_s, u"path"_s, u"that of the version"_s,
-                u"with `data_dir`: where `postgres` is"_s},
+                u"the data directory; use it instead of `cluster` on other distributions"_s},
+            {u"bin_dir"_s, u"path"_s, u"found from the version"_s,
+                u"with `data_dir`: the directory that contains the `postgres` program"_s},
             {u"port"_s, u"number"_s, u"as in `postgresql.conf`, or 5432"_s,
-                u"the same on all machines"_s},
+                u"the server's port, which must be the same on all machines"_s},
             {u"synchronous"_s, u"`true`, `false`"_s, u"false"_s,
-                u"`true`: a commit waits until a majority of the machines has it, so a failover loses none. It takes effect with three votes, and a session can opt out"_s},
+                u"whether a commit waits for a majority of the machines; takes effect once three machines vote"_s},
             {u"max_lag"_s, u"size"_s, u"16MB"_s,
-                u"without `synchronous`: how much may be lost so that another machine takes over"_s},
+                u"without `synchronous`: the maximum replication lag at which a replica is still promoted automatically"_s},
             {u"parameters"_s, u"names with values"_s, u"none"_s,
-                u"settings of PostgreSQL for every machine; they outweigh `postgresql.conf`"_s},
+                u"PostgreSQL settings for all machines; they override `postgresql.conf`"_s},
             {u"connection"_s, u"`name=value ...`"_s, u"none"_s,
-                u"for replication with certificates: `sslmode=verify-full "
-                u"sslrootcert=/etc/ssl/db-ca.pem`, and other words of libpq"_s},
+                u"additional libpq connection parameters for replication, such as `sslmode`"_s},
             {u"copy"_s, u"command"_s, u"`pg_basebackup`"_s,
-                u"makes a copy of the data in `$CLUSTD_DATA_DIR`, which does not exist yet, such "
-                u"as from a backup; where it fails, the primary is asked"_s}};
+                u"creates a replica's data in `$CLUSTD_DATA_DIR`, for example from a backup"_s}};
     }
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override
