@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kProcessPollInterval = 10ms;
+constexpr std::chrono::milliseconds kChildPollInterval = 10ms;
 constexpr Duration kStopCheckpointTimeout = 1h;
 constexpr Duration kHungDiskKillTimeout = 500ms;
 /// A server that uses less than one part in this many of a CPU makes no progress.
@@ -159,7 +159,7 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
 
 std::chrono::milliseconds PostgresqlDriver::probeInterval() const
 {
-    return kProcessPollInterval;
+    return kChildPollInterval;
 }
 
 QString PostgresqlDriver::ownerName() const
@@ -396,7 +396,7 @@ void PostgresqlDriver::stopForeignServer(Instant until, const Continuation &then
 
 void PostgresqlDriver::awaitForeignServerExit(Instant until, const Continuation &then)
 {
-    scheduleInStep(kProcessPollInterval, [this, until, then] {
+    scheduleInStep(kChildPollInterval, [this, until, then] {
         if (isForeignServerRunning() && clusterNow() < until)
             awaitForeignServerExit(until, then);
         else
