@@ -9,7 +9,7 @@ namespace clustd::control {
 /// under another one. Thread: any.
 [[nodiscard]] QString presentName(const QString &name);
 
-/// All that docs/STATUS.md lists, in its order. Thread: any.
+/// All that docs/EVENTS.md lists. Thread: any.
 [[nodiscard]] const QStringList &eventNames();
 [[nodiscard]] const QStringList &alarmCodes();
 

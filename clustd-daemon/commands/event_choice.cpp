@@ -44,7 +44,7 @@ Result<QStringList> knownWords(const Arguments &arguments, const QString &option
             continue;
         const QString meant = nearestWord(word, known);
         return fail(ErrorCode::Usage, u"--"_s + option, quoted(word) + u" is not "_s + what,
-            meant.isEmpty() ? u"see 'Events' and 'Alarms' in /usr/share/doc/clustd/STATUS.md"_s
+            meant.isEmpty() ? u"see EVENTS.md and ALARMS.md in /usr/share/doc/clustd"_s
                             : u"did you mean '%1'?"_s.arg(meant));
     }
     return words;

@@ -36,7 +36,7 @@ private Q_SLOTS:
 
     void theManualListsAllEvents()
     {
-        QFile manual(QStringLiteral(CLUSTD_SOURCE_DIR "/docs/STATUS.md"));
+        QFile manual(QStringLiteral(CLUSTD_SOURCE_DIR "/docs/EVENTS.md"));
         QVERIFY(manual.open(QIODevice::ReadOnly));
         const QString table = QString::fromUtf8(manual.readAll())
                                   .section(u"| event | meaning |"_s, 1)
