@@ -205,8 +205,8 @@ QString quorumRemedy(const ClusterStatus &status)
     }
     if (missing.isEmpty())
         return {};
-    return u"restore or reconnect at least %1 of: %2; if they are gone for good, see 'A majority "
-           u"is lost' in /usr/share/doc/clustd/OPERATE.md"_s
+    return u"restore or reconnect at least %1 of: %2; if they are permanently lost, see "
+           u"'Recover from lost quorum' in /usr/share/doc/clustd/TROUBLESHOOTING.md"_s
                .arg(std::min<qsizetype>(
                    status.quorum.needed - status.quorum.reachable, missing.size()))
                .arg(missing.join(u", "_s));

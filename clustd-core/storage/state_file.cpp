@@ -28,7 +28,8 @@ tl::unexpected<Error> damaged(int line, const QString &what)
 {
     return fail(ErrorCode::Storage, u"line %1"_s.arg(line), what,
         u"the file is damaged: repair the disk, or delete the file so that this machine asks the "
-        u"others for the state (see 'Files in state_dir' in /usr/share/doc/clustd/OPERATE.md)"_s);
+        u"others for the state (see 'The state file is lost or damaged' in "
+        u"/usr/share/doc/clustd/TROUBLESHOOTING.md)"_s);
 }
 
 std::optional<std::uint64_t> number(const QByteArray &text)
