@@ -67,6 +67,8 @@ BY_HAND = {
     "./dev package": "builds everything a second time; './dev package --test' tries the result on clean machines",
     "./dev package --portable": "as above",
     "apt install ./clustd_*.deb": "as above",
+    "apt install ./clustd-monitor_*.deb": "as above",
+    "./dev package --test": "as above",
     "apt purge clustd": "as above",
     "clustd init --vip 10.0.0.100/24 --service nginx --everywhere --replace-keepalived": "needs keepalived",
     "systemctl disable --now keepalived": "as above",
@@ -214,7 +216,7 @@ def readme(first):
     """Install, three machines, the service."""
     said = does(first, "clustd init")
     joins(first, said, "clustd join ws://10.0.0.1:3001 clustd2:clustd:joiner:...", "clustd2:clustd:joiner:...")
-    text = run(first, f"cat {FILE}").stdout + example("README.md", "drivers:") + MORE
+    text = run(first, f"cat {FILE}").stdout + example("docs/APPLY.md", "drivers:") + MORE
     for box in hosts:
         edits(box, "systemctl edit clustd", "[Service]\nReadWritePaths=/exchange\n")
         does(box, "systemctl restart clustd")
@@ -282,8 +284,7 @@ def scripts(first):
 
 
 def tokens(first):
-    for command in ("clustd token observer alice > alice.token", "clustd token observer alice > alice.token      # once, on a machine of the cluster"):
-        does(first, command)
+    does(first, "clustd token observer alice > alice.token")
     write(hosts[2], "/root/alice.token", run(first, "cat alice.token").stdout)
     does(hosts[2], "clustd status --connect ws://10.0.0.1:3001 --token-file alice.token", says="^OK")
     does(first, "clustd token", 2, says="NAME")
@@ -334,7 +335,7 @@ def drivers(first):
     check("clustd does not stop", run(master, "systemctl stop clustd").returncode == 0)
     does(other, "clustd driver test NAME start", given=[("NAME", "web")])
     does(other, "clustd driver test address start", 1, says="api.example.com")
-    check("clustd does not start", run(master, "systemctl start clustd").returncode == 0)
+    does(master, "systemctl start clustd")
     does(other, "clustd resume")
     for box in hosts:
         does(box, "clustd maintenance off")
