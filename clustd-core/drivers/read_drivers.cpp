@@ -287,25 +287,31 @@ bool mentionsDrbd(const YamlNode &node)
 const QList<KeyText> &commonKeys()
 {
     static const QList<KeyText> keys{
-        {u"name"_s, u"name"_s, u"needed"_s, u"for status, events and logs; must be unique"_s},
-        {u"type"_s, u"name"_s, u"needed"_s, u"the driver type; determines the other keys"_s},
+        {u"name"_s, u"name"_s, u"required"_s,
+            u"a unique name, shown in the status, in events and in logs"_s},
+        {u"type"_s, u"name"_s, u"required"_s,
+            u"the type of the driver, which determines its other keys"_s},
         {u"run_on"_s, u"`master`, `others`, `all`"_s, u"master"_s,
-            u"where it runs; `others`: on every machine except the master"_s},
+            u"where the driver runs. `others` means every machine except the master"_s},
         {u"wait_for"_s, u"`{tcp: '127.0.0.1:5432'}`, `{file: path}`, `{mount: path}`"_s, u"none"_s,
-            u"what must exist before it is started; clustd waits up to `timeouts.start`"_s},
+            u"what must be available before the driver starts. clustd waits up to "
+            u"`timeouts.start`"_s},
         {u"timeouts"_s, u"`start`, `stop`, `check`"_s, u"30s, 30s, 5s"_s,
-            u"actions that take longer count as failed"_s},
+            u"how long each action may take before it counts as failed"_s},
         {u"check_interval"_s, u"time"_s, u"1s"_s,
-            u"from the end of a check to the start of the next"_s},
-        {u"retries"_s, u"number"_s, u"2"_s, u"consecutive failed checks that are tolerated"_s},
+            u"the time from the end of one check to the start of the next"_s},
+        {u"retries"_s, u"number"_s, u"2"_s, u"how many consecutive failed checks are tolerated"_s},
         {u"restarts"_s, u"`N in TIME`, or 0"_s, u"3 in 60s"_s,
-            u"how often a failed driver is restarted on the same machine before the role moves"_s},
+            u"how often clustd restarts a failed driver on the same machine before it "
+            u"fails over"_s},
         {u"on_failure"_s, u"`handover`, `ignore`"_s,
             u"handover; `dns`, `webhook`, `pgbouncer`: ignore"_s,
-            u"`ignore`: the driver is restarted and an alarm is raised, but the role stays"_s},
-        {u"suspend"_s, u"`true`, `false`"_s, u"false; `vip`, `postgresql`: true"_s,
-            u"when the lease runs out, the service is frozen instead of killed, and resumes if no "
-            u"other machine was elected"_s}};
+            u"whether a driver that keeps failing causes a failover (`handover`) or only "
+            u"an alarm (`ignore`)"_s},
+        {u"suspend"_s, u"`true`, `false`"_s,
+            u"false; `vip`, `postgresql`, `dns`, `webhook`, `pgbouncer`: true"_s,
+            u"whether clustd freezes the service instead of killing it when the master "
+            u"loses its lease"_s}};
     return keys;
 }
 

@@ -19,9 +19,9 @@ public:
     [[nodiscard]] QList<KeyText> keys() const override
     {
         return {{u"socket"_s, u"path"_s, u"app/NAME.sock in clustd's runtime directory"_s,
-                    u"the socket the program connects to"_s},
-            {u"user"_s, u"name or number"_s, u"the daemon's"_s,
-                u"the user that may connect, besides root"_s}};
+                    u"the Unix socket that the program connects to"_s},
+            {u"user"_s, u"name or number"_s, u"the daemon's user"_s,
+                u"the user that may connect, in addition to root"_s}};
     }
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &) const override
     {

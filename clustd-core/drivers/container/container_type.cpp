@@ -26,15 +26,15 @@ public:
 
     [[nodiscard]] QList<KeyText> keys() const override
     {
-        return {{u"compose"_s, u"folder"_s, u"this or `container` is needed"_s,
-                    u"where you type `docker compose up`"_s},
+        return {{u"compose"_s, u"directory"_s, u"required unless `container` is set"_s,
+                    u"the directory in which you run `docker compose up`"_s},
             {u"options"_s, u"list"_s, u"none"_s,
-                u"what you type before `up`: `[--env-file, prod.env, --profile, web]`"_s},
-            {u"container"_s, u"name"_s, u"none"_s, u"one container, as `docker ps -a` shows it"_s},
-            {u"check"_s, u"command or address"_s, u"none"_s,
-                u"succeeds while the service is healthy; an address: `http://127.0.0.1/`, "
-                u"`tcp://127.0.0.1:5432`. Not needed to notice that a container has ended, or that "
-                u"its `healthcheck` fails"_s}};
+                u"Compose options that come before `up`, such as `[--env-file, prod.env, "
+                u"--profile, web]`"_s},
+            {u"container"_s, u"name"_s, u"none"_s,
+                u"a single container instead of a project, named as in `docker ps -a`"_s},
+            {u"check"_s, u"command or URL"_s, u"none"_s,
+                u"a health check: a command, `http://127.0.0.1/` or `tcp://127.0.0.1:5432`"_s}};
     }
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override

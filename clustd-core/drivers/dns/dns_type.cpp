@@ -19,32 +19,29 @@ public:
 
     [[nodiscard]] QList<KeyText> keys() const override
     {
-        return {
-            {u"provider"_s, u"`cloudflare`, `rfc2136`"_s, u"needed"_s,
-                u"who hosts the zone: Cloudflare, or a server that accepts dynamic updates, such "
-                u"as BIND"_s},
-            {u"record"_s, u"`www.example.com`"_s, u"needed"_s,
-                u"the name that points to the master"_s},
-            {u"target"_s, u"address, list of addresses, or name"_s, u"needed"_s,
-                u"where it points while this machine is master; creates A, AAAA or CNAME "
-                u"records. In a file for all machines, one for each id: `{web-1: ..., web-2: ...}`"_s},
-            {u"ttl"_s, u"time"_s, u"60s"_s,
-                u"how long resolvers may cache it; `cloudflare`: 60s to 24h, or 1s for its own "
-                u"choice"_s},
-            {u"zone"_s, u"`example.com`"_s, u"derived from the name"_s,
-                u"the zone that contains the name"_s},
+        return {{u"provider"_s, u"`cloudflare`, `rfc2136`"_s, u"required"_s,
+                    u"where the zone is hosted: at Cloudflare, or on a server that accepts dynamic "
+                    u"updates"_s},
+            {u"record"_s, u"`www.example.com`"_s, u"required"_s,
+                u"the DNS name that points to the master"_s},
+            {u"target"_s, u"address, list of addresses, or name"_s, u"required"_s,
+                u"what the name points to while this machine is master. Per machine: `{web-1: "
+                u"..., web-2: ...}`"_s},
+            {u"ttl"_s, u"time"_s, u"60s"_s, u"how long resolvers may cache the record"_s},
+            {u"zone"_s, u"`example.com`"_s, u"derived from `record`"_s,
+                u"the zone that contains the record"_s},
             {u"look_every"_s, u"time"_s, u"30s"_s,
-                u"how often the check verifies that the name still points here"_s},
-            {u"token_file"_s, u"path, or `credential:NAME`"_s, u"needed by `cloudflare`"_s,
-                u"an API token with the permission 'Zone: DNS: Edit'; read at each use"_s},
+                u"how often the master verifies that the name still points to it"_s},
+            {u"token_file"_s, u"path, or `credential:NAME`"_s, u"required for `cloudflare`"_s,
+                u"a file with an API token that has the permission 'Zone: DNS: Edit'"_s},
             {u"proxied"_s, u"`true`, `false`"_s, u"false"_s,
-                u"`cloudflare`: proxy the traffic through Cloudflare, which then sets the ttl"_s},
-            {u"base_url"_s, u"`https://HOST/PATH`"_s, u"Cloudflare's"_s,
-                u"`cloudflare`: address of the API"_s},
-            {u"server"_s, u"`HOST`, `HOST:PORT`"_s, u"needed by `rfc2136`"_s,
-                u"the primary server of the zone"_s},
-            {u"key_file"_s, u"path, or `credential:NAME`"_s, u"needed by `rfc2136`"_s,
-                u"the TSIG key, as printed by tsig-keygen; read at each use"_s}};
+                u"whether Cloudflare proxies the traffic (`cloudflare` only)"_s},
+            {u"base_url"_s, u"`https://HOST/PATH`"_s, u"Cloudflare's API"_s,
+                u"the URL of the API (`cloudflare` only)"_s},
+            {u"server"_s, u"`HOST`, `HOST:PORT`"_s, u"required for `rfc2136`"_s,
+                u"the primary DNS server of the zone"_s},
+            {u"key_file"_s, u"path, or `credential:NAME`"_s, u"required for `rfc2136`"_s,
+                u"a file with the TSIG key, as printed by tsig-keygen"_s}};
     }
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override

@@ -78,34 +78,34 @@ public:
     [[nodiscard]] QList<KeyText> keys() const override
     {
         const QString command = u"command"_s;
-        return {
-            {u"run"_s, command, u"none"_s,
-                u"a long-running program, in the foreground; SIGTERM stops it. For a job that ends, use a timer"_s},
+        return {{u"run"_s, command, u"none"_s,
+                    u"a long-running program that stays in the foreground and stops on SIGTERM"_s},
             {u"start"_s, command, u"none"_s,
-                u"instead of `run`: starts the service and exits; what it leaves running belongs "
-                u"to it"_s},
+                u"starts the service and exits. Use it with `stop`, instead of `run`"_s},
             {u"stop"_s, command, u"none"_s,
-                u"together with `start`: stops it; must succeed if nothing is running, and be "
-                u"quick if `CLUSTD_ACTION` is `fence`"_s},
+                u"stops the service. It must succeed if nothing is running, and be quick if "
+                u"`CLUSTD_ACTION` is `fence`"_s},
             {u"promote"_s, command, u"none"_s,
-                u"for a service that replicates its data: runs on the master, once the service is "
-                u"up"_s},
+                u"makes a replicated service the primary. Runs on the master and requires "
+                u"`demote`"_s},
             {u"demote"_s, command, u"none"_s,
-                u"together with `promote`: makes it a replica of `CLUSTD_MASTER_HOST`; runs again "
-                u"for each new master"_s},
+                u"makes the service a replica of `CLUSTD_MASTER_HOST`. Requires `promote`"_s},
             {u"position"_s, command, u"none"_s,
-                u"with `promote`: prints a number that grows with the data, and the machine with "
-                u"the highest becomes master"_s},
-            {u"check"_s, u"command or address"_s, u"none"_s,
-                u"succeeds while the service is healthy; an address: `http://127.0.0.1:8080/`, "
+                u"prints the replication position as a number. The machine with the highest "
+                u"becomes master. Requires `promote`"_s},
+            {u"check"_s, u"command or URL"_s, u"none"_s,
+                u"a health check: a command, `http://127.0.0.1:8080/` or "
                 u"`tcp://127.0.0.1:5432`"_s},
-            {u"user"_s, u"name or number"_s, u"the daemon's"_s,
+            {u"user"_s, u"name or number"_s, u"the daemon's user"_s,
                 u"the user that runs the commands"_s},
-            {u"group"_s, u"name or number"_s, u"the user's"_s,
+            {u"group"_s, u"name or number"_s, u"the user's group"_s,
                 u"the group that runs the commands"_s},
-            {u"env"_s, u"names with values"_s, u"none"_s, u"added to the commands' environment"_s},
+            {u"env"_s, u"names with values"_s, u"none"_s,
+                u"additional environment variables for the commands"_s},
             {u"fence_addresses"_s, u"list of `{address: 10.0.0.100/24, interface: eth0}`"_s,
-                u"none"_s, u"addresses that `start` adds and that must be gone after a stop"_s}};
+                u"none"_s,
+                u"IP addresses that `start` adds and that clustd removes if `stop` leaves them "
+                u"behind"_s}};
     }
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override

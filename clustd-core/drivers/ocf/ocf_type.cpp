@@ -23,12 +23,13 @@ public:
 
     [[nodiscard]] QList<KeyText> keys() const override
     {
-        return {{u"agent"_s, u"`ocf:PROVIDER:TYPE`"_s, u"needed"_s,
-                    u"the agent; `clustd driver list-agents` shows those installed here"_s},
+        return {
+            {u"agent"_s, u"`ocf:PROVIDER:TYPE`"_s, u"required"_s,
+                u"the resource agent. `clustd driver list-agents` lists the installed agents"_s},
             {u"parameters"_s, u"names with values"_s, u"none"_s,
-                u"the agent's parameters; see `clustd driver describe AGENT`"_s},
+                u"the agent's parameters. `clustd driver describe AGENT` lists them"_s},
             {u"promotable"_s, u"`true`, `false`"_s, u"false"_s,
-                u"`true`: runs on every machine, and is promoted on the master"_s}};
+                u"whether the agent runs on every machine and is promoted on the master"_s}};
     }
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override

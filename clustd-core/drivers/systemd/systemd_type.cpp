@@ -18,14 +18,14 @@ public:
 
     [[nodiscard]] QList<KeyText> keys() const override
     {
-        return {{u"unit"_s, u"name"_s, u"needed"_s,
-                    u"`nginx.service`, or `nginx` for short; also `name@instance`, and a `.mount`, "
-                    u"`.timer`, `.socket` or `.path`"_s},
+        return {{u"unit"_s, u"name"_s, u"required"_s,
+                    u"a service (`nginx`, `nginx.service`, `name@instance`), or a `.mount`, "
+                    u"`.timer`, `.socket` or `.path` unit"_s},
             {u"bus"_s, u"`system`, `user`"_s, u"system"_s,
-                u"`user`: a unit of the user that clustd runs as (`systemctl --user`)"_s},
-            {u"check"_s, u"command or address"_s, u"none"_s,
-                u"succeeds while the service is healthy; an address: `http://127.0.0.1/`, "
-                u"`tcp://127.0.0.1:5432`. Not needed to notice that the unit has stopped"_s}};
+                u"`system` for a system unit, or `user` for a unit of clustd's own user "
+                u"(`systemctl --user`)"_s},
+            {u"check"_s, u"command or URL"_s, u"none"_s,
+                u"a health check: a command, `http://127.0.0.1/` or `tcp://127.0.0.1:5432`"_s}};
     }
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override

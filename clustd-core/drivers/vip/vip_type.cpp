@@ -186,30 +186,30 @@ public:
     [[nodiscard]] QString name() const override { return u"vip"_s; }
     [[nodiscard]] QString summary() const override
     {
-        return u"addresses that move with the master"_s;
+        return u"virtual IPs that move with the master"_s;
     }
 
     [[nodiscard]] QList<KeyText> keys() const override
     {
-        return {
-            {u"address"_s, u"`10.0.0.100/24`, or a list"_s, u"needed"_s,
-                u"the address with its prefix length, IPv4 or IPv6; at most 256 in all drivers together"_s},
-            {u"interface"_s, u"name"_s, u"needed"_s, u"where it is added, as `ip link` shows it"_s},
+        return {{u"address"_s, u"`10.0.0.100/24`, or a list"_s, u"required"_s,
+                    u"the virtual IP with its prefix length, IPv4 or IPv6"_s},
+            {u"interface"_s, u"name"_s, u"required"_s,
+                u"the network interface that gets the address, named as in `ip link`"_s},
             {u"track_interface"_s, u"name, or a list"_s, u"none"_s,
                 u"other interfaces that must be up and have a carrier, such as the uplink of a "
                 u"bridge"_s},
             {u"only_address"_s, u"`true`, `false`"_s, u"false"_s,
-                u"`true`: an address that clustd finds as the only one of the interface moves too, "
-                u"and is not taken for the machine's own"_s},
+                u"whether clustd manages the virtual IP even if it is the only address of the "
+                u"interface"_s},
             {u"source"_s, u"`true`, `false`"_s, u"true"_s,
-                u"`false`: outgoing connections of this machine do not use the address as their "
-                u"source"_s},
+                u"whether outgoing connections may use the virtual IP as their source address"_s},
             {u"routes"_s, u"list of `{to: 10.2.0.0/16, via: 10.0.0.1}`"_s, u"none"_s,
-                u"connections to these networks, or to `default`, do use it as their source; "
-                u"without `via` the network is directly connected"_s},
-            {u"label"_s, u"`eth0:web`"_s, u"none"_s, u"a name that `ip` and `ifconfig` show"_s},
+                u"networks, or `default`, for which outgoing connections always use the "
+                u"virtual IP as their source address"_s},
+            {u"label"_s, u"`eth0:web`"_s, u"none"_s,
+                u"an address label, which `ip` and `ifconfig` show"_s},
             {u"probe"_s, u"`true`, `false`"_s, u"true"_s,
-                u"`false`: the other machines do not check that the addresses answer"_s}};
+                u"whether the other machines check that the virtual IP answers"_s}};
     }
 
     [[nodiscard]] Settings read(const Section &section, Reading &reading) const override

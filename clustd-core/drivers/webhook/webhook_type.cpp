@@ -22,42 +22,42 @@ public:
     [[nodiscard]] QList<KeyText> keys() const override
     {
         const QString action = u"`url`, `method`, `headers`, `body`, `expect`; or `none`"_s;
-        return {
-            {u"url"_s, u"`https://HOST/PATH`"_s, u"needed"_s,
-                u"the URL to call; like `headers` and `body` it may contain {term}, {node}, "
-                u"{master}, {previous_master}, {cluster}, {reason}, {action}, {driver}, {target} and {secret}"_s},
-            {u"method"_s, u"`GET`, `POST`, `PUT` ..."_s, u"POST"_s, u"the method of the request"_s},
-            {u"headers"_s, u"names with values"_s, u"none"_s, u"headers of the request"_s},
-            {u"body"_s, u"text, or `none`"_s,
-                u"JSON with all of the above except {target} and {secret}"_s,
-                u"values are escaped according to Content-Type"_s},
+        return {{u"url"_s, u"`https://HOST/PATH`"_s, u"required"_s,
+                    u"the URL to call. It may contain placeholders such as {node}, {term}, "
+                    u"{action}, {target} and {secret}"_s},
+            {u"method"_s, u"`GET`, `POST`, `PUT` ..."_s, u"POST"_s, u"the HTTP method"_s},
+            {u"headers"_s, u"names with values"_s, u"none"_s,
+                u"the HTTP headers, which may contain placeholders"_s},
+            {u"body"_s, u"text, or `none`"_s, u"a JSON object that describes the action"_s,
+                u"the request body, which may contain placeholders"_s},
             {u"expect"_s, u"`2xx`, `204`, `[200, 404]`"_s, u"2xx"_s,
-                u"which status means success"_s},
+                u"the HTTP statuses that mean success"_s},
             {u"start"_s, action, u"the keys above"_s,
-                u"overrides for the request when this machine becomes master"_s},
+                u"overrides for the request that is sent when this machine becomes master"_s},
             {u"stop"_s, action, u"the keys above"_s,
-                u"overrides for the request when it is no longer master"_s},
-            {u"check"_s, action, u"none"_s,
-                u"request sent as a check while it is master; GET without a body by default"_s},
-            {u"target"_s, u"text"_s, u"needed by `read_back`"_s,
-                u"the value of {target}, such as this machine's server id. In a file for all "
-                u"machines, one for each id: `{web-1: ..., web-2: ...}`"_s},
+                u"overrides for the request that is sent when this machine stops being master"_s},
+            {u"check"_s, action, u"none"_s, u"a request that the master sends as a health check"_s},
+            {u"target"_s, u"text"_s, u"required with `read_back`"_s,
+                u"the value of {target}, such as the provider's server id. Per machine: "
+                u"`{web-1: ..., web-2: ...}`"_s},
             {u"read_back"_s, u"`field`, `url`, `method`, `headers`, `body`, `expect`"_s, u"none"_s,
-                u"request that reads the assignment, GET without a body by default; `field` of its "
-                u"JSON reply must equal `target`"_s},
+                u"a request that reads where the address is assigned. `field` in its JSON "
+                u"reply must equal `target`"_s},
             {u"look_every"_s, u"time"_s, u"30s"_s,
-                u"with `read_back`: how often the master verifies the assignment"_s},
+                u"how often the master verifies the assignment (`read_back` only)"_s},
             {u"move_timeout"_s, u"time"_s, u"30s"_s,
-                u"with `read_back`: the longest that the provider takes to move the address; also "
-                u"the default of `timeouts.start`"_s},
+                u"the longest time that the provider takes to move the address (`read_back` "
+                u"only)"_s},
             {u"retry_on"_s, u"`423`, `[409, 423]`"_s, u"none"_s,
-                u"statuses that are retried in addition to 408, 429 and 5xx"_s},
+                u"HTTP statuses to retry, in addition to 408, 429 and 5xx"_s},
             {u"secret_file"_s, u"path, or `credential:NAME`"_s, u"none"_s,
-                u"the value of {secret}; read at each request, never shown"_s},
-            {u"ca_file"_s, u"path"_s, u"the system's"_s,
-                u"trusted certificates, as a PEM file readable by all users"_s},
+                u"a file with the value of {secret}. clustd reads it for each request and "
+                u"never shows it"_s},
+            {u"ca_file"_s, u"path"_s, u"the system's CAs"_s,
+                u"a PEM file with the trusted certificates. It must be readable by all users"_s},
             {u"required"_s, u"`true`, `false`"_s, u"false"_s,
-                u"this machine counts as active until `stop` has been answered"_s}};
+                u"whether this machine counts as active until the server has answered the "
+                u"`stop` request"_s}};
     }
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override
