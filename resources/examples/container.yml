@@ -1,5 +1,5 @@
-# One copy of a Docker Compose project, behind a floating address. On every machine: copy /srv/web there, then 'docker compose up --no-start'.
-# Its data do not move with it, see docs/drivers/container.md.
+# Runs a Docker Compose project on the master only, behind a virtual IP. Copy /srv/web to every machine, and run
+# 'docker compose up --no-start' in that directory. clustd does not replicate the volumes: see docs/drivers/container.md.
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
@@ -10,7 +10,7 @@ cluster:
 state_dir: /var/lib/clustd
 drivers:
   - name: address
-    type: vip                              # first: no port can be bound to an address that is not there
+    type: vip                              # comes first, so that containers can bind ports to the virtual IP
     address: 10.0.0.100/24
     interface: eth0
   - name: web

@@ -16,7 +16,7 @@ drivers:
     provider: cloudflare
     token_file: /etc/clustd/cloudflare.token  # mode 0600; permission 'Zone: DNS: Edit' for example.com
     record: www.example.com
-    target:                                   # of each machine, by its id
+    target:                                   # the addresses of each machine, by machine id
       web-1: [203.0.113.11, '2001:db8::11']
       web-2: [203.0.113.12, '2001:db8::12']
       web-3: [203.0.113.13, '2001:db8::13']

@@ -1,15 +1,15 @@
-# Three machines, or a hundred, beside an etcd of three members, which decides who is master: see docs/ETCD.md.
-# The same file on every machine; each is known by its host name.
+# An existing etcd with three members elects the master among any number of machines. See docs/ETCD.md.
+# Every machine has the same file and uses its host name as its id.
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
   election: etcd
   etcd:
     endpoints: ['https://10.0.0.1:2379', 'https://10.0.0.2:2379', 'https://10.0.0.3:2379']
-    # ca_file: /etc/clustd/etcd-ca.pem       # if the certificates of etcd are your own
-    # cert_file: /etc/clustd/etcd-client.pem # if etcd asks for one
+    # ca_file: /etc/clustd/etcd-ca.pem       # if etcd's certificates come from your own CA
+    # cert_file: /etc/clustd/etcd-client.pem # if etcd requires a client certificate
     # key_file: /etc/clustd/etcd-client.key
-    # user: clustd                           # if etcd has users
+    # user: clustd                           # if etcd requires a login
     # password_file: /etc/clustd/etcd-password
 state_dir: /var/lib/clustd
 drivers:

@@ -1,5 +1,6 @@
-# Runs on the master only: an address, a web server controlled by your own commands, and a worker that
-# clustd starts, watches and stops as its child. Drivers start in this order and stop in reverse.
+# The master runs a virtual IP, a web server that your own commands control, and a worker as clustd's child
+# process. The drivers start in this order and stop in reverse order.
+# systemctl only illustrates start and stop here. For a systemd unit, prefer 'type: systemd' (see systemd.yml).
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
@@ -10,13 +11,13 @@ cluster:
 state_dir: /var/lib/clustd
 drivers:
   - name: address
-    type: vip                              # under systemd, without the Debian package: see resources/systemd/vip.conf
+    type: vip                              # needs resources/systemd/vip.conf under systemd; the Debian package includes it
     address: 10.0.0.100/24
     interface: eth0
   - name: web
     type: exec
     start: [systemctl, start, nginx]       # a list is run directly, without a shell
-    # clustd cannot kill systemd's processes itself: if this machine is cut off, they must stop at once.
+    # This driver cannot kill the unit's processes, so the command must kill them when the machine is fenced.
     stop: '[ "$CLUSTD_ACTION" != fence ] || systemctl kill -s KILL nginx; systemctl stop nginx'
     check: http://127.0.0.1/
     timeouts: {start: 30s, stop: 30s, check: 5s}

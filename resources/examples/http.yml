@@ -1,4 +1,5 @@
-# A web server behind a load balancer, which asks clustd on which machine it is active: see docs/HTTP.md for HAProxy and others.
+# A web server behind a load balancer, which asks clustd where the service is running.
+# See docs/HTTP.md for HAProxy and others.
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
@@ -13,6 +14,6 @@ drivers:
     run: /usr/local/bin/my-service --port 8080
     check: http://127.0.0.1:8080/
 http:
-  bind: 127.0.0.1:3080                     # 0.0.0.0:3080 if the load balancer is another machine; then also set a token:
-  # token_file: /etc/clustd/http.token     # created with 'clustd keygen >/etc/clustd/http.token'; for /cluster, /events and /metrics
+  bind: 127.0.0.1:3080                     # for a load balancer on another machine, use 0.0.0.0:3080 and set a token
+  # token_file: /etc/clustd/http.token     # create it with 'clustd keygen >/etc/clustd/http.token'; protects /cluster, /events and /metrics
   agent: 127.0.0.1:3081                    # HAProxy's agent-check

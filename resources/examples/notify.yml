@@ -1,4 +1,5 @@
-# Tells people when the role moved, no further machine may fail, or an alarm stays on: by mail and in a chat.
+# Sends a mail and a chat message when the master changes, when the cluster cannot tolerate another failure,
+# or when an alarm stays raised.
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'

@@ -1,4 +1,4 @@
-# Pacemaker's resource agents without Pacemaker: a disk, a web server that uses it, and an address.
+# Runs Pacemaker's resource agents without Pacemaker: a disk, a web server that uses it, and a virtual IP.
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'

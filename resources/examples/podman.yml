@@ -1,4 +1,5 @@
-# A container of Podman on the master only. With Quadlet it is a unit: /etc/containers/systemd/bot.container on every machine, without [Install], holds
+# Runs a Podman container on the master only. Quadlet turns the container into a systemd unit.
+# On every machine, create /etc/containers/systemd/bot.container with these lines and no [Install] section:
 #   [Container]
 #   Image=docker.io/library/nginx:1.27
 #   [Service]

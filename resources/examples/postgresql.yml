@@ -1,5 +1,5 @@
-# A PostgreSQL database on three machines: the primary is on the master, the others follow it.
-# The same file everywhere; see docs/drivers/postgresql.md.
+# A PostgreSQL database on three machines. The master runs the primary, and the other machines run replicas.
+# Every machine has the same file. See docs/drivers/postgresql.md.
 cluster:
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
   machines:
@@ -12,8 +12,8 @@ drivers:
   - name: db
     type: postgresql
     cluster: 15/main                     # as pg_lsclusters shows it
-    synchronous: true                    # a commit waits for one replica: none that was confirmed is lost
-  - name: address                        # clients connect to it
+    synchronous: true                    # each commit waits for one replica, so a failover loses no committed transaction
+  - name: address                        # the virtual IP that clients connect to
     type: vip
     address: 10.0.0.100/24
     interface: eth0

@@ -1,4 +1,4 @@
-# A systemd unit that runs on the master only. First, on every machine: systemctl disable --now nginx
+# A systemd unit that runs on the master only. First run 'systemctl disable --now nginx' on every machine.
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
@@ -11,8 +11,8 @@ drivers:
   - name: web
     type: systemd
     unit: nginx                            # nginx.service
-    check: http://127.0.0.1/                # not needed to notice that it has stopped
+    check: http://127.0.0.1/               # detects an nginx that is running but does not answer
   - name: reports
     type: systemd
-    unit: reports.timer                    # its service then runs on the master only, too
+    unit: reports.timer                    # the timer's service also runs on the master only
     on_failure: ignore

@@ -1,5 +1,5 @@
-# Three equal machines: any one may fail. As all examples, it is the same file on each of them: a machine finds
-# its own entry by its address or its host name.
+# Three equal machines, any one of which may fail. Every machine has the same file, and finds
+# its own entry by its IP address or its host name.
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'

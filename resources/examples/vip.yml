@@ -1,4 +1,4 @@
-# A floating address: only the master has it, so clients always find the service at 10.0.0.100.
+# A virtual IP. Only the master has it, so clients always find the service at 10.0.0.100.
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
@@ -9,6 +9,6 @@ cluster:
 state_dir: /var/lib/clustd
 drivers:
   - name: address
-    type: vip                              # under systemd, without the Debian package: see resources/systemd/vip.conf
-    address: [10.0.0.100/24, '2001:db8::100/64']    # or just one
+    type: vip                              # needs resources/systemd/vip.conf under systemd; the Debian package includes it
+    address: [10.0.0.100/24, '2001:db8::100/64']    # a list, or a single address
     interface: eth0

@@ -1,5 +1,5 @@
-# nginx and its floating address. nginx runs on every machine, so only the address has to move.
-# Under systemd, clustd also needs vip.conf to set addresses; the Debian package has it.
+# nginx behind a virtual IP. nginx runs on every machine, so only the virtual IP has to move.
+# Under systemd, clustd also needs vip.conf to add addresses. The Debian package includes that file.
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
@@ -12,7 +12,7 @@ drivers:
   - name: web
     type: systemd
     unit: nginx
-    run_on: all                            # without this line: on the master only; then 'systemctl disable nginx' first
+    run_on: all                            # to run nginx on the master only, remove this line and disable the unit
     check: http://127.0.0.1/
   - name: address
     type: vip

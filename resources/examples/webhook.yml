@@ -1,4 +1,4 @@
-# Notifies web servers about who is master: a cloud API that moves an address, and a chat.
+# Calls two web servers when the master changes: a cloud API that moves an IP address, and a chat service.
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
@@ -18,7 +18,7 @@ drivers:
     stop: none                             # the next master takes over the address
     check: {expect: 200}                   # GET of the same URL
     check_interval: 30s
-    on_failure: handover                   # without the address, nobody reaches the service
+    on_failure: handover                   # without the address, clients cannot reach the service
   - name: chat
     type: webhook
     url: '{secret}'                        # the whole URL is the secret
