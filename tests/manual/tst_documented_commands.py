@@ -63,7 +63,6 @@ ELSEWHERE = {
 # Run by hand, and why.
 BY_HAND = {
     "./dev test": "continuous integration runs it before this",
-    "./dev test --all": "runs this",
     "./dev package": "builds everything a second time; './dev package --test' tries the result on clean machines",
     "./dev package --portable": "as above",
     "apt install ./clustd_*.deb": "as above",
@@ -215,7 +214,7 @@ def edits(box, command, text):
 def readme(first):
     """Install, three machines, the service."""
     said = does(first, "clustd init")
-    joins(first, said, "clustd join ws://10.0.0.1:3001 clustd2:clustd:joiner:...", "clustd2:clustd:joiner:...")
+    joins(first, said, "clustd join ws://10.0.0.1:3001 clustd2:clustd:joiner:k3f9x2a7:...", "clustd2:clustd:joiner:k3f9x2a7:...")
     text = run(first, f"cat {FILE}").stdout + example("docs/APPLY.md", "drivers:") + MORE
     for box in hosts:
         edits(box, "systemctl edit clustd", "[Service]\nReadWritePaths=/exchange\n")
@@ -347,8 +346,8 @@ def drivers(first):
 def another_cluster(first):
     """A floating address and a unit, with the questions and with the options."""
     for command, answers, placeholder in (
-            ("clustd init", "'10.0.0.100/24 nginx' n", "clustd2:clustd:joiner:..."),
-            ("clustd init --vip 10.0.0.100/24 --service nginx", None, "clustd2:clustd:joiner:..."),
+            ("clustd init", "'10.0.0.100/24 nginx' n", "clustd2:clustd:joiner:k3f9x2a7:..."),
+            ("clustd init --vip 10.0.0.100/24 --service nginx", None, "clustd2:clustd:joiner:k3f9x2a7:..."),
             ("clustd init --vip 10.0.0.100/24 --service nginx --everywhere", None, "clustd2:clustd:joiner:k3f9x2a7:...")):
         for box in hosts:
             does(box, "systemctl disable --now nginx")
