@@ -33,7 +33,7 @@ QList<yaml::Finding> endingCertificates(const QList<yaml::RenewedFile> &files, c
             found.append({0, renewed.key,
                 u"the certificate in %1 %2"_s.arg(
                     renewed.path, expiryText(certificate.expiryDate(), now)),
-                u"renew it in its place; no restart needed"_s});
+                u"replace the certificate file and keep the same path; no restart needed"_s});
     }
     return found;
 }

@@ -123,7 +123,8 @@ private:
                     u"let the machines elect one themselves, with a witness if there are two"_s);
             if (copies + witnesses < 3 && m_lines.contains(path + u".synchronous"_s))
                 warn(path + u".synchronous"_s,
-                    u"is in force from the third vote on; until then commits wait for no replica"_s,
+                    u"has no effect until the cluster has three voting members; until then "
+                    u"commits wait for no replica"_s,
                     u"add machines; the third may be a witness"_s);
             if (kept->isSynchronous && !allowsSynchronous(roles))
                 fault(path + u".synchronous"_s,
@@ -133,7 +134,8 @@ private:
                     u"change the roles in cluster.machines, or leave it out"_s);
             if (!first.isEmpty())
                 fault(path + u".type"_s,
-                    u"a cluster keeps the data of one driver, and %1 is one"_s.arg(first),
+                    u"only one replicated driver is allowed per cluster, and %1 is already "
+                    u"defined"_s.arg(first),
                     u"give the other one a cluster of its own"_s);
             first = driver.name;
         }

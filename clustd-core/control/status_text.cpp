@@ -197,7 +197,8 @@ QString quorumRemedy(const ClusterStatus &status)
     if (hasQuorum(status) || !status.waitingFor.isEmpty())
         return {};
     if (status.election == u"etcd")
-        return u"bring back a majority of the etcd servers, or the way to them; the alarm says what is wrong"_s;
+        return u"restore etcd's quorum, or this machine's connection to etcd; see the alarm for "
+               u"details"_s;
     QStringList missing;
     for (const NodeRow &node : status.nodes) {
         if (node.link != u"self" && node.link != u"up")
@@ -267,9 +268,9 @@ QString statusDetails(const ClusterStatus &status)
             tradeOffText(status.typicalFailoverMs, status.toleratedStallMs));
     // What is left when not even SIGKILL ends the service (A3).
     if (!status.lastResort.isEmpty())
-        text += u"fencing if SIGKILL cannot end a service: %1; %2\n"_s.arg(
+        text += u"fencing last resort if a service survives SIGKILL: %1; %2\n"_s.arg(
             status.lastResort == u"reset" ? u"reset this machine"_s
-                                          : u"only raise an alarm (last_resort: alarm)"_s,
+                                          : u"alarm only, no reboot (last_resort: alarm)"_s,
             status.watchdog.isEmpty() ? u"no watchdog"_s
                                       : u"watchdog %1"_s.arg(printable(status.watchdog)));
     if (!status.brokenLinks.empty())
@@ -278,8 +279,8 @@ QString statusDetails(const ClusterStatus &status)
     if (const QString remedy = quorumRemedy(status) + electionRemedy(status); !remedy.isEmpty())
         text += u"remedy  "_s + printable(remedy) + u'\n';
     if (!status.waitingFor.isEmpty())
-        text += u"waiting for %1 (V4); the alarm says what to do if they are gone for good\n"_s.arg(
-            printable(status.waitingFor.join(u", "_s)));
+        text += u"no local state; waiting for %1. If they are permanently lost, run 'clustd "
+                u"adopt'\n"_s.arg(printable(status.waitingFor.join(u", "_s)));
     for (const QString &table : {machineTable(status), driverTable(status)}) {
         if (!table.isEmpty())
             text += u'\n' + table;
@@ -308,7 +309,7 @@ QString statusLine(const ClusterStatus &status, const QDateTime &now)
         if (status.paused)
             line += u"; "_s + toleranceText(status);
     } else if (status.hearsay) {
-        line += u"%1 is master of %2, says %3; %4"_s.arg(
+        line += u"%1 is master of %2, according to %3; %4"_s.arg(
             status.hearsay->master, status.cluster, status.hearsay->saidBy, toleranceText(status));
     } else if (isCutOff(status)) {
         line += u"%1 has seen no master of %2%3, and cannot tell whether the others have one; %4"_s

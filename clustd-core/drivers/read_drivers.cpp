@@ -228,7 +228,7 @@ bool checkAddressCount(const std::vector<DriverConfig> &drivers, const yaml::Key
     }
     if (count > kFloatingAddressesMax)
         report.fault(u"drivers"_s,
-            u"have %1 floating addresses together, and the limit is %2"_s.arg(count).arg(
+            u"have %1 virtual IPs together, and the limit is %2"_s.arg(count).arg(
                 kFloatingAddressesMax),
             u"move the others to another instance of clustd"_s);
     return count <= kFloatingAddressesMax;

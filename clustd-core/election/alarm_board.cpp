@@ -65,8 +65,8 @@ void AlarmBoard::compareTimes(const NodeId &self, Duration ownPromise, const Nod
     raise(ElectionAlarm::TimingMismatch, self, term,
         "other times than in the configuration of " + master.value() + ": its lease asks for "
             + milliseconds(promise) + ", those here for " + milliseconds(ownPromise)
-            + " -> the master's count; make cluster.failover_within and timing alike everywhere, "
-              "and restart clustd where they were changed, the master last",
+            + " -> the master's values apply. To fix: make cluster.failover_within and timing "
+              "identical everywhere, and restart clustd where they were changed, the master last",
         notices);
 }
 

@@ -90,7 +90,7 @@ void ElectionEngine::tellWhomWeWaitFor()
     else if (missing.empty())
         text += "the configuration files name different machines, or only some machines have a "
                 "state file";
-    text += " -> this machine neither votes nor stands for election, and keeps asking (V4).";
+    text += " -> this machine neither votes nor stands for election, and keeps asking.";
     if (!missing.empty())
         text += " If machines are gone for good, run 'clustd adopt'.";
     if (!m_wanted.unmet.empty())

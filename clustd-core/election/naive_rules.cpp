@@ -32,7 +32,7 @@ std::string NaiveElection::standingRefusal() const
 std::string NaiveElection::waitReason() const
 {
     if (m_now < m_listenUntil)
-        return "it is still listening for the other machine (N1)";
+        return "it is still listening for the other machine";
     // C4: under a pause only a person's word moves the role, and then the one called takes it.
     if (m_isPaused && m_now >= m_calledUntil)
         return "the cluster is paused";
@@ -43,12 +43,12 @@ std::string NaiveElection::waitReason() const
     if (m_other->doing == Doing::Unknown)
         return "the other machine has not reported its state yet";
     if (m_other->doing == Doing::Active)
-        return "the other machine is active (N3)";
+        return "the other machine is active";
     if (!m_other->isEligible || m_now < m_calledUntil)
         return {};
     if (m_now < m_yieldUntil)
         return "it has just handed over";
-    return isFirst() ? "" : "the other machine is first in order (N2)";
+    return isFirst() ? "" : "the other machine is first in order";
 }
 
 void NaiveElection::consider()
@@ -68,8 +68,8 @@ void NaiveElection::consider()
 void NaiveElection::warn()
 {
     m_alarms.raise(ElectionAlarm::NaiveElection, m_self.machine, Term{},
-        "election: naive: if the two machines lose contact, both become active -> add a witness "
-        "and use quorum if that must not happen",
+        "election: naive: if the two machines lose contact, both become active. To prevent split "
+        "brain, add a witness and use quorum",
         m_effects.notices);
     if (m_wanted.others.size() > 1)
         m_alarms.raise(ElectionAlarm::NaiveMachines, m_self.machine, Term{},
@@ -95,8 +95,8 @@ void NaiveElection::considerOtherActive()
     m_alarms.raise(ElectionAlarm::BothActive, m_self.machine, m_term,
         "both machines active at once -> "
             + (isFirst() ? m_other->node.machine : m_self.machine).value()
-            + ", the later in order, is stopped by force (N4); reconcile by hand what both have "
-              "written meanwhile",
+            + ", the later in order, is stopped by force; reconcile by hand what both have written "
+              "meanwhile",
         m_effects.notices);
     if (!isFirst() && m_phase != Phase::Fencing)
         stepDown(Phase::Fencing, "both are active, and this one is later in order (N4)");

@@ -233,7 +233,7 @@ std::optional<Recovery::Outcome> Recovery::outcome(
         return Outcome{*state, "a majority has a state file"};
     const bool isFileComplete = file.complete || mutated(Mutation::RecoveryOfOwnFileOnly);
     if (isFileComplete && !ids.empty() && state && std::all_of(ids.begin(), ids.end(), hasFile))
-        return Outcome{*state, "(b) every other machine answered, each with a state file"};
+        return Outcome{*state, "recovered the current term from the other machines"};
 
     if (isFirstStart(file, self) && !isListening(file, self, now)) {
         auto set = std::make_shared<const VoterSet>(Epoch{}, *file.wanted);

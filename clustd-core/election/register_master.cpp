@@ -83,7 +83,7 @@ void RegisterElection::considerContradiction()
         m_registerName + " names " + record.holder.machine.value() + " with term "
             + number(record.term) + " while this machine is active with token "
             + number(m_mandate->token)
-            + " -> this one stops by force; see whether a backup was restored, or a clock stood "
+            + " -> this one stops by force. Check whether a backup was restored, or a clock stood "
               "still",
         m_effects.notices);
     startFencing(m_registerName + " names another master");

@@ -297,7 +297,7 @@ void MastershipPolicy::on(const PlanRefused &event)
     m_refusalShownUntil = m_hasWatchdog ? kNever : m_now + kRefusalShown;
     setAlarm(PolicyAlarm::GuardRefused,
         "the guard does not accept the fence plan, so nothing starts here and this machine hands "
-        "over (M2); it retries after 10 s; if state_dir was deleted or restored, restart clustd: "
+        "over; it retries after 10 s; if state_dir was deleted or restored, restart clustd: "
             + event.why);
     m_actions.fence = election::FenceNow{"the guard does not accept the fence plan"};
 }

@@ -127,9 +127,9 @@ QString Approvals::nameRefusal(const QString &name, const QStringList &addresses
     const QString host = hostOf(name);
     if (host.isEmpty() || addresses.contains(host))
         return {};
-    return u"the name %1 belongs to the machine at %2, even while that is off. If this is another "
-           u"host, give it its own name (hostnamectl set-hostname NAME). If it replaces that "
-           u"machine, use a line from 'clustd invite --new %1'"_s.arg(name, host);
+    return u"the name %1 belongs to the machine at %2, even while that is off. If this is "
+           u"another host, give it its own name (hostnamectl set-hostname NAME). If it replaces "
+           u"that machine, use a join command from 'clustd invite --new %1'"_s.arg(name, host);
 }
 
 void Approvals::decideJoin(const ApprovalRequest &request, const serving::Reply &reply)

@@ -109,10 +109,12 @@ QString DriverRollout::waitText() const
     const QString driver = dataDriverOf(*m_waitingDrivers)->name;
     const QStringList missing = machinesWithoutNewData();
     if (missing.isEmpty())
-        return u"%1 comes in with an election, so that the machine with the data leads%2"_s.arg(
-            driver, m_election.view().isPaused ? u": that waits for 'clustd resume'"_s : QString());
-    return u"%1 waits until all machines have it, so that the one with the data leads: copy the "
-           u"file to %2 and run 'clustd reload' there%3"_s.arg(driver, missing.join(u", "_s),
+        return u"adding %1 triggers an election, so that the machine with the data becomes "
+               u"master%2"_s.arg(driver,
+                   m_election.view().isPaused ? u": that waits for 'clustd resume'"_s : QString());
+    return u"%1 waits until all machines have it, so that the one with the data becomes master: "
+           u"copy the file to %2 and run 'clustd reload' there%3"_s.arg(driver,
+               missing.join(u", "_s),
                m_self.dataDriver() == nullptr
                    ? QString()
                    : u"; if only this machine's copy has moved, restart clustd here"_s);

@@ -101,7 +101,8 @@ Result<void> EtcdFleet::connectTo(
                 u"etcd cannot be used: %1; without it the master stops at the end of its lease, "
                 u"and nobody takes over: %2"_s.arg(why,
                     remedy.isEmpty()
-                        ? u"check the servers of cluster.etcd.endpoints and the way to them"_s
+                        ? u"check the servers of cluster.etcd.endpoints and the connection to "
+                          u"them"_s
                         : remedy));
         });
     connect(

@@ -102,8 +102,8 @@ QString Explanations::why(const election::View &view, const control::ClusterStat
 {
     if (view.isRecovering) {
         if (status.waitingFor.isEmpty())
-            return u"no state file yet: asking the other machines (V4)"_s;
-        return u"no state file yet: waiting for %1 (V4)"_s.arg(status.waitingFor.join(u", "_s));
+            return u"no state file yet: asking the other machines"_s;
+        return u"no state file yet: waiting for %1"_s.arg(status.waitingFor.join(u", "_s));
     }
     if (status.master && status.active) {
         const QString cause = causeOfChange(*status.master);
@@ -124,7 +124,7 @@ QString Explanations::why(const election::View &view, const control::ClusterStat
         return u"%1 does not hear the master %2, but %3 does"_s.arg(
             status.self, status.hearsay->master, status.hearsay->saidBy);
     if (status.paused)
-        return u"the cluster is paused: no machine stands for election (C4); 'clustd resume' ends "
+        return u"the cluster is paused: no machine stands for election; 'clustd resume' ends "
                u"the pause"_s;
     if (status.quorum.reachable < status.quorum.needed && m_facts.fleet)
         return u"etcd does not answer, and nobody else decides who is master"_s;
@@ -220,11 +220,11 @@ QStringList Explanations::explain(
         lines << u"this machine follows %1 and acknowledges its heartbeats"_s.arg(
             text(view.master->machine));
     else
-        lines << u"this machine stands for election when its election timeout expires (C1)"_s;
+        lines << u"this machine stands for election when its election timeout expires"_s;
     if (const QString *lacking = m_facts.alarms.find(unableCode(), m_facts.self.id()))
         lines << u"it %1 -> it takes over only if no other machine can"_s.arg(*lacking);
     if (view.promisedTo && m_facts.self.clock.now() < view.promiseUntil)
-        lines << u"it has promised %1 to elect nobody else for %2 ms (V1)"_s
+        lines << u"it has promised %1 to elect nobody else for %2 ms"_s
                      .arg(text(view.promisedTo->machine))
                      .arg((view.promiseUntil - m_facts.self.clock.now())
                          / std::chrono::milliseconds(1));
@@ -239,8 +239,7 @@ Explanations::WhatIf Explanations::whatIf(const QStringList &down) const
 {
     const std::optional<NodeId> master = m_facts.election.situation().master;
     if (m_facts.settings.isPaused() && master && down.contains(text(*master)))
-        return {
-            {}, u"the cluster is paused, so nobody takes over until 'clustd resume' is run (C4)"_s};
+        return {{}, u"the cluster is paused, so nobody takes over until 'clustd resume' is run"_s};
     return followerWithout(down);
 }
 
@@ -296,10 +295,8 @@ Explanations::Follower Explanations::followerWithout(const QStringList &down) co
         answer.isForWantOfMeans = true;
     } else if (best != succession.end()) {
         answer.master = text(best->id);
-        answer.why = isNaive ? u"first in election order among the remaining eligible machines "
-                               u"(N2)"_s
-                             : u"first in election order among the remaining eligible machines "
-                               u"(C1)"_s;
+        answer.why = isNaive ? u"first in election order among the remaining eligible machines"_s
+                             : u"first in election order among the remaining eligible machines"_s;
     } else if (reach && !reach->broken.empty()) {
         answer.why = u"no machine that may serve would reach a majority: "_s
             + control::brokenLinksText(reach->brokenLinks());

@@ -76,7 +76,7 @@ void FileOrders::handlePreflightResult(const QString &problems)
     if (problems.isEmpty())
         return finishReload(acceptConfig(*fresh));
     finishReload(fail(ErrorCode::Refused, u"drivers"_s,
-        u"the service runs here, and could not with the new ones, so nothing was changed: "_s
+        u"the new drivers cannot run on this machine, which is master, so nothing was changed: "_s
             + problems));
 }
 

@@ -195,8 +195,8 @@ QString Joining::configRefusal(const config::Loaded &loaded, bool mayBeUnlisted)
     if (mayBeUnlisted)
         return {};
     if (loaded.asFarAsRead.cluster.isUnlisted)
-        return u"cluster.machines does not list the machine that joins (%1), and this line is for "
-               u"one that it does; 'clustd invite --new' prints a line for any machine"_s.arg(
+        return u"this token is for a machine listed in cluster.machines, and %1 is not listed; "
+               u"'clustd invite --new' prints a join command for any machine"_s.arg(
                    loaded.host.text());
     return loaded.config ? QString() : loaded.findings.faults.first().text(loaded.file);
 }
@@ -237,7 +237,8 @@ void Joining::tell(const election::View &view, Alarms &alarms) const
         && m_self.config.cluster.election == config::ElectionMode::Quorum;
     const std::size_t others = m_self.config.cluster.machines.size();
     const QString remedy = others > 1
-        ? u"start the other machines; 'clustd invite' prints lines for those that have not joined"_s
+        ? u"start the other machines; 'clustd invite' prints join commands for those that have "
+          u"not joined"_s
         : others == 1
         ? u"add a third with 'clustd invite'; a small host will do, with 'join --witness'"_s
         : u"add two with 'clustd invite'; one may be a small host, with 'join --witness'"_s;

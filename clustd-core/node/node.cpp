@@ -318,7 +318,7 @@ void Node::leave(const QString &why)
 
 void Node::onGuardLost()
 {
-    qCCritical(lcCluster, "the guard is gone -> stopping everything by force, then ending (G4)");
+    qCCritical(lcCluster, "the guard is gone -> stopping everything by force, then ending");
     m_isLeaving = true;
     m_parts->events.record(EventKind::Stopping, {{u"reason"_s, u"the guard is gone"_s}});
     m_parts->policy.tell(mastership::GuardLost{});

@@ -47,7 +47,7 @@ void PauseOrders::pause(const serving::PauseRequest &request, serving::Reply rep
     const election::View view = m_election.view();
     if (view.role != election::Role::Master)
         return refuse(
-            reply, m_peers.master(view), u"only the master can pause or resume the cluster (C4)"_s);
+            reply, m_peers.master(view), u"only the master can pause or resume the cluster"_s);
     m_settings.change([&](storage::Settings &settings) {
         settings.pause = settings.pause.next(view.token);
         settings.pause.on = true;

@@ -192,8 +192,8 @@ void ServicesHost::take(const drivers::Topology &said)
     const QString stranger = known->master == said.master ? QString() : said.master;
     const QString what = stranger.isEmpty()
         ? QString()
-        : u"%1 is master, but cluster.machines does not list it here, so its data are not copied "
-          u"to this machine -> add it, then 'clustd reload'"_s.arg(stranger);
+        : u"%1 is master, but cluster.machines does not list it here, so its data are not "
+          u"copied to this machine. To fix: add it, then run 'clustd reload'"_s.arg(stranger);
     if (m_alarms.contains(kStrangeMaster) || !what.isEmpty())
         setAlarm(kStrangeMaster, what);
     m_services.tell(*known);

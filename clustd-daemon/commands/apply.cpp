@@ -50,7 +50,8 @@ Result<void> checkHostsAreUp(const std::vector<RolloutTarget> &targets)
     if (down.isEmpty())
         return {};
     return fail(ErrorCode::Refused, {},
-        u"%1 cannot be reached, so no machine has taken the file"_s.arg(down.join(u", "_s)),
+        u"%1 cannot be reached, so the configuration was not applied on any machine"_s.arg(
+            down.join(u", "_s)),
         u"add '--without %1' to go on, and apply again when it is back"_s.arg(
             down.join(u" --without "_s)));
 }
@@ -132,9 +133,10 @@ ExitCode executeApply(const Arguments &arguments)
     for (const Error &refusal : check.refusals)
         printNote(refusal.text());
     if (!check.refusals.isEmpty())
-        return report({ErrorCode::Refused, {}, u"no machine has taken the file"_s,
-                          u"correct this and apply again; --without ID leaves out a machine that "
-                          u"is down"_s},
+        return report(
+            {ErrorCode::Refused, {}, u"the configuration was not applied on any machine"_s,
+                u"correct this and apply again; --without ID leaves out a machine that "
+                u"is down"_s},
             arguments);
     if (!arguments.isJson())
         printOut(changes.isEmpty() ? u"no key changes\n"_s : changes.join(u'\n') + u'\n');

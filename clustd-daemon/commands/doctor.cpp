@@ -86,7 +86,7 @@ QList<Finding> examineUse(const Arguments &arguments)
     if (changes.isEmpty())
         return {};
     return {{u"file"_s, Health::Warning,
-        u"the running clustd does not use yet what was changed in it: "_s + changes.join(u", "_s),
+        u"the configuration has changes that have not been loaded: "_s + changes.join(u", "_s),
         u"clustd reload"_s}};
 }
 

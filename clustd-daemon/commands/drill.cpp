@@ -34,12 +34,13 @@ std::optional<ResponseError> objection(const ClusterStatus &status)
         return refused(u"the cluster is paused"_s);
     const bool isNaive = status.election == u"naive";
     if (!isNaive && status.canLose < 1)
-        return refused(u"no further machine may fail, so a real failure during the drill would "
-                       u"interrupt the service"_s);
+        return refused(
+            u"the cluster cannot lose another machine, so a real failure during the drill would "
+            u"interrupt the service"_s);
     for (const control::AlarmRow &alarm : status.alarms) {
         // This one stands as long as the mode is on, and says nothing of today.
         if ((!isNaive || alarm.code != u"naive-election") && !control::isAdvisory(alarm))
-            return refused(u"there is an alarm: %1 (%2); 'clustd status' has its remedy"_s.arg(
+            return refused(u"there is an alarm: %1 (%2); 'clustd status' shows how to fix it"_s.arg(
                 alarm.code, alarm.node));
     }
     return std::nullopt;
@@ -129,7 +130,7 @@ public:
             printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"moves"_s, m_moves},
                 {u"error"_s, QString()}});
         else
-            say(u"passed: the role moved there and back"_s);
+            say(u"passed: the master role moved there and back"_s);
         return ExitCode::Done;
     }
     ExitCode failed(const ResponseError &why, const QString &where)

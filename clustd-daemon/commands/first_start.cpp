@@ -73,7 +73,8 @@ std::optional<Error> FirstStart::conflict() const
     std::optional<Error> why = m_file.conflict();
     for (const Unfinished &record : why ? Unfinished::allOf(m_file.path()) : QList<Unfinished>()) {
         if (record.kind() != Unfinished::Kind::Apply)
-            return Error{ErrorCode::Refused, {}, record.text(), u"--force starts anew instead"_s};
+            return Error{ErrorCode::Refused, {}, record.text(),
+                u"--force starts from the beginning instead"_s};
     }
     return why;
 }
@@ -130,9 +131,9 @@ bool FirstStart::lookAtKeepalived(const config::Config &config, bool mayAsk)
     }
     if (m_startsClustd && (mayAsk || m_arguments.isSet(u"replace-keepalived"_s)))
         return true;
-    printNote(u"keepalived moves %1 here, and would fight with clustd for it. Run 'systemctl "
-              u"disable --now keepalived' on its backups first, then add --replace-keepalived on "
-              u"the machine that has the address (/usr/share/doc/clustd/KEEPALIVED.md)"_s.arg(
+    printNote(u"keepalived manages %1 here, and would conflict with clustd. Run 'systemctl disable "
+              u"--now keepalived' on the BACKUP nodes first, then add --replace-keepalived on the "
+              u"machine that has the virtual IP (/usr/share/doc/clustd/KEEPALIVED.md)"_s.arg(
                   m_addressOfKeepalived));
     return false;
 }
@@ -144,8 +145,10 @@ QStringList FirstStart::changes() const
         changes += u"%1 will be started by clustd, no longer at boot ('systemctl disable')"_s.arg(
             m_enabledUnits.join(u", "_s));
     if (!m_addressOfKeepalived.isEmpty())
-        changes += u"keepalived, which moves %1, is ended and disabled here; its backups must be "
-                   u"off already, or they take the address"_s.arg(m_addressOfKeepalived);
+        changes
+            += u"keepalived, which manages %1, is stopped and disabled here; stop keepalived on "
+               u"the BACKUP nodes first, or one of them will claim the virtual IP"_s.arg(
+                   m_addressOfKeepalived);
     return changes;
 }
 

@@ -90,17 +90,18 @@ Result<bool> beginsAlone(const NewCluster &cluster, const config::Config &config
         return fail(ErrorCode::Refused, u"init"_s,
             u"a clustd answers at %1, and a second cluster would run the service twice"_s.arg(
                 other),
-            u"init is for ONE machine: run 'clustd invite' there, and its line here"_s);
+            u"a cluster already exists. Run 'clustd invite' there, then run the printed join "
+            u"command on this machine"_s);
     }
     if (start.startsClustd() && isTakenElsewhere(cluster.address, config.server.bindPort))
         return fail(ErrorCode::Refused, u"--vip"_s,
             u"another machine has %1"_s.arg(cluster.address.section(u'/', 0, 0)),
             start.replacesKeepalived()
-                ? u"init is for ONE machine. If clustd runs there, run 'clustd invite' there and "
-                  u"its "
-                  u"line here; if keepalived does, disable it on all machines but one"_s
-                : u"run init on that ONE machine, and here the line that it prints; or choose a "
-                  u"free address"_s);
+                ? u"init is for ONE machine. If clustd runs there, run 'clustd invite' there, "
+                  u"then run the printed join command on this machine. If keepalived runs "
+                  u"there, disable it on all machines but one"_s
+                : u"run init on that ONE machine, then run the printed join command on this "
+                  u"machine; or choose a free address"_s);
     return true;
 }
 
@@ -135,8 +136,8 @@ QStringList changesFor(
     QStringList changes;
     const QString address = cluster.address.section(u'/', 0, 0);
     if (!interfaceOf(address).isEmpty() && !isOfKeepalived)
-        changes += u"%1 is here already, and clustd takes it over; whatever adds it at boot must "
-                   u"no longer do so"_s.arg(address);
+        changes += u"%1 is here already, and clustd takes it over; remove it from this machine's "
+                   u"network configuration, so that it is not added at boot"_s.arg(address);
     if (!isAlone && !serviceText(cluster).isEmpty())
         changes += u"%1 is DOWN until all machines have joined; without --machine it would be "
                    u"served at once"_s.arg(serviceText(cluster));
@@ -181,7 +182,7 @@ void warnOfKeepalivedBackup(const config::Config &config)
             printNote(
                 u"WARNING: another machine has taken %1 as well, probably a backup of "
                 u"keepalived. Run 'systemctl disable --now keepalived' there NOW, and then one "
-                u"of the lines below, not init"_s.arg(host));
+                u"of the join commands below, not init"_s.arg(host));
     }
 }
 
@@ -207,7 +208,7 @@ ExitCode startFirst(const config::Loaded &loaded, FirstStart &start, const Argum
     }
     if (!invitations)
         return report({invitations.error().code, {},
-                          u"the cluster is set up, but there are no lines for other machines: "_s
+                          u"the cluster is set up, but no join commands could be created: "_s
                               + invitations.error().text(),
                           u"'clustd%1 invite' prints them"_s.arg(start.instanceOption())},
             arguments);
@@ -229,9 +230,10 @@ ExitCode startFirst(const config::Loaded &loaded, FirstStart &start, const Argum
         object.insert(u"started"_s, start.startsClustd());
         printJson(object);
     } else if (!start.startsClustd()) {
-        printOut(u"Now start clustd here: %1\n"
-                 "Then 'clustd%2 invite' prints the line to run on each of the others.\n"_s.arg(
-                     start.startCommand(), start.instanceOption()));
+        printOut(
+            u"Now start clustd here: %1\nThen 'clustd%2 invite' prints the join command to run "
+            u"on each of the other machines.\n"_s.arg(
+                start.startCommand(), start.instanceOption()));
     } else {
         const QString service = record.value(u"service"_s).toString();
         const QString id = QString::fromStdString(config.cluster.id.value());
@@ -239,8 +241,8 @@ ExitCode startFirst(const config::Loaded &loaded, FirstStart &start, const Argum
                 : service.isEmpty()             ? u"%1 is master."_s.arg(id)
                                                 : u"%1 serves %2."_s.arg(id, service));
         printOut(
-            u" No other machine can take over yet. Within an hour, run one line on each of the "
-            u"others (with --witness on a small host that only votes):\n\n"_s
+            u" No other machine can take over yet. Within an hour, run one join command on each "
+            u"of the other machines (with --witness on a small host that only votes):\n\n"_s
             + invitationsText(*invitations));
     }
     return trouble.isEmpty() ? ExitCode::Done : ExitCode::Failed;
@@ -379,10 +381,9 @@ ExitCode executeInit(const Arguments &arguments)
     if (!isAlone)
         return giveUp(report(isAlone.error(), arguments));
     if (*isAlone && !start.startsClustd() && OwnDaemonAccess(*loaded.config).isRunning())
-        return giveUp(
-            report({ErrorCode::Refused, file->path(), u"is in use by a clustd that runs here"_s,
-                       u"run 'clustd%1 stop' first"_s.arg(start.instanceOption())},
-                arguments));
+        return giveUp(report({ErrorCode::Refused, file->path(), u"is in use by a running clustd"_s,
+                                 u"run 'clustd%1 stop' first"_s.arg(start.instanceOption())},
+            arguments));
     if (!arguments.isSet(u"no-check"_s) && !addChecks(*cluster, loaded, arguments))
         return giveUp(ExitCode::Config);
     if (start.startsClustd()

@@ -40,10 +40,9 @@ void askForService(NewCluster &cluster, Questions &questions)
 {
     const QStringList words
         = questions
-              .ask(
-                  u"Floating address, and systemd units, PostgreSQL cluster or folder of a Compose "
-                  u"project, e.g. '10.0.0.100/24 nginx', '10.0.0.100/24 15/main' or '/srv/web' "
-                  u"[none]"_s)
+              .ask(u"Virtual IP, and systemd units, PostgreSQL cluster or directory of a Compose "
+                   u"project, e.g. '10.0.0.100/24 nginx', '10.0.0.100/24 15/main' or '/srv/web' "
+                   u"[none]"_s)
               .split(u' ', Qt::SkipEmptyParts);
     for (const QString &word : words) {
         const QString head = word.section(u'/', 0, 0);
@@ -74,8 +73,8 @@ Result<void> readService(NewCluster &cluster, const Arguments &arguments, Questi
     if (!cluster.services.isEmpty() && !cluster.address.isEmpty() && !cluster.areServicesEverywhere
         && !arguments.isSet(u"once"_s))
         cluster.areServicesEverywhere = questions.askYesOrNo(
-            u"May %1 run on all machines at once, so that only the address moves? Yes for a web "
-            u"server or proxy, no for a queue or anything with data"_s.arg(
+            u"May %1 run on all machines at once, so that only the virtual IP moves? Yes for a "
+            u"web server or proxy, no for a queue or anything with data"_s.arg(
                 cluster.services.join(u", "_s)),
             false);
     return {};
@@ -131,7 +130,8 @@ Result<Member> readOwnMember(const QString &text, int port)
     if (!address.isNull() && !address.isLoopback() && !host.hasAddress(self->uri.host()))
         return fail(ErrorCode::Usage, u"--address"_s,
             u"%1 is not an address of this machine (%2)"_s.arg(self->uri.host(), host.text()),
-            u"use one that is; behind NAT, use a host name that leads here"_s);
+            u"use one of these addresses; behind NAT, use a host name that resolves to this "
+            u"machine"_s);
     // The id is written to the file, so that hosts that are cloned from this one can be told apart.
     if (self->id.isEmpty())
         self->id = host.id.isEmpty() ? host.shortName() : host.id;
@@ -211,8 +211,8 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
             : interfaceOf(candidates.size() == 1 ? candidates.first() : own);
     }
     if (!cluster.address.isEmpty() && cluster.interface.isEmpty())
-        return failMissingOption(u"interface"_s,
-            u"give the interface for the floating address, as 'ip link' shows it"_s);
+        return failMissingOption(
+            u"interface"_s, u"give the interface for the virtual IP, as 'ip link' shows it"_s);
     cluster.isOnlyAddress
         = isOnlyAddressOf(cluster.interface, cluster.address) && isClusterIndependentOfVip(cluster);
     return cluster;

@@ -65,7 +65,7 @@ Result<QList<QUrl>> choose(
         if (found == others.end())
             return fail(ErrorCode::Refused, file,
                 u"cluster.machines has no other machine %1"_s.arg(quoted(word)),
-                u"'clustd invite --new' prints a line for any machine"_s);
+                u"'clustd invite --new' prints a join command for any machine"_s);
         uris += found->uri;
     }
     return uris;
@@ -114,7 +114,7 @@ ExitCode executeInvite(const Arguments &arguments)
                 .arg(loaded->file));
     } else {
         printOut(invitationsText(*invitations));
-        printNote(u"each line is for one machine, and works for an hour"_s);
+        printNote(u"each join command is for one machine, and is valid for an hour"_s);
     }
     return ExitCode::Done;
 }

@@ -103,8 +103,9 @@ bool arePortsOpen(const JoinRequest &request, const config::Config &config)
         printNote(
             u"%1%2 cannot reach port %3 of this machine; open it for the other machines%4"_s.arg(
                 isOfClustd ? u"warning: "_s : QString(), there, QString::number(port),
-                isOfClustd ? u". This one dials out meanwhile"_s
-                           : u", which get the database from there when it is master"_s));
+                isOfClustd
+                    ? u". Until then, this machine uses outgoing connections only"_s
+                    : u", which replicate the database from this machine when it is master"_s));
     }
     const QStringList hosts = databaseHosts(config, there);
     if (database && answer && answer->hasMaster
@@ -130,12 +131,12 @@ bool look(FirstStart &start, const JoinRequest &request, const JoinRequest::Answ
     if (database && answer.hasMaster && database->hasUserData()
         && !arguments.isSet(u"replace-data"_s)) {
         printNote(answer.notes.isDatabaseEmpty
-                ? u"%1 has data here, but the cluster's database was EMPTY when this line was "
-                  u"printed: you probably ran init on the wrong machine. Run 'clustd leave' there, "
-                  u"and init here. --replace-data would replace the data here with the "
-                  u"cluster's"_s.arg(database->name())
-                : u"%1 has something in it here, and would be replaced by a copy of the master's; "
-                  u"add --replace-data if that is meant"_s.arg(database->name()));
+                ? u"%1 has data here, but the cluster's database was EMPTY when this join "
+                  u"command was created: you probably ran init on the wrong machine. Run "
+                  u"'clustd leave' there, and init here. --replace-data would replace the data "
+                  u"here with the cluster's"_s.arg(database->name())
+                : u"%1 contains data. Joining replaces it with a copy of the primary; add "
+                  u"--replace-data to confirm"_s.arg(database->name()));
         return false;
     }
     return isReady;
@@ -200,18 +201,20 @@ QString outlook(const config::Config &config, bool hasMaster)
     static_cast<void>(waitUnlessInterrupted(isSettled, hasMaster ? 15s : isThird ? 0s : 5s));
     if (now.waitingFor.contains(now.self))
         return u"It replaces the only voter, so nothing is served until you confirm with "
-               u"'clustd%1 adopt' here that the previous machine is gone for good."_s;
+               u"'clustd%1 adopt' here that the previous machine is permanently lost."_s;
     if (!now.master)
-        return hasMaster ? u"It hears no master yet; 'clustd%1 status' says why."_s
+        return hasMaster ? u"It has no contact with a master yet; 'clustd%1 status' says why."_s
                          : u"'clustd%1 status' shows the cluster."_s;
     if (hasAlarm(now, u"differs-from-primary"_s))
         return u"A replica's settings differ from the primary's, so clients may be refused after a "
                u"failover; 'clustd%1 status' says what to change."_s;
     if (now.canLose > 0 && !hasAlarm(now, u"replica-not-whole"_s))
-        return u"Any one machine may fail now. Try it: clustd%1 drill"_s;
+        return u"Automatic failover is available now. Test it: clustd%1 drill"_s;
     if (!isThird)
-        return u"One more machine, and any one may fail. 'clustd%1 status' shows the cluster."_s;
-    return u"Any one machine may fail once all are ready; 'clustd%1 status' shows how far they are."_s;
+        return u"Automatic failover is not available yet. Add a third machine. 'clustd%1 "
+               u"status' shows the cluster."_s;
+    return u"Automatic failover will be available once all machines are ready; 'clustd%1 "
+           u"status' shows their progress."_s;
 }
 
 ExitCode finish(const config::Config &config, FirstStart &start, const JoinRequest &request,
@@ -272,7 +275,7 @@ ExitCode goOn(const NewConfigFile &file, FirstStart &start, const JoinRequest &r
     if (differences && differences->isEmpty())
         return confirmMember(*loaded.config, start, arguments, {});
     // Without --if-needed, a command that has joined before succeeds whatever its options are.
-    printNote(u"this machine has joined with this line already, but "_s
+    printNote(u"this machine has already joined with this join command, but "_s
         + (differences ? differences->join(u"; "_s) : differences.error().text()));
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"changed"_s, false},
@@ -342,10 +345,10 @@ ExitCode enter(const config::Config &checked, const Result<Member> &self, bool i
         return report({ErrorCode::Refused, {},
                           u"the cluster's configuration has changed meanwhile; nothing was changed "
                           u"here"_s,
-                          u"type the line again"_s},
+                          u"run the join command again"_s},
             arguments);
     if (!start.startsClustd() && !arguments.isSet(u"force"_s) && ControlSocket::find(*config))
-        return report({ErrorCode::Refused, checked.file, u"is in use by a clustd that runs here"_s,
+        return report({ErrorCode::Refused, checked.file, u"is in use by a running clustd"_s,
                           u"run 'clustd%1 stop' first"_s.arg(start.instanceOption())},
             arguments);
 
@@ -414,8 +417,8 @@ ExitCode executeJoin(const Arguments &arguments)
         if (isWitness || !questions.askYesOrNo(u"Join as a witness, which only votes?"_s, false))
             break;
     }
-    printNote(u"nothing was changed. Correct this and type the line again; with --witness this "
-              u"machine only votes, and needs no service"_s);
+    printNote(u"nothing was changed. Correct this and run the join command again; with --witness "
+              u"this machine only votes, and needs no service"_s);
     return start.reportNotReady();
 }
 

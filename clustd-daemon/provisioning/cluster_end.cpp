@@ -76,8 +76,8 @@ Result<void> ClusterEnd::findOtherMachines(const control::ClusterStatus &status)
     if (down.isEmpty())
         return {};
     return fail(ErrorCode::Refused, {}, u"%1 cannot be reached"_s.arg(down.join(u", "_s)),
-        u"start it, or if it is gone for good, remove it from cluster.machines and run 'clustd "
-        u"apply'; --force skips it"_s);
+        u"start it, or if it is permanently lost, remove it from cluster.machines and run "
+        u"'clustd apply'; --force skips it"_s);
 }
 
 /// Moves the service here first, so that it moves only once.
@@ -199,7 +199,8 @@ Result<QJsonObject> RemoteDeparture::ask(const QJsonObject &question)
     if (!plan)
         return fail(plan.error());
     if (plan->isLast)
-        return fail(ErrorCode::Refused, {}, u"it takes itself for the last machine"_s,
+        return fail(ErrorCode::Refused, {},
+            u"that machine considers itself the last member of the cluster"_s,
             u"see 'clustd status' there"_s);
     if (const Result<Departure::Outcome> outcome = departure.run(*plan); !outcome)
         return fail(outcome.error());

@@ -189,8 +189,9 @@ Result<Departure::Plan> Departure::planWithDaemon()
     const bool needsKey = planned && !planned->isLast && m_options.force != Force::Always
         && m_config.cluster.election != config::ElectionMode::Etcd;
     if (needsKey && !runner::JoinKey::readFrom(m_config.stateDir))
-        return fail(ErrorCode::Refused, {}, u"the other machines would not trust this one"_s,
-            u"run 'clustd apply' once, which gives all of them the join key"_s);
+        return fail(ErrorCode::Refused, {},
+            u"this machine has no join key, so the other machines would not trust it"_s,
+            u"run 'clustd apply' to distribute the join key, then try again"_s);
     return planned;
 }
 
@@ -212,7 +213,8 @@ Result<Departure::Plan> Departure::planWithoutVoterSet()
 
 QStringList Departure::consequencesOfEnd(const config::Config &config)
 {
-    QStringList lines{u"the cluster ends; its services run on here, without clustd"_s};
+    QStringList lines{
+        u"the cluster is dissolved; its services keep running here, without clustd"_s};
     if (const QString text = keepalivedDecisionFor(config).text; !text.isEmpty())
         lines += text;
     return lines;
@@ -234,8 +236,8 @@ QStringList Departure::consequences(const Plan &plan) const
     }
     if (!plan.announcementError.isEmpty())
         return {u"this machine leaves, and the service stays stopped here"_s,
-            u"the other machines are not told (%1), so they go on counting on this one: remove it "
-            u"from cluster.machines there"_s.arg(plan.announcementError)};
+            u"the other machines are not told (%1), so they still count this one as a member: "
+            u"remove it from cluster.machines there"_s.arg(plan.announcementError)};
     QStringList lines{
         u"this machine leaves; the service runs on the others, and stays stopped here"_s};
     if (plan.voters.size() == 1)
@@ -335,7 +337,7 @@ Result<void> Departure::awaitRemoval(Plan &plan)
         return result;
     return fail(ErrorCode::Timeout, {},
         u"the master has not removed this machine yet (%1)"_s.arg(waitsFor),
-        u"it goes on trying, unless you cancel that with 'clustd maintenance off'"_s);
+        u"clustd keeps trying, unless you cancel that with 'clustd maintenance off'"_s);
 }
 
 Result<void> Departure::handOver()

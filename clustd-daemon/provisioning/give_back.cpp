@@ -45,7 +45,8 @@ void keepServicesStopped(const config::Config &config, const ProgressReport &rep
         const bool runs = driver.runOn == drivers::RunOn::All
             && driver.type->provisioning().restartAfterLeaving(driver);
         report(driver.type->describe(driver)
-            + (runs ? u" runs on"_s : u" stays down here, since another machine may have it"_s));
+            + (runs ? u" keeps running"_s
+                    : u" stays down here, since another machine may have it"_s));
     }
 }
 

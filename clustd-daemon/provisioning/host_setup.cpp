@@ -128,7 +128,7 @@ Result<void> HostSetup::leavePreviousCluster(
             return stopped;
     }
     if (daemon.isRunning())
-        return fail(ErrorCode::System, m_file.path(), u"is in use by a clustd that runs here"_s,
+        return fail(ErrorCode::System, m_file.path(), u"is in use by a running clustd"_s,
             u"run 'clustd%1 stop' first"_s.arg(m_instance.option()));
     return forgetCluster(config);
 }

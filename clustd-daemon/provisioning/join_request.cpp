@@ -34,7 +34,7 @@ Result<JoinRequest> JoinRequest::read(
                 ? u"this token is for the role '%1', not for joining"_s.arg(
                     QString::fromLatin1(crypto::toText(token->role)))
                 : u"this is not a complete token"_s,
-            u"copy the whole line that 'clustd init' or 'clustd invite' has printed"_s);
+            u"copy the whole join command that 'clustd init' or 'clustd invite' has printed"_s);
     request.m_recordPath = NewConfigFile::joinNoteOf(file);
     request.m_invitationName = QByteArray::fromStdString(token->name);
     const QList<QByteArray> recorded
@@ -99,9 +99,9 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     // daemon, which is exposed to the network, so its seal must be verified.
     if (m_key->seal(answer.yaml, lines) != data->value(u"seal"_s).toString().toLatin1())
         return tl::unexpected(wire::ResponseError{u"refused"_s,
-            u"the configuration that it sent does not go with this line; copy the whole line "
-            u"again. "
-            u"If that was right, see that the file there is in UTF-8, or copy it yourself"_s,
+            u"the configuration that it sent could not be verified with this token; copy the "
+            u"whole join command again. If it was complete, check that the file there is in "
+            u"UTF-8, or copy the file yourself"_s,
             {}});
     if (!lines.contains(runner::nonceLine(QString::fromLatin1(m_nonce))))
         return tl::unexpected(wire::ResponseError{u"refused"_s,

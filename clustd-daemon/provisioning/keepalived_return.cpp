@@ -62,7 +62,7 @@ KeepalivedReturn::Decision KeepalivedReturn::decide(const config::Config &config
             u"instance of clustd drives"_s.arg(address, other)};
     if (!mayHaveEndedKeepalived(config))
         return {false,
-            u"keepalived is not started, because clustd did not end it here. To let it move %1 "
+            u"keepalived is not started, because clustd did not stop it here. To let it move %1 "
             u"again, run 'systemctl enable --now keepalived' afterwards"_s.arg(address)};
     return {true, u"keepalived is enabled and started here, and moves %1 again"_s.arg(address)};
 }

@@ -105,7 +105,7 @@ Result<QString> addressTowards(const QUrl &other)
     socket.connectToHost(other.host(), static_cast<quint16>(other.port()));
     if (!socket.waitForConnected(kLookupTimeoutMs) || socket.localAddress().isNull())
         return fail(ErrorCode::Usage, u"--machine"_s,
-            u"there is no way to %1: %2"_s.arg(other.host(), socket.errorString()),
+            u"there is no route to %1: %2"_s.arg(other.host(), socket.errorString()),
             u"correct it, or give this machine's own address with --address"_s);
     QHostAddress address = socket.localAddress();
     address.setScopeId({});

@@ -131,11 +131,12 @@ std::optional<Error> conflictIn(const NewCluster &cluster)
         if (other.uri == cluster.self.uri)
             return refuse(uri + u" is this machine"_s, u"name only the others"_s);
         if (isLoopback(other.uri) && !isLoopback(cluster.self.uri))
-            return refuse(uri + u" leads every machine to itself"_s,
+            return refuse(uri + u" is a loopback address, which other machines cannot reach"_s,
                 u"use the address at which the other machines reach it"_s);
         if (isLoopback(cluster.self.uri) && !isLoopback(other.uri))
             return Error{ErrorCode::Usage, u"--address"_s,
-                cluster.self.uri.toString() + u" leads every machine to itself"_s,
+                cluster.self.uri.toString()
+                    + u" is a loopback address, which other machines cannot reach"_s,
                 u"use the address at which the others reach this machine"_s};
         for (const Member &one : seen + QList<Member>{cluster.self}) {
             if (one.uri == other.uri)

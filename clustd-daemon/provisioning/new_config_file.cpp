@@ -23,8 +23,9 @@ Error existsError(const QString &path)
 {
     return {ErrorCode::Refused, path,
         u"exists already, so this machine is in a cluster; nothing was changed"_s,
-        u"'clustd invite' here prints the line that adds another machine, and 'clustd leave' takes this one out. --force stops what clustd runs here and replaces the file, which is kept as %1.old"_s
-            .arg(path)};
+        u"'clustd invite' here prints the join command that adds another machine, and 'clustd "
+        u"leave' takes this one out. --force stops what clustd runs here and replaces the "
+        u"file, which is kept as %1.old"_s.arg(path)};
 }
 
 bool writeAll(const Descriptor &file, const QByteArray &bytes)

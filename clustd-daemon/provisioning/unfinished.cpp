@@ -95,8 +95,8 @@ QString Unfinished::suffix() const
 QString Unfinished::remedy() const
 {
     const QString line = value(u"line"_s).toString();
-    return line.isEmpty() ? u"type the same 'clustd %1' line again to finish it"_s.arg(command())
-                          : u"type '%1' again to finish it"_s.arg(line);
+    return line.isEmpty() ? u"run the same 'clustd %1' command again to finish it"_s.arg(command())
+                          : u"run '%1' again to finish it"_s.arg(line);
 }
 
 QString Unfinished::text() const

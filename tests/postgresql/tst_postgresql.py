@@ -123,7 +123,7 @@ class TestAsynchronous(TestPostgresql):
         primary.ask("ALTER SYSTEM SET max_connections = 133")
         primary.ask("SELECT pg_reload_conf()")
         until("it on the replicas", lambda: [machine.ask("SHOW max_connections") for machine in self.machines].count("133") == 2)
-        until("the word about it", lambda: "max_connections would be changed by a restart -> run 'clustd switchover'" in primary.alarm("pending-restart"))
+        until("the word about it", lambda: "max_connections would be changed by a restart. To fix: run 'clustd switchover'" in primary.alarm("pending-restart"))
         self.await_replicas(2)
         self.assertEqual(primary.ask(begun), starts[primary])
         primary.command("switchover", "--wait", "20s")

@@ -115,7 +115,7 @@ def survives_a_signal_at_any_step(_):
                 was_sent = was_sent or is_sent
                 what = f"{line}, SIG{signal} at call {at}: {answer.stdout}{answer.stderr}"
                 if answer.returncode != 0:
-                    is_unfinished = f"type '{line}' again" in run(box, "clustd status").stderr
+                    is_unfinished = f"run '{line}' again" in run(box, "clustd status").stderr
                     check(f"half done without a word: {what}", is_unfinished or state() == before)
                     check(f"^C was not deferred: {what}", signal == "KILL" or not is_unfinished)
                     good(box, line)
@@ -162,7 +162,7 @@ def begins_with_what_runs(first):
     good(first, f"mkdir -p /etc/keepalived; systemctl start keepalived; echo 'vrrp_script up {{}} virtual_ipaddress {{ {NET}.100 }}' "
         ">/etc/keepalived/keepalived.conf")
     refused(first, INIT, 1, "does not take over keepalived's vrrp_script")
-    check("the question does not name keepalived", "is ended and disabled" in declined(first, INIT))
+    check("the question does not name keepalived", "is stopped and disabled" in declined(first, INIT))
     good(first, "systemctl stop keepalived")  # Its files stay, and all_leave() must not start it.
     said = good(first, INIT)
     check(f"init says: {said}", f"queue-1 serves web, job.timer at {NET}.100" in said)
@@ -205,14 +205,15 @@ def grows(first):
     check("the question does not name the page", warning in declined(hosts[1], lines[0]))
     said = good(hosts[1], lines[0] + " 2>&1")
     check(f"no word of the page: {said}", warning in said)
-    check("it does not say what is missing", "One more machine" in said)
+    check("it does not say what is missing", "Add a third machine" in said)
     check("the worker runs twice", worker(hosts[1]) == 0)
     good(hosts[1], lines[0])
     good(hosts[2], "mkdir -p /run/systemd/system.control; ln -s /dev/null /run/systemd/system.control/web.service; systemctl daemon-reload")
     refused(hosts[2], lines[1], 1, "--witness")
     serve_page(hosts[2], "Welcome")
     said = good(hosts[2], lines[1] + " --witness 2>&1")
-    check("it does not say that one may fail", "Any one machine may fail" in said)
+    check("it does not say that one may fail", "Automatic failover is available now" in said
+          or "Automatic failover will be available" in said)
     check("a witness is asked for the page", "Welcome" not in said)
     until("all is well", lambda: all(run(box, "clustd status --exit-code").returncode == 0 for box in hosts))
     check("doctor asks a witness for the service", "web.service" not in run(hosts[2], "clustd doctor").stdout)
@@ -235,7 +236,7 @@ def all_leave(first):
     until("the first serves", lambda: status(first).get("active") and worker(first))
     before = worker(first)
     said = good(first, "clustd leave 2>&1")
-    check(f"the retired keepalived is back: {said}", "clustd did not end it" in said and run(first, "systemctl is-active keepalived").returncode != 0)
+    check(f"the retired keepalived is back: {said}", "clustd did not stop it" in said and run(first, "systemctl is-active keepalived").returncode != 0)
     check("the worker was restarted", worker(first) == before)
     check("the address is gone", f" {NET}.100/" in good(first, "ip -o address"))
     good(first, "systemctl is-enabled web && systemctl is-active job.timer")

@@ -57,7 +57,7 @@ def says_what_is_wrong(first):
     for index, box in enumerate(hosts):
         run(box, f"hostname web-{index + 1}.example.org")
     refused(first, f"clustd init --machine {address(0)}", 2, "is this machine")
-    refused(first, "clustd init --machine 192.0.2.1", 2, "there is no way to 192.0.2.1")
+    refused(first, "clustd init --machine 192.0.2.1", 2, "there is no route to 192.0.2.1")
     refused(first, f"clustd init {others} --address {NET}.99", 2, "is not an address of this machine")
     refused(first, f"clustd init {others} --vip {NET}.100", 3, "nothing was written")
     refused(first, f"clustd init {others} --service missing", 1, "nothing was written")

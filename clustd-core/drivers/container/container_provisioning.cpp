@@ -77,7 +77,7 @@ public:
             if (!done)
                 return done;
         }
-        return u"runs on, and Docker restarts it as its file says"_s;
+        return u"keeps running, and Docker restarts it as its Compose file says"_s;
     }
 };
 

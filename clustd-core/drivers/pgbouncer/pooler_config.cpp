@@ -39,16 +39,16 @@ QStringList PoolerConfig::advice() const
 {
     QStringList texts;
     if (sharesPortWithOtherProcesses())
-        texts
-            += u"has several processes on one port (so_reuseport), so clustd cannot hold its "
-               u"clients -> list each process in poolers, by its Unix socket or a port of its own"_s;
+        texts += u"has several processes on one port (so_reuseport), so clustd cannot hold its "
+                 u"clients. To fix: list each process in poolers, by its Unix socket or a port of "
+                 u"its own"_s;
     if (m_numericSettings.value(u"server_login_retry"_s) > 1 && !hasDefaultLoginRetry())
         texts
-            += u"refuses clients for %1 s after a crash of the server -> set server_login_retry = "
-               u"0.1"_s.arg(m_numericSettings.value(u"server_login_retry"_s));
+            += u"refuses clients for %1 s after a crash of the server. To fix: set "
+               u"server_login_retry = 0.1"_s.arg(m_numericSettings.value(u"server_login_retry"_s));
     if (m_numericSettings.value(u"tcp_keepidle"_s, 1) <= 0)
-        texts += u"may wait for hours for a machine that has lost power -> set tcp_keepidle = 1, "
-                 u"tcp_keepintvl = 1 and tcp_keepcnt = 35"_s;
+        texts += u"may wait for hours for a machine that has lost power. To fix: set tcp_keepidle "
+                 u"= 1, tcp_keepintvl = 1 and tcp_keepcnt = 35"_s;
     return texts;
 }
 

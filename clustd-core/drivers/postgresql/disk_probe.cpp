@@ -109,8 +109,8 @@ void DiskProbe::poll()
     if (const bool isHanging = hangs(); std::exchange(m_isAlarmRaised, isHanging) != isHanging)
         Q_EMIT alarmed(u"disk-hangs"_s,
             isHanging ? hangDescription()
-                    + u" -> look at the storage, or for a backup that has frozen it; this machine "
-                      u"cannot be the primary until then"_s
+                    + u". This machine cannot be the primary until the disk responds. To fix: "
+                      u"check the storage, and whether a backup has frozen it"_s
                       : QString());
     if (m_round && !m_round->isFinished)
         return;

@@ -64,8 +64,8 @@ void PostgresqlDriver::onProgress(const queries::Progress &row)
         row.primaryEnd, {}, row.isReplayDelayed};
     if (isPaused)
         progress.replayBlocker
-            = u"somebody has paused the replay here, so that this machine would take "
-              u"over late -> SELECT pg_wal_replay_resume()"_s;
+            = u"WAL replay is paused here, so a failover to this machine would be slow. To fix: "
+              u"run SELECT pg_wal_replay_resume()"_s;
     else if (isInConflict)
         progress.replayBlocker
             = u"a query holds up the replay here; a switchover to this machine would "
@@ -92,10 +92,11 @@ void PostgresqlDriver::recheckReplicaAccess()
         return;
     const Result<bool> admitted = ensureReplicaAccess();
     Q_EMIT alarmed(u"replicas-refused"_s,
-        admitted ? QString()
-                 : u"the lines for clustd cannot be written into %1, without which no replica is "
-                   u"let in -> add them at its top: %2"_s.arg(admitted.error().what,
-                       accessLines(ownerName()).trimmed().replace(u'\n', u" / "_s)));
+        admitted
+            ? QString()
+            : u"the lines for clustd cannot be written into %1, without which no replica is let "
+              u"in. To fix: add them at its top: %2"_s.arg(admitted.error().what,
+                  accessLines(ownerName()).trimmed().replace(u'\n', u" / "_s)));
     if (!admitted || !*admitted)
         return;
     qCWarning(lcDrivers).noquote()

@@ -380,8 +380,8 @@ void PostgresqlDriver::onLeftRecovery()
 {
     if (isPaused()) {
         Q_EMIT alarmed(u"second-primary"_s,
-            u"somebody has promoted the replica here, and it takes writes that count for nothing "
-            u"-> clustd makes it a replica again when the pause ends"_s);
+            u"somebody has promoted the replica here, and it is accepting writes, which will be "
+            u"DISCARDED -> clustd makes it a replica again when the pause ends"_s);
         return;
     }
     relaunch(u"somebody has promoted the replica here"_s);

@@ -396,8 +396,8 @@ void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)
             const QStringList smaller = settingsBelowPrimary(serverConfig(), *control);
             const QString text = smaller.isEmpty() ? QString()
                                                    : smaller.join(u", "_s)
-                    + u" -> the replica runs with the larger value; set it here too, or this "
-                      u"machine will be a smaller primary"_s;
+                    + u" -> the replica runs with the larger value. To fix: set it here too, or "
+                      u"the lower limit will apply after a failover to this machine"_s;
             if (std::exchange(m_settingsAlarmText, text) != text)
                 Q_EMIT alarmed(u"settings-differ"_s, text);
             if (smaller.isEmpty()) {

@@ -135,11 +135,12 @@ void PrimarySettings::compare(
     QStringList texts;
     if (const QStringList lacking = rulesMissingFrom(theirs, own); !lacking.isEmpty())
         texts += u"pg_hba.conf here lacks the primary's %1, so clients may be refused after a "
-                 u"failover -> copy the lines here"_s.arg(abbreviatedList(lacking));
+                 u"failover. To fix: copy the lines here"_s.arg(abbreviatedList(lacking));
     static const QRegularExpression refusal(u" reject'$"_s);
     if (const QStringList more = rulesMissingFrom(own, theirs).filter(refusal); !more.isEmpty())
-        texts += u"pg_hba.conf has %1 here and not on the primary -> make the files alike"_s.arg(
-            abbreviatedList(more));
+        texts
+            += u"pg_hba.conf has %1 here and not on the primary. To fix: make the files identical"_s
+                   .arg(abbreviatedList(more));
     const QMap<QString, QString> &here = own.values;
     const QMap<QString, QString> &there = theirs.values;
     QStringList settings;
@@ -150,7 +151,8 @@ void PrimarySettings::compare(
     }
     if (!settings.isEmpty())
         texts += settings.join(u", "_s)
-            + u" -> make postgresql.conf alike on all machines, then run 'clustd reload' and 'SELECT pg_reload_conf()'"_s;
+            + u". To fix: make postgresql.conf identical on all machines, then run 'clustd "
+              u"reload' and 'SELECT pg_reload_conf()'"_s;
     reportDifferences(texts.join(u"; "_s));
 }
 

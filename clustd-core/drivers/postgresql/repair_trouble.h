@@ -19,7 +19,7 @@ struct RepairTrouble
             return QStringLiteral("%1 -> the copy is being mended, and this machine does not "
                                   "become master until then")
                 .arg(what);
-        return QStringLiteral("%1 -> %2; this machine does not become master until then")
+        return QStringLiteral("%1. This machine cannot become master. To fix: %2")
             .arg(what, remedy);
     }
 };

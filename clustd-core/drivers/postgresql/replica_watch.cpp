@@ -89,8 +89,8 @@ void ReplicaWatch::recordStreaming(bool isReceiving)
         ? u"the replica here first replays what it has, with the delay that its settings ask for; until then it receives nothing from "_s
             + m_topology.master
         : m_notStreamingReason.isEmpty()
-        ? u"the replica here receives nothing from %1, whose server gives no reason -> see its log"_s
-              .arg(m_topology.master)
+        ? u"the replica here receives nothing from %1, whose server gives no reason. See that "
+          u"server's log"_s.arg(m_topology.master)
         : u"the replica here receives nothing from %1: %2"_s.arg(
             m_topology.master, m_notStreamingReason);
     if (std::exchange(m_reportedNotStreaming, text) != text)

@@ -137,8 +137,9 @@ void ServerWatch::poll()
         reportAlarm(u"data-damaged"_s,
             health->checksumFailures == 0
                 ? QString()
-                : u"a page of the database has failed its checksum; the server's log names it -> "
-                  u"switch over to a machine whose copy is older than the damage, 'clustd rebuild' the others"_s);
+                : u"a page of the database has failed its checksum; the server's log names it. "
+                  u"To fix: switch over to a machine whose copy is older than the damage, then "
+                  u"run 'clustd rebuild' on the others"_s);
         checkCommitSafety(*health);
     });
 }
@@ -153,17 +154,17 @@ void ServerWatch::checkCollations()
         if (!m_timer.isActive() || (!lines && !isRefused))
             return;
         const QString remedy = m_isPrimary
-            ? u"REINDEX each of them, then ALTER DATABASE ... REFRESH COLLATION VERSION"_s
-            : u"this machine is the last to take over. Upgrade the others too; after the "
-              u"switchover "
-              u"to one of them, REINDEX at once"_s;
+            ? u"To fix: REINDEX each of them, then ALTER DATABASE ... REFRESH COLLATION VERSION"_s
+            : u"This machine is the last to take over. To fix: upgrade the others too; after "
+              u"the switchover to one of them, REINDEX at once"_s;
         reportAlarm(u"collation-differs"_s,
-            isRefused ? u"this machine cannot sort as a database asks for (%1) -> install that "
-                        u"locale"_s.arg(lines.error().what)
+            isRefused
+                ? u"a collation that a database needs is not available on this machine (%1). To "
+                  u"fix: install that locale"_s.arg(lines.error().what)
                 : lines->isEmpty()
                 ? QString()
-                : u"this machine's libraries sort text by another version than the indexes of "
-                  u"database %1, so queries here may miss rows -> %2"_s.arg(
+                : u"this machine's collation version differs from that of the indexes of "
+                  u"database %1, so queries here may miss rows. %2"_s.arg(
                       lines->join(u", "_s), remedy));
     });
 }
@@ -218,7 +219,8 @@ void ServerWatch::checkPendingRestart(const QStringList &waiting)
     }
     const QString remedy = what.isEmpty() ? QString() : restartRemedy();
     if (what.isEmpty() || !remedy.isEmpty())
-        reportAlarm(u"pending-restart"_s, what.isEmpty() ? QString() : what + u" -> "_s + remedy);
+        reportAlarm(
+            u"pending-restart"_s, what.isEmpty() ? QString() : what + u". To fix: "_s + remedy);
 }
 
 /// The advice for a primary that needs a restart; empty while the replicas may still restart. A
@@ -253,9 +255,9 @@ void ServerWatch::checkDiskSpace()
             full += text;
     }
     reportAlarm(u"disk-nearly-full"_s,
-        full.isEmpty()
-            ? QString()
-            : full.join(u", "_s) + u" -> make room: a database stops when its disk is full"_s);
+        full.isEmpty() ? QString()
+                       : full.join(u", "_s)
+                + u". A database stops when its disk is full. To fix: free disk space"_s);
 }
 
 /// @param failing the archive command that fails; empty if archiving works
@@ -266,8 +268,9 @@ void ServerWatch::checkArchiving(const QString &failing)
         m_archivedAt = now;
     reportAlarm(u"archive-fails"_s,
         now - m_archivedAt >= kArchiveAlarmDelay
-            ? u"no WAL could be archived for 10 min, and all of it is kept until then -> see "
-              u"the server's log; 'clustd doctor' names folders that clustd's unit does not let it write to: "_s
+            ? u"no WAL could be archived for 10 min, and all of it is kept until then. See the "
+              u"server's log; 'clustd doctor' names folders that clustd's unit does not let it "
+              u"write to: "_s
                 + failing
             : QString());
 }
@@ -278,13 +281,14 @@ void ServerWatch::checkCommitSafety(const queries::PrimaryHealth &health)
     if (m_standbyNamesRestoredAt
         && clusterNow() - *m_standbyNamesRestoredAt < kRestoredAlarmDuration)
         trouble += u"synchronous_standby_names was changed, so that commits did not wait for "
-                   u"replicas; clustd has set it again -> leave it to clustd"_s;
+                   u"replicas; clustd has set it again. Do not change this setting"_s;
     for (const QString &scope : health.weakCommitScopes)
-        trouble += u"sessions of %1 do not wait for replicas, so that what they commit may be "
-                   u"lost -> reset synchronous_commit there"_s.arg(scope);
+        trouble
+            += u"sessions of %1 do not wait for replicas, so that what they commit may be lost. "
+               u"To fix: reset synchronous_commit there"_s.arg(scope);
     if (!health.weakCommitFile.isEmpty())
-        trouble += u"synchronous_commit in %1 is not in force, as 'synchronous: true' needs "
-                   u"more -> remove it there"_s.arg(health.weakCommitFile);
+        trouble += u"synchronous_commit in %1 is not in force, as 'synchronous: true' needs more. "
+                   u"To fix: remove it there"_s.arg(health.weakCommitFile);
     reportAlarm(u"unsafe-commits"_s, m_isSynchronous ? trouble.join(u"; "_s) : QString());
 }
 

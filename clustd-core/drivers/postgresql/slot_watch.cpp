@@ -99,8 +99,8 @@ void SlotWatch::onPrimaryRead(
         names += slot.name;
         if (isLocalPrimary && slot.isLost)
             texts += u"the replication slot %1 has fallen behind by more than "
-                     u"max_slot_wal_keep_size -> drop it and create it again; its program has lost "
-                     u"its place"_s.arg(slot.name);
+                     u"max_slot_wal_keep_size. To fix: drop it and create it again; its program "
+                     u"has lost its place"_s.arg(slot.name);
         if (!isLocalPrimary && slot.isPhysical)
             sql += syncMirrorSlotSql(slot.name, slot.restartLsn);
     }
@@ -116,8 +116,9 @@ void SlotWatch::onPrimaryRead(
         return names.contains(lost.first) || now - lost.second >= kLostSlotAlarmDuration;
     });
     if (const QStringList missing = m_lostSince.keys(); !missing.isEmpty())
-        texts += u"the former primary had the replication slot %1, and %2 does not -> create it "
-                 u"there; its program has lost its place"_s.arg(missing.join(u", "_s), master);
+        texts += u"the former primary had the replication slot %1, and %2 does not. To fix: "
+                 u"create it there; its program has lost its place"_s.arg(
+                     missing.join(u", "_s), master);
     reportAlarm(u"slot-lost"_s, texts.join(u"; "_s));
     if (!sql.isEmpty())
         m_server.ask(sql, 5s, [](const auto &) {});
@@ -136,8 +137,9 @@ void SlotWatch::reportUnusedSlots(const QList<queries::Slot> &rows, bool isLocal
         // Mirror slots are expected to have no reader.
         if (isLocalPrimary || !m_knownSlots.contains(name) || !slot.isPhysical)
             texts
-                += u"nobody reads the replication slot %1, for which WAL is kept here -> start its "
-                   u"program, or SELECT pg_drop_replication_slot('%1') on this machine"_s.arg(name);
+                += u"nobody reads the replication slot %1, for which WAL is kept here. To fix: "
+                   u"start its program, or SELECT pg_drop_replication_slot('%1') on this machine"_s
+                       .arg(name);
     }
     reportAlarm(u"slot-unused"_s, texts.join(u"; "_s));
 }

@@ -218,9 +218,10 @@ void SynchronousStandbys::handleReplicaStates(const queries::Standbys &standbys)
         return;
     const bool isBack = step == CommitWaitStep::WaitForReplicas;
     qCInfo(lcDrivers).noquote() << m_driverName
-            + (isBack ? u": a replica is back -> commits wait for it again"_s
-                      : u": no replica has the data, and no other machine can become master -> "
-                        "commits wait for nobody"_s);
+            + (isBack
+                    ? u": a replica is back -> commits wait for it again"_s
+                    : u": no replica has the data, and no other machine can become master -> "
+                      u"synchronous replication is suspended; commits are on this machine only"_s);
     applySetting(isBack);
 }
 

@@ -29,7 +29,7 @@ public:
         Result<QString> done = systemctl({u"enable"_s, u"--now"_s, own.unit});
         if (done)
             done = systemctl({u"is-active"_s, own.unit});
-        return done ? u"runs on, and is enabled"_s : done;
+        return done ? u"keeps running, and is enabled"_s : done;
     }
 
     [[nodiscard]] bool restartAfterLeaving(const DriverConfig &driver) const override

@@ -122,7 +122,8 @@ public:
                 return fail(added.error());
         }
         return context.doesKeepalivedMoveAddresses
-            ? u"is keepalived's again; on its backups, run 'systemctl enable --now keepalived'"_s
+            ? u"is managed by keepalived again; on the BACKUP nodes, run 'systemctl enable "
+              u"--now keepalived'"_s
             : u"stays until the next boot: add it to this machine's network configuration"_s;
     }
 };

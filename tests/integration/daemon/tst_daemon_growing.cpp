@@ -118,7 +118,8 @@ private Q_SLOTS:
         line.last() = line.last().section(u',', 0, 0) + u",AAAAAAAAAAAAAAAAAAAAAA"_s;
         const CommandResult refused
             = m_hosts->clustd(1, line + QStringList{u"--address"_s, m_hosts->member(1)});
-        QVERIFY2(refused.err.contains("does not go with this line"), refused.err.constData());
+        QVERIFY2(
+            refused.err.contains("could not be verified with this token"), refused.err.constData());
         QVERIFY(m_hosts->contents(1).isEmpty());
     }
 

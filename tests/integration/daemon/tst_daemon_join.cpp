@@ -93,8 +93,9 @@ private Q_SLOTS:
         QCOMPARE(hosts.clustd(0, initWords(hosts)).code, 0);
         hosts.start(0);
         const QStringList line = hosts.invite().value(0);
-        for (const auto &[id, says] : {std::pair(u"cm-9"_s, "does not list the machine that joins"),
-                 std::pair(hosts.id(0), "cm-1 is already running")}) {
+        for (const auto &[id, says] :
+            {std::pair(u"cm-9"_s, "for a machine listed in cluster.machines"),
+                std::pair(hosts.id(0), "cm-1 is already running")}) {
             const CommandResult refused = hosts.clustdAs(id, 1, line);
             QCOMPARE(refused.code, 1);
             QVERIFY2(refused.err.contains(says), refused.err.constData());

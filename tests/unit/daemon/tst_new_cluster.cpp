@@ -95,9 +95,9 @@ private Q_SLOTS:
         QTest::newRow("its own name for another")
             << own << QStringList{u"web-1=10.0.0.2"_s} << u"two machines have the name web-1"_s;
         QTest::newRow("another one at localhost")
-            << own << QStringList{u"localhost"_s} << u"leads every machine to itself"_s;
+            << own << QStringList{u"localhost"_s} << u"is a loopback address"_s;
         QTest::newRow("this one at 127.0.0.1")
-            << u"127.0.0.1"_s << QStringList{u"10.0.0.2"_s} << u"leads every machine to itself"_s;
+            << u"127.0.0.1"_s << QStringList{u"10.0.0.2"_s} << u"is a loopback address"_s;
     }
 
     void refusesWhatCannotBeACluster()

@@ -68,7 +68,7 @@ private Q_SLOTS:
             reply[u"admissions"_s] = QCborArray{nonce};
             return reply;
         });
-        QVERIFY2(refusal.contains(u"does not go with this line"_s), qPrintable(refusal));
+        QVERIFY2(refusal.contains(u"could not be verified with this token"_s), qPrintable(refusal));
     }
 
     void aTokenWithoutTheJoinKeyIsRefused()

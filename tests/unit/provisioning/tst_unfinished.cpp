@@ -27,7 +27,7 @@ private Q_SLOTS:
         QVERIFY(record.store());
         QCOMPARE(Unfinished::allOf(host.file()).size(), 1);
         QCOMPARE(Unfinished::allOf(host.file()).constFirst().text(),
-            u"'clustd leave --all' is unfinished on this machine; type 'clustd leave --all --sudo' "
+            u"'clustd leave --all' is unfinished on this machine; run 'clustd leave --all --sudo' "
             u"again to finish it"_s);
         Unfinished::removeAllOf(host.file());
         QCOMPARE(host.files(), before);

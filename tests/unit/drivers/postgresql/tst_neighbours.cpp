@@ -87,7 +87,7 @@ private Q_SLOTS:
         QVERIFY(RepairTrouble{u"a -> b: no such link"_s}.alarmText().contains(u"is being mended"));
         const RepairTrouble full{u"the disk is full"_s, u"make room"_s};
         QCOMPARE(full.alarmText(),
-            u"the disk is full -> make room; this machine does not become master until then"_s);
+            u"the disk is full. This machine cannot become master. To fix: make room"_s);
     }
 
     void aPoolerSettingThatIsNoNumberIsNotZero()

@@ -96,8 +96,7 @@ private Q_SLOTS:
         QCOMPARE(faultWith(256, 256), QString());
         QCOMPARE(faultWith(256, 16), QString());
         QVERIFY(faultWith(257, 257).contains(u"has 257 entries"));
-        QVERIFY(
-            faultWith(257, 16).contains(u"257 floating addresses together, and the limit is 256"));
+        QVERIFY(faultWith(257, 16).contains(u"257 virtual IPs together, and the limit is 256"));
     }
 
     void aBroadcastAddressIsAWarning()
