@@ -15,18 +15,18 @@ const QList<QCommandLineOption> &globalOptions()
 {
     static const QList<QCommandLineOption> options{
         {{u"c"_s, u"config"_s},
-            u"Configuration file (default: $CLUSTD_CONFIG, ./config.yml, "
+            u"Use this configuration file (default: $CLUSTD_CONFIG, ./config.yml, "
             u"/etc/clustd/config.yml)."_s,
             u"FILE"_s},
         {{u"i"_s, u"instance"_s},
-            u"One of several clustd on this machine: db is /etc/clustd/db.yml (default: "
-            u"$CLUSTD_INSTANCE)."_s,
+            u"Select one of several clustd instances on this machine; db stands for "
+            u"/etc/clustd/db.yml (default: $CLUSTD_INSTANCE)."_s,
             u"INSTANCE"_s},
         {u"connect"_s, u"Connect to the daemon at this address, e.g. ws://10.0.0.1:3001."_s,
             u"URI"_s},
         {u"token-file"_s, u"Authenticate with the token in this file instead of the secret."_s,
             u"FILE"_s},
-        {u"json"_s, u"Print JSON; notes go to standard error."_s},
+        {u"json"_s, u"Print JSON. Notes go to standard error."_s},
         {{u"h"_s, u"help"_s}, u"Show this help."_s},
         {{u"v"_s, u"version"_s}, u"Print the version."_s},
     };
@@ -129,10 +129,18 @@ QString wrapped(const QString &text)
 /// For the last lines of the overview.
 QString exitCodesText()
 {
-    QStringList texts;
+    QString text = u"Exit codes:\n"_s;
     for (const ExitMeaning &exit : exitMeanings())
-        texts += u"%1 %2"_s.arg(static_cast<int>(exit.code)).arg(exit.meaning);
-    return wrapped(u"Exit codes: "_s + texts.join(u", "_s) + u'.') + u'\n';
+        text += u"  %1  %2\n"_s.arg(static_cast<int>(exit.code)).arg(exit.meaning);
+    return text;
+}
+
+QString examplesText(const Command &command)
+{
+    QString text;
+    for (const Example &example : command.examples)
+        text += u"\n  # %1\n  %2\n"_s.arg(example.purpose, example.commandLine);
+    return text.isEmpty() ? text : u"\nExamples:"_s + text;
 }
 
 QString helpFor(const Command &command, QCommandLineParser &parser)
@@ -144,7 +152,7 @@ QString helpFor(const Command &command, QCommandLineParser &parser)
     if (const qsizetype at = text.indexOf(u"\nArguments:\n"); at >= 0)
         text.truncate(at);
     text.replace(u"<executable_name> [options]"_s, u"clustd %1 [options]"_s.arg(command.name));
-    return text;
+    return text + examplesText(command);
 }
 
 /// An option whose value was forgotten takes the option behind it for that, which then is not
@@ -218,15 +226,15 @@ std::optional<Answer> misuse(const Command &command, const QCommandLineParser &p
 const QList<ExitMeaning> &exitMeanings()
 {
     static const QList<ExitMeaning> meanings{
-        {ExitCode::Done, u"done"_s},
-        {ExitCode::Failed, u"failed"_s},
-        {ExitCode::Usage, u"wrong usage"_s},
-        {ExitCode::Config, u"configuration refused"_s},
-        {ExitCode::Unreachable, u"daemon not reachable"_s},
-        {ExitCode::Forbidden, u"not allowed"_s},
-        {ExitCode::NoMaster, u"no master, no quorum or not served"_s},
-        {ExitCode::TimedOut, u"timed out"_s},
-        {ExitCode::Degraded, u"degraded (status --exit-code)"_s},
+        {ExitCode::Done, u"The command succeeded."_s},
+        {ExitCode::Failed, u"The command failed."_s},
+        {ExitCode::Usage, u"The command line is invalid."_s},
+        {ExitCode::Config, u"The configuration is invalid."_s},
+        {ExitCode::Unreachable, u"The daemon cannot be reached."_s},
+        {ExitCode::Forbidden, u"Permission was denied."_s},
+        {ExitCode::NoMaster, u"There is no master or no quorum, or the service is not working."_s},
+        {ExitCode::TimedOut, u"The command timed out or did not finish."_s},
+        {ExitCode::Degraded, u"The cluster needs attention (only with status --exit-code)."_s},
     };
     return meanings;
 }
@@ -301,16 +309,21 @@ const Command *CommandLine::find(const QString &name) const
 QString CommandLine::overview() const
 {
     QString text = u"Usage: clustd [COMMAND] [options]\n"
-                   "Keeps a service running on exactly one of several machines.\n\n"
-                   "Commands (clustd alone is clustd run):\n"_s;
-    for (const Command &command : m_commands)
+                   "Runs a service on one machine of a cluster and fails over automatically.\n"_s;
+    QString group;
+    for (const Command &command : m_commands) {
+        if (command.group != group) {
+            group = command.group;
+            text += u"\n%1:\n"_s.arg(group);
+        }
         text += u"  %1 %2\n"_s.arg(command.name, -12).arg(command.summary);
-    text
-        += u"\nEvery command takes --config FILE or --instance NAME, --json and --help, those that "
-           u"speak to a\n"
-           "daemon --connect URI and --token-file FILE; clustd --version says which release this is.\n"_s
-        + exitCodesText();
-    return text;
+    }
+    const QString options
+        = wrapped(u"Run 'clustd COMMAND --help' for the options and examples of a command. Every "
+                  u"command accepts --config FILE or --instance NAME, and --json. Commands that "
+                  u"can query another machine also accept --connect URI and --token-file FILE. Run "
+                  u"'clustd --version' to print the version."_s);
+    return text + u'\n' + options + u"\n\n"_s + exitCodesText();
 }
 
 Answer CommandLine::unknownCommand(const QString &word) const

@@ -1,279 +1,521 @@
 #include "control/alarm_table.h"
 
 namespace clustd::control {
+namespace {
 
 using namespace Qt::Literals::StringLiterals;
 
+QList<AlarmText> serviceAlarms()
+{
+    return {
+        {u"service-unhealthy"_s,
+            u"The service is failing, and clustd cannot fail over because no other machine can "
+            u"run it. The alarm is also raised if the service has stopped while the cluster is "
+            u"paused."_s,
+            u"Read the driver's output with `journalctl -u clustd` on the master, and fix the "
+            u"cause. If the cluster is paused, run `clustd resume` to let clustd start the "
+            u"service again."_s},
+        {u"driver-down"_s,
+            u"A driver has failed, but its failure does not cause a failover. Either the "
+            u"driver has `on_failure: ignore`, or it runs on a machine that is not master."_s,
+            u"Run `clustd status` to see which driver is down. Read its output with "
+            u"`journalctl -u clustd` on the machine, and fix the cause."_s},
+        {u"failback-waits"_s,
+            u"The service has failed on this preferred machine, so clustd delays the failback "
+            u"to it. The delay is one minute after the first failure. It grows to 5 minutes, "
+            u"25 minutes and so on, up to a day."_s,
+            u"Find the failure with `journalctl -u clustd` and repair the machine. Then run "
+            u"`clustd maintenance off` on it to end the delay."_s},
+        {u"cannot-serve"_s,
+            u"The machine cannot take over, because something that its drivers need is "
+            u"missing, such as a unit, a program or a network interface."_s,
+            u"Run `clustd doctor` on the machine to list what is missing, and install or "
+            u"repair it. clustd checks again within 60 s. If you think that nothing is "
+            u"missing, test the driver with `clustd driver test NAME start`."_s},
+        {u"stop-failed"_s,
+            u"Even a forced stop did not stop the service. To prevent split brain, no other "
+            u"machine takes over, so the service may be down until you act. clustd tries to "
+            u"stop it again within a minute."_s,
+            u"**Stop the service by hand, or reset the machine.** If the stop command is "
+            u"faulty, correct the program that it calls. A change to the configuration takes "
+            u"effect only after you restart clustd."_s},
+        {u"stop-broken"_s,
+            u"A driver's `stop` command fails even though the service is not running. If the "
+            u"machine became master, it could not hand the service over. After a crash of "
+            u"clustd, it could not rejoin the cluster."_s,
+            u"Make the command succeed when the service is already stopped. clustd retries it "
+            u"every minute. If you change the command in the configuration, restart clustd."_s},
+        {u"cleanup-incomplete"_s,
+            u"A service from a previous run of clustd may still be running on the machine. The "
+            u"machine cannot become master until clustd has verified that the service has "
+            u"stopped."_s,
+            u"Run `clustd status` to see what clustd could not stop, and stop it by hand. "
+            u"clustd checks again every 10 s."_s},
+        {u"job-failed"_s,
+            u"The most recent run of a systemd timer's job failed. The timer keeps running."_s,
+            u"Read the log of the job's unit in the systemd journal, and fix the cause. The "
+            u"alarm clears when a run succeeds, or after `systemctl reset-failed`."_s},
+        {u"job-skipped"_s,
+            u"A systemd timer was due while the master changed, so that run may have been "
+            u"skipped or interrupted."_s,
+            u"Read the job's log on the previous master. If the run did not complete, start "
+            u"the job's unit on the current master. The alarm clears with the next run, or "
+            u"after 5 minutes."_s},
+        {u"job-ended"_s,
+            u"The `run` program of an `exec` driver has exited with code 0, and clustd does "
+            u"not start it again."_s,
+            u"If the program is a periodic job, run it from a systemd timer instead: see "
+            u"[drivers/systemd.md](drivers/systemd.md). If it is a service that must keep "
+            u"running, set `restarts` or `check` on the driver."_s},
+    };
+}
+
+QList<AlarmText> virtualIpAlarms()
+{
+    return {
+        {u"address-conflict"_s,
+            u"A host other than the master also answers for the virtual IP, so some clients "
+            u"reach the wrong host. Either that host does not run clustd, or clustd cannot "
+            u"remove the address from it."_s,
+            u"Run `clustd status` to identify the host. Remove the address from that host, and "
+            u"stop whatever adds it, such as keepalived. Alternatively, choose a different "
+            u"virtual IP. The alarm clears a few seconds later."_s},
+        {u"address-unreachable"_s,
+            u"The master has the virtual IP, but another machine gets no answer from that "
+            u"address. Clients probably cannot reach the service either."_s,
+            u"If the network filters ARP, as most hosting providers do, move the address with "
+            u"the provider's API: see [PROVIDERS.md](PROVIDERS.md). If only clustd's port is "
+            u"blocked at the virtual IP, open the port or set `probe: false`."_s},
+        {u"assignment-unconfirmed"_s,
+            u"The hosting provider's API does not confirm that the virtual IP is assigned to "
+            u"the master, so clients may not reach the service. clustd keeps trying and does "
+            u"not fail over."_s,
+            u"Check the provider's status page, its request limit and the API token."_s},
+    };
+}
+
+QList<AlarmText> databaseAlarms()
+{
+    return {
+        {u"replica-not-whole"_s,
+            u"The replica on the machine is not consistent yet. clustd is rewinding or "
+            u"re-cloning it, or the data directory holds a different database than the "
+            u"primary's. The machine cannot become master in this state."_s,
+            u"Wait for the repair to finish; `clustd status` shows its progress or its error. "
+            u"If the directory holds a different database, save what you need of it and run "
+            u"`clustd rebuild` on the machine."_s},
+        {u"replica-not-streaming"_s,
+            u"The replica on the machine has received nothing from the primary for 10 s, so "
+            u"new transactions are not replicated to it."_s,
+            u"Check that the machine can reach the primary's PostgreSQL port. `clustd status` "
+            u"shows the connection error if there is one; otherwise, read PostgreSQL's log on "
+            u"the primary."_s},
+        {u"replay-held-up"_s,
+            u"The replica receives WAL, but its replay is blocked by a long-running query or "
+            u"has been paused. A failover to the machine would be slow."_s,
+            u"Terminate the blocking query on the replica. If replay has been paused, run "
+            u"`SELECT pg_wal_replay_resume()` there."_s},
+        {u"settings-differ"_s,
+            u"A limit such as `max_connections` is lower on the replica than on the primary. "
+            u"The replica runs with the primary's value for now, but the lower limit will "
+            u"apply after a failover to this machine."_s,
+            u"Set the same value on all machines. `clustd status` names the setting."_s},
+        {u"differs-from-primary"_s,
+            u"The replica's configuration differs from the primary's in `pg_hba.conf`, the "
+            u"port, WAL archiving or the preloaded libraries. After a failover to the machine, "
+            u"clients may be refused or archiving may stop."_s,
+            u"Run `clustd status` to list the differences. Make `pg_hba.conf` and "
+            u"`postgresql.conf` identical on all machines. Then run `clustd reload` and "
+            u"`SELECT pg_reload_conf()`."_s},
+        {u"collation-differs"_s,
+            u"The machine's collation version differs from the one with which the database's "
+            u"indexes were built, or a locale is missing. Text indexes may be invalid on this "
+            u"machine, so queries may miss rows. The machine is ranked last for failover."_s,
+            u"If a locale is missing, install it. After an upgrade of the operating system, "
+            u"upgrade the other replicas too and switch over to one of them. Then immediately "
+            u"run `REINDEX DATABASE` and `ALTER DATABASE ... REFRESH COLLATION VERSION`. See "
+            u"[POSTGRESQL.md](POSTGRESQL.md)."_s},
+        {u"slot-lost"_s,
+            u"A replication slot that belongs to another program did not survive the change of "
+            u"primary, or has fallen behind by more than `max_slot_wal_keep_size`. That "
+            u"program has lost its position in the WAL."_s,
+            u"On the current primary, drop the slot if it still exists, and create it again. "
+            u"Then resynchronize the program that reads it. If the slot is gone and you no "
+            u"longer need it, the alarm clears after an hour."_s},
+        {u"slot-unused"_s,
+            u"No program reads a replication slot, but PostgreSQL keeps WAL for it, which "
+            u"takes up disk space."_s,
+            u"Start the program that reads the slot. If the slot is no longer required, drop "
+            u"it on the machine with `pg_drop_replication_slot()`."_s},
+        {u"pooler-settings"_s,
+            u"A PgBouncer has settings that would make clients wait or fail for longer than "
+            u"necessary during a failover or switchover."_s,
+            u"In PgBouncer, set `server_login_retry = 0.1`, `tcp_keepidle = 1`, `tcp_keepintvl "
+            u"= 1` and `tcp_keepcnt = 35`. If several PgBouncer processes share a port, list "
+            u"each one in `poolers` by its Unix socket. `clustd status` shows which of these "
+            u"applies."_s},
+        {u"second-primary"_s,
+            u"Somebody has promoted the replica on the machine while the cluster is paused. It "
+            u"is accepting writes, and **clustd will discard those writes** when the pause "
+            u"ends."_s,
+            u"Stop the clients that write to this machine, and export any data that you must "
+            u"keep. Then run `clustd resume`, which turns the server into a replica again."_s},
+        {u"replicas-refused"_s,
+            u"`pg_hba.conf` lacks the rules that let replicas connect, and clustd cannot write "
+            u"to the file."_s,
+            u"Add the rules at the top of `pg_hba.conf`; `clustd status` prints them. If "
+            u"configuration management writes the file, add the rules to its template."_s},
+        {u"unsafe-commits"_s,
+            u"The driver has `synchronous: true`, but a PostgreSQL setting was changed so that "
+            u"commits do not wait for a replica. A failover can lose such transactions even "
+            u"though they were acknowledged."_s,
+            u"Reset `synchronous_commit` for the role, database or file that overrides it; "
+            u"`clustd status` names the place. Do not set `synchronous_standby_names`, because "
+            u"clustd manages it."_s},
+        {u"no-synchronous-standby"_s,
+            u"No replica is available to confirm transactions, so commits on the primary "
+            u"block."_s,
+            u"Run `clustd status` to see why the replicas are not running, and bring one back. "
+            u"If you must repair something with SQL first, begin the session with `SET "
+            u"synchronous_commit = local`."_s},
+        {u"archive-fails"_s,
+            u"WAL archiving has failed for ten minutes. PostgreSQL keeps all WAL that is not "
+            u"archived, and stops when the disk is full."_s,
+            u"Find the error of the archive command in PostgreSQL's log, and fix it. `clustd "
+            u"doctor` lists the directories that clustd's systemd unit does not allow "
+            u"PostgreSQL to write to."_s},
+        {u"disk-nearly-full"_s,
+            u"A file system that holds the database has less than 10 % free space. PostgreSQL "
+            u"stops when its disk is full."_s,
+            u"Free disk space or enlarge the file system. Never delete WAL files by hand. "
+            u"Check for the alarms `archive-fails` and `slot-unused`, which both make WAL "
+            u"accumulate."_s},
+        {u"disk-hangs"_s,
+            u"A disk of the database has not completed a write within `timeouts.check`, so the "
+            u"machine cannot be the primary. If it is the primary, clustd fails over after "
+            u"twice that time."_s,
+            u"Check the storage and the kernel log. Also check whether a backup or snapshot "
+            u"has frozen the file system."_s},
+        {u"data-damaged"_s,
+            u"A data page on the primary has failed its checksum. PostgreSQL's log names the "
+            u"page."_s,
+            u"Switch over to a replica that was cloned before the damage occurred. Then run "
+            u"`clustd rebuild` on each of the other machines. To clear the alarm, run `SELECT "
+            u"pg_stat_reset()` in the affected database."_s},
+        {u"pending-restart"_s,
+            u"The primary must be restarted, because a setting has changed or because "
+            u"PostgreSQL or its libraries were upgraded. clustd restarts replicas "
+            u"automatically, but not the primary."_s,
+            u"Make sure that the other machines have the same settings and versions, and run "
+            u"`clustd switchover` at a convenient time. If you lowered a limit such as "
+            u"`max_connections`, the primary must restart first; `clustd status` then prints "
+            u"the command for that. Both cause a short downtime."_s},
+    };
+}
+
+QList<AlarmText> machineAlarms()
+{
+    return {
+        {u"recovering"_s,
+            u"The machine has no state file (`vote`), because it is starting for the first "
+            u"time or has lost the file. It cannot vote until it has heard from the other "
+            u"machines."_s,
+            u"Start clustd on the machines that it is waiting for; `clustd status` lists them. "
+            u"If they are permanently lost, run `clustd adopt` on the waiting machine."_s},
+        {u"state-disk"_s,
+            u"`state_dir` or the directory of the fence plan is unusable: it has less than 64 "
+            u"KiB free, is read-only, hangs, or was moved or emptied. The machine cannot be "
+            u"master, and hands the service over if it is. If files were deleted or a vote "
+            u"cannot be stored, clustd restarts on the machine."_s,
+            u"Free disk space, or repair the file system and its permissions; `clustd doctor` "
+            u"shows what is wrong. You may delete `events.jsonl.1`, but never delete `vote`. "
+            u"The alarm clears within seconds."_s},
+        {u"settings-lost"_s,
+            u"clustd could not read or store the maintenance and pause settings in "
+            u"`state_dir`, so they may not survive a restart."_s,
+            u"Repair the disk that holds `state_dir`. If the machine should be in maintenance, "
+            u"run `clustd maintenance on` again."_s},
+        {u"journal-failed"_s,
+            u"clustd cannot write its event log. It keeps events in memory until it can write "
+            u"the file again."_s,
+            u"Free disk space, or set `log.journal` to a writable location."_s},
+        {u"slow-disk"_s,
+            u"The most recent write of the state file took longer than `timing.write`. A "
+            u"failover may therefore take longer than `failover_within`."_s,
+            u"Move `state_dir` to a faster disk, or increase `failover_within`."_s},
+        {u"near-miss"_s,
+            u"Within the last hour, the master or the network stalled for more than half of "
+            u"the time that clustd tolerates. No failover occurred, and the status remains OK, "
+            u"but a longer stall would interrupt the service."_s,
+            u"Remove the cause of the stall, such as CPU overload, swapping or packet loss. "
+            u"Alternatively, increase `failover_within`; `clustd status` suggests a value. A "
+            u"higher value also makes failovers slower."_s},
+        {u"http-failed"_s,
+            u"clustd cannot listen on the address in `http.bind` or `http.agent`. Load "
+            u"balancers that check this address consider the machine down."_s,
+            u"Check that the address exists on the machine and that no other program uses the "
+            u"port, or configure a different address. clustd tries again every 5 s."_s},
+        {u"notify-failed"_s,
+            u"The machine cannot send notifications through one of the configured channels. "
+            u"The other machines send them instead."_s,
+            u"Run `clustd notify test` on the machine to see the error. Correct the channel's "
+            u"settings under `notify` or its network access, and run the test again."_s},
+        {u"certificate-expires"_s,
+            u"A certificate named in the configuration, or the certificate of an etcd server, "
+            u"expires within two weeks. For a certificate that is valid for less than three "
+            u"days, the alarm is raised in the last quarter of its lifetime."_s,
+            u"Renew the certificate and replace its file, keeping the same path. clustd loads "
+            u"the new file automatically. Renew etcd's certificate on the etcd server."_s},
+        {u"guard-unresponsive"_s,
+            u"The guard, the supervisor process that stops the services if clustd hangs, is "
+            u"not responding. The machine cannot be master, and hands the service over if it "
+            u"is."_s,
+            u"If the guard (the main process of the systemd unit) was stopped by a signal, "
+            u"continue it with `kill -CONT` and its process id. Otherwise, restart clustd on "
+            u"the machine."_s},
+        {u"guard-refused"_s,
+            u"The guard, clustd's supervisor process, did not accept the fence plan, which "
+            u"tells it how to stop the services in an emergency. No service starts on the "
+            u"machine without that plan. clustd tries again after 10 s."_s,
+            u"Find the guard's error with `journalctl -u clustd`. Usually you must make "
+            u"`state_dir` writable. If `state_dir` was deleted or restored, restart clustd."_s},
+        {u"advise"_s,
+            u"clustd runs with `--advise` on the machine, so it starts no drivers. If the "
+            u"machine becomes master, the service runs nowhere."_s,
+            u"Restart clustd without `--advise`. Until then, run `clustd maintenance on` on "
+            u"the machine to keep it from becoming master."_s},
+        {u"upgrade-failed"_s,
+            u"The newly installed version of clustd could not take over from the running one. "
+            u"The previous version keeps running."_s,
+            u"Run `clustd check` on the machine and correct any errors. Then restart clustd. "
+            u"If the machine is master, the restart causes a switchover."_s},
+    };
+}
+
+QList<AlarmText> configurationAlarms()
+{
+    return {
+        {u"config-invalid"_s,
+            u"The configuration file has errors, or a renewed certificate, password or token "
+            u"cannot be used. clustd keeps using the last valid version."_s,
+            u"Run `clustd check` on the machine, correct the errors that it lists, and run "
+            u"`clustd reload`."_s},
+        {u"restart-required"_s,
+            u"The configuration has changes that take effect only when clustd restarts."_s,
+            u"Restart clustd on the machine. If several machines have the alarm, restart them "
+            u"one at a time, and the master last."_s},
+        {u"single-voter"_s,
+            u"The cluster has only one voter, so there is no automatic failover. A second "
+            u"machine gets its vote only when a third one joins."_s,
+            u"Run `clustd invite` and add machines until there are three. One of them can be a "
+            u"small witness that only votes."_s},
+        {u"leave-unfinished"_s, u"`clustd leave` was started on a machine and did not finish."_s,
+            u"To finish it, run `clustd leave` on that machine again. To keep the machine in "
+            u"the cluster, run `clustd maintenance off` on it."_s},
+        {u"synchronous-differs"_s,
+            u"The value of `synchronous` in a machine's configuration differs from the value "
+            u"that the cluster uses. The cluster keeps its value until all reachable machines "
+            u"agree on a new one."_s,
+            u"Set the value that you want in the configuration file, and run `clustd apply`."_s},
+        {u"admission-waits"_s,
+            u"A machine has joined or left the cluster, but clustd cannot record that in this "
+            u"machine's configuration file. For example, the file is read-only or has changes "
+            u"that were not reloaded."_s,
+            u"Add or remove the entry in `cluster.machines` by hand; `clustd status` prints "
+            u"the exact change. Then run `clustd reload`."_s},
+        {u"reload-waits"_s,
+            u"A reloaded change is waiting for other machines, and the previous drivers keep "
+            u"running in the meantime. A new database, `data_dir` or `run_on` waits until all "
+            u"machines have the change. A database restart waits until the previously "
+            u"restarted server is replicating again."_s,
+            u"Copy the configuration file to the other machines and run `clustd reload` on "
+            u"each. If the cluster is paused, run `clustd resume`. If a restart is waiting, "
+            u"repair the replica that is not replicating."_s},
+        {u"missed-apply"_s,
+            u"The machine runs an older configuration than another machine, because `clustd "
+            u"apply` was interrupted or skipped it."_s,
+            u"Run `clustd apply` on the machine with the newer configuration; `clustd status` "
+            u"names it. If the difference is intended, delete the file `revision` in "
+            u"`state_dir` on the machine with the older configuration, and run `clustd reload` "
+            u"there."_s},
+        {u"drivers-mismatch"_s,
+            u"A driver's `run_on` differs between the machines' configuration files, so the "
+            u"driver may run on more machines than you intend."_s,
+            u"Copy the correct file to all machines, and run `clustd reload` on each."_s},
+        {u"unknown-preference"_s, u"`cluster.prefer` names a machine that is not in the cluster."_s,
+            u"Correct or remove the name in the configuration file, and run `clustd apply`."_s},
+        {u"voter-set-mismatch"_s,
+            u"The machines' configuration files list different voters. The cluster keeps its "
+            u"current voters until the files agree."_s,
+            u"Make the entries of `cluster.machines`, including each `role`, identical in all "
+            u"files. Then run `clustd reload` on each machine."_s},
+        {u"timing-mismatch"_s,
+            u"`failover_within` or `timing` on the machine differs from the master's. The "
+            u"master's values apply to the whole cluster."_s,
+            u"Set the same values on all machines. Then restart clustd on each machine whose "
+            u"values you changed, the master last."_s},
+        {u"unlisted-master"_s,
+            u"The master is not listed in `cluster.machines` on the machine, so the machine's "
+            u"replica does not replicate from it."_s,
+            u"Add the master to `cluster.machines` on the machine, and run `clustd reload`."_s},
+        {u"access-mismatch"_s,
+            u"`access.revoked` differs between the machines, so a revoked token still works on "
+            u"some of them."_s,
+            u"Make the list identical in all configuration files, and run `clustd reload` on "
+            u"each machine."_s},
+        {u"id-mismatch"_s,
+            u"The machine that answers at an address in `cluster.machines` has a different id "
+            u"than that entry specifies."_s,
+            u"Correct the `id` or the `uri` of the entry, and run `clustd reload`."_s},
+        {u"role-mismatch"_s,
+            u"Two configuration files disagree about a machine's `role`, for example whether "
+            u"it is a voter or a witness."_s,
+            u"Give the machine the same `role` in all files, and run `clustd reload` on each "
+            u"machine."_s},
+        {u"duplicate-entry"_s,
+            u"Two entries in `cluster.machines` are addresses of the same machine."_s,
+            u"Remove one of the entries, and run `clustd reload`."_s},
+        {u"own-id"_s,
+            u"An entry in `cluster.machines` that should be another machine leads to this "
+            u"machine, or to a machine with the same id."_s,
+            u"Correct the address of the entry. If two machines have the same id, give each "
+            u"its own `id`."_s},
+    };
+}
+
+QList<AlarmText> connectionAlarms()
+{
+    return {
+        {u"duplicate-id"_s,
+            u"Two running machines have the same id. One of them may be a clone of the other."_s,
+            u"Stop clustd on one of the two machines, and give it a different `id` or host "
+            u"name. Never run a copy of a cluster member: that can cause split brain."_s},
+        {u"cloned-machine"_s,
+            u"The same clustd process appears to connect from two IP addresses. Either that "
+            u"machine has two addresses, or a running virtual machine was cloned."_s,
+            u"If both addresses belong to one machine, you can ignore the alarm. Otherwise, "
+            u"stop the clone immediately."_s},
+        {u"unknown-machine"_s,
+            u"A machine that has the cluster secret is connecting, but it is not a member of "
+            u"the cluster. clustd ignores it."_s,
+            u"If it is a new machine, add it to `cluster.machines` in all files and run "
+            u"`clustd reload` on each machine. If you have removed it from the cluster, stop "
+            u"clustd on it. If it is not your machine, the secret has leaked. Rotate it as "
+            u"described for a stolen secret in [SECURITY.md](SECURITY.md#rotate-the-secret)."_s},
+        {u"foreign-state"_s,
+            u"A machine has the state file of a different cluster, so clustd ignores it. The "
+            u"cause is a moved disk, a copied `state_dir` or a wrong address in "
+            u"`cluster.machines`."_s,
+            u"If the address is wrong, correct it. Otherwise, you usually need to do nothing: "
+            u"the machine renames the file to `vote.foreign` and joins when it hears from the "
+            u"master. If there is no master, or that machine follows a different one, stop "
+            u"clustd on it. Then delete `vote` and `commitment` in its `state_dir`, and start "
+            u"clustd again."_s},
+        {u"unknown-key"_s,
+            u"Another machine uses a different cluster secret, so the two machines cannot "
+            u"connect."_s,
+            u"Set the same `cluster.secret` on both machines, and run `clustd reload` on the "
+            u"one that you changed."_s},
+        {u"not-authentic"_s,
+            u"A peer failed to authenticate. Either its secret is wrong, or this is an "
+            u"intrusion attempt."_s,
+            u"Look up the peer's address with `clustd status`. If it is your machine, check "
+            u"its secret and its address in `cluster.machines`. If it is not, block it in the "
+            u"firewall."_s},
+        {u"wrong-cluster"_s,
+            u"Another machine has a different `cluster.name`, so the two machines do not "
+            u"connect."_s,
+            u"If that machine belongs to this cluster, correct its `cluster.name`. Otherwise, "
+            u"correct the address in `cluster.machines`."_s},
+        {u"revoked"_s,
+            u"Another machine no longer accepts connections from this one. Its "
+            u"`access.revoked` lists this machine, or a reload has removed the secret that "
+            u"this machine uses."_s,
+            u"If the machine should be a member, remove it from `access.revoked` on the other "
+            u"machine and run `clustd reload` there. Also check that both machines have the "
+            u"same secret."_s},
+        {u"version"_s,
+            u"Another machine uses an incompatible version of clustd's network protocol, so "
+            u"the two machines cannot connect."_s,
+            u"Upgrade clustd on the machine with the older version: see "
+            u"[UPGRADE.md](UPGRADE.md)."_s},
+        {u"old-secret"_s,
+            u"A connection or an access token still uses a previous cluster secret. The alarm "
+            u"is also raised if a peer runs an older version of clustd, which does not protect "
+            u"a weak secret against guessing."_s,
+            u"Run `clustd status` to see which machine or token is affected. For a machine, "
+            u"give it the current secret and run `clustd reload` there, or upgrade clustd on "
+            u"it. For a token, create a new one with `clustd token`."_s},
+    };
+}
+
+QList<AlarmText> electionAlarms()
+{
+    return {
+        {u"two-masters"_s,
+            u"A master received a heartbeat from a newer master, so **a split brain may have "
+            u"occurred**. clustd has fenced the older master. A clock, a state file or a stop "
+            u"command did not behave as [ELECTION.md](ELECTION.md#assumptions) requires."_s,
+            u"Run `clustd events --event two-masters` to see when it happened, and check the "
+            u"service's data for that period. Look for a state file that was restored from a "
+            u"snapshot or backup, or for a virtual machine that was suspended."_s},
+        {u"invalid-term"_s,
+            u"A machine sent an election number (term) that is impossibly high, so its state "
+            u"file or its memory is corrupt. clustd drops these messages."_s,
+            u"Stop clustd on the machine that sent the term, delete `vote` in its `state_dir`, "
+            u"and start clustd again."_s},
+        {u"adopted"_s,
+            u"An operator has run `clustd adopt` to declare machines permanently lost. This "
+            u"code appears only in the event log, not as a lasting alarm."_s,
+            u"Never start those machines again with their old state: that can cause split "
+            u"brain. Wipe their `state_dir` before you reuse them."_s},
+        {u"etcd-unreachable"_s,
+            u"etcd does not answer the machine, or refuses its requests. The machine cannot "
+            u"take over. If it is master, it stops the service when its lease expires."_s,
+            u"Run `clustd doctor` on the machine, which queries each etcd member. Restore "
+            u"etcd's quorum or the machine's connection to etcd, or correct the endpoints and "
+            u"credentials under `cluster.etcd`."_s},
+        {u"etcd-full"_s,
+            u"etcd's database has reached three quarters of its quota. A full etcd refuses "
+            u"writes, and the cluster then has no master."_s,
+            u"Compact and defragment etcd, and start it with `--auto-compaction-retention=1h`. "
+            u"If it is already full, also run `etcdctl alarm disarm`. See "
+            u"[ETCD.md](ETCD.md#keep-etcd-small)."_s},
+        {u"naive-election"_s,
+            u"The cluster uses `election: naive`, which does not prevent split brain. If the "
+            u"two machines lose contact, both run the service."_s,
+            u"If the service must never run on both machines, add a witness as a third machine "
+            u"and use `election: quorum`."_s},
+        {u"naive-machines"_s,
+            u"The cluster uses `election: naive`, which supports only two machines, but more "
+            u"are configured. The machine does not start the service."_s,
+            u"Use `election: quorum`, or remove the extra machines from `cluster.machines`."_s},
+        {u"both-active"_s,
+            u"A split brain has occurred under `election: naive`: both machines ran the "
+            u"service while they had no contact. clustd has fenced the lower-ranked machine."_s,
+            u"Compare the data that the two machines wrote during that time, and reconcile it "
+            u"by hand. To prevent a repeat, add a witness and use `election: quorum`."_s},
+    };
+}
+
+QList<AlarmText> inGroup(const QString &group, QList<AlarmText> alarms)
+{
+    for (AlarmText &alarm : alarms)
+        alarm.group = group;
+    return alarms;
+}
+
+} // namespace
+
 const QList<AlarmText> &alarmTable()
 {
-    static const QList<AlarmText> alarms{
-        // Alarms about the service
-        {u"service-unhealthy"_s,
-            u"the service fails, and the role cannot move to a machine that could run it; or "
-            u"it has stopped during a pause"_s,
-            u"read what the driver printed (`journalctl -u clustd`); after a pause, `clustd "
-            u"resume`"_s},
-        {u"driver-down"_s,
-            u"a driver with `on_failure: ignore`, or one outside the master, is down"_s,
-            u"read what the driver printed"_s},
-        {u"failback-waits"_s,
-            u"the service has failed on this preferred machine, so `failback` waits: a minute the "
-            u"first time, then 5, 25 ... up to a day"_s,
-            u"repair the machine, then `clustd maintenance off` there"_s},
-        {u"cannot-serve"_s,
-            u"something that the drivers need is missing here, so this machine cannot take over"_s,
-            u"as the text says; clustd checks again within 60 s. If the text is wrong, `clustd "
-            u"driver test NAME start` shows it"_s},
-        {u"replica-not-whole"_s,
-            u"the copy of the data on this machine is being rewound or fetched anew, or is another "
-            u"database; it does not become master until that is over"_s,
-            u"wait; if it does not end, as the text says"_s},
-        {u"replica-not-streaming"_s,
-            u"the replica on this machine has received nothing from the master's database for "
-            u"10 s, so new writes are not copied to it"_s,
-            u"as the text says, which has the reason that the master's server gives"_s},
-        {u"replay-held-up"_s,
-            u"the replica receives what is written, but does not get on with replaying it: this "
-            u"machine would take over late"_s,
-            u"end what the text names"_s},
-        {u"settings-differ"_s,
-            u"a replica has smaller settings than the primary; it runs with the larger ones"_s,
-            u"set them alike on all machines"_s},
-        {u"differs-from-primary"_s,
-            u"a replica lacks lines of the primary's `pg_hba.conf`, or has another port, archive "
-            u"or "
-            u"preloaded libraries: that would show at the next failover"_s,
-            u"make alike what the text names"_s},
-        {u"collation-differs"_s,
-            u"this machine sorts text otherwise than the database's indexes are sorted"_s,
-            u"see [Upgrades](drivers/postgresql.md#upgrades)"_s},
-        {u"slot-lost"_s,
-            u"a replication slot of another program has not survived the change of the primary"_s,
-            u"create it there; otherwise the alarm ends after an hour"_s},
-        {u"slot-unused"_s, u"WAL is kept for a replication slot that nobody reads"_s,
-            u"start its program, or drop the slot"_s},
-        {u"pooler-settings"_s,
-            u"a PgBouncer has settings with which clients suffer from a failover"_s,
-            u"change what the text names"_s},
-        {u"second-primary"_s, u"somebody has promoted a replica during a pause"_s,
-            u"end the pause: what it wrote since is taken back"_s},
-        {u"replicas-refused"_s,
-            u"`pg_hba.conf` lacks the lines for replicas, and clustd cannot write them"_s,
-            u"add them to whatever writes the file"_s},
-        {u"unsafe-commits"_s,
-            u"with `synchronous: true`, somebody has set that commits do not wait for replicas"_s,
-            u"reset it where the text says"_s},
-        {u"archive-fails"_s,
-            u"the database could not archive its WAL for ten minutes; it keeps all of it, until "
-            u"the disk is full"_s,
-            u"repair the archive"_s},
-        {u"disk-nearly-full"_s, u"a disk of the database has less than a tenth free"_s,
-            u"make room"_s},
-        {u"disk-hangs"_s,
-            u"a disk of the database has not taken a write within `timeouts.check`; after twice "
-            u"that time a primary gives up the role"_s,
-            u"look at the storage, or for a backup that has frozen it"_s},
-        {u"data-damaged"_s, u"a page of the primary has failed its checksum"_s,
-            u"as the text says; `pg_stat_reset()` in that database ends the alarm"_s},
-        {u"pending-restart"_s,
-            u"the primary runs with former settings, or with the PostgreSQL or the libraries "
-            u"from before an upgrade; replicas restart by themselves"_s,
-            u"as the text says: usually `clustd switchover`, at a moment that suits you"_s},
-        {u"no-synchronous-standby"_s,
-            u"no replica confirms what the database writes, so its clients wait"_s,
-            u"see in `clustd status` why the replicas do not run"_s},
-        {u"stop-failed"_s,
-            u"not even a forced stop ended the service. No other machine takes over; clustd "
-            u"tries again within a minute"_s,
-            u"**stop it by hand, or reset the machine.** If the stop command is wrong, correct "
-            u"the program that it calls; a changed configuration counts only after a restart "
-            u"of clustd"_s},
-        {u"stop-broken"_s,
-            u"a `stop` fails although nothing is running: the role could not leave this "
-            u"machine, and after a crash it could not rejoin"_s,
-            u"correct the command, which is tried every minute; after a change of the "
-            u"configuration, restart clustd"_s},
-        {u"cleanup-incomplete"_s, u"something of a previous run may still be running here"_s,
-            u"stop what the text names; clustd looks again every 10 s"_s},
-        {u"address-conflict"_s,
-            u"another machine also answers for a floating address: one that does not run clustd, "
-            u"or where it cannot be removed"_s,
-            u"run the command of the text there, or use another address; the alarm clears some "
-            u"seconds later"_s},
-        {u"assignment-unconfirmed"_s,
-            u"a provider's API does not confirm that the address is assigned to the master"_s,
-            u"check the provider's status, its request limit and the token; clustd keeps trying, "
-            u"and does not move the service"_s},
-        {u"job-failed"_s, u"the most recent run of a timer's job failed; the timer keeps running"_s,
-            u"read the job's log in systemd's journal; the alarm clears when a run succeeds, or "
-            u"after "
-            u"`systemctl reset-failed`"_s},
-        {u"job-skipped"_s,
-            u"a timer was due around a change of master, so that run may have been skipped or "
-            u"interrupted"_s,
-            u"if the previous master did not complete the run, start the job on the master; the "
-            u"alarm clears with the next run, or after 5 minutes"_s},
-        {u"address-unreachable"_s,
-            u"the master has a virtual IP, but another machine gets no answer from it, so clients "
-            u"probably get none either"_s,
-            u"if the network filters ARP, as most providers do, move the address with the "
-            u"provider's API; if only clustd's port is blocked at that address, open it or set "
-            u"`probe: false`"_s},
-        // Alarms about this machine
-        {u"recovering"_s,
-            u"first start, or the state file is lost: this machine waits for the ones named"_s,
-            u"start them; `clustd adopt` if they are gone for good"_s},
-        {u"state-disk"_s,
-            u"`state_dir` or the directory of the fence plan is full (less than 64 KiB free), "
-            u"read-only, hung or moved, or its files were deleted. The machine hands over and "
-            u"cannot be master. After a deletion, or if a vote cannot be stored, clustd "
-            u"restarts there"_s,
-            u"as the text says"_s},
-        {u"settings-lost"_s, u"maintenance and pause could not be read or stored"_s,
-            u"repair the disk of `state_dir`; set maintenance again"_s},
-        {u"journal-failed"_s,
-            u"events are only kept in memory until their file can be written again"_s,
-            u"free up disk space, or change `log.journal`"_s},
-        {u"slow-disk"_s,
-            u"storing the vote took longer than `timing.write`, and has not been faster since"_s,
-            u"use a faster disk for `state_dir`, or a higher `failover_within`"_s},
-        {u"near-miss"_s,
-            u"within the last hour, a stall of the master or of the network used more than half of "
-            u"the tolerated stall. The service was not moved, and `clustd status` still says OK"_s,
-            u"remove the cause, or set the `failover_within` that the alarm names"_s},
-        {u"http-failed"_s,
-            u"clustd cannot listen on `http.bind` or `http.agent`, so load balancers take this "
-            u"machine for down"_s,
-            u"as the text says; clustd tries again every 5 s"_s},
-        {u"notify-failed"_s,
-            u"this machine cannot notify people in one of the configured ways; the others do it"_s,
-            u"as the text says, then `clustd notify test`"_s},
-        {u"certificate-expires"_s,
-            u"a certificate of the configuration, or of etcd, expires within two weeks (one "
-            u"that is valid for less than three days: in the last quarter of that time)"_s,
-            u"renew it in its place"_s},
-        {u"guard-unresponsive"_s,
-            u"the guard does not answer, so this machine hands over and cannot be master"_s,
-            u"`kill -CONT` if it was stopped, else restart clustd"_s},
-        {u"guard-refused"_s, u"the guard did not accept the fence plan, so nothing starts here"_s,
-            u"see its line in the log; usually `state_dir` is not writable"_s},
-        {u"advise"_s, u"clustd runs with `--advise` here: as master it would start nothing"_s,
-            u"restart it without; until then, `clustd maintenance on`"_s},
-        {u"upgrade-failed"_s,
-            u"the installed version does not take over; the previous one keeps running"_s,
-            u"as the text says"_s},
-        // Alarms about the configuration
-        {u"config-invalid"_s,
-            u"the configuration has errors, or a renewed certificate, password or token cannot "
-            u"be used. The last valid version is in use"_s,
-            u"`clustd check`, correct the file, `clustd reload`"_s},
-        {u"restart-required"_s, u"keys were changed that only a restart applies"_s,
-            u"restart clustd there, on one machine after the other, the master last"_s},
-        {u"single-voter"_s,
-            u"the cluster has one voter so far, so nobody takes over if that fails"_s,
-            u"`clustd invite`, for three machines in all; a small host will do as a witness"_s},
-        {u"leave-unfinished"_s, u"`clustd leave` has begun on a machine and has not finished"_s,
-            u"run it again there, or cancel it with `clustd maintenance off`"_s},
-        {u"synchronous-differs"_s,
-            u"`synchronous` in a machine's configuration is not what the cluster has committed to; "
-            u"the committed setting stays in force"_s,
-            u"run `clustd apply` with the configuration that you want"_s},
-        {u"admission-waits"_s,
-            u"a machine has joined or left, and clustd cannot write that into the file here"_s,
-            u"make the change that the alarm shows, and reload"_s},
-        {u"job-ended"_s, u"the program of `run` has ended with 0, and is not run again"_s,
-            u"use a [timer](drivers/systemd.md); for a service, set `restarts` or `check`"_s},
-        {u"reload-waits"_s,
-            u"a reload has brought a database, another `data_dir` or another `run_on`, which wait "
-            u"for the other machines; the former drivers go on meanwhile. A restart of the "
-            u"database also waits until the server before it replicates again"_s,
-            u"copy the file to those named, and reload there; or repair that server"_s},
-        {u"missed-apply"_s,
-            u"a `clustd apply` was interrupted or left this machine out, so it runs an older "
-            u"configuration"_s,
-            u"`clustd apply` on the machine named. If the difference is intended, delete "
-            u"`revision` in `state_dir` here, and reload"_s},
-        {u"drivers-mismatch"_s, u"a driver's `run_on` differs between machines"_s,
-            u"make the files agree, and reload"_s},
-        {u"unknown-preference"_s,
-            u"`cluster.prefer` names a machine that this cluster does not have"_s,
-            u"correct it in every file, and reload"_s},
-        {u"voter-set-mismatch"_s,
-            u"the files name different voters; the current voter set stays in force"_s,
-            u"make `machines` and `role` agree, and reload"_s},
-        {u"timing-mismatch"_s,
-            u"`failover_within` or `timing` differs from the master's, whose times count for all"_s,
-            u"make them alike, and restart clustd where they were changed, the master last"_s},
-        {u"unlisted-master"_s,
-            u"the master is missing in `machines` here, so a replica on this machine does not "
-            u"follow it"_s,
-            u"add it, and reload"_s},
-        {u"access-mismatch"_s,
-            u"`access.revoked` differs, so a revoked token still works somewhere"_s,
-            u"make the lists agree, and reload"_s},
-        {u"id-mismatch"_s, u"the machine at an address has another id than configured"_s,
-            u"correct the `id` or `uri` of that entry"_s},
-        {u"role-mismatch"_s, u"a machine has another role here than in its own file"_s,
-            u"make the files agree"_s},
-        {u"duplicate-entry"_s, u"two entries of `machines` lead to one machine"_s, u"remove one"_s},
-        {u"own-id"_s, u"an address in `machines` leads to this machine, or to one with its id"_s,
-            u"correct the address; give each machine its own `id`"_s},
-        // Alarms about other machines
-        {u"duplicate-id"_s, u"two machines with one id are running"_s,
-            u"stop one and change its `id`; never run a copy of a machine"_s},
-        {u"cloned-machine"_s, u"one daemon connects from two addresses"_s,
-            u"harmless if the machine has two; else it was cloned: stop the copy"_s},
-        {u"unknown-machine"_s,
-            u"a machine has the secret, but no file names it, so it is ignored"_s,
-            u"a new one: add it to `machines` everywhere, and reload. A removed one: stop "
-            u"clustd there. Not yours: [change the secret](SECURITY.md#change-the-secret), as "
-            u"after a theft"_s},
-        {u"foreign-state"_s,
-            u"a machine has the state of another cluster, because of a moved disk, a copied "
-            u"`state_dir` or a wrong address. It is ignored"_s,
-            u"usually nothing: it sets that state aside (`vote.foreign`) and joins. Without a "
-            u"master, or if it has its own: stop it, delete its `vote` and `commitment`, start it"_s},
-        {u"unknown-key"_s, u"a machine uses another secret"_s, u"use the same secret on both"_s},
-        {u"not-authentic"_s, u"a machine failed to authenticate, or somebody is trying"_s,
-            u"check its secret and address"_s},
-        {u"wrong-cluster"_s, u"a machine has another `cluster.name`"_s,
-            u"correct the name or the address"_s},
-        {u"revoked"_s, u"that machine refuses this one"_s,
-            u"remove it from `access.revoked` there"_s},
-        {u"version"_s, u"the other side does not speak this version of the protocol"_s,
-            u"upgrade it"_s},
-        {u"old-secret"_s,
-            u"a connection or token still uses an earlier secret, or an older release that "
-            u"does not protect a weak one"_s,
-            u"reload or upgrade that machine; create the token again"_s},
-        // Alarms about the election
-        {u"two-masters"_s,
-            u"a master heard a newer one: a clock, a state file or a stop did not behave as "
-            u"[assumed](ELECTION.md#assumptions). The older one has stopped by force"_s,
-            u"look for a restored state file or a suspended virtual machine"_s},
-        {u"invalid-term"_s,
-            u"a machine sent a term that no election can reach: its state file or memory is "
-            u"damaged"_s,
-            u"stop it, delete its `vote`, start it"_s},
-        {u"adopted"_s, u"only an event: an operator declared machines gone for good"_s,
-            u"they must never come back with their old state"_s},
-        {u"etcd-unreachable"_s,
-            u"etcd does not answer this machine, or refuses it. It cannot take over; a master "
-            u"stops at the end of its lease"_s,
-            u"as the text says; `clustd doctor` asks each member of etcd"_s},
-        {u"etcd-full"_s,
-            u"etcd's database takes three quarters of its quota; a full etcd refuses writes, "
-            u"and then there is no master"_s,
-            u"see [Keep etcd small](ETCD.md#keep-etcd-small)"_s},
-        {u"naive-election"_s, u"`election: naive` is in use: two masters are possible"_s,
-            u"add a witness and use `quorum`, if that must not happen"_s},
-        {u"naive-machines"_s, u"`naive` only: there is a third machine"_s,
-            u"use `quorum`, or remove one"_s},
-        {u"both-active"_s,
-            u"`naive` only: both machines were active while they had no contact. The later in "
-            u"order has stopped by force"_s,
-            u"reconcile what both have written"_s},
-    };
+    static const QList<AlarmText> alarms = inGroup(u"The service"_s, serviceAlarms())
+        + inGroup(u"The virtual IP"_s, virtualIpAlarms())
+        + inGroup(u"PostgreSQL and PgBouncer"_s, databaseAlarms())
+        + inGroup(u"The machine"_s, machineAlarms())
+        + inGroup(u"The configuration"_s, configurationAlarms())
+        + inGroup(u"Connections to other machines"_s, connectionAlarms())
+        + inGroup(u"The election"_s, electionAlarms());
     return alarms;
 }
 

@@ -5,13 +5,14 @@
 
 namespace clustd::control {
 
-/// The documentation of one alarm in clustd-alarms(7). The texts are Markdown, without the final
-/// full stop.
+/// The documentation of one alarm in docs/ALARMS.md and clustd-alarms(7). The texts are complete
+/// sentences in Markdown, and must be usable by a reader who knows only the code of the alarm.
 struct AlarmText
 {
     QString code; ///< The alarm code. It must never change, because scripts depend on it.
     QString meaning;
     QString remedy;
+    QString group = {}; ///< The heading under which the alarm is listed.
 };
 
 /// All alarms that a machine can raise. Thread: any.

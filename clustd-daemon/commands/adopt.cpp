@@ -90,11 +90,13 @@ ExitCode executeAdopt(const Arguments &arguments)
 Command adoptCommand()
 {
     return {.name = u"adopt"_s,
-        .summary = u"Declare machines gone for good, so that this one stops waiting for them"_s,
-        .details = u"For a machine that lost its state file or replaces the only voter, or a first "
-                   u"start that can never complete. Explains the consequences and asks for "
-                   u"confirmation. Without IDs: "
-                   u"all machines it is waiting for."_s,
+        .summary = u"Stop waiting for machines that are permanently lost"_s,
+        .details
+        = u"Use this command if this machine has lost its state file or replaces the only "
+          u"voter, or if the first start of the cluster can never complete. Without an ID, "
+          u"it applies to all machines that this machine is waiting for. It explains the "
+          u"consequences and asks for confirmation. Never start the lost machines again "
+          u"with their old state: that can cause split brain."_s,
         .argumentsSyntax = u"[ID...]"_s,
         .argumentsMax = 64,
         .options = {{u"yes"_s, u"Do not ask for confirmation."_s}},

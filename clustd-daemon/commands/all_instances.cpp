@@ -92,8 +92,8 @@ void printInstanceResults(const std::vector<InstanceResult> &results, Extent ext
 QCommandLineOption allOption()
 {
     return {u"all"_s,
-        u"For every clustd on this machine (see --instance), the worst first; the exit code is the "
-        u"worst."_s};
+        u"Run the command for every clustd instance on this machine (see --instance). "
+        u"The worst result is printed first and determines the exit code."_s};
 }
 
 ExitCode runForAll(const Arguments &arguments, Extent extent)

@@ -168,22 +168,23 @@ ExitCode executeApply(const Arguments &arguments)
 Command applyCommand()
 {
     return {.name = u"apply"_s,
-        .summary = u"Bring a changed configuration to all machines, or to none"_s,
+        .summary = u"Apply a changed configuration on all machines, or on none"_s,
         .details
-        = u"Without FILE: the configuration of this machine, as it was edited. It is "
-          u"checked on every machine, through your ssh; then the changes are shown, and "
-          u"it is put in place and reloaded, on the master last. If one machine refuses it, all "
-          u"keep the "
-          u"former one, which also stays as config.yml.old. Exit code 7: it is unfinished, "
-          u"and the same command finishes it."_s,
+        = u"Without FILE, the command applies the configuration file of this machine. It "
+          u"connects to the other machines over SSH, validates the file on each of them "
+          u"and shows the changes. It then installs and reloads the file, on the master "
+          u"last. If one machine refuses the file, all machines keep the previous "
+          u"configuration. The previous file is saved as config.yml.old. Exit code 7 means "
+          u"that the command did not finish; run it again to complete it."_s,
         .argumentsSyntax = u"[FILE]"_s,
         .argumentsMax = 1,
         .options = sshOptions()
-            + QList<QCommandLineOption>{{u"without"_s,
-                                            u"Leave out this machine; repeat it for each."_s,
+            + QList<QCommandLineOption>{{u"without"_s, u"Skip this machine. May be repeated."_s,
                                             u"ID"_s},
-                {u"new-join-key"_s, u"Replace the join key; a new secret does that too."_s},
-                {u"dry-run"_s, u"Only check, and show what would change."_s},
+                {u"new-join-key"_s,
+                    u"Replace the key that authenticates joining and leaving. Rotating the secret "
+                    u"also replaces it."_s},
+                {u"dry-run"_s, u"Validate the file and show the changes without applying them."_s},
                 Questions::yesOption()},
         .isLocal = true,
         .run = executeApply};

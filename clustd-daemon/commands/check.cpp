@@ -268,20 +268,21 @@ ExitCode executeCheck(const Arguments &arguments)
 Command checkCommand()
 {
     return {.name = u"check"_s,
-        .summary = u"Validate a configuration without starting"_s,
+        .summary = u"Validate a configuration file"_s,
         .details
-        = u"Prints every error and warning, the times derived from failover_within, how many "
-          u"machines may fail, and whether this one can run the service. The last does not "
-          u"change the exit code."_s,
+        = u"The command prints every error and warning, the timeouts derived from "
+          u"failover_within, and the number of machines that may fail. It also reports "
+          u"whether this machine can run the service; that result does not affect the exit "
+          u"code."_s,
         .argumentsSyntax = u"[FILE]"_s,
         .argumentsMax = 1,
         .options
         = {{u"peers"_s,
-               u"Also ask the configured machines, and show where they differ from this file. Exit "
-               u"code 1: something differs, 4: a machine could not be asked."_s},
+               u"Also compare this file with the configuration of the other machines. The exit "
+               u"code is 1 if they differ, and 4 if a machine could not be queried."_s},
             {u"file-only"_s,
-                u"Do not find out whether this machine can run the service, which asks systemd or "
-                u"Docker, and creates a project's missing containers."_s}},
+                u"Do not check whether this machine can run the service. That check queries "
+                u"systemd or Docker, and creates the missing containers of a Compose project."_s}},
         .isLocal = true,
         .run = executeCheck};
 }

@@ -12,9 +12,16 @@ namespace clustd::daemon {
 
 class Arguments;
 
+/// An example for `clustd NAME --help` and the manual page.
+struct Example
+{
+    QString purpose; ///< One sentence that fits on a line.
+    QString commandLine; ///< As it is typed into a shell.
+};
+
 /// One word after `clustd`, as a value: what it is called, what it takes, what it does.
 ///
-/// To add one: a file commands/<name>.cpp with `Command <name>Command()`, its two lines in
+/// To add one: a file commands/<name>.cpp with `Command <name>Command()`, its entry in
 /// command_table.cpp and its source in CMakeLists.txt. The frame parses, answers --help and refuses
 /// wrong use before run() is called.
 struct Command
@@ -42,6 +49,9 @@ struct Command
     /// For the daemon: SIGHUP and what means nothing to it stay held back (util/process_start.h)
     /// until it hears them. Every other command ends by them.
     bool holdsSignals = false;
+
+    QString group = {}; ///< The heading in the list of commands. Set in command_table.cpp.
+    QList<Example> examples = {}; ///< At least one. Set in command_table.cpp.
 };
 
 } // namespace clustd::daemon

@@ -4,7 +4,7 @@
 
 namespace clustd::daemon {
 
-/// Every command of this build; the first one is what `clustd` alone does, if it is called "run".
+/// All commands, in the order of `clustd --help`. The commands of a group are adjacent.
 [[nodiscard]] const std::vector<Command> &commandTable();
 
 } // namespace clustd::daemon

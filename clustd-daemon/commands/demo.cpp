@@ -265,20 +265,23 @@ Command demoCommand()
 {
     Command command;
     command.name = u"demo"_s;
-    command.summary = u"Run three machines on this one, and a service that follows the master"_s;
+    command.summary = u"Run a three-machine demo cluster on this host"_s;
     command.details
-        = u"Three real daemons on loopback, in a temporary directory, with a small web service "
-          u"that runs on the master. Press keys to kill, hang, cut off and restore machines. "
-          u"Everything it starts is gone afterwards, even after ^C or kill -9."_s;
+        = u"The demo starts three real daemons on the loopback interface, in a temporary "
+          u"directory, and a small web service that runs on the master. Press keys to "
+          u"kill, freeze, isolate and restore machines. The demo removes everything that "
+          u"it started, even after Ctrl-C or kill -9."_s;
     QCommandLineOption service(
-        u"service"_s, u"(inside) Be the service, on this port."_s, u"PORT"_s);
-    QCommandLineOption stamps(u"stamps"_s, u"(inside) Append stamps to this file."_s, u"FILE"_s);
+        u"service"_s, u"Internal: run the demo service on this port."_s, u"PORT"_s);
+    QCommandLineOption stamps(
+        u"stamps"_s, u"Internal: append timestamps to this file."_s, u"FILE"_s);
     service.setFlags(QCommandLineOption::HiddenFromHelp);
     stamps.setFlags(QCommandLineOption::HiddenFromHelp);
     command.options
         = {{u"auto"_s,
-               u"Play all failures automatically and print the gaps. Exit code 0: every step "
-               u"succeeded and the service never ran on two machines at once."_s},
+               u"Play all failures automatically and print the downtime of each. The exit code "
+               u"is 0 if every step succeeded and the service never ran on two machines at "
+               u"once."_s},
             {u"plain"_s, u"Print lines instead of a full-screen view."_s},
             {u"keep"_s, u"Keep the directory with logs, configurations and timestamps."_s}, service,
             stamps};

@@ -167,12 +167,14 @@ ExitCode executeDoctor(const Arguments &arguments)
 Command doctorCommand()
 {
     return {.name = u"doctor"_s,
-        .summary = u"Check this machine: configuration, clock, permissions, ports, disk, drivers, "
-                   u"timing"_s,
+        .summary = u"Diagnose problems on this machine"_s,
         .details
-        = u"Prints ok, warning or error for each, with the remedy. Changes nothing. Exit code 1: "
-          u"there is an error, 3: the configuration was refused. Checks in the environment of the "
-          u"running daemon, so run it as the daemon's user or as root."_s,
+        = u"The command checks the configuration, clock, permissions, ports, disk, drivers "
+          u"and timing. It prints ok, warning or error for each check, and how to fix each "
+          u"problem. It starts and stops no service. The checks run in the environment of "
+          u"the running daemon, so run the command as root or as the daemon's user. The "
+          u"exit code is 1 if a check found an error, and 3 if the configuration is "
+          u"invalid."_s,
         .options = {allOption()},
         .isLocal = true,
         .run = executeDoctor};

@@ -209,13 +209,15 @@ ExitCode executeDrill(const Arguments &arguments)
 Command drillCommand()
 {
     return {.name = u"drill"_s,
-        .summary = u"Rehearse: move the role to another machine and back, and measure the gaps"_s,
-        .details = u"Two planned switchovers; the service stops and starts each time. Refused if "
-                   u"there is an alarm (except naive-election), or if no further machine may fail. "
-                   u"Exit code 1: a "
-                   u"switchover did not happen or the virtual IP did not answer, 7: not in time."_s,
-        .options = {{u"to"_s, u"The machine to move to (default: the next in order)."_s, u"ID"_s},
-            {u"wait"_s, u"How long each way may take (30s, at most 10m)."_s, u"TIME"_s}},
+        .summary = u"Switch over and back as a test, and measure the downtime"_s,
+        .details = u"A drill consists of two switchovers. Each one stops and starts the service, "
+                   u"which causes a short downtime. The command refuses to run if an alarm other "
+                   u"than naive-election is raised, or if the cluster cannot lose another machine. "
+                   u"The exit code is 1 if a switchover failed or the virtual IP did not answer, "
+                   u"and 7 if a switchover timed out."_s,
+        .options
+        = {{u"to"_s, u"Switch over to this machine (default: the next candidate)."_s, u"ID"_s},
+            {u"wait"_s, u"Timeout for each switchover (default: 30s, at most 10m)."_s, u"TIME"_s}},
         .run = executeDrill};
 }
 

@@ -289,18 +289,21 @@ ExitCode executeDriver(const Arguments &arguments)
 Command driverCommand()
 {
     return {.name = u"driver"_s,
-        .summary = u"Run one action of a driver by hand, or describe a type of driver"_s,
+        .summary = u"Test a driver, or describe a driver type"_s,
         .details
-        = u"describe: the keys of a driver type, or the parameters of an OCF agent; list-agents: "
-          u"the OCF agents installed here. test: runs the action as the daemon would, with its "
-          u"environment, directory, user, permissions and limits, and with the driver's timeout. A "
-          u"service that cannot outlive its daemon is started and stopped again. Refused if it "
-          u"would interfere with the cluster: start and stop on a master or while there is one, or "
-          u"if no daemon responds. Exit code 1: the action failed or was refused."_s,
+        = u"'describe' lists the keys of a driver type or the parameters of an OCF agent. "
+          u"'list-agents' lists the installed OCF agents. 'test' runs one action of a "
+          u"driver as the daemon would: with the same environment, directory, user, "
+          u"permissions, limits and timeout. A service that cannot outlive the daemon is "
+          u"started and then stopped again. To protect the cluster, 'start' and 'stop' are "
+          u"refused while any machine is master, or if no daemon responds. The exit code "
+          u"is 1 if the action failed or was refused."_s,
         .argumentsSyntax = u"test NAME start|stop|check, describe TYPE|AGENT, list-agents"_s,
         .argumentsMin = 1,
         .argumentsMax = 3,
-        .options = {{u"force"_s, u"Do it anyway: the service may run twice, or stop."_s}},
+        .options = {{u"force"_s,
+            u"Run the action even if it is unsafe. This can cause split brain or stop the "
+            u"service."_s}},
         .isLocal = true,
         .run = executeDriver};
 }

@@ -122,19 +122,23 @@ Result<QDateTime> readMoment(const QString &text, const QDateTime &now)
 
 QList<QCommandLineOption> eventChoiceOptions()
 {
-    return {
-        {u"since"_s,
-            u"Only events from this time on: 1h, 08:30, 2026-11-25, '2026-11-25 08:30:00' (local "
-            u"time; add Z for UTC); or after the event with this number."_s,
-            u"TIME|SEQ"_s},
-        {u"until"_s, u"Only events up to this time."_s, u"TIME"_s},
-        {u"machine"_s, u"Only events of this machine, or about it; repeatable."_s, u"ID"_s},
-        {u"event"_s, u"Only events with this name, or alarms with this code; repeatable."_s,
+    return {{u"since"_s,
+                u"Show only events from this time on, e.g. 1h, 08:30, 2026-11-25 or '2026-11-25 "
+                u"08:30:00' (local time; add Z for UTC), or after the event with this sequence "
+                u"number."_s,
+                u"TIME|SEQ"_s},
+        {u"until"_s, u"Show only events up to this time."_s, u"TIME"_s},
+        {u"machine"_s, u"Show only events from or about this machine. May be repeated."_s, u"ID"_s},
+        {u"event"_s,
+            u"Show only events with this name, or alarms with this code. May be repeated."_s,
             u"NAME"_s},
-        {u"driver"_s, u"Only events of this driver; repeatable."_s, u"NAME"_s},
-        {u"severity"_s, u"Only events that matter at least this much."_s,
+        {u"driver"_s, u"Show only events of this driver. May be repeated."_s, u"NAME"_s},
+        {u"severity"_s, u"Show only events of this severity or higher."_s,
             control::severityNames().join(u'|')},
-        {u"limit"_s, u"At most this many: the newest, or the first after --since SEQ."_s, u"N"_s}};
+        {u"limit"_s,
+            u"Show at most this many events: the newest ones, or the first ones after "
+            u"--since SEQ."_s,
+            u"N"_s}};
 }
 
 Result<EventChoice> readEventChoice(const Arguments &arguments, const QDateTime &now)

@@ -226,17 +226,19 @@ ExitCode executeEvents(const Arguments &arguments)
 Command eventsCommand()
 {
     return {.name = u"events"_s,
-        .summary = u"Print the cluster's timeline, from all machines"_s,
+        .summary = u"Print the event log of the cluster"_s,
         .details
-        = u"In chronological order; the newest 200 unless --since or --limit is given. "
-          u"With --follow, also new events as they arrive. With --json, one object per "
-          u"line. With --stories, one line for each failover, switchover or outage instead of its "
-          u"events. If this machine is cut off or does not respond, the events that another "
-          u"machine "
-          u"knows are shown as well, without numbers, but not with --follow or --json."_s,
-        .options = QList<QCommandLineOption>{{{u"f"_s, u"follow"_s},
-                                                 u"Keep printing new events until interrupted."_s},
-                       {u"stories"_s, u"Print what happened, one line for all events of it."_s}}
+        = u"The command prints the events of all machines in chronological order. It "
+          u"prints the newest 200 unless --since or --limit is given. With --json, it "
+          u"prints one object per line. If this machine is isolated or does not respond, "
+          u"the command also shows the events that another machine knows, without sequence "
+          u"numbers; --follow and --json turn this off."_s,
+        .options
+        = QList<QCommandLineOption>{{{u"f"_s, u"follow"_s},
+                                        u"Keep printing new events until interrupted."_s},
+              {u"stories"_s,
+                  u"Print one line per incident (failover, switchover or outage) instead of its "
+                  u"events."_s}}
             + eventChoiceOptions(),
         .run = executeEvents};
 }

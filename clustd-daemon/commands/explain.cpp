@@ -40,10 +40,12 @@ ExitCode executeExplain(const Arguments &arguments)
 Command explainCommand()
 {
     return {.name = u"explain"_s,
-        .summary = u"Explain why this machine is (not) master, or why an event happened"_s,
+        .summary = u"Explain this machine's state, or why an event happened"_s,
         .details
-        = u"SEQ is the number of an event, as 'clustd events' prints it first. What led to "
-          u"it follows, up to the first cause that is known."_s,
+        = u"Without SEQ, the command explains why this machine is or is not master. SEQ is "
+          u"the sequence number of an event, which 'clustd events' prints in the first "
+          u"column. With SEQ, the command prints the events that led to that event, back "
+          u"to the first known cause."_s,
         .argumentsSyntax = u"[SEQ]"_s,
         .argumentsMax = 1,
         .run = executeExplain};

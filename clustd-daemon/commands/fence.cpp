@@ -61,16 +61,17 @@ ExitCode executeFence(const Arguments &arguments)
 Command fenceCommand()
 {
     return {.name = u"fence"_s,
-        .summary = u"Stop whatever a killed clustd has left running"_s,
+        .summary = u"Stop the services that a killed clustd has left running"_s,
         .details
-        = u"Carries out the fence plan that the guard keeps while the service is active: kills the "
-          u"processes, then runs the fence commands. Meant for ExecStopPost= of a service manager; "
-          u"every start does the same first. Refused while clustd is running here. Exit code 1: "
-          u"something is still running."_s,
-        .options = {{u"within"_s, u"How long to try (30s)."_s, u"TIME"_s},
+        = u"While the service is active, clustd keeps a fence plan: a file that says how "
+          u"to stop the service. This command kills the processes in the plan and then "
+          u"runs its fence commands. It is meant for ExecStopPost= in a service manager; "
+          u"clustd also does this whenever it starts. The command is refused while clustd "
+          u"is running on this machine. The exit code is 1 if something is still running."_s,
+        .options = {{u"within"_s, u"Give up after this time (default: 30s)."_s, u"TIME"_s},
             {u"plan-directory"_s,
-                u"The directory with the plan, instead of the one given by the configuration or "
-                u"$RUNTIME_DIRECTORY."_s,
+                u"Read the fence plan from this directory (default: from the configuration or "
+                u"$RUNTIME_DIRECTORY)."_s,
                 u"DIR"_s}},
         .isLocal = true,
         .run = executeFence};

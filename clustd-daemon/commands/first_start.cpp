@@ -38,9 +38,11 @@ FirstStart::FirstStart(const Arguments &arguments, const NewConfigFile &file, Un
 QList<QCommandLineOption> FirstStart::options()
 {
     return {{u"replace-keepalived"_s,
-                u"End a keepalived that moves the same address here, and leave the address up."_s},
-        {u"force"_s, u"Replace an existing configuration; it is kept as FILE.old."_s},
-        {u"no-start"_s, u"Only write the configuration."_s}, ifNeededOption(),
+                u"If keepalived manages the same virtual IP on this machine, stop it and keep "
+                u"the virtual IP up."_s},
+        {u"force"_s,
+            u"Replace an existing configuration file. The old file is kept as FILE.old."_s},
+        {u"no-start"_s, u"Write the configuration, but do not start clustd."_s}, ifNeededOption(),
         Questions::yesOption()};
 }
 

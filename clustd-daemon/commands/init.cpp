@@ -412,37 +412,43 @@ Command initCommand()
 {
     Command command;
     command.name = u"init"_s;
-    command.summary = u"Begin a cluster on this machine, with what runs here"_s;
+    command.summary = u"Create a cluster and take over the services on this machine"_s;
     command.details
-        = u"Run it on ONE machine. It creates the secret and the configuration "
-          u"(/etc/clustd/config.yml, or --config FILE), starts clustd if systemd has its unit, and "
-          u"prints the lines with which others join. Units and containers go on running; a "
-          u"database restarts once. On a terminal, it asks for what the options do not say. An "
-          u"ADDRESS is 10.0.0.2, 10.0.0.2:3001 or NAME=10.0.0.2. With --instance NAME it sets up "
-          u"one more clustd beside those that are here, on the next free port. Exit code 7: it is "
-          u"unfinished, and the same command finishes it."_s;
+        = u"Run this command on one machine only. It creates the cluster secret and the "
+          u"configuration file (/etc/clustd/config.yml, or --config FILE), starts clustd "
+          u"if its systemd unit is installed, and prints join commands for the other "
+          u"machines. Units and containers keep running; a database restarts once. On a "
+          u"terminal, it prompts for the settings that the options do not give. Write a "
+          u"machine's ADDRESS as 10.0.0.2, 10.0.0.2:3001 or NAME=10.0.0.2. With --instance "
+          u"NAME, it sets up an additional clustd instance on the next free port. Exit "
+          u"code 7 means that the command did not finish; run it again to complete it."_s;
     command.options = QList<QCommandLineOption>{
-        {u"vip"_s, u"A floating address for the master, e.g. 10.0.0.100/24."_s, u"ADDRESS"_s},
-        {u"service"_s, u"A systemd unit to run, e.g. nginx or backup.timer; repeat it for each."_s,
+        {u"vip"_s, u"The virtual IP that follows the master, e.g. 10.0.0.100/24."_s, u"ADDRESS"_s},
+        {u"service"_s, u"A systemd unit to manage, e.g. nginx or backup.timer. May be repeated."_s,
             u"UNIT"_s},
-        {u"once"_s, u"The units run on the master alone (default)."_s},
+        {u"once"_s, u"Run the units on the master only (default)."_s},
         {u"everywhere"_s,
-            u"The units run on all machines, and only the address moves: for a web server or proxy."_s},
+            u"Run the units on all machines and move only the virtual IP. This suits a web "
+            u"server or proxy."_s},
         {u"no-check"_s, u"Do not probe the ports of the units, and write no health check."_s}};
     for (const TypeOption &option : typeOptions())
         command.options += QCommandLineOption(option.name, option.description, option.valueName);
     const QList<QCommandLineOption> machineOptions{
         {u"address"_s,
-            u"This machine, as the others reach it (default: its address beside the floating one, or its only one)."_s,
+            u"The address at which the other machines reach this one (default: its address "
+            u"in the subnet of the virtual IP, or its only address)."_s,
             u"ADDRESS"_s},
         {u"interface"_s,
-            u"The interface for the floating address (default: the one in its network)."_s,
+            u"The network interface for the virtual IP (default: the one in its subnet)."_s,
             u"NAME"_s},
         {u"machine"_s,
-            u"Another machine; repeat it for each. The lines are then for these alone."_s,
+            u"The address of another machine. May be repeated. Only these machines can then "
+            u"use the join commands."_s,
             u"ADDRESS"_s},
         {u"prefer"_s,
-            u"The machine that should be master, by its host name; repeat it for the next best. It also sets failback: 5m, and each failback is a switchover."_s,
+            u"The host name of the preferred master. Repeat the option for the next choices. "
+            u"It also sets failback: 5m; each failback is a switchover with a short "
+            u"downtime."_s,
             u"NAME"_s}};
     command.options += machineOptions + FirstStart::options();
     command.isLocal = true;

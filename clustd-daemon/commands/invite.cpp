@@ -124,16 +124,19 @@ ExitCode executeInvite(const Arguments &arguments)
 Command inviteCommand()
 {
     return {.name = u"invite"_s,
-        .summary = u"Print the lines with which other machines join this cluster"_s,
+        .summary = u"Print join commands for new machines"_s,
         .details
-        = u"For each MACHINE (its id, host or address), or for all that are in the configuration "
-          u"but not connected, or else for as many new ones as make three. Whoever runs such a "
-          u"line first gets the configuration, with the secret: within an hour, and only until "
-          u"clustd is restarted here."_s,
+        = u"The command prints a join command for each MACHINE, given by its id, host name "
+          u"or address. Without MACHINE, it prints one for each configured machine that is "
+          u"not connected; if there is none, it prints enough to bring the cluster to "
+          u"three machines. Treat a join command like a password: whoever runs it first "
+          u"receives the configuration, including the cluster secret. It expires after an "
+          u"hour, or when clustd restarts on this machine."_s,
         .argumentsSyntax = u"[MACHINE...]"_s,
         .argumentsMax = 64,
         .options = {{u"new"_s,
-            u"For a machine that the configuration does not list. With MACHINE: for one that takes that name at another address."_s}},
+            u"Invite a machine that the configuration does not list. With MACHINE, invite a "
+            u"replacement that takes that name at a different address."_s}},
         .isLocal = true,
         .run = executeInvite};
 }

@@ -67,11 +67,12 @@ ExitCode executeIsMaster(const Arguments &arguments)
 Command isMasterCommand()
 {
     return {.name = u"is-master"_s,
-        .summary = u"For scripts: exit with 0 on the active master, with 1 elsewhere"_s,
-        .details = u"Prints nothing and answers at once: 0 only while the lease of this machine is "
-                   u"valid and "
-                   u"its drivers have started; 1 also if no daemon is running here. As a cron job: "
-                   u"'clustd is-master && /usr/local/bin/backup'."_s,
+        .summary = u"Exit with 0 on the active master and with 1 elsewhere"_s,
+        .details
+        = u"This command is meant for scripts and cron jobs. It prints nothing and does "
+          u"not wait for an election. The exit code is 0 only while this machine holds a "
+          u"valid lease and its drivers have started. It is 1 otherwise, even if clustd is "
+          u"not running on this machine."_s,
         .run = executeIsMaster};
 }
 

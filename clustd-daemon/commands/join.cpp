@@ -427,25 +427,28 @@ ExitCode executeJoin(const Arguments &arguments)
 Command joinCommand()
 {
     return {.name = u"join"_s,
-        .summary = u"Add this machine to a cluster: copy its configuration and start"_s,
-        .details = u"'clustd init' and 'clustd invite' print the complete line. It first says all "
-                   u"that is missing here, and changes nothing then; it may be typed again. "
-                   u"ADDRESS is the machine where they ran: 10.0.0.1, 10.0.0.1:3001 or "
-                   u"ws://10.0.0.1:3001. Without TOKEN, it is read from standard input, where "
-                   u"other users cannot see it. "
-                   u"Exit code 5: another machine has used the token, or it has expired. "
-                   u"Exit code 7: it is unfinished, and the same line finishes it."_s,
+        .summary = u"Add this machine to a cluster"_s,
+        .details = u"The command copies the cluster's configuration and starts clustd. 'clustd "
+                   u"init' and 'clustd invite' print the complete join command. If prerequisites "
+                   u"are missing, the command lists them and changes nothing; fix them and run it "
+                   u"again. ADDRESS is the machine that printed the join command: 10.0.0.1, "
+                   u"10.0.0.1:3001 or ws://10.0.0.1:3001. If you omit TOKEN, it is read from "
+                   u"standard input, which hides it from other users. Exit code 5 means that the "
+                   u"token has expired or another machine has used it. Exit code 7 means that the "
+                   u"command did not finish; run it again to complete it."_s,
         .argumentsSyntax = u"ADDRESS [TOKEN]"_s,
         .argumentsMin = 1,
         .argumentsMax = 2,
         .options
         = QList<QCommandLineOption>{{u"witness"_s,
-                                        u"This machine only votes, and runs no service."_s},
+                                        u"Join as a witness, which votes but runs no service."_s},
               {u"address"_s,
-                  u"This machine, as the others reach it (default: its address towards ADDRESS)."_s,
+                  u"The address at which the other machines reach this one (default: the address "
+                  u"that it uses to reach ADDRESS)."_s,
                   u"ADDRESS"_s},
               {u"replace-data"_s,
-                  u"The database here is in use, and is to give way to the master's."_s}}
+                  u"Replace the database on this machine with a copy of the primary, even though "
+                  u"it contains data."_s}}
             + FirstStart::options(),
         .isLocal = true,
         .run = executeJoin};

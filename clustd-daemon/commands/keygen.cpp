@@ -28,10 +28,9 @@ ExitCode executeKeygen(const Arguments &arguments)
 Command keygenCommand()
 {
     return {.name = u"keygen"_s,
-        .summary = u"Print a new secret for cluster.secret"_s,
-        .details
-        = u"44 random bytes and a checksum, in base64. All machines of a cluster share one "
-          u"secret."_s,
+        .summary = u"Generate a value for cluster.secret"_s,
+        .details = u"The secret consists of 44 random bytes and a checksum, encoded in base64. All "
+                   u"machines of a cluster use the same secret."_s,
         .isLocal = true,
         .run = executeKeygen};
 }

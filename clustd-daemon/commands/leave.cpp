@@ -147,16 +147,22 @@ ExitCode executeLeave(const Arguments &arguments)
 Command leaveCommand()
 {
     return {.name = u"leave"_s,
-        .summary = u"Take this machine out of its cluster: the opposite of init and join"_s,
-        .details = u"It hands over, is removed from the configuration of the others, and clustd "
-                   u"stops for good. On the last machine the services run on, started by the "
-                   u"system as before; a database restarts once. On all others they stay stopped. "
-                   u"Exit code 7: it is unfinished, and the same command finishes it."_s,
+        .summary = u"Remove this machine from its cluster"_s,
+        .details
+        = u"This command undoes 'clustd init' or 'clustd join'. If this machine is master, "
+          u"it switches over first. The other machines remove it from their configuration, "
+          u"and clustd stops permanently on this machine. On the last machine of a "
+          u"cluster, the services keep running and the system starts them as it did before "
+          u"clustd; a database restarts once. On all other machines, the services stay "
+          u"stopped. Exit code 7 means that the command did not finish; run it again to "
+          u"complete it."_s,
         .options
-        = QList<QCommandLineOption>{{u"all"_s,
-                                        u"Let all other machines leave first, through your ssh."_s},
+        = QList<
+              QCommandLineOption>{{u"all"_s,
+                                      u"Dissolve the cluster: first remove all other machines, over SSH."_s},
               {u"force"_s,
-                  u"Also if the others are down or cannot be told. This can stop the service, or lose data that only this machine has."_s},
+                  u"Leave even if the other machines cannot be reached. This can cause downtime, "
+                  u"or the loss of data that only this machine has."_s},
               ifNeededOption(), Questions::yesOption()}
             + sshOptions(),
         .isLocal = true,

@@ -104,9 +104,11 @@ ExitCode executeLinks(const Arguments &arguments)
 Command linksCommand()
 {
     return {.name = u"links"_s,
-        .summary = u"Show which machines hear each other: round-trip time and loss per direction"_s,
-        .details = u"Each row is what that machine reports about its links to the others. '?': not "
-                   u"reported."_s,
+        .summary = u"Show round-trip times and packet loss between the machines"_s,
+        .details
+        = u"Each row shows what one machine reports about its links to the other machines, "
+          u"so you can see each direction separately. A '?' means that the machine has not "
+          u"reported a value."_s,
         .run = executeLinks};
 }
 

@@ -71,13 +71,18 @@ Command maintenanceCommand()
 {
     return {.name = u"maintenance"_s,
         .summary = u"Keep a machine from being master, or allow it again"_s,
-        .details = u"Without ID: this machine. A master hands over first, or refuses if no machine "
-                   u"can take over. Maintenance survives a restart; the machine keeps voting."_s,
+        .details
+        = u"Without ID, the command applies to this machine. If the machine is master, it "
+          u"switches over first; the command is refused if no other machine can take over. "
+          u"A machine in maintenance still votes, and it stays in maintenance after a "
+          u"restart. To suspend failover for the whole cluster, use 'clustd pause' "
+          u"instead."_s,
         .argumentsSyntax = u"on|off [ID]"_s,
         .argumentsMin = 1,
         .argumentsMax = 2,
-        .options = {{u"for"_s, u"End it automatically after this time, e.g. 2h."_s, u"TIME"_s},
-            {u"reason"_s, u"Reason, shown in the timeline."_s, u"TEXT"_s}},
+        .options
+        = {{u"for"_s, u"End the maintenance automatically after this time, e.g. 2h."_s, u"TIME"_s},
+            {u"reason"_s, u"Record this reason in the event log."_s, u"TEXT"_s}},
         .run = executeMaintenance};
 }
 

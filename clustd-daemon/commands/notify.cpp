@@ -51,8 +51,9 @@ Command notifyCommand()
 {
     return {.name = u"notify"_s,
         .summary = u"Send a test notification from this machine"_s,
-        .details = u"By every way that 'notify' in its configuration names, as the daemon sends "
-                   u"them. Exit code 1: one of them failed."_s,
+        .details = u"The command sends a notification through every channel under 'notify' in this "
+                   u"machine's configuration, in the same way as the daemon does. The exit code is "
+                   u"1 if a channel failed."_s,
         .argumentsSyntax = u"test"_s,
         .argumentsMin = 1,
         .argumentsMax = 1,

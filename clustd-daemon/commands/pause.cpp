@@ -41,15 +41,17 @@ ExitCode executePause(const Arguments &arguments)
 Command pauseCommand()
 {
     return {.name = u"pause"_s,
-        .summary = u"Suspend all automatic actions of the cluster"_s,
+        .summary = u"Suspend failover and all other automatic actions"_s,
         .details
-        = u"During a pause no master is elected, and no service is started or restarted: "
-          u"what you stop stays stopped until you start it or run 'clustd resume'. Manual "
-          u"switchovers still work, and a master that loses its lease still stops. What has "
-          u"begun is finished first. Returns when every connected machine has confirmed, or "
-          u"after 3 s, naming the others."_s,
-        .options = {{u"for"_s, u"End it automatically after this time, e.g. 1h."_s, u"TIME"_s},
-            {u"reason"_s, u"Reason, shown in the timeline."_s, u"TEXT"_s}},
+        = u"While the cluster is paused, no master is elected and no service is started or "
+          u"restarted. A service that you stop stays stopped until you start it or run "
+          u"'clustd resume'. Manual switchovers still work, and a master that loses its "
+          u"lease still stops its services. Actions that have already begun are completed "
+          u"first. The command returns when every connected machine has confirmed the "
+          u"pause. After 3 s, it returns anyway and lists the machines that have not "
+          u"confirmed."_s,
+        .options = {{u"for"_s, u"Resume automatically after this time, e.g. 1h."_s, u"TIME"_s},
+            {u"reason"_s, u"Record this reason in the event log."_s, u"TEXT"_s}},
         .run = executePause};
 }
 

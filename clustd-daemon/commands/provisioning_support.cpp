@@ -68,10 +68,14 @@ Result<void> OwnDaemonAccess::stop()
 
 QList<QCommandLineOption> sshOptions()
 {
-    return {
-        {u"ssh"_s, u"How to reach the others, e.g. 'ssh -l admin' (default: ssh)."_s, u"COMMAND"_s},
-        {u"sudo"_s, u"Run clustd there with 'sudo -n'."_s},
-        {u"receive"_s, u"What ssh runs on the other machines."_s}};
+    return {{u"ssh"_s,
+                u"The SSH command for reaching the other machines, e.g. 'ssh -l admin' (default: "
+                u"ssh)."_s,
+                u"COMMAND"_s},
+        {u"sudo"_s, u"Run clustd on the other machines with 'sudo -n'."_s},
+        {u"receive"_s,
+            u"Internal: clustd passes this option when it runs itself on another machine "
+            u"over SSH."_s}};
 }
 
 provisioning::SshAccess sshAccessOf(const Arguments &arguments)

@@ -16,7 +16,7 @@ Questions::Questions(const Arguments &arguments)
 
 QCommandLineOption Questions::yesOption()
 {
-    return {u"yes"_s, u"Ask nothing, as without a terminal."_s};
+    return {u"yes"_s, u"Do not prompt; behave as if there were no terminal."_s};
 }
 
 QString Questions::ask(const QString &question)

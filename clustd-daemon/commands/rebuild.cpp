@@ -29,10 +29,11 @@ ExitCode executeRebuild(const Arguments &arguments)
 Command rebuildCommand()
 {
     return {.name = u"rebuild"_s,
-        .summary = u"Fetch a machine's copy of the database anew"_s,
-        .details = u"Without ID: this machine. For a copy that is damaged, or that clustd asks "
-                   u"about. What lies there gives way, and is kept beside it where that is "
-                   u"possible. Refused on the master."_s,
+        .summary = u"Re-clone a machine's replica from the primary"_s,
+        .details
+        = u"Without ID, the command applies to this machine. Use it if a replica is "
+          u"damaged, or if an alarm recommends it. The data directory is replaced. The old "
+          u"one is kept as a backup if possible. The command is refused on the master."_s,
         .argumentsSyntax = u"[ID]"_s,
         .argumentsMax = 1,
         .run = executeRebuild};

@@ -67,11 +67,12 @@ ExitCode executeReload(const Arguments &arguments)
 Command reloadCommand()
 {
     return {.name = u"reload"_s,
-        .summary = u"Make the daemon reload its configuration"_s,
-        .details = u"Prints each changed key, and whether it takes effect now or after a restart. "
-                   u"A configuration with errors is refused as a whole, and on the master also "
-                   u"one whose new drivers lack something there."_s,
-        .options = {{u"dry-run"_s, u"Only show what would change."_s}},
+        .summary = u"Reload the configuration on this machine"_s,
+        .details = u"The command prints each changed key, and whether it takes effect now or after "
+                   u"a restart. If the file has an error, none of its changes are loaded. The "
+                   u"master also refuses a file whose new drivers cannot run on it. To change all "
+                   u"machines at once, use 'clustd apply'."_s,
+        .options = {{u"dry-run"_s, u"Show the changes without loading them."_s}},
         .run = executeReload};
 }
 

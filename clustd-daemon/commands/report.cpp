@@ -110,14 +110,18 @@ ExitCode executeReport(const Arguments &arguments)
 Command reportCommand()
 {
     return {.name = u"report"_s,
-        .summary = u"Pack what a bug report needs into one file, without secrets"_s,
+        .summary = u"Create an archive for a bug report, without secrets"_s,
         .details
-        = u"Versions, configuration, checks, status, events and the log of the unit, as a "
-          u".tar.gz. Works without a running daemon and with an invalid configuration. Run "
-          u"it as root or as the daemon's user."_s,
+        = u"The .tar.gz file contains the versions, the configuration, the results of the "
+          u"checks, the status, the events and the log of the systemd unit. The command "
+          u"works even if clustd is not running or the configuration is invalid. Run it as "
+          u"root or as the daemon's user."_s,
         .options
-        = {{u"output"_s, u"Write to this file instead of the current directory."_s, u"FILE"_s},
-            {u"with-output"_s, u"Include what drivers printed; it may contain passwords."_s}},
+        = {{u"output"_s,
+               u"Write the archive to this file (default: a file in the current directory)."_s,
+               u"FILE"_s},
+            {u"with-output"_s,
+                u"Include the output of the drivers, which may contain passwords."_s}},
         .isLocal = true,
         .run = executeReport};
 }

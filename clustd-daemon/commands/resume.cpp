@@ -26,8 +26,9 @@ ExitCode executeResume(const Arguments &arguments)
 Command resumeCommand()
 {
     return {.name = u"resume"_s,
-        .summary = u"End a pause"_s,
-        .details = u"What was stopped meanwhile is started again."_s,
+        .summary = u"Resume automatic actions after a pause"_s,
+        .details = u"Failover is enabled again, and clustd starts the services that were stopped "
+                   u"during the pause."_s,
         .run = executeResume};
 }
 

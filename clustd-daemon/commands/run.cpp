@@ -237,12 +237,15 @@ Command runCommand()
 {
     Command command;
     command.name = u"run"_s;
-    command.summary = u"Run the daemon of this machine (the default)"_s;
+    command.summary = u"Run the daemon in the foreground (the default command)"_s;
     command.details
-        = u"A small parent process, the guard, watches the daemon and stops everything it started "
-          u"if it dies or hangs. SIGTERM hands over and exits; SIGHUP reloads the configuration."_s;
-    command.options
-        = {{u"advise"_s, u"Run everything except the drivers, and log what they would do"_s}};
+        = u"A small supervisor process, the guard, watches the daemon. If the daemon "
+          u"crashes or hangs, the guard makes sure that the services stop before another "
+          u"machine starts them. On SIGTERM, clustd switches over if this machine is "
+          u"master, and then exits. On SIGHUP, it reloads the configuration."_s;
+    command.options = {{u"advise"_s,
+        u"Take part in elections, but only log what the drivers would do instead of "
+        u"running them."_s}};
     command.isLocal = true;
     command.run = executeRun;
     command.runsBeforeApplication = true;

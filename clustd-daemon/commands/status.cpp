@@ -178,25 +178,30 @@ ExitCode executeStatus(const Arguments &arguments)
 Command statusCommand()
 {
     return {.name = u"status"_s,
-        .summary = u"Show who is master and why, and what can still fail"_s,
+        .summary = u"Show the master, the machines and the alarms"_s,
         .details
-        = u"As seen by the daemon of this machine. If that one is cut off or does not "
-          u"respond, what another machine sees is shown first; exit code and --json are always "
-          u"about this machine. Exit code 6: there is no master or no "
-          u"quorum, or the service does not work; the status is printed anyway."_s,
-        .options = {{u"exit-code"_s,
-                        u"End with 0 only if everything is OK, with 8 if the service runs but "
-                        u"something needs "
-                        u"attention (DEGRADED, PAUSED, STARTING, STOPPING)."_s},
+        = u"The command shows the cluster as this machine sees it: which machine is master "
+          u"and why, and how many more machines may fail. If this machine is isolated or "
+          u"does not respond, the view of another machine is shown first; the exit code "
+          u"and --json always describe this machine. Exit code 6 means that there is no "
+          u"master or no quorum, or that the service is not working. The status is still "
+          u"printed in that case."_s,
+        .options
+        = {{u"exit-code"_s,
+               u"Exit with 0 only if the status is OK, and with 8 if it is DEGRADED, PAUSED, "
+               u"STARTING or STOPPING."_s},
             {u"nagios"_s,
-                u"For Nagios, Icinga, Checkmk and the like: print one line, and end with 0 if everything is OK, 1 if something needs attention, 2 if the service is down or no machine answers, 3 if clustd cannot be asked."_s},
+                u"Act as a plugin for Nagios, Icinga or Checkmk: print one line, and exit with 0 "
+                u"if the status is OK, 1 if something needs attention, 2 if the service is down "
+                u"or no machine answers, and 3 if clustd cannot be queried."_s},
             {u"wait"_s,
-                u"Wait until the status is OK, also while clustd starts or restarts. Exit code 7: "
-                u"it was not OK in time; the last status is printed."_s,
+                u"Wait up to this time for the status to be OK, even while clustd starts or "
+                u"restarts. On timeout, print the last status and exit with 7."_s,
                 u"TIME"_s},
             {u"for"_s,
-                u"What --wait waits for: ok (default), or served: a master is active and the "
-                u"service works. With fewer than three voters the status is never OK."_s,
+                u"The state that --wait waits for: ok (default), or served, which means that a "
+                u"master is active and the service works. With fewer than three voters, the "
+                u"status is never OK."_s,
                 u"STATE"_s},
             allOption()},
         .run = executeStatus};

@@ -64,11 +64,16 @@ ExitCode executeStop(const Arguments &arguments)
 Command stopCommand()
 {
     return {.name = u"stop"_s,
-        .summary = u"Hand over, then stop the services and the daemon of this machine"_s,
-        .details = u"Does what SIGTERM does, and waits until it is done. For ExecStop= of a "
-                   u"service manager, and for scripts. Exit code 7: it is still running."_s,
-        .options = {{u"wait"_s, u"How long to wait (90s)."_s, u"TIME"_s},
-            {u"keep-units"_s, u"Then start the enabled units with run_on: all again."_s}},
+        .summary = u"Stop clustd and its services on this machine"_s,
+        .details
+        = u"If this machine is master, it switches over first. The command has the same "
+          u"effect as SIGTERM, but waits until clustd has exited. It is meant for "
+          u"ExecStop= in a service manager, and for scripts. Exit code 7 means that clustd "
+          u"is still running."_s,
+        .options
+        = {{u"wait"_s, u"How long to wait for clustd to exit (default: 90s)."_s, u"TIME"_s},
+            {u"keep-units"_s,
+                u"Afterwards, start the enabled units that have run_on: all again."_s}},
         .isLocal = true,
         .run = executeStop};
 }

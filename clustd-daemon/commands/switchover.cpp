@@ -133,19 +133,21 @@ Command switchoverCommand()
     return {.name = u"switchover"_s,
         .summary = u"Move the master role to another machine"_s,
         .details
-        = u"The master stops its drivers cleanly, then the other machine starts them. Refused, "
-          u"with the reason, if no machine can take over. Prints how long no machine was active. "
-          u"Exit code 7: the new master was not "
-          u"active in time."_s,
-        .options = {{u"to"_s, u"The new master (default: the next in order)."_s, u"ID"_s},
-            {u"reason"_s, u"Reason, shown in the timeline."_s, u"TEXT"_s},
+        = u"The master stops its services gracefully, and then the new master starts them. "
+          u"The command prints how long no machine was active. If no machine can take "
+          u"over, the command is refused and prints the reason. Exit code 7 means that the "
+          u"new master did not become active in time."_s,
+        .options = {{u"to"_s, u"The new master (default: the next candidate)."_s, u"ID"_s},
+            {u"reason"_s, u"Record this reason in the event log."_s, u"TEXT"_s},
             {u"wait"_s,
-                u"How long to wait until it is active (30s, at most 10m); 0: do not wait."_s,
+                u"How long to wait for the new master to become active (default: 30s, at most "
+                u"10m). Use 0 to return at once."_s,
                 u"TIME"_s},
             {u"accept-loss"_s,
-                u"If no master can be elected because the newest data are gone: let the machine of "
-                u"--to become master with those that it has."_s},
-            {u"dry-run"_s, u"Only show what would happen."_s}, ifNeededOption()},
+                u"Promote the --to machine even though it is behind, if no master can be elected "
+                u"because the newest data is unavailable. Transactions that the machine lacks "
+                u"are lost."_s},
+            {u"dry-run"_s, u"Show what would happen without switching over."_s}, ifNeededOption()},
         .run = executeSwitchover};
 }
 

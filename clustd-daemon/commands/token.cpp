@@ -103,16 +103,17 @@ Command tokenCommand()
     return {.name = u"token"_s,
         .summary = u"Create an access token for a person or a program"_s,
         .details
-        = u"The first argument is the role: observer (read-only) or admin (may change things). "
-          u"The token is derived from the secret in the configuration; treat it like a "
-          u"password and keep it in "
-          u"a file for --token-file. It works until it expires, the secret changes, or 'access: "
-          u"{revoked: [...]}' lists it: ROLE/NAME+SERIAL revokes this token, ROLE/NAME all tokens "
-          u"of that name made so far. Tokens made later work."_s,
+        = u"An observer token gives read-only access; an admin token also allows changes. "
+          u"The token is derived from the cluster secret. Treat it like a password, and "
+          u"store it in a file for --token-file. It is valid until it expires, the secret "
+          u"is rotated, or access.revoked lists it. In that list, ROLE/NAME+SERIAL revokes "
+          u"one token, and ROLE/NAME revokes all existing tokens of that name, but not "
+          u"those created later."_s,
         .argumentsSyntax = u"observer|admin NAME"_s,
         .argumentsMin = 2,
         .argumentsMax = 2,
-        .options = {{u"for"_s, u"Expire after this time, e.g. 90d (default: never)."_s, u"TIME"_s}},
+        .options = {{u"for"_s,
+            u"Let the token expire after this time, e.g. 90d (default: never)."_s, u"TIME"_s}},
         .isLocal = true,
         .run = executeToken};
 }

@@ -140,16 +140,15 @@ ExitCode executeUpgrade(const Arguments &arguments)
 Command upgradeCommand()
 {
     return {.name = u"upgrade"_s,
-        .summary = u"Exchange the running clustd for the installed version, under its services"_s,
-        .details
-        = u"On the master, the process that listens on the network is replaced at once, within the "
-          u"same lease; "
-          u"the services keep running. The part that runs them follows when another machine is "
-          u"master. "
-          u"Elsewhere everything is replaced at once. Exit code 1: that is not possible between "
-          u"these two "
-          u"versions; 3: this version refuses the configuration, and the previous one keeps running."_s,
-        .options = {{u"wait"_s, u"How long to wait (30s)."_s, u"TIME"_s}, allOption()},
+        .summary = u"Switch to the installed version without stopping the services"_s,
+        .details = u"On the master, the network process is replaced at once and the services keep "
+                   u"running. The process that manages the services is replaced later, after "
+                   u"another machine has become master. On all other machines, all processes are "
+                   u"replaced at once. Exit code 1 means that a live upgrade between these two "
+                   u"versions is not possible. Exit code 3 means that the new version refuses the "
+                   u"configuration; the previous version then keeps running."_s,
+        .options = {{u"wait"_s, u"How long to wait for the upgrade (default: 30s)."_s, u"TIME"_s},
+            allOption()},
         .isLocal = true,
         .run = executeUpgrade};
 }

@@ -195,12 +195,12 @@ ExitCode executeWatch(const Arguments &arguments)
 Command watchCommand()
 {
     return {.name = u"watch"_s,
-        .summary = u"Show the status and the newest events continuously; q quits"_s,
+        .summary = u"Show the status and the newest events continuously"_s,
         .details
-        = u"Switches to another machine when the connection is lost, or when that machine is cut "
-          u"off from the majority. With "
-          u"--json, prints each event as one object per line. Without a terminal, prints one line "
-          u"per change."_s,
+        = u"Press q to quit. If the connection is lost, or the connected machine is "
+          u"isolated from the majority, the command connects to another machine. Without a "
+          u"terminal, it prints one line per change. With --json, it prints each event as "
+          u"one object per line."_s,
         .run = executeWatch};
 }
 

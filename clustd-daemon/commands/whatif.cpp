@@ -42,11 +42,12 @@ ExitCode executeWhatif(const Arguments &arguments)
 Command whatifCommand()
 {
     return {.name = u"whatif"_s,
-        .summary = u"Show who would be master without certain machines, or why nobody would"_s,
-        .details = u"Changes nothing. Exit code 6: there would be no master."_s,
+        .summary = u"Show which machine would be master if some machines failed"_s,
+        .details = u"If no machine would be master, the command explains why and exits with 6. It "
+                   u"changes nothing in the cluster."_s,
         .argumentsSyntax = u"--down ID..."_s,
         .argumentsMax = 64,
-        .options = {{u"down"_s, u"A machine assumed to be down; may be repeated."_s, u"ID"_s}},
+        .options = {{u"down"_s, u"Assume that this machine is down. May be repeated."_s, u"ID"_s}},
         .run = executeWhatif};
 }
 

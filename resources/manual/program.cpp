@@ -14,8 +14,9 @@ Program clustdProgram()
     // A command without options of its own shows those of all.
     program.options = daemon::shownOptions(daemon::Command());
     for (const daemon::Command &command : daemon::commandTable())
-        program.commands.push_back({command.name, command.summary, command.details,
-            command.argumentsSyntax, daemon::shownOptions(command)});
+        program.commands.push_back(
+            {command.name, command.summary, command.details, command.argumentsSyntax,
+                daemon::shownOptions(command), command.group, command.examples});
     return program;
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "commands/command.h"
+
 #include <QCommandLineOption>
 #include <QList>
 #include <QString>
@@ -15,6 +17,8 @@ struct Subcommand
     QString details; ///< May be empty
     QString arguments; ///< As in daemon::Command::argumentsSyntax
     QList<QCommandLineOption> options; ///< All that it takes
+    QString group; ///< The heading in the list of commands.
+    QList<daemon::Example> examples;
 };
 
 /// What a program takes, as its own tables say it.

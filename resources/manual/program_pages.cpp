@@ -41,41 +41,51 @@ QByteArray reference(const QString &page, int section)
 
 Page overviewPage(const Program &clustd)
 {
-    Page page(clustd.name, 1, u"run a service on exactly one of several machines"_s);
+    Page page(clustd.name, 1, u"run a service on one machine of a cluster, with failover"_s);
     page.heading(u"SYNOPSIS"_s);
     page.paragraph(
         bold(u"clustd"_s) + " [" + italic(u"COMMAND"_s) + "] [" + italic(u"options"_s) + ']');
     page.heading(u"DESCRIPTION"_s);
-    page.paragraph(prose(
-        u"clustd runs a service on exactly one of several machines, and moves it automatically "
-        u"when that machine dies, hangs, loses its network, fails its health check or goes into "
-        u"maintenance. One daemon runs on each machine. A majority of them elects the master, "
-        u"which "
-        u"holds a lease and has stopped everything before it expires."_s));
-    page.paragraph(prose(
-        u"**clustd** without a command is **clustd run**, the daemon. All others ask it, or act "
-        u"on its machine."_s));
+    page.paragraph(
+        prose(u"clustd is a high-availability daemon. It runs a service on one machine of a "
+              u"cluster, and fails over automatically if that machine crashes, hangs, loses "
+              u"its network or fails its health check. One daemon runs on each machine, and a "
+              u"majority of the machines elects the master. A master that loses its majority "
+              u"stops the service before another machine starts it, which prevents split "
+              u"brain."_s));
+    page.paragraph(
+        prose(u"Without a command, **clustd** runs the daemon, as **clustd run** does. The "
+              u"other commands query or control a running daemon, or act on the local machine."_s));
     page.heading(u"COMMANDS"_s);
-    for (const Subcommand &command : clustd.commands)
+    QString group;
+    for (const Subcommand &command : clustd.commands) {
+        if (command.group != group) {
+            group = command.group;
+            page.subheading(group);
+        }
         page.entry(reference(u"clustd-"_s + command.name, 1), prose(command.summary + u'.'));
+    }
     addOptions(page, clustd.options);
     addExitCodes(page);
     page.heading(u"ENVIRONMENT"_s);
     page.entry(bold(u"CLUSTD_CONFIG"_s),
         prose(u"The configuration file, if `--config` does not name one."_s));
     page.entry(bold(u"CLUSTD_ID"_s),
-        prose(u"Which of the configured machines this one is, if several run on one host."_s));
+        prose(u"The id of this machine, if several machines of the configuration run on one "
+              u"host."_s));
     page.entry(bold(u"DEBUG"_s),
-        prose(u"Adds categories to the log: `clustd:*` or `clustd:election,clustd:link`."_s));
+        prose(u"The debug categories to log, e.g. `clustd:*` or `clustd:election,clustd:link`."_s));
     page.heading(u"FILES"_s);
     page.entry(bold(u"/etc/clustd/config.yml"_s),
         "The configuration of this machine, see " + reference(u"clustd.yml"_s, 5) + '.');
     page.entry(bold(u"/var/lib/clustd"_s),
-        prose(u"Vote, settings and journal, if `state_dir` says so. Never copy it to another "
-              u"machine, never restore it from a backup."_s));
+        prose(u"The usual `state_dir`, with the state file, the maintenance and pause "
+              u"settings, and the event log. Never copy it to another machine or restore it "
+              u"from a backup: that can cause split brain."_s));
     page.heading(u"SEE ALSO"_s);
     page.paragraph(reference(u"clustd.yml"_s, 5) + ", " + reference(u"clustd-alarms"_s, 7) + ", "
-        + reference(u"clustd-monitor"_s, 1) + ", " + plain(u"/usr/share/doc/clustd/OPERATE.md"_s));
+        + reference(u"clustd-monitor"_s, 1) + ", "
+        + plain(u"/usr/share/doc/clustd/CONCEPTS.md, /usr/share/doc/clustd/OPERATE.md"_s));
     return page;
 }
 
@@ -92,9 +102,14 @@ Page commandPage(const Program &clustd, const Subcommand &command)
     page.paragraph(prose(command.summary + u". "_s + command.details));
     addOptions(page, command.options);
     page.heading(u"EXIT STATUS"_s);
-    page.paragraph("0 if it is done; " + reference(clustd.name, 1) + " lists the others.");
+    page.paragraph(
+        "The exit code is 0 on success. " + reference(clustd.name, 1) + " lists the other codes.");
+    page.heading(u"EXAMPLES"_s);
+    for (const daemon::Example &example : command.examples)
+        page.entry(prose(example.purpose), bold(example.commandLine));
     page.heading(u"SEE ALSO"_s);
-    page.paragraph(reference(clustd.name, 1) + ", " + reference(u"clustd.yml"_s, 5));
+    page.paragraph(reference(clustd.name, 1) + ", " + reference(u"clustd.yml"_s, 5) + ", "
+        + plain(u"/usr/share/doc/clustd/COMMANDS.md"_s));
     return page;
 }
 
@@ -102,15 +117,22 @@ Page alarmsPage()
 {
     Page page(u"clustd-alarms"_s, 7, u"what the alarms of clustd mean, and what to do"_s);
     page.heading(u"DESCRIPTION"_s);
-    page.paragraph(prose(u"`clustd status` shows the alarms of all machines, each with a text that "
-                         u"names the facts."_s));
+    page.paragraph(
+        prose(u"An alarm reports a problem that needs an operator's attention. `clustd status` "
+              u"shows the alarms of all machines, each with its code and a message that gives "
+              u"the details. Below, \"the machine\" is the machine for which the alarm is "
+              u"shown."_s));
+    QString group;
     for (const control::AlarmText &alarm : control::alarmTable()) {
-        page.entry(
-            bold(alarm.code), prose(alarm.meaning + u".\n*What to do:* "_s + alarm.remedy + u'.'));
+        if (alarm.group != group) {
+            group = alarm.group;
+            page.subheading(group);
+        }
+        page.entry(bold(alarm.code), prose(alarm.meaning + u"\n*What to do:* "_s + alarm.remedy));
     }
     page.heading(u"SEE ALSO"_s);
-    page.paragraph(
-        reference(u"clustd-status"_s, 1) + ", " + plain(u"/usr/share/doc/clustd/OPERATE.md"_s));
+    page.paragraph(reference(u"clustd-status"_s, 1) + ", "
+        + plain(u"/usr/share/doc/clustd/ALARMS.md, /usr/share/doc/clustd/TROUBLESHOOTING.md"_s));
     return page;
 }
 
@@ -123,8 +145,8 @@ Page monitorPage(const Program &monitor, const QString &description)
     page.heading(u"DESCRIPTION"_s);
     page.paragraph(prose(description));
     page.paragraph(
-        prose(u"Without options it opens the clusters of the last session. A token for it "
-              u"is created by `clustd token observer NAME`, on a machine of the cluster."_s));
+        prose(u"Without options, the monitor opens the clusters of the last session. To create "
+              u"a token for it, run `clustd token observer NAME` on a machine of the cluster."_s));
     addOptions(page, monitor.options);
     page.heading(u"EXAMPLE"_s);
     page.literal(u"clustd-monitor --connect ws://10.0.0.1:3001 --token-file alice.token"_s);

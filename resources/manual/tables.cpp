@@ -39,15 +39,20 @@ QString code(const QString &text)
     return u'`' + text + u'`';
 }
 
-/// Their codes alone: clustd-alarms(7) has the rest.
+/// One section per alarm. The heading is the code, so that the code is also the anchor.
 QString alarms()
 {
-    QStringList codes;
-    codes.reserve(control::alarmTable().size());
-    for (const control::AlarmText &alarm : control::alarmTable())
-        codes += code(alarm.code);
-    codes.sort();
-    return codes.join(u", "_s) + u'\n';
+    QString text;
+    QString group;
+    for (const control::AlarmText &alarm : control::alarmTable()) {
+        if (alarm.group != group) {
+            group = alarm.group;
+            text += u"\n## %1\n"_s.arg(group);
+        }
+        text += u"\n### %1\n\n%2\n\n**What to do:** %3\n"_s.arg(
+            alarm.code, alarm.meaning, alarm.remedy);
+    }
+    return text + u'\n';
 }
 
 QString keys()
@@ -70,14 +75,20 @@ QString driverKeys(const QList<drivers::KeyText> &keys)
 
 QString commands()
 {
-    Table table({u"command"_s, u"what it does"_s});
-    for (const daemon::Command &command : daemon::commandTable()) {
-        QStringList forms;
-        for (const QString &form : command.argumentsSyntax.split(u", "_s))
-            forms += code((command.name + u' ' + form).trimmed());
-        table.add({forms.join(u", "_s), command.summary});
+    QString text;
+    const std::vector<daemon::Command> &all = daemon::commandTable();
+    for (auto command = all.begin(); command != all.end();) {
+        const QString group = command->group;
+        Table table({u"command"_s, u"what it does"_s});
+        for (; command != all.end() && command->group == group; ++command) {
+            QStringList forms;
+            for (const QString &form : command->argumentsSyntax.split(u", "_s))
+                forms += code((command->name + u' ' + form).trimmed());
+            table.add({forms.join(u", "_s), command->summary});
+        }
+        text += u"\n## %1\n\n%2"_s.arg(group, table.text());
     }
-    return table.text();
+    return text + u'\n';
 }
 
 QString exitCodes()

@@ -37,6 +37,11 @@ def main():
     if missing := expected - set(found):
         failed = True
         print(f"no page: {', '.join(sorted(missing))}")
+    for name in commands(program):
+        page = found.get(f"clustd-{name}.1")
+        if page and ".SH EXAMPLES\n.TP\n" not in page.read_text():
+            failed = True
+            print(f"no example: {page.name}")
     for page in found.values():
         if said := complaints(page):
             failed = True

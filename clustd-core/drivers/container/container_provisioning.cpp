@@ -20,8 +20,9 @@ public:
     [[nodiscard]] std::optional<InitOption> initOption() const override
     {
         return InitOption{.name = u"compose"_s,
-            .description = u"The folder of the Docker Compose project to run, e.g. /srv/web. Its "
-                           u"data stay where they are."_s,
+            .description
+            = u"The directory of a Docker Compose project to manage, e.g. /srv/web. clustd "
+              u"does not replicate its data."_s,
             .valueName = u"FOLDER"_s,
             .serviceKind = u"Compose project"_s,
             .driverName = u"containers"_s,

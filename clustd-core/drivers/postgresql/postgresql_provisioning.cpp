@@ -18,8 +18,9 @@ public:
     [[nodiscard]] std::optional<InitOption> initOption() const override
     {
         return InitOption{.name = u"postgresql"_s,
-            .description = u"The PostgreSQL cluster to run, as pg_lsclusters shows it, e.g. "
-                           u"15/main, or its data directory; the other machines become replicas."_s,
+            .description
+            = u"The PostgreSQL cluster to manage: its name in pg_lsclusters, e.g. 15/main, or "
+              u"its data directory. The other machines become replicas."_s,
             .valueName = u"CLUSTER"_s,
             .serviceKind = u"PostgreSQL cluster"_s,
             .driverName = u"db"_s,

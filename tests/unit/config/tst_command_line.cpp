@@ -2,7 +2,10 @@
 // hint?
 
 #include "command_line.h"
+#include "commands/command_table.h"
 
+#include <QProcess>
+#include <QRegularExpression>
 #include <QTest>
 
 using namespace clustd::daemon;
@@ -47,7 +50,12 @@ class Words
 {
 public:
     explicit Words(const QByteArray &line)
-        : m_words(("clustd " + line).simplified().split(' '))
+        : Words(("clustd " + line).simplified().split(' '))
+    {
+    }
+
+    explicit Words(const QByteArrayList &words)
+        : m_words(words)
     {
         m_argv.reserve(static_cast<std::size_t>(m_words.size()) + 1);
         for (QByteArray &word : m_words)
@@ -56,9 +64,9 @@ public:
         m_argv.push_back(nullptr);
     }
 
-    std::variant<Arguments, Answer> parse()
+    std::variant<Arguments, Answer> parse(const std::vector<Command> &commands = table())
     {
-        return CommandLine(table()).parse(m_argc, m_argv.data());
+        return CommandLine(commands).parse(m_argc, m_argv.data());
     }
 
 private:
@@ -205,6 +213,40 @@ private Q_SLOTS:
         row("a token where this machine is meant", "token admin a --token-file f", ExitCode::Usage,
             "does not take --token-file");
         row("an argument where none is taken", "switchover cm-2", ExitCode::Usage, "'cm-2'");
+    }
+
+    void everyCommandHasExamplesThatParse()
+    {
+        static const QRegularExpression shellSyntax(u" (&&|<|>) .*"_s);
+        for (const Command &command : commandTable()) {
+            QVERIFY2(!command.examples.isEmpty(), qPrintable(command.name));
+            Words help(QByteArray(command.name.toUtf8() + " --help"));
+            const QString helpText = std::get<Answer>(help.parse(commandTable())).text;
+            for (const Example &example : command.examples) {
+                QVERIFY2(helpText.contains(example.commandLine), qPrintable(helpText));
+                const QStringList typed
+                    = QProcess::splitCommand(QString(example.commandLine).remove(shellSyntax));
+                QCOMPARE(typed.value(0), u"clustd"_s);
+                QByteArrayList argv;
+                for (const QString &word : typed)
+                    argv += word.toUtf8();
+                Words words(argv);
+                const auto parsed = words.parse(commandTable());
+                QVERIFY2(
+                    std::holds_alternative<Arguments>(parsed), qPrintable(example.commandLine));
+                QCOMPARE(std::get<Arguments>(parsed).command().name, command.name);
+            }
+        }
+    }
+
+    void overviewListsEachGroupOnce()
+    {
+        Words words("--help");
+        const QString text = std::get<Answer>(words.parse(commandTable())).text;
+        for (const Command &command : commandTable()) {
+            QVERIFY2(!command.group.isEmpty(), qPrintable(command.name));
+            QCOMPARE(text.count(u"\n%1:\n"_s.arg(command.group)), 1);
+        }
     }
 
     void aLocalCommandsHelpShowsNoWayToOthers()
