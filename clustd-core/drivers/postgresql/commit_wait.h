@@ -10,17 +10,20 @@
 // commits must wait again (D4 of docs/RULES.md).
 namespace clustd::drivers {
 
-/// A replica that lags by at most this many bytes catches up soon, so commits wait for it.
+/// The largest replication lag, in bytes, at which a replica counts as nearly up to date. While
+/// such a replica exists, commits wait for replicas, because it will catch up soon.
 inline constexpr quint64 kNearLagMax = 16ULL << 20U;
 
-/// The state of the streaming replicas that the commit rule names.
+/// A summary of the streaming replicas that are listed in `synchronous_standby_names`.
 struct ReplicaSummary
 {
     QStringList complete; ///< The machines that have every acknowledged commit, sorted by name.
     bool isAnyNear = false; ///< At least one replica lags by no more than kNearLagMax.
 };
 
-/// @param members the machines that the commit rule names
+/// Determines which streaming replicas have all acknowledged commits, and whether any replica is
+/// nearly up to date.
+/// @param members the machines that may act as synchronous standbys
 /// @param commitsWaitFrom the WAL position from which every commit has waited for replicas, if any
 [[nodiscard]] inline ReplicaSummary summarizeReplicas(const queries::Standbys &standbys,
     const QStringList &members, std::optional<quint64> commitsWaitFrom)
@@ -46,8 +49,11 @@ struct CommitWaitFacts
 {
     bool doCommitsWait = true; ///< Commits currently wait for replicas.
     bool isAnyReplicaNear = false; ///< At least one replica lags by no more than kNearLagMax.
-    quint64 latestReport = 0; ///< The number of the last replica report sent to the election.
-    /// The number of the report for which the election permits committing alone; 0 if it does not.
+    /// The sequence number of the latest report that told the election which replicas are up to
+    /// date.
+    quint64 latestReport = 0;
+    /// The sequence number of the report in response to which the election allows commits without
+    /// any replica; 0 if the election does not allow them.
     quint64 permittedReport = 0;
 };
 
@@ -57,8 +63,9 @@ enum class CommitWaitStep { Keep, CommitAlone, WaitForReplicas };
 {
     if (!facts.doCommitsWait)
         return facts.isAnyReplicaNear ? CommitWaitStep::WaitForReplicas : CommitWaitStep::Keep;
-    // The permission must refer to the latest report. After a newer report, the election may have
-    // made a replica eligible again, and that replica would lack the commits made alone.
+    // The primary may commit without replicas only if the election has allowed that in response to
+    // the latest report. A newer report may have made a replica eligible as master again, and that
+    // replica would miss those commits.
     const bool isPermitted
         = facts.permittedReport != 0 && facts.permittedReport == facts.latestReport;
     return isPermitted && !facts.isAnyReplicaNear ? CommitWaitStep::CommitAlone

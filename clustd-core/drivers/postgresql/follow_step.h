@@ -5,20 +5,24 @@
 #include <optional>
 
 // Decides whether a replica follows the master, is rewound or is replaced by a base backup.
-// followStep() judges the data directory. If that does not decide, historyStep() judges the WAL.
+// followStep() decides from the state of the data directory. If the directory holds the same
+// database as the master, historyStep() then compares the write histories.
 namespace clustd::drivers {
 
 /// The state of the local data directory at the time when the master's server has answered.
 struct FollowFacts
 {
     enum class Contents {
-        Managed, ///< No survey was needed: clustd has run this database, or it is a standby.
+        /// clustd has run this database before, or the database is already a standby.
+        Managed,
         Empty, ///< clustd has never run this database, and it holds no user data.
         Used ///< clustd has never run this database, and it holds user data.
     };
 
-    bool isRebuildRequested = false; ///< By `clustd rebuild` or `clustd join --replace-data`.
-    bool isUsable = true; ///< The directory holds data, and no repair has left them half changed.
+    /// True if an operator has run `clustd rebuild` or `clustd join --replace-data`.
+    bool isRebuildRequested = false;
+    /// False if the data directory is empty or broken, for example by an interrupted repair.
+    bool isUsable = true;
     bool isOtherDatabase = false; ///< The system identifier differs from the master's.
     Contents contents = Contents::Managed;
     bool isMasterChosen = false; ///< An operator has chosen the master's database over this one.
@@ -29,10 +33,14 @@ enum class FollowStep {
     CloneOnRequest, ///< Take the base backup that an operator has requested.
     CloneMissingData, ///< Take a base backup, because there are no usable data.
     CloneOverEmptyDatabase, ///< Replace a different database that holds no user data.
-    CloneBesideOtherDatabase, ///< Take a base backup only if the other database can be kept.
+    /// Replace a different database with a base backup, but only if the old data can be set aside.
+    CloneBesideOtherDatabase,
     AwaitOperator, ///< Leave the data untouched and raise an alarm.
-    StartReplica, ///< Start the server, which is needed to compare the histories.
-    CompareHistories ///< Read the local position and ask historyStep().
+    /// Start the server as a replica, because the write histories can only be compared while it
+    /// runs.
+    StartReplica,
+    /// Read the local WAL position, and let historyStep() decide what to do.
+    CompareHistories
 };
 
 [[nodiscard]] constexpr FollowStep followStep(const FollowFacts &facts)
@@ -58,11 +66,12 @@ struct HistoryFacts
     WriteHistory local;
     quint64 localEnd = 0; ///< The WAL position up to which the replica has data.
     WriteHistory master;
-    /// The divergence point that was recorded because the replica was promoted by hand.
+    /// The WAL position at which the replica diverged, if someone promoted it without clustd.
     std::optional<quint64> recordedDivergence = {};
     bool isJustRepaired = false; ///< The replica has not followed a master since its last repair.
     bool isStreaming = false; ///< The replica has received WAL within the last seconds.
-    bool wasRewound = false; ///< A rewind was already tried with this master.
+    /// True if pg_rewind has already been tried against the current master.
+    bool wasRewound = false;
 };
 
 struct HistoryStep
@@ -70,7 +79,8 @@ struct HistoryStep
     enum class Action { Follow, Wait, Rewind, Clone };
 
     Action action = Action::Follow;
-    quint64 divergence = 0; ///< For Rewind, the divergence point; 0 if it is unknown.
+    /// For Action::Rewind, the WAL position at which the replica diverged; 0 if it is unknown.
+    quint64 divergence = 0;
 };
 
 [[nodiscard]] inline HistoryStep historyStep(const HistoryFacts &facts)
@@ -79,8 +89,9 @@ struct HistoryStep
     if (!facts.recordedDivergence) {
         if (facts.local.isPrefixOf(facts.master, facts.localEnd))
             return {Action::Follow};
-        // A replica that was repaired from the previous master receives the new master's WAL before
-        // it has replayed the new history entry. Until then it only appears to have diverged.
+        // Wait if the divergence may be only apparent. A replica that was repaired from the
+        // previous master receives the new master's WAL before it replays the new master's history
+        // entry. In between, its history looks as if it had diverged.
         if (facts.isJustRepaired && facts.isStreaming && facts.master.includes(facts.local))
             return {Action::Wait};
     }

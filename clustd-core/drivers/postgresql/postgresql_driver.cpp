@@ -22,7 +22,7 @@ namespace {
 constexpr std::chrono::milliseconds kChildPollInterval = 10ms;
 constexpr Duration kStopCheckpointTimeout = 1h;
 constexpr Duration kHungDiskKillTimeout = 500ms;
-/// A server that uses less than one part in this many of a CPU makes no progress.
+/// A starting server counts as idle if its CPU usage is at most 1/kIdleCpuDivisor of one CPU.
 constexpr quint64 kIdleCpuDivisor = 100;
 
 /// Returns the CPU time of @p server and its children, in clock ticks.
@@ -174,10 +174,12 @@ Result<bool> PostgresqlDriver::ensureReplicaAccess() const
         own.hbaFile, ownerName(), keeperOfFile(own.hbaFile, own.configFile, own.owner));
 }
 
-/// A crash recovery may take hours. The start does not time out while the server is using the CPU.
+/// Returns whether the starting server is making progress, judged by its CPU usage. While it is,
+/// the start does not time out, because a crash recovery may take hours.
 bool PostgresqlDriver::isGettingOn()
 {
-    // For example, an old backup was restored and there is no WAL archive.
+    // Give up on the data directory if the server waits for WAL that the master has removed. This
+    // happens, for example, if an old backup was restored and there is no WAL archive.
     if (isWaitingForRemovedWal()) {
         m_memory.setBroken(true);
         return false;
@@ -236,7 +238,8 @@ void PostgresqlDriver::interrupt()
         ExecDriver::cutShort();
 }
 
-/// Completes the current action. If there is none, a failure is reported as the end of the server.
+/// Reports @p outcome to the caller of the running action. If no action is running, a failed
+/// outcome is emitted through ended(), as if the server had exited.
 void PostgresqlDriver::finishAction(const Outcome &outcome)
 {
     if (m_action.isOn())
@@ -283,7 +286,8 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
             promote();
         } else if (!isUsable() || m_step == Step::Replica
             || (m_isRebuildRequested && !isOfMaster && !m_topology.master.isEmpty())) {
-            // The replica is already running, or a base backup follows.
+            // There is no server to start now: either the replica is already running, or a base
+            // backup must be taken first.
             finishAction(Outcome::ok());
             scheduleMasterPoll(0ms);
         } else {
@@ -321,7 +325,8 @@ void PostgresqlDriver::detachFromServer()
         m_slotWatch.recordLocalSlots(m_dataDirectory.slotNames());
     m_localSession.close(u"the server has stopped"_s);
     m_slowSession.close(u"the server has stopped"_s);
-    // The psql processes of these sessions would be mistaken for processes of the server.
+    // Close the sessions with the master too. Otherwise their psql processes would be mistaken for
+    // leftover processes of the local server.
     m_masterSession.close(u"the server here has stopped"_s);
     m_masterPollSession.close(u"the server here has stopped"_s);
     m_repair.cancelCleanup();
@@ -329,9 +334,9 @@ void PostgresqlDriver::detachFromServer()
         m_memory.setTablespaces(CopyPlaces::tablespacesOf(m_dataDirectory.path()));
 }
 
-/// A stop counts as successful if only killed processes remain that are blocked on a hung disk.
-/// They cannot acknowledge commits and can only change the local data, so another machine may take
-/// over.
+/// Returns the callback that completes a stop. If the disk hangs, the stop succeeds even though
+/// killed processes remain blocked on it. Those processes cannot acknowledge commits and can only
+/// change the local data, so another machine may safely take over.
 Driver::Done PostgresqlDriver::stopHandler()
 {
     return whenOperationEnds([this](const Outcome &outcome) {

@@ -36,23 +36,16 @@ namespace clustd::drivers {
 /// Runs a PostgreSQL server as a child process: the primary on the master, and a replica on every
 /// other machine. As with PromotableDriver, start() on the master promotes the running server.
 ///
-/// When a tenure ends, the server is shut down cleanly, which sends all WAL to the replicas, and it
-/// starts as a replica next. Fencing kills the server, so its next start is a crash recovery.
-/// Within the same tenure, or after a clean stop of the whole cluster, a primary restarts as a
-/// primary, because a start as a replica would empty its unlogged tables.
-///
-/// A replica compares its WriteHistory with the master's before it follows the master. If they have
-/// diverged, CopyRepair repairs the replica. Meanwhile the machine cannot become master, and votes
-/// with its position from before the repair (D5 of docs/RULES.md).
-///
-/// The implementation is split into postgresql_driver.cpp (actions), postgresql_start.cpp (starting
-/// the server), postgresql_primary.cpp (promotion), postgresql_replica.cpp (following the master),
-/// postgresql_position.cpp (the data position) and postgresql_health.cpp (health checks).
+/// When this machine stops being master, the server is shut down cleanly, which sends all WAL to
+/// the replicas. It then starts as a replica. Fencing kills the server, so its next start is a
+/// crash recovery. A primary restarts as a primary within the same tenure (period as master), and
+/// after a clean stop of the whole cluster. A start as a replica would empty its unlogged tables.
 class PostgresqlDriver final : public ExecDriver
 {
     Q_OBJECT
 public:
-    /// @param config has PostgresqlSettings in its member `own`
+    /// Creates the driver. `config.own`, the settings specific to the driver type, must be of type
+    /// PostgresqlSettings.
     PostgresqlDriver(DriverConfig config, ProcessScope scope, QObject *parent = nullptr);
 
     void start(const Activation &activation, Done done) override;
@@ -88,7 +81,8 @@ private:
     enum class Step {
         Down, ///< No server runs, or the last action has failed.
         Preparing, ///< The data directory is being inspected before a start.
-        /// The data are consistent, and the server stays shut down until a master is known.
+        /// The data directory is consistent, but the server stays shut down until a master is
+        /// known.
         Resting,
         Launching,
         Replica,
@@ -98,7 +92,8 @@ private:
         Stopping
     };
     using Continuation = std::function<void()>;
-    /// A value of m_appliedStandbyNames that matches no rule, which forces the next update.
+    /// A placeholder for m_appliedStandbyNames when the server's `synchronous_standby_names` is
+    /// unknown. It differs from every real value, so the next update always writes the setting.
     static constexpr QLatin1StringView kStandbyNamesUnknown{"?"};
     struct Position
     {
@@ -117,14 +112,15 @@ private:
 
     // Running one action at a time: postgresql_driver.cpp
     void setStep(Step step);
-    /// Wraps @p then so that it does nothing once setStep() has been called again.
+    /// Wraps the callback @p then. The returned callback does nothing if setStep() has been called
+    /// in the meantime.
     template <typename Then> [[nodiscard]] auto inStep(Then then)
     {
         return m_stepScope.whileOn(then);
     }
-    /// Wraps the callback of an operation on the server process or its data. New actions are queued
-    /// until the callback is called. If an urgent action is queued by then, it runs instead of @p
-    /// then.
+    /// Marks an operation on the server process or its data as running, and returns the callback
+    /// that ends the operation. New actions, such as start() or stop(), are queued until then. The
+    /// callback calls @p then unless the queued action is urgent, and then runs the queued action.
     template <typename Then> [[nodiscard]] auto whenOperationEnds(Then then)
     {
         m_isOperationRunning = true;
@@ -183,8 +179,9 @@ private:
     void beginPromotion();
     void promoteFrom(const Position &position);
     void awaitPromotion(Instant until);
-    /// Returns the SQL that applies the commit rule, or an empty string if the server already has
-    /// the rule. The caller must run the SQL, because the rule counts as applied from now on.
+    /// Returns the SQL that updates `synchronous_standby_names` to match m_commitRule, or an empty
+    /// string if the setting is up to date. The caller must run the SQL, because this function
+    /// already records the new value as applied.
     [[nodiscard]] QString commitRuleUpdateSql();
     void recordTenure();
     [[nodiscard]] bool restartWithOwnSettings();
@@ -212,12 +209,14 @@ private:
     void restartIfAllAreStreaming(const QString &why);
     void relaunch(const QString &why);
     [[nodiscard]] QString masterConninfo() const;
-    /// @param name the application_name, which the primary matches against its synchronous standbys
+    /// Returns the `primary_conninfo` with which this replica streams WAL from the master.
+    /// @param name the application_name, which the primary looks up in `synchronous_standby_names`
     [[nodiscard]] QString replicationConninfo(const QString &name) const;
     void reportRepairTrouble(const RepairTrouble &trouble);
 
     // The data position: postgresql_position.cpp
-    /// Passes std::nullopt to @p then if the position is not known yet.
+    /// Queries the running server for its WAL position and write history, and passes them to
+    /// @p then. Passes std::nullopt if the position is not known yet.
     void readPosition(const std::function<void(const std::optional<Position> &)> &then);
     [[nodiscard]] std::optional<Position> positionOf(const queries::LocalPosition &row);
     void findWalEnd(const std::function<void(quint64)> &then);
@@ -225,7 +224,8 @@ private:
     void readStoppedPosition(const DataRead &then);
     void readEndOfWal(const DataRead &then);
     [[nodiscard]] DataCopy toDataCopy(const Position &position) const;
-    /// Whether the data directory holds data that no interrupted repair has left half changed.
+    /// Whether the data directory contains a database that can be started. Returns false if the
+    /// directory is empty or marked as broken, for example after an interrupted repair.
     [[nodiscard]] bool isUsable() const
     {
         return m_dataDirectory.hasData() && !m_memory.isBroken();
@@ -233,47 +233,58 @@ private:
 
     const DataFolder m_dataDirectory;
     CopyMemory m_memory;
-    Activation m_activation; ///< The activation passed to the last start().
+    /// The arguments of the last start(), which tell whether this machine is the master.
+    Activation m_activation;
     bool m_wasStarted = false;
     Topology m_topology;
     CommitRule m_commitRule;
 
     Step m_step = Step::Down;
-    PendingAction m_stepScope; ///< Cancels a step's callbacks when the step ends.
-    PendingAction m_action; ///< The action whose result the driver chain awaits.
+    /// Cancels the pending callbacks and timers of the current step when m_step changes.
+    PendingAction m_stepScope;
+    /// The running start, stop, fence or sweep, whose caller is waiting for the result.
+    PendingAction m_action;
     /// The server is starting or stopping, or a tool is working on the data directory.
     bool m_isOperationRunning = false;
     struct QueuedAction
     {
         Done done;
         Continuation next;
-        bool isUrgent = false; ///< The running operation is aborted for this action.
+        /// True if the running operation must be aborted so that this action can run.
+        bool isUrgent = false;
     };
     std::optional<QueuedAction> m_queuedAction; ///< Runs when the current operation has ended.
 
     // The local server
     /// pg_control as it was read before the server's last start.
     std::optional<ControlData> m_controlData;
-    /// The result of surveying a database that clustd has never run.
+    /// The write history that a survey (an inspection in single-user mode) has read from a database
+    /// that clustd has never run. Empty if no survey was needed.
     std::optional<Position> m_surveyedPosition;
-    /// The system identifier if the survey found user data; otherwise 0. See DataCopy::origin.
+    /// The database's system identifier if the inspection before its first start under clustd found
+    /// user data; otherwise 0. It is reported to the election as DataCopy::origin.
     quint64 m_origin = 0;
     /// The end of the WAL that was on disk before the server's last start.
     std::optional<quint64> m_walEnd;
     /// The command-line options that the driver added at the server's last start.
     QStringList m_serverOptions;
-    /// The server's options override settings that would weaken synchronous commits.
+    /// True if the server was started with command-line options that override any configuration
+    /// that would weaken synchronous replication.
     bool m_areCommitsEnforced = false;
-    /// This replica's slot on the master, as of the last start; empty if it needs none.
+    /// The name of this replica's replication slot on the master; empty if it needs no slot. The
+    /// name is determined each time the server starts.
     QString m_slotName;
-    /// The server needs WAL from the master to complete its last start.
+    /// True if the server cannot finish starting without WAL from the master, as after pg_rewind.
     bool m_needsMasterWal = false;
-    /// The last start raised settings, such as max_connections, to the primary's values.
+    /// True if the replica was started with settings, such as max_connections, raised above its own
+    /// configuration to match the primary.
     bool m_hasRaisedSettings = false;
-    /// restartWithOwnSettings() has begun a restart that is not yet complete.
+    /// True while restartWithOwnSettings() is restarting the newly promoted server.
     bool m_isRestartingWithOwnSettings = false;
-    /// The token of the last restartWithOwnSettings(), which is tried once in each tenure.
+    /// The election term in which restartWithOwnSettings() last restarted the server. It limits
+    /// these restarts to one per term.
     Term m_ownSettingsRestartToken;
+    /// The text of the alarm `settings-differ`; empty while the alarm is not raised.
     QString m_settingsAlarmText;
     Instant m_settingsComparedAt{};
     quint64 m_lastCpuTicks = 0; ///< The server's CPU time at the last progress check.
@@ -285,11 +296,14 @@ private:
     QStringList m_startOutput; ///< The last lines that the starting server has printed.
     /// The server has been launched since clustd's runner started.
     bool m_hasServerRun = false;
-    bool m_isResumed = false; ///< The primary was restarted within the same tenure.
+    /// True if the primary was restarted while this machine remained master.
+    bool m_isResumed = false;
     PsqlSession m_localSession;
     PsqlSession m_slowSession; ///< A second local session, for slow statements.
-    ToolRun m_offlineTool; ///< Runs tools on the data while the server is down.
-    ToolRun m_auxiliaryTool; ///< Runs tools that are safe beside a running server.
+    /// Runs programs, such as pg_controldata, that need the server to be stopped.
+    ToolRun m_offlineTool;
+    /// Runs programs, such as pg_waldump, that may run while the server is running.
+    ToolRun m_auxiliaryTool;
     ServerWatch m_serverWatch;
     DiskProbe m_diskProbe;
     qint64 m_lastFlushed = 0; ///< The primary's WAL position at the last check.
@@ -300,17 +314,24 @@ private:
     PsqlSession m_masterSession; ///< A session with the master's server.
     /// A second session with the master's server, for periodic checks.
     PsqlSession m_masterPollSession;
-    const DriverNote m_portNote; ///< Stores the port on which a primary was last found.
-    quint16 m_masterPort; ///< The port to try on the master: the stored or the local one.
-    QString m_followedConninfo; ///< The master that the local server is configured to follow.
-    /// The fencing token of the master whose history was last accepted.
+    /// Stores on disk the TCP port on which a primary was last reached.
+    const DriverNote m_portNote;
+    /// The TCP port for connections to the master's server. It is either the local server's port or
+    /// the port on which a primary was last reached.
+    quint16 m_masterPort;
+    /// The connection string of the primary from which the local server is configured to replicate.
+    QString m_followedConninfo;
+    /// The fencing token (election term) of the master that this replica was last configured to
+    /// follow.
     Term m_followedToken;
-    WriteHistory m_masterHistory; ///< The master's history at the last comparison.
+    /// The master's write history, as read when this replica last compared itself with the master.
+    WriteHistory m_masterHistory;
     QString m_masterSystemId;
     /// pg_rewind has already been tried. If the replica still diverges, it takes a base backup.
     bool m_wasRewound = false;
     bool m_isRebuildRequested = false;
-    PendingAction m_masterQuery; ///< Discards the results of all but the latest query.
+    /// Tracks the latest query to the master, so that results of earlier queries are ignored.
+    PendingAction m_masterQuery;
     QTimer m_masterPollTimer;
     ReplicaWatch m_replicaWatch;
     ReplayWatch m_replayWatch;

@@ -28,8 +28,9 @@ void PostgresqlDriver::checkStart(const Activation & /*activation*/, Done done)
             : Outcome::failed(u"it does not take connections yet"_s));
 }
 
-/// The check passes while the server is neither a running replica nor a running primary. A start
-/// that the driver began itself, for example after a rewind, is limited by timeouts.start instead.
+/// Checks the health of a running replica or primary by querying it. In every other state the check
+/// passes. A restart by the driver itself, for example after pg_rewind, is limited by
+/// timeouts.start instead.
 void PostgresqlDriver::check(const Activation &activation, Done done)
 {
     if (m_step != Step::Replica && m_step != Step::Primary) {
@@ -120,7 +121,8 @@ bool PostgresqlDriver::areWritesStalled(qint64 written)
 /// Checks the replication slots of other programs and, on a replica, the primary's settings.
 void PostgresqlDriver::pollSlotsAndSettings()
 {
-    if (m_diskProbe.pendingWriteAge() > 1s) // A slow disk would block this thread too.
+    // Skip this poll if the disk is slow, because reading files would block this thread.
+    if (m_diskProbe.pendingWriteAge() > 1s)
         return;
     if (m_step == Step::Primary)
         m_slotWatch.syncFromPrimary(scope().node, m_slowSession);

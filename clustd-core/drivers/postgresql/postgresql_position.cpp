@@ -27,9 +27,9 @@ void PostgresqlDriver::readPosition(
         });
 }
 
-/// The position includes WAL that is received but not yet replayed, because the replica has
-/// acknowledged it. The history in the tables covers only replayed WAL, so the stored history is
-/// preferred.
+/// Computes the local data position from a query result. The position includes WAL that is received
+/// but not yet replayed, because the replica has acknowledged that WAL. The write history in the
+/// database covers only replayed WAL, so the history that clustd stores on disk is preferred.
 std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(
     const queries::LocalPosition &row)
 {
@@ -46,8 +46,8 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(
         = isReplica ? std::max(replayed, received > 0 ? received : *m_walEnd) : replayed;
     const WriteHistory recorded = m_memory.historyOf(m_controlData->systemIdentifier);
     const WriteHistory history = recorded.includes(known) ? recorded.upTo(end) : known;
-    // If the followed master was re-elected and its history has not been compared since, the term
-    // of the unreplayed WAL is unknown.
+    // Report no position if the master has been re-elected since this replica last compared
+    // histories with it. It is then unknown in which term the unreplayed WAL was written.
     const bool isHistoryStale = isReplica && replayed < end
         && m_followedConninfo == masterConninfo() && m_topology.token != m_followedToken;
     return isHistoryStale ? std::nullopt
@@ -83,7 +83,8 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
 
 DataCopy PostgresqlDriver::toDataCopy(const Position &position) const
 {
-    // D8: an empty database ranks above no data, and below every database in use.
+    // A database without user data reports offset 1. In the election it then ranks above a machine
+    // with no database, and below every database with user data (D8).
     const bool isEmpty = position.history.last() == Term{} && m_origin == 0;
     return {position.history.last(), isEmpty ? 1 : position.end, true, m_origin};
 }
@@ -101,7 +102,7 @@ void PostgresqlDriver::readData(const DataRead &then)
         if (!position)
             return;
         DataCopy copy = toDataCopy(*position);
-        // A replica on a hung disk could not be promoted.
+        // On a hung disk, a replica cannot be promoted, so report it as unfit to become master.
         copy.isWhole = m_step == Step::Primary || !m_diskProbe.hangs();
         copy.isReplicating = m_step == Step::Primary
             || (position->hasReceived && m_followedConninfo == masterConninfo()
@@ -150,9 +151,10 @@ void PostgresqlDriver::readEndOfWal(const DataRead &then)
         m_walEnd = end;
         DataCopy copy = toDataCopy(
             {m_surveyedPosition ? m_surveyedPosition->history : recorded.upTo(end), end});
-        // A resting primary ranks one byte ahead of its replicas, because only it has the unlogged
-        // tables. That does not apply if it has just stepped down. A server that is still starting
-        // votes, but is not a candidate.
+        // Add one byte to the position of a former primary that is shut down and waiting for the
+        // election. It then wins over its replicas, which lack the contents of unlogged tables. A
+        // primary that has just stepped down gets no such advantage. A server that is still
+        // starting votes, but is not a candidate.
         copy.offset += isResting && !m_hasServerRun && copy.offset > 1 ? 1 : 0;
         copy.isWhole = isResting;
         then(copy);

@@ -33,7 +33,8 @@ done)";
 
 void PostgresqlDriver::promote()
 {
-    m_isRebuildRequested = false; // The local data are now authoritative.
+    // Drop any pending rebuild request, because the local data are about to become the primary's.
+    m_isRebuildRequested = false;
     setStep(Step::Promoting);
     beginPromotion();
 }
@@ -56,8 +57,9 @@ void PostgresqlDriver::beginPromotion()
     }));
 }
 
-/// Stores the new tenure before the promotion. Later writes then count for this tenure even if the
-/// power fails before the tables record it.
+/// Promotes the replica. The new master's entry in the write history is first stored on disk. Later
+/// writes are then attributed to this master even if the power fails before the entry reaches the
+/// database.
 void PostgresqlDriver::promoteFrom(const Position &position)
 {
     WriteHistory history = position.history;
@@ -75,8 +77,8 @@ void PostgresqlDriver::promoteFrom(const Position &position)
         }));
 }
 
-/// Needless reloads are avoided, because a reload during a promotion delays it by
-/// wal_retrieve_retry_interval.
+/// Returns no SQL if `synchronous_standby_names` is unchanged. This avoids a configuration reload,
+/// which would delay a running promotion by wal_retrieve_retry_interval.
 QString PostgresqlDriver::commitRuleUpdateSql()
 {
     const QString rule = SynchronousStandbys::standbyNamesFor(m_commitRule);
@@ -107,8 +109,8 @@ void PostgresqlDriver::awaitPromotion(Instant until)
         }));
 }
 
-/// Adds this tenure to the history in the database, so that every replica learns which master wrote
-/// its data. This first write does not wait for replicas, but the next commit does.
+/// Adds an entry for this master to the write history in the database, so that every replica learns
+/// which master wrote its data. This write does not wait for replicas, but the next commit does.
 void PostgresqlDriver::recordTenure()
 {
     m_localSession.ask(afterStatements(commitRuleUpdateSql(), queries::tenureStart()),
@@ -120,7 +122,8 @@ void PostgresqlDriver::recordTenure()
             // All WAL is replayed, so the history in the tables is current.
             const Term token = m_activation.token;
             WriteHistory history = tenure->history;
-            // The database role that stores the history may have been dropped.
+            // Fall back to the history on disk if the database has none. That happens if someone
+            // has dropped the database role that stores the history.
             if (history.last() == Term{})
                 history = m_memory.historyOf(m_controlData->systemIdentifier);
             if (history.last() != token)
@@ -141,12 +144,14 @@ void PostgresqlDriver::recordTenure()
         }));
 }
 
-/// Restarts a promoted server that runs with raised settings, and returns whether it does so. A
-/// replica needs settings as large as its primary's. If every promoted replica kept them, they
-/// could never be lowered. The server has no clients yet, so a restart costs the least now.
+/// Restarts a newly promoted server whose settings, such as max_connections, were raised to match
+/// the previous primary. Returns true if it begins a restart. Without the restart, each new primary
+/// would inherit the raised values, and they could never be lowered. The server has no clients yet,
+/// so a restart is cheapest now.
 bool PostgresqlDriver::restartWithOwnSettings()
 {
-    // The server would not start with max_prepared_transactions below the number in its data.
+    // Do not restart if max_prepared_transactions was raised. With a lower value, the server would
+    // fail to start if its data hold more prepared transactions than that.
     if (!m_hasRaisedSettings || !m_serverOptions.filter(u"max_prepared_transactions="_s).isEmpty()
         || std::exchange(m_ownSettingsRestartToken, m_activation.token) == m_activation.token)
         return false;
@@ -182,7 +187,8 @@ void PostgresqlDriver::enterPrimaryRole()
     if (!m_slotName.isEmpty())
         m_failoverSlots.begin();
     m_serverWatch.begin(true);
-    // The rule may have changed since it was written for this server.
+    // Update `synchronous_standby_names` if the commit rule has changed since the setting was last
+    // written.
     if (const QString statements = commitRuleUpdateSql(); !statements.isEmpty())
         m_localSession.ask(statements, config().timeouts.check, [](const auto &) {});
     if (isNew)

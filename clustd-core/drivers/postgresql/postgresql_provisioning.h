@@ -4,7 +4,7 @@
 
 namespace clustd::drivers {
 
-/// The hooks of `type: postgresql` for `init`, `join` and `leave`.
+/// Returns the PostgreSQL-specific steps of `clustd init`, `clustd join` and `clustd leave`.
 [[nodiscard]] const TypeProvisioning &postgresqlProvisioning();
 
 } // namespace clustd::drivers

@@ -45,7 +45,8 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     if (m_step == Step::Replica && m_commitRule.isSynchronous() && topology.master != scope().node)
         m_replayWatch.begin(topology.host);
     m_wasRewound = false;
-    // The server may have been launched before the master was known.
+    // If the server was launched before the master was known and needs the master's WAL to start,
+    // give it the master's address now.
     const bool isWaitingForWal = m_step == Step::Launching && m_needsMasterWal && servicePid() > 0
         && topology.master != scope().node;
     if (isWaitingForWal && m_dataDirectory.writePassword(topology.password)
@@ -57,7 +58,8 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     scheduleMasterPoll(0ms);
 }
 
-/// A running replica applies the rule now. If that fails, it applies the rule when it is promoted.
+/// Sets which replicas a commit waits for. A running replica updates its
+/// `synchronous_standby_names` at once. If that fails, the update is repeated at promotion.
 void PostgresqlDriver::setCommitRule(const CommitRule &rule)
 {
     if (std::exchange(m_commitRule, rule) == rule)
@@ -84,9 +86,9 @@ void PostgresqlDriver::configureMasterSessions()
     m_masterPollSession.setServer(psql);
 }
 
-/// Alternates between the local port and the port on which a primary was last found. After a major
-/// upgrade on Debian, the new local cluster has the next free port, while the upgraded primary
-/// keeps its old one. The replica still follows, and reports the difference.
+/// Switches the port for connections to the master between the local server's port and the port on
+/// which a primary was last reached. The ports can differ after a major upgrade on Debian: the new
+/// local cluster gets the next free port, while the upgraded primary keeps its old one.
 void PostgresqlDriver::tryOtherPort()
 {
     const quint16 recorded = m_portNote.text().toUShort();
@@ -108,8 +110,8 @@ QString PostgresqlDriver::masterConninfo() const
         .trimmed();
 }
 
-/// The timeouts are short because a primary waits for its replicas when it shuts down, and must not
-/// wait long for an unresponsive one.
+/// Builds the connection string for streaming replication. Its timeouts are short, because a
+/// primary that shuts down waits for its replicas and must not wait long for an unresponsive one.
 QString PostgresqlDriver::replicationConninfo(const QString &name) const
 {
     return u"%1 passfile='%2' application_name=%3 connect_timeout=2 tcp_user_timeout=3000 "
@@ -164,7 +166,8 @@ void PostgresqlDriver::pollMaster()
 void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
 {
     const WriteHistory masterHistory = master.history;
-    // The master is promoted but has not yet recorded its tenure.
+    // Retry shortly if the master is promoted but has not yet added its own term to the write
+    // history.
     if (masterHistory.last() != m_topology.token) {
         scheduleMasterPoll(kQuickRetryDelay);
         return;
@@ -234,8 +237,8 @@ void PostgresqlDriver::compareHistories(const Position &local, const WriteHistor
     }
 }
 
-/// Stores the master's history before streaming begins, because the replica acknowledges the
-/// master's commits from then on.
+/// Makes the local replica stream from the master. The master's write history is stored first,
+/// because the replica acknowledges the master's commits as soon as it streams.
 void PostgresqlDriver::follow(const WriteHistory &master)
 {
     m_memory.record(CopyMemory::Role::Replica, m_controlData->systemIdentifier, master);
@@ -289,7 +292,8 @@ void PostgresqlDriver::prepareReplicationSlots()
 /// @param extraSql statements to run before the replication settings are changed
 void PostgresqlDriver::configureReplication(const QString &extraSql)
 {
-    // The replica gets the commit rule now, so that even its first commit as a primary waits.
+    // Set `synchronous_standby_names` on the replica already, so that even its first commit after a
+    // promotion waits for other replicas.
     const QString names = SynchronousStandbys::standbyNamesFor(m_commitRule);
     const QString rule = names.isEmpty() ? QString() : SynchronousStandbys::applySql(names);
     // The settings are reloaded at once, because commits may be waiting for this replica.
@@ -365,8 +369,9 @@ void PostgresqlDriver::verifyReplicationSettings()
     m_localSession.ask(queries::hasSettings({{u"primary_slot_name"_s, m_slotName},
                            {u"primary_conninfo"_s, replicationConninfo(scope().node)}}),
         config().timeouts.check, inStep([this](const Result<bool> &isConfigured) {
-            // A replica with a slot is always configured again, because the master drops the slot
-            // after a long absence.
+            // Configure replication again if the settings were changed. Also do so if the replica
+            // uses a slot, because the master drops the slot of a replica that has been absent for
+            // long.
             if ((isConfigured && !*isConfigured) || !m_slotName.isEmpty())
                 m_followedConninfo.clear();
             scheduleMasterPoll(kMasterPollInterval);
@@ -375,7 +380,8 @@ void PostgresqlDriver::verifyReplicationSettings()
 
 // ---- Repair
 
-/// Handles a replica that was promoted without clustd. It must not accept writes beside the master.
+/// Handles a replica that someone has promoted without clustd. It is restarted as a replica, so
+/// that there is no second primary. While the cluster is paused, only an alarm is raised.
 void PostgresqlDriver::onLeftRecovery()
 {
     if (isPaused()) {
@@ -388,8 +394,8 @@ void PostgresqlDriver::onLeftRecovery()
     Q_EMIT alarmed(u"second-primary"_s, {});
 }
 
-/// Replicas that started together need a restart at the same time, so each delays it by its index
-/// in the list of machines.
+/// Schedules a restart of the replica. The delay grows with this machine's index in the list of
+/// machines, so that the replicas do not all restart at the same moment.
 void PostgresqlDriver::scheduleRestart(const QString &why)
 {
     const auto turn = std::max<qsizetype>(m_topology.machines.indexOf(scope().node), 0);
@@ -421,6 +427,8 @@ void PostgresqlDriver::relaunch(const QString &why)
     ExecDriver::stop(m_activation, whenOperationEnds([this](const Outcome &) { prepareStart(); }));
 }
 
+/// Stops the server and then repairs its data directory.
+/// @param what the reason for the repair, which is logged and shown in an alarm
 /// @param repair starts the repair once the server is down; onRepaired() is called at its end
 void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &repair)
 {
@@ -432,12 +440,15 @@ void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &re
         ExecDriver::stop(m_activation, whenOperationEnds([repair](const Outcome &) { repair(); }));
     };
     if (m_step != Step::Replica) {
-        if (!m_memory.hadData()) // This machine has never acknowledged a commit.
+        // A machine that never had data has acknowledged no commits, so it votes with an empty
+        // position during the repair.
+        if (!m_memory.hadData())
             m_memory.recordPositionBeforeRepair({});
         stop();
         return;
     }
-    // D5: the machine votes with its current position until the repaired replica has caught up.
+    // Save the current WAL position. The machine votes with the saved position until the repaired
+    // replica has caught up (D5).
     readPosition(inStep([this, stop](const std::optional<Position> &position) {
         if (!position) {
             scheduleMasterPoll(kQuickRetryDelay);
@@ -465,7 +476,8 @@ void PostgresqlDriver::rebuild()
     if (m_repair.isRunning()) {
         m_repair.cancel();
     } else if (m_step == Step::Launching) {
-        // The server may be waiting for WAL that no longer exists.
+        // Abort the start and mark the data as broken, because the server may be waiting forever
+        // for WAL that no longer exists.
         m_memory.setBroken(true);
         interrupt();
     } else {

@@ -17,12 +17,13 @@ struct PostgresqlSettings
     QString hbaFile; ///< The path of pg_hba.conf.
     quint16 port = 5432;
     bool isSynchronous = false;
-    quint64 maxLag = 0; ///< The WAL that a failover may lose, in bytes.
+    /// The maximum amount of WAL that a failover may lose, in bytes.
+    quint64 maxLag = 0;
     /// Extra libpq options for connections to other machines, such as "sslmode=verify-full".
     QString connection;
     Environment parameters; ///< Server settings that override postgresql.conf.
     Command copy; ///< The command that copies the primary's data; empty means pg_basebackup.
-    /// The account that owns the data; nothing means this process's account.
+    /// The system account that owns the data directory. If unset, clustd's own account is used.
     std::optional<Account> owner;
     ExecSettings server; ///< The command, account and stop signal of the server process.
 
@@ -32,8 +33,8 @@ struct PostgresqlSettings
         return configFile.isEmpty() ? dataFolder + QStringLiteral("/postgresql.conf") : configFile;
     }
 
-    /// An error message with a remedy if the Debian cluster does not exist on this machine;
-    /// otherwise empty.
+    /// Returns an error message if the configured postgresql.conf does not exist, which means that
+    /// pg_createcluster has not been run on this machine. Otherwise returns an empty string.
     [[nodiscard]] QString missingClusterError() const
     {
         if (configFile.isEmpty() || QFileInfo::exists(configFile))
@@ -45,9 +46,10 @@ struct PostgresqlSettings
             .arg(configFile, configFile.section(u'/', 3, 4).replace(u'/', u' '));
     }
 
-    /// Returns missingClusterError(), or the reason and remedy if clustd must not use the data
-    /// directory that postgresql.conf names. Root creates and moves the data directory, so the
-    /// database's user must not be able to choose one that it does not own.
+    /// Returns an error message if clustd must not use the data directory; otherwise an empty
+    /// string. It is an error if postgresql.conf is missing, or if a non-root user controls that
+    /// file and it names a directory of another user. clustd creates and moves the data directory
+    /// as root, so the database user must not be able to point it at arbitrary paths.
     [[nodiscard]] QString locationError() const
     {
         if (!missingClusterError().isEmpty() || configFile.isEmpty() || !owner

@@ -20,7 +20,9 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration kControlDataTimeout = 10s;
-constexpr Duration kSurveyTimeout = 24h; ///< A survey may begin with a crash recovery.
+/// The time limit for inspecting a database in single-user mode. It is long because the inspection
+/// may begin with a crash recovery.
+constexpr Duration kSurveyTimeout = 24h;
 /// A former primary that is not elected within this time starts as a replica.
 constexpr std::chrono::milliseconds kRestTimeout = 10s;
 constexpr Duration kSettingsCompareInterval = 10s;
@@ -101,7 +103,8 @@ void PostgresqlDriver::onControlRead(const ControlData &control)
     }
 }
 
-/// Whether clustd has no record of this database. That is also the case after pg_upgrade.
+/// Whether the database must be inspected in single-user mode before it starts. That is the case if
+/// clustd has never run it and it is not a standby, for example after pg_upgrade.
 bool PostgresqlDriver::needsSurvey() const
 {
     return !m_memory.isKnownDatabase(m_controlData->systemIdentifier) && !m_surveyedPosition
@@ -150,7 +153,8 @@ void PostgresqlDriver::surveyDatabase(const QString &database)
     const QByteArray create = database == u"postgres" ? "" : "CREATE DATABASE postgres\n";
     m_offlineTool.start(toolSpec(argv + QStringList{database}), u"postgres --single"_s,
         kSurveyTimeout, whenOperationEnds([this, database](const Result<QStringList> &lines) {
-            // The database "postgres" may be missing. Any other error recurs with template1.
+            // If the database "postgres" cannot be opened, it may be missing, so retry with
+            // template1. Any other error will occur again there and be reported.
             if (!lines && database == u"postgres")
                 surveyDatabase(u"template1"_s);
             else if (lines)
@@ -175,8 +179,8 @@ void PostgresqlDriver::onSurveyed(const QStringList &lines)
     prepareStart(); // The survey has changed pg_control, so read it again.
 }
 
-/// Detects a replica that has left recovery without clustd, which shows in a missing
-/// standby.signal. The writes that it has accepted since must be discarded.
+/// Detects that someone has promoted this replica without clustd, in which case standby.signal is
+/// missing. Records the divergence point, so that the writes made since then will be discarded.
 void PostgresqlDriver::detectManualPromotion()
 {
     const bool hasLeftRecovery = m_memory.role() == CopyMemory::Role::Replica
@@ -220,12 +224,13 @@ void PostgresqlDriver::launch(StartAs as)
         fail(written.error().text());
         return;
     }
-    // J1: the voter set may demand synchronous replication although this machine's file does not.
+    // Use synchronous replication if the cluster's agreed commit rule requires it, even if this
+    // machine's configuration file does not (J1).
     PostgresqlSettings effective = settings();
     effective.isSynchronous = effective.isSynchronous || m_commitRule.isSynchronous();
     m_areCommitsEnforced = effective.isSynchronous;
     m_serverOptions = serverOptions(as, effective, serverConfig(), *m_controlData);
-    // The driver configures replication with ALTER SYSTEM.
+    // Allow ALTER SYSTEM, because the driver uses it to configure replication.
     if (m_dataDirectory.version() >= kAllowAlterSystemVersionMin)
         m_serverOptions += {u"-c"_s, u"allow_alter_system=on"_s};
     m_hasRaisedSettings
@@ -354,8 +359,9 @@ void PostgresqlDriver::onLaunched(StartAs as)
     }
 }
 
-/// Whether the server was started before replication became synchronous, with settings under which
-/// a commit would not wait for replicas, or a replica would follow late.
+/// Whether the server needs a restart to make synchronous replication safe. That is the case if it
+/// was started while replication was asynchronous, and its `synchronous_commit` is weaker than `on`
+/// or its `recovery_min_apply_delay` is set.
 bool PostgresqlDriver::mayWeakenCommits() const
 {
     if (!m_commitRule.isSynchronous() || m_areCommitsEnforced)
@@ -447,9 +453,9 @@ QString PostgresqlDriver::lastFatalLogLine() const
     return reason == lines.rend() ? QString() : *reason;
 }
 
-/// Whether a repaired replica keeps requesting WAL that the master has removed, which it would do
-/// forever. Other data directories are never given up this way, because they may hold commits that
-/// no other machine has.
+/// Whether a repaired replica cannot start because it keeps requesting WAL that the master has
+/// removed. Returns false for a data directory that was not just repaired: it may hold commits that
+/// no other machine has, so it must not be discarded.
 bool PostgresqlDriver::isWaitingForRemovedWal() const
 {
     constexpr int kFailedWalRequestsMin = 3;

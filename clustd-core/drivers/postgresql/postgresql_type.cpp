@@ -165,8 +165,8 @@ public:
         return resources;
     }
 
-    /// A change of `parameters` does not replace the driver, because it is applied to the running
-    /// server.
+    /// Compares two configurations while ignoring `parameters`. A change of `parameters` is applied
+    /// to the running server, so the driver need not be replaced.
     [[nodiscard]] bool isSameService(const Settings &running, const Settings &fresh) const override
     {
         auto old = running.as<PostgresqlSettings>();
@@ -232,8 +232,8 @@ public:
         const QStringList backups = backupDirectories(archiveCommandOf(own),
             own.owner ? QFile::decodeName(own.owner->home) : QDir::homePath());
         for (const QString &path : backups) {
-            // This is only a warning, because a primary whose archiving fails is better than no
-            // primary.
+            // An archive directory that is read-only is only a warning, because a primary that
+            // cannot archive WAL is better than no primary.
             if (::access(QFile::encodeName(path).constData(), W_OK) != 0 && errno == EROFS)
                 found += finding(Health::Warning,
                     u"the program of archive_command cannot write to %1 under clustd"_s.arg(path),
@@ -267,7 +267,8 @@ private:
                u"restart clustd"_s.arg(path);
     }
 
-    /// The unit with which the system would start this server; empty if none is known.
+    /// Returns the systemd unit that would start this server without clustd; empty if none is
+    /// known.
     static QString unitOf(const PostgresqlSettings &own)
     {
         // The path has the form "/etc/postgresql/15/main/postgresql.conf".
@@ -338,7 +339,8 @@ private:
         own.dataFolder = data.isEmpty() ? u"/var/lib/postgresql"_s + folder : data;
     }
 
-    /// The account with @p uid; nothing for root, or if this process cannot change its user.
+    /// Returns the account with the user id @p uid. Returns std::nullopt for root, or if this
+    /// process cannot switch users.
     static std::optional<Account> accountOf(uid_t uid)
     {
         if (uid == 0 || ::geteuid() != 0)
@@ -347,9 +349,10 @@ private:
         return account ? std::optional(*account) : std::nullopt;
     }
 
-    /// The server runs as the owner of postgresql.conf, because that file can run commands and
-    /// names the data directory. If root owns it, the server runs as the owner of the data, or else
-    /// as `postgres`. If PostgreSQL is not installed, as on a witness, there is no such user.
+    /// Chooses the account under which the server runs. This is the owner of postgresql.conf,
+    /// because that file can run commands and names the data directory. If root owns the file, it
+    /// is the owner of the data directory, or else `postgres`. On a machine without PostgreSQL,
+    /// such as a witness, that account may not exist.
     static void resolveOwner(PostgresqlSettings &own)
     {
         uid_t uid = own.configFile.isEmpty() ? 0 : controllerOf(own.configFile);
@@ -369,7 +372,8 @@ private:
         Environment parameters{{u"listen_addresses"_s, u"*"_s}, {u"wal_log_hints"_s, u"on"_s},
             // The default of 5 s would block synchronous commits for that long after a switchover.
             {u"wal_retrieve_retry_interval"_s, u"100ms"_s}};
-        // Up to version 14, Debian names a directory in /run that only pg_ctlcluster creates.
+        // Up to PostgreSQL 14, keep the statistics files in the data directory. Debian's
+        // configuration puts them in a directory under /run that only pg_ctlcluster creates.
         constexpr int kFirstWithoutStatsFiles = 15;
         if (!own.configFile.isEmpty()
             && own.configFile.section(u'/', 3, 3).toInt() < kFirstWithoutStatsFiles)
@@ -388,7 +392,8 @@ private:
         for (const auto &[name, value] : parameters)
             server.run.argv += {u"-c"_s, name + u'=' + value};
         server.account = own.owner;
-        // Fast shutdown: it ends sessions and sends the remaining WAL to the replicas.
+        // SIGINT requests a fast shutdown, which ends all sessions and sends the remaining WAL to
+        // the replicas.
         server.stopSignal = SIGINT;
         return server;
     }

@@ -2,17 +2,22 @@
 
 namespace clustd::drivers {
 
-/// The state of a data directory whose server is down, and of its machine.
+/// The inputs from which startStep() decides how to start a stopped PostgreSQL server.
 struct StartFacts
 {
     enum class Copy {
-        Unknown, ///< clustd has never run this database and has not surveyed it yet.
+        /// clustd has never run this database and has not inspected its contents yet.
+        Unknown,
         Empty, ///< clustd has never run this database, and it holds no user data.
         Used, ///< clustd has never run this database, and it holds user data.
-        Restored, ///< A backup that an operator has put there for recovery.
+        /// An operator has restored a backup into the data directory for recovery.
+        Restored,
         Replica, ///< A replica, including one under repair or promoted by hand.
-        Primary, ///< This machine last ran it as the primary, in an earlier tenure.
-        Resumed ///< This machine last ran it as the primary, in the current tenure.
+        /// The database last ran as the primary, during an earlier period of this machine as
+        /// master.
+        Primary,
+        /// The database last ran as the primary, and this machine has been master ever since.
+        Resumed
     };
     enum class Master { Here, Elsewhere, Unknown };
 
@@ -48,10 +53,11 @@ enum class StartStep {
         return StartStep::Replica;
     if (isMaster)
         return StartStep::Primary;
-    // A server rests only before its first launch, because one that has stepped down becomes a
-    // replica. It also rests while the cluster is paused: there may be no successor, and tools such
-    // as pg_upgrade need a primary's data directory. D8: a database in use stays untouched until it
-    // is known to be the same as the master's.
+    // Leave the server shut down (Rest) if no master is known yet. Do the same for a database with
+    // user data that clustd has never run, until it is known to be the master's database (D8). Both
+    // apply only before the first launch, because a primary that has stepped down must become a
+    // replica. The exception is a paused cluster: there may be no new master, and tools such as
+    // pg_upgrade need the data directory of a primary.
     const bool mustWaitForMaster
         = facts.master == StartFacts::Master::Unknown || facts.copy == Copy::Used;
     return mustWaitForMaster && (!facts.hasServerRun || facts.isPaused) ? StartStep::Rest

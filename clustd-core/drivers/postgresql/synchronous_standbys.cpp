@@ -20,7 +20,8 @@ constexpr std::chrono::milliseconds kSettingPollInterval = 20ms;
 constexpr Duration kQueryTimeout = 5s;
 constexpr Duration kReloadTimeout = 1s;
 constexpr Duration kCheckpointTimeout = 1h;
-/// Replicas normally connect to a new primary in less than this time.
+/// How long commits may be blocked by missing replicas before an alarm is raised. Replicas normally
+/// connect to a new primary in less than this time.
 constexpr Duration kCommitDelayAlarmAfter = 5s;
 
 } // namespace
@@ -62,7 +63,8 @@ void SynchronousStandbys::setRule(const CommitRule &rule)
     const CommitRule before = std::exchange(m_rule, rule);
     if (before == rule)
         return;
-    // The permission to commit alone (D4) does not outlast synchronous replication.
+    // If the previous rule was asynchronous, commits start waiting for replicas under the new rule.
+    // Any earlier permission to commit without replicas (D4) is no longer valid.
     const bool doCommitsWait = m_doCommitsWait || !before.isSynchronous();
     if (!m_isPrimary) {
         m_doCommitsWait = doCommitsWait;
@@ -86,7 +88,8 @@ void SynchronousStandbys::begin()
 
 void SynchronousStandbys::resume()
 {
-    // A reload has created this object, so an earlier permission to commit alone has ended.
+    // If begin() was never called, this object was created by a configuration reload. Start from
+    // scratch, so that commits wait for replicas even if they did not before the reload.
     if (!m_hasBegun) {
         begin();
         return;
@@ -125,10 +128,11 @@ void SynchronousStandbys::applySetting(bool doCommitsWait)
         });
 }
 
-/// Waits until the server has loaded the setting, then runs a checkpoint. Commits depend on a flag
-/// that only the checkpointer sets, and it does not do so during a checkpoint. A new checkpoint
-/// begins with the current settings, so every commit after its end waits.
-/// @param until the deadline after which the setting counts as overwritten and is applied again
+/// Waits until the server has loaded `synchronous_standby_names`, then runs a checkpoint. Commits
+/// wait for replicas only after the checkpointer process has seen the new value, which it may not
+/// do during a running checkpoint. Once a new checkpoint has ended, every commit is certain to
+/// wait.
+/// @param until if the server does not have the value by this deadline, the value is written again
 void SynchronousStandbys::awaitSetting(Instant until)
 {
     const quint64 generation = ++m_generation;
@@ -159,7 +163,9 @@ void SynchronousStandbys::awaitSetting(Instant until)
                         return;
                     if (end)
                         m_commitsWaitFrom = *end;
-                    else // No replica may take over until a checkpoint has succeeded.
+                    else
+                        // Retry the checkpoint. Until one succeeds, no replica is reported as
+                        // having all commits.
                         QTimer::singleShot(kSettingPollInterval, this, [this, generation, until] {
                             if (generation == m_generation)
                                 awaitSetting(until);
@@ -170,7 +176,9 @@ void SynchronousStandbys::awaitSetting(Instant until)
 
 void SynchronousStandbys::restoreSetting()
 {
-    if (!m_wasSettingApplied) { // The rule has changed since the server started.
+    // A mismatch before the value was ever loaded is no outside change: the commit rule has changed
+    // since the server started. Write the new value without a warning.
+    if (!m_wasSettingApplied) {
         applySetting(m_doCommitsWait);
         return;
     }
@@ -225,7 +233,8 @@ void SynchronousStandbys::handleReplicaStates(const queries::Standbys &standbys)
     applySetting(isBack);
 }
 
-/// Reports commits that wait for a missing replica, because clients only see the database hang.
+/// Emits delayed() when commits become blocked by missing replicas, and when they are unblocked.
+/// The operator needs this alarm, because to clients the database just appears to hang.
 void SynchronousStandbys::updateDelayAlarm(bool isAnyNear)
 {
     const Instant now = clusterNow();

@@ -10,43 +10,48 @@
 
 namespace clustd::drivers {
 
-/// Manages synchronous replication on a primary (D3, D4). It sets how many replicas a commit waits
-/// for, and reports which replicas have every acknowledged commit.
+/// Manages synchronous replication on a primary (D3 and D4 of docs/RULES.md). It sets how many
+/// replicas a commit waits for, and reports which replicas have every acknowledged commit.
 ///
-/// Thread: the driver chain's. Owner: the driver. Errors: failed queries are retried.
+/// Thread: runs in the thread of the drivers. Owner: PostgresqlDriver. Errors: failed queries are
+/// retried.
 class SynchronousStandbys : public QObject
 {
     Q_OBJECT
 public:
-    /// @param localSession, slowSession sessions with the local server; the second runs slow
-    /// statements
+    /// @param localSession a session with the local server, for quick queries
+    /// @param slowSession a second session with the local server, for slow statements such as
+    /// CHECKPOINT
     SynchronousStandbys(
         PsqlSession &localSession, PsqlSession &slowSession, QString driver, QObject *parent);
 
     /// Returns `synchronous_standby_names` for @p rule; empty if the rule is asynchronous.
     [[nodiscard]] static QString standbyNamesFor(const CommitRule &rule);
-    /// Whether @p value has the form that standbyNamesFor() produces. A server may still have such
-    /// a value after synchronous replication has ended.
+    /// Whether a value of `synchronous_standby_names` has the format that clustd writes. A server
+    /// may still have such a value after synchronous replication has been turned off.
     [[nodiscard]] static bool isSetByClustd(const QString &value);
     /// Returns the SQL that sets `synchronous_standby_names` to @p names and reloads.
     [[nodiscard]] static QString applySql(const QString &names);
 
     void setTopology(const Topology &topology) { m_permittedReport = topology.aloneSince; }
-    /// A running primary applies the rule without a restart.
+    /// Sets which replicas a commit waits for, and how many. A running primary applies the change
+    /// without a restart.
     void setRule(const CommitRule &rule);
-    /// Begins a new tenure, in which no replica is known to be complete yet.
+    /// Starts managing the primary after this machine has become master. At first, no replica is
+    /// known to have all acknowledged commits.
     void begin();
-    /// Continues the same tenure after a restart of the server.
+    /// Continues managing the primary after its server has restarted while this machine remained
+    /// master.
     void resume();
     void end();
 
 Q_SIGNALS:
     void copiesSeen(const clustd::drivers::CopiesSeen &seen);
-    /// Emitted when commits have waited for several seconds because no replica is nearly up to
-    /// date, and again when that ends.
+    /// Emitted with true when no replica has been nearly up to date for several seconds, so that
+    /// commits are blocked. Emitted with false when commits can proceed again.
     void delayed(bool isDelayed);
-    /// Emitted when `synchronous_standby_names` was changed outside clustd and has been set again.
-    /// Commits may not have waited in between.
+    /// Emitted after clustd has restored `synchronous_standby_names`, which someone else had
+    /// changed. Commits made in the meantime may not have waited for replicas.
     void restored();
 
 private:
@@ -65,22 +70,28 @@ private:
     PsqlSession &m_slowSession;
     const QString m_driverName;
     CommitRule m_rule;
-    quint64 m_permittedReport = 0; ///< See Topology::aloneSince.
+    /// The number of the replica report in response to which the election allows the primary to
+    /// commit without replicas; 0 if that is not allowed. Copied from Topology::aloneSince.
+    quint64 m_permittedReport = 0;
     bool m_isPrimary = false; ///< True from begin() or resume() until end().
-    bool m_doCommitsWait = true; ///< False while the primary commits alone.
-    bool m_isSettingApplied = false; ///< The server has loaded the wanted setting.
-    /// The setting has been applied once, so a later mismatch is a change made outside clustd.
+    /// True if commits wait for replicas; false while synchronous replication is suspended.
+    bool m_doCommitsWait = true;
+    /// True once the server has loaded the intended `synchronous_standby_names`.
+    bool m_isSettingApplied = false;
+    /// True if the server has loaded the intended `synchronous_standby_names` at least once. If the
+    /// value differs later, someone has changed it outside clustd.
     bool m_wasSettingApplied = false;
     quint64 m_generation = 0; ///< Incremented to discard the results of earlier queries.
     /// Every commit after this WAL position has waited for replicas. A replica that has reached it
     /// has every acknowledged commit.
     std::optional<quint64> m_commitsWaitFrom;
-    /// The last report to the election. Its number starts from the clock, so that the numbers of an
-    /// earlier instance are not reused.
+    /// The last report that told the election which replicas have all acknowledged commits. Report
+    /// numbers start at the current time, so that a new object does not reuse earlier numbers.
     CopiesSeen m_lastReport{
         quint64(clusterNow().time_since_epoch() / std::chrono::milliseconds(1)), {}};
     bool m_hasBegun = false;
-    /// When commits last had no reason to block, or the tenure began.
+    /// The last time at which commits were not blocked by missing replicas. The delay before the
+    /// alarm about blocked commits is measured from this time.
     Instant m_commitsPossibleAt{};
     bool m_isDelayReported = false;
     QTimer m_pollTimer;

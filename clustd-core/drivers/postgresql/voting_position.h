@@ -5,23 +5,27 @@
 #include <optional>
 #include <utility>
 
-// Decides which data position a machine reports to the election. Under D5 of docs/RULES.md, a
-// replica under repair votes with the position that it had before, because it may have acknowledged
-// commits up to there.
+// Decides which WAL position a machine reports to the election. While a replica is being repaired
+// (rewound or cloned), it votes with its position from before the repair, because it may have
+// acknowledged commits up to that position (D5 of docs/RULES.md).
 namespace clustd::drivers {
 
-/// The positions of a server that is running.
+/// The inputs from which runningPosition() chooses the WAL position that a running server reports
+/// to the election.
 struct RunningPositionFacts
 {
     DataCopy current;
-    std::optional<DataCopy> beforeRepair = {}; ///< Empty if no repair is in progress.
+    /// The replica's WAL position before its repair began; empty if no repair is in progress.
+    std::optional<DataCopy> beforeRepair = {};
     bool hasDiverged = false; ///< The server was promoted by hand and is not yet rewound.
 };
 
 struct RunningPosition
 {
     DataCopy reported;
-    bool isRepairComplete = false; ///< The position from before the repair can be discarded.
+    /// True if the repaired replica has caught up, so its saved position from before the repair can
+    /// be deleted.
+    bool isRepairComplete = false;
 };
 
 [[nodiscard]] inline RunningPosition runningPosition(const RunningPositionFacts &facts)
@@ -40,20 +44,27 @@ struct RunningPosition
 /// The state of a data directory whose server does not accept queries.
 struct StoppedPositionFacts
 {
-    bool isUnderRepair = false; ///< A position from before a repair is recorded.
-    bool isUsable = true; ///< The directory holds data, and no repair has left them half changed.
+    /// True if a repair has begun, and the replica's WAL position from before it is still saved.
+    bool isUnderRepair = false;
+    /// False if the data directory is empty or broken, for example by an interrupted repair.
+    bool isUsable = true;
     bool isSynchronous = false; ///< Replication is synchronous.
     bool hadData = false; ///< This machine has had data, and may have acknowledged commits.
-    bool isWalReadable = false; ///< The server is resting or starting, and pg_control was read.
-    bool isRestoredBackup = false; ///< An operator has put a backup there for recovery.
-    bool isHistoryKnown = false; ///< The write history is known without a query.
+    /// True if the end of the WAL can be read from disk. That requires that pg_control has been
+    /// read, and that the server is starting or is shut down until a master is known.
+    bool isWalReadable = false;
+    /// True if an operator has restored a backup into the data directory for recovery.
+    bool isRestoredBackup = false;
+    /// True if the database's WriteHistory is available without querying the server.
+    bool isHistoryKnown = false;
 };
 
 enum class StoppedPosition {
     Unknown, ///< Report no position.
     BeforeRepair, ///< Report the position that was recorded before the repair.
     NoData, ///< Report that this machine has no data.
-    Oldest, ///< Report a position that is behind that of every database in use.
+    /// Report a minimal position, so that every database with user data ranks higher.
+    Oldest,
     EndOfWal ///< Report the end of the WAL on disk.
 };
 
@@ -61,14 +72,17 @@ enum class StoppedPosition {
 {
     if (facts.isUnderRepair)
         return StoppedPosition::BeforeRepair;
-    // Lost data may have held acknowledged commits. A vote with "no data" could then elect a
-    // machine that lacks them.
+    // With synchronous replication, a machine that has lost its data reports no position and so
+    // does not vote. It may have acknowledged commits, and voting as an empty machine could elect a
+    // master that lacks those commits.
     if (!facts.isUsable)
         return facts.isSynchronous && facts.hadData ? StoppedPosition::Unknown
                                                     : StoppedPosition::NoData;
     if (!facts.isWalReadable)
         return StoppedPosition::Unknown;
-    if (facts.isRestoredBackup) // A backup wins only if an operator chooses it.
+    // A restored backup ranks below every database in use, so its machine becomes master only if an
+    // operator chooses it.
+    if (facts.isRestoredBackup)
         return StoppedPosition::Oldest;
     return facts.isHistoryKnown ? StoppedPosition::EndOfWal : StoppedPosition::Unknown;
 }

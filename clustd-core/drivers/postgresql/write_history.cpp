@@ -66,7 +66,8 @@ bool WriteHistory::isPrefixOf(const WriteHistory &master, quint64 end) const
             return false;
         ++next;
     }
-    // The master's next tenure must begin at or after the end of the local data.
+    // The local data are a prefix if the master's history has no later entry, or if the local WAL
+    // ends no later than where that entry begins.
     return next == master.m_entries.end() || end <= next->from;
 }
 

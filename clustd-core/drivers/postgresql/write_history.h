@@ -8,16 +8,19 @@
 
 namespace clustd::drivers {
 
-/// The tenures in which a database was written, oldest first. The history is stored in the
-/// database, so it is replicated with the data. Timelines are not enough: two machines that are
+/// Lists the masters that have written to a database, oldest first. Each entry describes one
+/// tenure, which is one period of a machine as master. The history is stored in the database, so it
+/// is replicated with the data. PostgreSQL's timelines are not enough: two machines that are
 /// promoted independently create the same timeline number.
 class WriteHistory
 {
 public:
     struct Entry
     {
+        /// The master's fencing token, which is the term in which it was elected.
         Term token;
-        quint64 from = 0; ///< The WAL position at which the tenure began.
+        /// The WAL position at which this master began to write.
+        quint64 from = 0;
         friend bool operator==(const Entry &, const Entry &) = default;
     };
 
@@ -34,17 +37,22 @@ public:
         return m_entries.empty() ? 0 : m_entries.back().from;
     }
 
-    /// Returns the history without the tenures that began at or after the WAL position @p end.
+    /// Returns a copy of the history without the entries that begin at or after the WAL position
+    /// @p end.
     [[nodiscard]] WriteHistory upTo(quint64 end) const;
     /// Whether this history extends @p older or is equal to it.
     [[nodiscard]] bool includes(const WriteHistory &older) const;
 
-    /// Whether data with this history that end at the WAL position @p end are a prefix of the data
-    /// of @p master.
+    /// Whether the local WAL is a prefix of the master's WAL, so that the replica can follow
+    /// without a rewind.
+    /// @param master the master's history
+    /// @param end the position at which the local WAL ends
     [[nodiscard]] bool isPrefixOf(const WriteHistory &master, quint64 end) const;
 
-    /// Returns the WAL position at which data with this history that end at @p end diverge from @p
-    /// master, or 0 if the histories share no tenure.
+    /// Returns the WAL position at which the local data diverge from the master's data, or 0 if the
+    /// two histories have no entry in common.
+    /// @param master the master's history
+    /// @param end the position at which the local WAL ends
     [[nodiscard]] quint64 divergenceFrom(const WriteHistory &master, quint64 end) const;
 
     friend bool operator==(const WriteHistory &, const WriteHistory &) = default;
