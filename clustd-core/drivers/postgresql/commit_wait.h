@@ -12,13 +12,14 @@ namespace clustd::drivers {
 
 /// The largest replication lag, in bytes, at which a replica counts as nearly up to date. While
 /// such a replica exists, commits wait for replicas, because it will catch up soon.
-inline constexpr quint64 kNearLagMax = 16ULL << 20U;
+inline constexpr quint64 kNearlyCaughtUpLagBytesMax = 16ULL << 20U;
 
 /// A summary of the streaming replicas that are listed in `synchronous_standby_names`.
 struct ReplicaSummary
 {
     QStringList complete; ///< The machines that have every acknowledged commit, sorted by name.
-    bool isAnyNear = false; ///< At least one replica lags by no more than kNearLagMax.
+    /// At least one replica lags by no more than kNearlyCaughtUpLagBytesMax.
+    bool isAnyNearlyCaughtUp = false;
 };
 
 /// Determines which streaming replicas have all acknowledged commits, and whether any replica is
@@ -36,8 +37,8 @@ struct ReplicaSummary
               });
         if (machine == members.cend())
             continue;
-        if (standby.flushed + kNearLagMax >= standbys.flushed)
-            summary.isAnyNear = true;
+        if (standby.flushed + kNearlyCaughtUpLagBytesMax >= standbys.flushed)
+            summary.isAnyNearlyCaughtUp = true;
         if (commitsWaitFrom && standby.flushed >= *commitsWaitFrom)
             summary.complete += *machine;
     }
@@ -48,28 +49,30 @@ struct ReplicaSummary
 struct CommitWaitFacts
 {
     bool doCommitsWait = true; ///< Commits currently wait for replicas.
-    bool isAnyReplicaNear = false; ///< At least one replica lags by no more than kNearLagMax.
+    /// At least one replica lags by no more than kNearlyCaughtUpLagBytesMax.
+    bool isAnyReplicaNearlyCaughtUp = false;
     /// The sequence number of the latest report that told the election which replicas are up to
     /// date.
-    quint64 latestReport = 0;
+    quint64 latestReportNumber = 0;
     /// The sequence number of the report in response to which the election allows commits without
     /// any replica; 0 if the election does not allow them.
-    quint64 permittedReport = 0;
+    quint64 reportNumberAllowingUnreplicatedCommits = 0;
 };
 
-enum class CommitWaitStep { Keep, CommitAlone, WaitForReplicas };
+enum class CommitWaitStep { Keep, CommitWithoutReplicas, WaitForReplicas };
 
 [[nodiscard]] constexpr CommitWaitStep commitWaitStep(const CommitWaitFacts &facts)
 {
     if (!facts.doCommitsWait)
-        return facts.isAnyReplicaNear ? CommitWaitStep::WaitForReplicas : CommitWaitStep::Keep;
+        return facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::WaitForReplicas
+                                                : CommitWaitStep::Keep;
     // The primary may commit without replicas only if the election has allowed that in response to
     // the latest report. A newer report may have made a replica eligible as master again, and that
     // replica would miss those commits.
-    const bool isPermitted
-        = facts.permittedReport != 0 && facts.permittedReport == facts.latestReport;
-    return isPermitted && !facts.isAnyReplicaNear ? CommitWaitStep::CommitAlone
-                                                  : CommitWaitStep::Keep;
+    const bool isPermitted = facts.reportNumberAllowingUnreplicatedCommits != 0
+        && facts.reportNumberAllowingUnreplicatedCommits == facts.latestReportNumber;
+    return isPermitted && !facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::CommitWithoutReplicas
+                                                            : CommitWaitStep::Keep;
 }
 
 } // namespace clustd::drivers

@@ -25,8 +25,10 @@ struct FollowFacts
     bool isUsable = true;
     bool isOtherDatabase = false; ///< The system identifier differs from the master's.
     Contents contents = Contents::Managed;
-    bool isMasterChosen = false; ///< An operator has chosen the master's database over this one.
-    bool isResting = false; ///< The server was left shut down until a master is known.
+    /// An operator has chosen the master's database over this one.
+    bool isMasterChosenByOperator = false;
+    /// The server was left shut down until a master is known.
+    bool isShutDownAwaitingMaster = false;
 };
 
 enum class FollowStep {
@@ -34,7 +36,7 @@ enum class FollowStep {
     CloneMissingData, ///< Take a base backup, because there are no usable data.
     CloneOverEmptyDatabase, ///< Replace a different database that holds no user data.
     /// Replace a different database with a base backup, but only if the old data can be set aside.
-    CloneBesideOtherDatabase,
+    CloneAndKeepOtherDatabase,
     AwaitOperator, ///< Leave the data untouched and raise an alarm.
     /// Start the server as a replica, because the write histories can only be compared while it
     /// runs.
@@ -51,13 +53,14 @@ enum class FollowStep {
     if (!facts.isUsable)
         return FollowStep::CloneMissingData;
     if (!facts.isOtherDatabase)
-        return facts.isResting ? FollowStep::StartReplica : FollowStep::CompareHistories;
+        return facts.isShutDownAwaitingMaster ? FollowStep::StartReplica
+                                              : FollowStep::CompareHistories;
     if (facts.contents == Contents::Empty)
         return FollowStep::CloneOverEmptyDatabase;
     // D8: only an operator may decide to replace a database that is in use.
-    if (facts.contents == Contents::Used && !facts.isMasterChosen)
+    if (facts.contents == Contents::Used && !facts.isMasterChosenByOperator)
         return FollowStep::AwaitOperator;
-    return FollowStep::CloneBesideOtherDatabase;
+    return FollowStep::CloneAndKeepOtherDatabase;
 }
 
 /// The write histories of a running replica and of its master, which hold the same database.

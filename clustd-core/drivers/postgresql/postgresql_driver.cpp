@@ -52,13 +52,13 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     : ExecDriver(std::move(config), std::move(scope), parent)
     , m_dataDirectory(settings().dataFolder, settings().owner)
     , m_memory(this->scope(), this->config().name)
-    , m_stepScope(this)
+    , m_currentStepCallbacks(this)
     , m_action(this)
     , m_standbySignalWatcher(this)
     , m_localSession(this)
     , m_slowSession(this)
-    , m_offlineTool(this)
-    , m_auxiliaryTool(this)
+    , m_offlineToolRunner(this)
+    , m_onlineToolRunner(this)
     , m_serverWatch(
           m_slowSession,
           [this] {
@@ -69,7 +69,7 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     , m_shutdownWatch(m_dataDirectory, m_diskProbe, this->config().name, this)
     , m_masterSession(this)
     , m_masterPollSession(this)
-    , m_portNote(this->scope(), this->config().name, u"port"_s)
+    , m_storedMasterPort(this->scope(), this->config().name, u"port"_s)
     , m_masterPort(settings().port)
     , m_masterQuery(this)
     , m_masterPollTimer(this)
@@ -198,19 +198,20 @@ void PostgresqlDriver::setStep(Step step)
     if ((std::exchange(m_step, step) == Step::Resting) != (step == Step::Resting))
         Q_EMIT rowChanged();
     m_shutdownWatch.end();
-    m_stepScope.forget();
+    m_currentStepCallbacks.forget();
 }
 
-void PostgresqlDriver::scheduleInStep(std::chrono::milliseconds after, const Continuation &next)
+void PostgresqlDriver::scheduleWithinCurrentStep(
+    std::chrono::milliseconds after, const Continuation &next)
 {
-    m_stepScope.limit(after, next);
+    m_currentStepCallbacks.limit(after, next);
 }
 
 void PostgresqlDriver::queueAction(Done done, bool isStop, const Continuation &next)
 {
     m_masterPollTimer.stop();
-    const auto answer
-        = [this, done = std::move(done)](const Outcome &outcome) { answerLater(done, outcome); };
+    const auto answer = [this, done = std::move(done)](
+                            const Outcome &outcome) { reportOutcomeAsync(done, outcome); };
     // A repair may take hours, so any action aborts it. Only a stop aborts a start of the server.
     m_queuedAction = QueuedAction{answer, next, isStop || m_repair.isRunning()};
     if (!isBusy())
@@ -232,8 +233,8 @@ void PostgresqlDriver::interrupt()
 {
     if (m_repair.isRunning())
         m_repair.cancel();
-    else if (m_offlineTool.isRunning())
-        m_offlineTool.cancel();
+    else if (m_offlineToolRunner.isRunning())
+        m_offlineToolRunner.cancel();
     else
         ExecDriver::cutShort();
 }
@@ -337,7 +338,7 @@ void PostgresqlDriver::detachFromServer()
 /// Returns the callback that completes a stop. If the disk hangs, the stop succeeds even though
 /// killed processes remain blocked on it. Those processes cannot acknowledge commits and can only
 /// change the local data, so another machine may safely take over.
-Driver::Done PostgresqlDriver::stopHandler()
+Driver::Done PostgresqlDriver::makeStopCallback()
 {
     return whenOperationEnds([this](const Outcome &outcome) {
         setStep(Step::Down);
@@ -358,11 +359,11 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
             // After a crash or on a hung disk, a clean shutdown is impossible.
             if (servicePid() == 0 || m_diskProbe.hangs()) {
                 ExecDriver::fence(activation, Duration::zero(),
-                    m_diskProbe.hangs() ? kHungDiskKillTimeout : kKillWithin, stopHandler());
+                    m_diskProbe.hangs() ? kHungDiskKillTimeout : kKillWithin, makeStopCallback());
                 return;
             }
             m_shutdownWatch.begin(servicePid());
-            ExecDriver::stop(activation, stopHandler());
+            ExecDriver::stop(activation, makeStopCallback());
         });
     });
 }
@@ -401,7 +402,7 @@ void PostgresqlDriver::stopForeignServer(Instant until, const Continuation &then
 
 void PostgresqlDriver::awaitForeignServerExit(Instant until, const Continuation &then)
 {
-    scheduleInStep(kChildPollInterval, [this, until, then] {
+    scheduleWithinCurrentStep(kChildPollInterval, [this, until, then] {
         if (isForeignServerRunning() && clusterNow() < until)
             awaitForeignServerExit(until, then);
         else
@@ -417,7 +418,7 @@ void PostgresqlDriver::fence(
         setStep(Step::Stopping);
         ExecDriver::fence(activation, Duration::zero(),
             m_diskProbe.hangs() ? std::min(killWithin, kHungDiskKillTimeout) : killWithin,
-            stopHandler());
+            makeStopCallback());
     });
 }
 
@@ -426,7 +427,7 @@ void PostgresqlDriver::sweep(Duration killWithin, Done done)
     queueAction(std::move(done), true, [this, killWithin] {
         detachFromServer();
         setStep(Step::Stopping);
-        ExecDriver::sweep(killWithin, stopHandler());
+        ExecDriver::sweep(killWithin, makeStopCallback());
     });
 }
 

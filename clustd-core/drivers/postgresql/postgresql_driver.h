@@ -114,9 +114,9 @@ private:
     void setStep(Step step);
     /// Wraps the callback @p then. The returned callback does nothing if setStep() has been called
     /// in the meantime.
-    template <typename Then> [[nodiscard]] auto inStep(Then then)
+    template <typename Then> [[nodiscard]] auto guardedByCurrentStep(Then then)
     {
-        return m_stepScope.whileOn(then);
+        return m_currentStepCallbacks.whileOn(then);
     }
     /// Marks an operation on the server process or its data as running, and returns the callback
     /// that ends the operation. New actions, such as start() or stop(), are queued until then. The
@@ -124,7 +124,7 @@ private:
     template <typename Then> [[nodiscard]] auto whenOperationEnds(Then then)
     {
         m_isOperationRunning = true;
-        return [this, then = inStep(then)](const auto &...results) {
+        return [this, then = guardedByCurrentStep(then)](const auto &...results) {
             m_isOperationRunning = false;
             if (!m_queuedAction || !m_queuedAction->isUrgent)
                 then(results...);
@@ -137,16 +137,16 @@ private:
     void interrupt();
     void finishAction(const Outcome &outcome);
     void fail(const QString &why, const QString &output = {});
-    void scheduleInStep(std::chrono::milliseconds after, const Continuation &next);
+    void scheduleWithinCurrentStep(std::chrono::milliseconds after, const Continuation &next);
     void onServerEnded();
     void detachFromServer();
-    [[nodiscard]] Done stopHandler();
+    [[nodiscard]] Done makeStopCallback();
     void stopForeignServer(Instant until, const Continuation &then);
     void awaitForeignServerExit(Instant until, const Continuation &then);
     [[nodiscard]] bool isForeignServerRunning() const;
 
     // Health checks: postgresql_health.cpp
-    void answerLater(const Done &done, const Outcome &outcome);
+    void reportOutcomeAsync(const Done &done, const Outcome &outcome);
     void onProgress(const queries::Progress &row);
     [[nodiscard]] bool areWritesStalled(qint64 written);
     void pollSlotsAndSettings();
@@ -154,17 +154,17 @@ private:
 
     // Starting the server: postgresql_start.cpp
     void prepareStart();
-    void onControlRead(const ControlData &control);
+    void onControlDataRead(const ControlData &control);
     void surveyDatabase(const QString &database);
-    void onSurveyed(const QStringList &lines);
+    void onDatabaseSurveyed(const QStringList &lines);
     void detectManualPromotion();
     [[nodiscard]] bool needsSurvey() const;
     [[nodiscard]] StartFacts startFacts() const;
-    void restUntilMasterIsKnown();
+    void stayShutDownUntilMasterIsKnown();
     void launch(StartAs as);
     [[nodiscard]] Result<void> writeStartFiles(StartAs as);
     void onLaunched(StartAs as);
-    [[nodiscard]] bool mayWeakenCommits() const;
+    [[nodiscard]] bool hasSettingsThatWeakenSyncCommits() const;
     void checkSettingsAgainstPrimary();
     void compareSettings(const std::function<void(bool isTooSmall)> &then);
     [[nodiscard]] ServerConfig serverConfig() const;
@@ -183,15 +183,15 @@ private:
     /// string if the setting is up to date. The caller must run the SQL, because this function
     /// already records the new value as applied.
     [[nodiscard]] QString commitRuleUpdateSql();
-    void recordTenure();
-    [[nodiscard]] bool restartWithOwnSettings();
+    void recordTenureInWriteHistory();
+    [[nodiscard]] bool restartToDropRaisedSettings();
     void enterPrimaryRole();
 
     // The replica: postgresql_replica.cpp
     void onLeftRecovery();
     void pollMaster();
     void configureMasterSessions();
-    void tryOtherPort();
+    void switchToAlternateMasterPort();
     void recordMasterPort(quint16 port);
     void compareWithMaster(const queries::MasterState &master);
     void compareHistories(const Position &local, const WriteHistory &master);
@@ -206,7 +206,7 @@ private:
     void takeBaseBackup(const QString &why, CopyFetch::ExistingData existingData);
     void onRepaired(bool isRepaired);
     void scheduleRestart(const QString &why);
-    void restartIfAllAreStreaming(const QString &why);
+    void restartIfAllReplicasAreStreaming(const QString &why);
     void relaunch(const QString &why);
     [[nodiscard]] QString masterConninfo() const;
     /// Returns the `primary_conninfo` with which this replica streams WAL from the master.
@@ -218,7 +218,8 @@ private:
     /// Queries the running server for its WAL position and write history, and passes them to
     /// @p then. Passes std::nullopt if the position is not known yet.
     void readPosition(const std::function<void(const std::optional<Position> &)> &then);
-    [[nodiscard]] std::optional<Position> positionOf(const queries::LocalPosition &row);
+    [[nodiscard]] std::optional<Position> positionFromQueryResult(
+        const queries::LocalPosition &row);
     void findWalEnd(const std::function<void(quint64)> &then);
     void findWalEnd(const WalFile &file, const std::function<void(quint64)> &then);
     void readStoppedPosition(const DataRead &then);
@@ -241,7 +242,7 @@ private:
 
     Step m_step = Step::Down;
     /// Cancels the pending callbacks and timers of the current step when m_step changes.
-    PendingAction m_stepScope;
+    PendingAction m_currentStepCallbacks;
     /// The running start, stop, fence or sweep, whose caller is waiting for the result.
     PendingAction m_action;
     /// The server is starting or stopping, or a tool is working on the data directory.
@@ -263,14 +264,14 @@ private:
     std::optional<Position> m_surveyedPosition;
     /// The database's system identifier if the inspection before its first start under clustd found
     /// user data; otherwise 0. It is reported to the election as DataCopy::origin.
-    quint64 m_origin = 0;
+    quint64 m_userDataSystemId = 0;
     /// The end of the WAL that was on disk before the server's last start.
     std::optional<quint64> m_walEnd;
     /// The command-line options that the driver added at the server's last start.
     QStringList m_serverOptions;
     /// True if the server was started with command-line options that override any configuration
     /// that would weaken synchronous replication.
-    bool m_areCommitsEnforced = false;
+    bool m_hasSyncCommitOverrides = false;
     /// The name of this replica's replication slot on the master; empty if it needs no slot. The
     /// name is determined each time the server starts.
     QString m_slotName;
@@ -279,11 +280,11 @@ private:
     /// True if the replica was started with settings, such as max_connections, raised above its own
     /// configuration to match the primary.
     bool m_hasRaisedSettings = false;
-    /// True while restartWithOwnSettings() is restarting the newly promoted server.
-    bool m_isRestartingWithOwnSettings = false;
-    /// The election term in which restartWithOwnSettings() last restarted the server. It limits
-    /// these restarts to one per term.
-    Term m_ownSettingsRestartToken;
+    /// True while restartToDropRaisedSettings() is restarting the newly promoted server.
+    bool m_isRestartingToDropRaisedSettings = false;
+    /// The election term in which restartToDropRaisedSettings() last restarted the server. It
+    /// limits these restarts to one per term.
+    Term m_lastSettingsRestartTerm;
     /// The text of the alarm `settings-differ`; empty while the alarm is not raised.
     QString m_settingsAlarmText;
     Instant m_settingsComparedAt{};
@@ -295,19 +296,19 @@ private:
     QString m_appliedStandbyNames;
     QStringList m_startOutput; ///< The last lines that the starting server has printed.
     /// The server has been launched since clustd's runner started.
-    bool m_hasServerRun = false;
+    bool m_wasServerLaunched = false;
     /// True if the primary was restarted while this machine remained master.
-    bool m_isResumed = false;
+    bool m_isPrimaryRestartedInSameTerm = false;
     PsqlSession m_localSession;
     PsqlSession m_slowSession; ///< A second local session, for slow statements.
     /// Runs programs, such as pg_controldata, that need the server to be stopped.
-    ToolRun m_offlineTool;
+    ToolRun m_offlineToolRunner;
     /// Runs programs, such as pg_waldump, that may run while the server is running.
-    ToolRun m_auxiliaryTool;
+    ToolRun m_onlineToolRunner;
     ServerWatch m_serverWatch;
     DiskProbe m_diskProbe;
-    qint64 m_lastFlushed = 0; ///< The primary's WAL position at the last check.
-    Instant m_flushAdvancedAt{}; ///< When m_lastFlushed last changed.
+    qint64 m_lastFlushedWalPosition = 0; ///< The primary's WAL position at the last check.
+    Instant m_flushAdvancedAt{}; ///< When m_lastFlushedWalPosition last changed.
     ShutdownWatch m_shutdownWatch;
 
     // Replication
@@ -315,7 +316,7 @@ private:
     /// A second session with the master's server, for periodic checks.
     PsqlSession m_masterPollSession;
     /// Stores on disk the TCP port on which a primary was last reached.
-    const DriverNote m_portNote;
+    const DriverNote m_storedMasterPort;
     /// The TCP port for connections to the master's server. It is either the local server's port or
     /// the port on which a primary was last reached.
     quint16 m_masterPort;
@@ -323,7 +324,7 @@ private:
     QString m_followedConninfo;
     /// The fencing token (election term) of the master that this replica was last configured to
     /// follow.
-    Term m_followedToken;
+    Term m_followedMasterTerm;
     /// The master's write history, as read when this replica last compared itself with the master.
     WriteHistory m_masterHistory;
     QString m_masterSystemId;

@@ -13,7 +13,7 @@ namespace clustd::drivers {
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 
-void PostgresqlDriver::answerLater(const Done &done, const Outcome &outcome)
+void PostgresqlDriver::reportOutcomeAsync(const Done &done, const Outcome &outcome)
 {
     QMetaObject::invokeMethod(
         this, [done, outcome] { done(outcome); }, Qt::QueuedConnection);
@@ -22,7 +22,7 @@ void PostgresqlDriver::answerLater(const Done &done, const Outcome &outcome)
 void PostgresqlDriver::checkStart(const Activation & /*activation*/, Done done)
 {
     const auto server = m_dataDirectory.server();
-    answerLater(done,
+    reportOutcomeAsync(done,
         server && server->isUp && server->pid == servicePid()
             ? Outcome::ok()
             : Outcome::failed(u"it does not take connections yet"_s));
@@ -38,7 +38,7 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
             stopForeignServer(clusterNow() + config().timeouts.stop, [this] { prepareStart(); });
         if (m_step == Step::Resting || (m_step == Step::Down && !isUsable()))
             m_replicaWatch.recordStreaming(false);
-        answerLater(done, Outcome::ok());
+        reportOutcomeAsync(done, Outcome::ok());
         return;
     }
     m_localSession.ask(queries::progress(), config().timeouts.check,
@@ -112,7 +112,7 @@ void PostgresqlDriver::recheckReplicaAccess()
 bool PostgresqlDriver::areWritesStalled(qint64 written)
 {
     const Instant now = clusterNow();
-    if (std::exchange(m_lastFlushed, written) != written)
+    if (std::exchange(m_lastFlushedWalPosition, written) != written)
         m_flushAdvancedAt = now;
     return std::min(m_diskProbe.pendingWriteAge(), now - m_flushAdvancedAt)
         >= 2 * config().timeouts.check;
@@ -127,7 +127,7 @@ void PostgresqlDriver::pollSlotsAndSettings()
     if (m_step == Step::Primary)
         m_slotWatch.syncFromPrimary(scope().node, m_slowSession);
     const bool isFollowing
-        = m_followedConninfo == masterConninfo() && m_followedToken == m_topology.token;
+        = m_followedConninfo == masterConninfo() && m_followedMasterTerm == m_topology.token;
     if (m_step != Step::Replica || !isFollowing || !m_masterPollSession.isIdle())
         return;
     m_slotWatch.syncFromPrimary(m_topology.master, m_masterPollSession);

@@ -23,14 +23,14 @@ void PostgresqlDriver::readPosition(
 {
     m_localSession.ask(queries::localPosition(), config().timeouts.check,
         [this, then](const Result<queries::LocalPosition> &row) {
-            then(row ? positionOf(*row) : std::nullopt);
+            then(row ? positionFromQueryResult(*row) : std::nullopt);
         });
 }
 
 /// Computes the local data position from a query result. The position includes WAL that is received
 /// but not yet replayed, because the replica has acknowledged that WAL. The write history in the
 /// database covers only replayed WAL, so the history that clustd stores on disk is preferred.
-std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(
+std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionFromQueryResult(
     const queries::LocalPosition &row)
 {
     const bool isReplica = row.isReplica;
@@ -49,7 +49,7 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(
     // Report no position if the master has been re-elected since this replica last compared
     // histories with it. It is then unknown in which term the unreplayed WAL was written.
     const bool isHistoryStale = isReplica && replayed < end
-        && m_followedConninfo == masterConninfo() && m_topology.token != m_followedToken;
+        && m_followedConninfo == masterConninfo() && m_topology.token != m_followedMasterTerm;
     return isHistoryStale ? std::nullopt
                           : std::optional(Position{history, end, row.isReplayPaused, received > 0});
 }
@@ -57,7 +57,7 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionOf(
 /// Finds the end of the last WAL record on disk. If that fails, @p then is not called.
 void PostgresqlDriver::findWalEnd(const std::function<void(quint64)> &then)
 {
-    if (m_auxiliaryTool.isRunning() || !m_controlData)
+    if (m_onlineToolRunner.isRunning() || !m_controlData)
         return;
     const QString folder = m_dataDirectory.path() + u"/pg_wal"_s;
     if (const auto file = WalFile::last(folder, m_controlData->segmentSize))
@@ -67,11 +67,11 @@ void PostgresqlDriver::findWalEnd(const std::function<void(quint64)> &then)
 void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(quint64)> &then)
 {
     const QString last = u"\"$1\" \"$2\" 2>/dev/null | tail -n 1"_s;
-    m_auxiliaryTool.start(
+    m_onlineToolRunner.start(
         toolSpec({u"/bin/sh"_s, u"-c"_s, last, u"sh"_s, settings().programs + u"/pg_waldump"_s,
             m_dataDirectory.path() + u"/pg_wal/"_s + file.name()}),
         u"pg_waldump"_s, kWalDumpTimeout,
-        inStep([this, file, then](const Result<QStringList> &lines) {
+        guardedByCurrentStep([this, file, then](const Result<QStringList> &lines) {
             const auto end
                 = lines ? file.endOfRecord(lines->value(0), m_controlData->pageSize) : std::nullopt;
             if (end)
@@ -85,8 +85,8 @@ DataCopy PostgresqlDriver::toDataCopy(const Position &position) const
 {
     // A database without user data reports offset 1. In the election it then ranks above a machine
     // with no database, and below every database with user data (D8).
-    const bool isEmpty = position.history.last() == Term{} && m_origin == 0;
-    return {position.history.last(), isEmpty ? 1 : position.end, true, m_origin};
+    const bool isEmpty = position.history.last() == Term{} && m_userDataSystemId == 0;
+    return {position.history.last(), isEmpty ? 1 : position.end, true, m_userDataSystemId};
 }
 
 void PostgresqlDriver::readData(const DataRead &then)
@@ -98,7 +98,7 @@ void PostgresqlDriver::readData(const DataRead &then)
         });
         return;
     }
-    readPosition(inStep([this, then](const std::optional<Position> &position) {
+    readPosition(guardedByCurrentStep([this, then](const std::optional<Position> &position) {
         if (!position)
             return;
         DataCopy copy = toDataCopy(*position);
@@ -106,7 +106,7 @@ void PostgresqlDriver::readData(const DataRead &then)
         copy.isWhole = m_step == Step::Primary || !m_diskProbe.hangs();
         copy.isReplicating = m_step == Step::Primary
             || (position->hasReceived && m_followedConninfo == masterConninfo()
-                && m_followedToken == m_topology.token);
+                && m_followedMasterTerm == m_topology.token);
         const RunningPosition vote = runningPosition({.current = copy,
             .beforeRepair = m_memory.positionBeforeRepair(),
             .hasDiverged = m_memory.divergence().has_value()});
@@ -137,7 +137,7 @@ void PostgresqlDriver::readStoppedPosition(const DataRead &then)
     case StoppedPosition::NoData:
         return then({{}, 0, true, 0});
     case StoppedPosition::Oldest:
-        return then({{}, 1, true, m_origin});
+        return then({{}, 1, true, m_userDataSystemId});
     case StoppedPosition::EndOfWal:
         return readEndOfWal(then);
     }
@@ -155,7 +155,7 @@ void PostgresqlDriver::readEndOfWal(const DataRead &then)
         // election. It then wins over its replicas, which lack the contents of unlogged tables. A
         // primary that has just stepped down gets no such advantage. A server that is still
         // starting votes, but is not a candidate.
-        copy.offset += isResting && !m_hasServerRun && copy.offset > 1 ? 1 : 0;
+        copy.offset += isResting && !m_wasServerLaunched && copy.offset > 1 ? 1 : 0;
         copy.isWhole = isResting;
         then(copy);
     };

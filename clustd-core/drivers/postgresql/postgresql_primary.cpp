@@ -41,10 +41,10 @@ void PostgresqlDriver::promote()
 
 void PostgresqlDriver::beginPromotion()
 {
-    readPosition(inStep([this](const std::optional<Position> &position) {
+    readPosition(guardedByCurrentStep([this](const std::optional<Position> &position) {
         // Right after a start, the end of the WAL on disk is still being read.
         if (!position)
-            scheduleInStep(kPromotionPollInterval, [this] { beginPromotion(); });
+            scheduleWithinCurrentStep(kPromotionPollInterval, [this] { beginPromotion(); });
         else if (position->isPaused)
             compareSettings([this, position](bool isTooSmall) {
                 if (isTooSmall) // The server would exit if it were promoted.
@@ -69,7 +69,7 @@ void PostgresqlDriver::promoteFrom(const Position &position)
     // An earlier release may have left the replica configured for a restore.
     (void)m_dataDirectory.endRestore();
     m_localSession.ask(commitRuleUpdateSql() + u"SELECT pg_promote(false);"_s,
-        config().timeouts.check, inStep([this](const Result<QStringList> &result) {
+        config().timeouts.check, guardedByCurrentStep([this](const Result<QStringList> &result) {
             if (result)
                 awaitPromotion(clusterNow() + config().timeouts.start);
             else
@@ -94,16 +94,16 @@ void PostgresqlDriver::awaitPromotion(Instant until)
     const bool isGraceOver = now >= until - config().timeouts.start + kBlockingQueryGrace;
     const QString end = isGraceOver ? terminateBlockingQueriesSql() + u';' : QString();
     m_localSession.ask(afterStatements(end, queries::isInRecovery()), config().timeouts.check,
-        inStep([this, until](const Result<bool> &isInRecovery) {
+        guardedByCurrentStep([this, until](const Result<bool> &isInRecovery) {
             const bool isPastDeadline = clusterNow() >= until;
             if (!isInRecovery)
                 fail(isInRecovery.error().text(), lastFatalLogLine());
             else if (!*isInRecovery)
-                recordTenure();
+                recordTenureInWriteHistory();
             else if (isPastDeadline && !isGettingOn())
                 fail(u"is still a replica"_s);
             else
-                scheduleInStep(kPromotionPollInterval, [=, this] {
+                scheduleWithinCurrentStep(kPromotionPollInterval, [=, this] {
                     awaitPromotion(isPastDeadline ? clusterNow() + config().timeouts.start : until);
                 });
         }));
@@ -111,10 +111,11 @@ void PostgresqlDriver::awaitPromotion(Instant until)
 
 /// Adds an entry for this master to the write history in the database, so that every replica learns
 /// which master wrote its data. This write does not wait for replicas, but the next commit does.
-void PostgresqlDriver::recordTenure()
+void PostgresqlDriver::recordTenureInWriteHistory()
 {
     m_localSession.ask(afterStatements(commitRuleUpdateSql(), queries::tenureStart()),
-        config().timeouts.check, inStep([this](const Result<queries::TenureStart> &tenure) {
+        config().timeouts.check,
+        guardedByCurrentStep([this](const Result<queries::TenureStart> &tenure) {
             if (!tenure) {
                 fail(tenure.error().text(), lastFatalLogLine());
                 return;
@@ -129,7 +130,7 @@ void PostgresqlDriver::recordTenure()
             if (history.last() != token)
                 history.add({token, tenure->position});
             m_localSession.ask(ReplicationRole::storeHistorySql(history), config().timeouts.check,
-                inStep([this, history](const Result<QStringList> &written) {
+                guardedByCurrentStep([this, history](const Result<QStringList> &written) {
                     if (!written) {
                         fail(written.error().text(), lastFatalLogLine());
                         return;
@@ -138,7 +139,7 @@ void PostgresqlDriver::recordTenure()
                         CopyMemory::Role::Primary, m_controlData->systemIdentifier, history);
                     m_memory.setDivergence({});
                     m_memory.clearPositionBeforeRepair();
-                    if (!restartWithOwnSettings())
+                    if (!restartToDropRaisedSettings())
                         enterPrimaryRole();
                 }));
         }));
@@ -148,16 +149,16 @@ void PostgresqlDriver::recordTenure()
 /// the previous primary. Returns true if it begins a restart. Without the restart, each new primary
 /// would inherit the raised values, and they could never be lowered. The server has no clients yet,
 /// so a restart is cheapest now.
-bool PostgresqlDriver::restartWithOwnSettings()
+bool PostgresqlDriver::restartToDropRaisedSettings()
 {
     // Do not restart if max_prepared_transactions was raised. With a lower value, the server would
     // fail to start if its data hold more prepared transactions than that.
     if (!m_hasRaisedSettings || !m_serverOptions.filter(u"max_prepared_transactions="_s).isEmpty()
-        || std::exchange(m_ownSettingsRestartToken, m_activation.token) == m_activation.token)
+        || std::exchange(m_lastSettingsRestartTerm, m_activation.token) == m_activation.token)
         return false;
     qCInfo(lcDrivers).noquote() << config().name
             + u": it runs with the larger settings of the former primary -> restart it with its own"_s;
-    m_isRestartingWithOwnSettings = true;
+    m_isRestartingToDropRaisedSettings = true;
     detachFromServer();
     setStep(Step::Repairing);
     ExecDriver::stop(m_activation, whenOperationEnds([this](const Outcome &) { prepareStart(); }));
@@ -166,8 +167,8 @@ bool PostgresqlDriver::restartWithOwnSettings()
 
 void PostgresqlDriver::enterPrimaryRole()
 {
-    const bool isNew = !m_isResumed || m_isRestartingWithOwnSettings;
-    m_isResumed = m_isRestartingWithOwnSettings = false;
+    const bool isNew = !m_isPrimaryRestartedInSameTerm || m_isRestartingToDropRaisedSettings;
+    m_isPrimaryRestartedInSameTerm = m_isRestartingToDropRaisedSettings = false;
     if (!std::exchange(m_settingsAlarmText, {}).isEmpty())
         Q_EMIT alarmed(u"settings-differ"_s, {});
     setStep(Step::Primary);
@@ -176,10 +177,10 @@ void PostgresqlDriver::enterPrimaryRole()
     finishAction(Outcome::ok());
     m_replicationRole.begin(m_memory.historyOf(m_controlData->systemIdentifier));
     // A rewound replica cannot start until the new primary has run a checkpoint.
-    m_slowSession.ask(
-        u"CHECKPOINT;"_s, 1h, inStep([this](const auto &) { m_repair.removeLeftovers(); }));
-    m_auxiliaryTool.cancel();
-    m_auxiliaryTool.start(
+    m_slowSession.ask(u"CHECKPOINT;"_s, 1h,
+        guardedByCurrentStep([this](const auto &) { m_repair.removeLeftovers(); }));
+    m_onlineToolRunner.cancel();
+    m_onlineToolRunner.start(
         toolSpec({u"/bin/sh"_s, u"-c"_s, QString::fromLatin1(kKeepPartialWalScript), u"sh"_s,
             m_dataDirectory.path() + u"/pg_wal"_s}),
         u"cp"_s, 10min, [](const auto &) {});

@@ -68,7 +68,7 @@ void PostgresqlDriver::setCommitRule(const CommitRule &rule)
     m_serverWatch.setSynchronous(rule.isSynchronous());
     if (m_step != Step::Replica)
         return;
-    if (mayWeakenCommits())
+    if (hasSettingsThatWeakenSyncCommits())
         relaunch(u"replication is synchronous, and its settings would weaken that"_s);
     else if (const QString statements = commitRuleUpdateSql(); !statements.isEmpty())
         m_localSession.ask(
@@ -89,17 +89,17 @@ void PostgresqlDriver::configureMasterSessions()
 /// Switches the port for connections to the master between the local server's port and the port on
 /// which a primary was last reached. The ports can differ after a major upgrade on Debian: the new
 /// local cluster gets the next free port, while the upgraded primary keeps its old one.
-void PostgresqlDriver::tryOtherPort()
+void PostgresqlDriver::switchToAlternateMasterPort()
 {
-    const quint16 recorded = m_portNote.text().toUShort();
+    const quint16 recorded = m_storedMasterPort.text().toUShort();
     m_masterPort = m_masterPort == settings().port && recorded != 0 ? recorded : settings().port;
     configureMasterSessions();
 }
 
 void PostgresqlDriver::recordMasterPort(quint16 port)
 {
-    if (m_portNote.text().toUShort() != port)
-        m_portNote.write(QByteArray::number(port));
+    if (m_storedMasterPort.text().toUShort() != port)
+        m_storedMasterPort.write(QByteArray::number(port));
 }
 
 QString PostgresqlDriver::masterConninfo() const
@@ -141,19 +141,19 @@ void PostgresqlDriver::pollMaster()
         return;
     }
     const bool isFollowing = m_step == Step::Replica && m_followedConninfo == masterConninfo()
-        && m_followedToken == m_topology.token && !m_isRebuildRequested;
+        && m_followedMasterTerm == m_topology.token && !m_isRebuildRequested;
     if (isFollowing && m_replicaWatch.timeWithoutProgress() < kStreamSilenceMax) {
         scheduleMasterPoll(kMasterPollInterval);
         return;
     }
     m_masterQuery.forget();
     m_masterSession.ask(queries::masterState(), 5s,
-        inStep(
+        guardedByCurrentStep(
             m_masterQuery.whileOn([this, isFollowing](const Result<queries::MasterState> &state) {
                 if (!state)
                     m_replicaWatch.setNotStreamingReason(state.error().text());
                 if (!state && !isFollowing)
-                    tryOtherPort();
+                    switchToAlternateMasterPort();
                 if (!state || !state->isPromoted)
                     scheduleMasterPoll(state ? kQuickRetryDelay : kMasterPollInterval);
                 else if (isFollowing)
@@ -176,14 +176,14 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
     m_masterSystemId = master.systemIdentifier;
     m_memory.limitPositionBeforeRepair({masterHistory.last(), master.flushed});
     using Contents = FollowFacts::Contents;
-    const Contents surveyed = m_origin == 0 ? Contents::Empty : Contents::Used;
+    const Contents surveyed = m_userDataSystemId == 0 ? Contents::Empty : Contents::Used;
     const FollowFacts facts{
         .isRebuildRequested = m_isRebuildRequested || m_memory.isReplacementAsked(),
         .isUsable = isUsable(),
         .isOtherDatabase = m_controlData && m_controlData->systemIdentifier != m_masterSystemId,
         .contents = m_surveyedPosition ? surveyed : Contents::Managed,
-        .isMasterChosen = m_topology.isChosen,
-        .isResting = m_step == Step::Resting};
+        .isMasterChosenByOperator = m_topology.isChosen,
+        .isShutDownAwaitingMaster = m_step == Step::Resting};
     using ExistingData = CopyFetch::ExistingData;
     const QString otherDatabase = u"it holds another database than the master"_s;
     switch (followStep(facts)) {
@@ -193,7 +193,7 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
         return takeBaseBackup(u"there are no data yet"_s, ExistingData::Behind);
     case FollowStep::CloneOverEmptyDatabase:
         return takeBaseBackup(otherDatabase, ExistingData::Diverged);
-    case FollowStep::CloneBesideOtherDatabase:
+    case FollowStep::CloneAndKeepOtherDatabase:
         return takeBaseBackup(otherDatabase, ExistingData::OtherDatabase);
     case FollowStep::AwaitOperator:
         return reportRepairTrouble({u"%1 holds a database in use, and not that of %2"_s.arg(
@@ -203,12 +203,13 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
     case FollowStep::StartReplica:
         return launch(StartAs::Replica);
     case FollowStep::CompareHistories:
-        return readPosition(inStep([this, masterHistory](const std::optional<Position> &own) {
-            if (own)
-                compareHistories(*own, masterHistory);
-            else
-                scheduleMasterPoll(kQuickRetryDelay);
-        }));
+        return readPosition(
+            guardedByCurrentStep([this, masterHistory](const std::optional<Position> &own) {
+                if (own)
+                    compareHistories(*own, masterHistory);
+                else
+                    scheduleMasterPoll(kQuickRetryDelay);
+            }));
     }
 }
 
@@ -272,21 +273,22 @@ QString PostgresqlDriver::slotName() const
 void PostgresqlDriver::prepareReplicationSlots()
 {
     const Query<QStringList> query = queries::createSlotAndListFailoverSlots(m_slotName);
-    m_masterSession.ask(query, 5s, inStep([this](const Result<QStringList> &failoverSlots) {
-        if (!failoverSlots) {
-            m_replicaWatch.setNotStreamingReason(failoverSlots.error().text());
-            scheduleMasterPoll(kMasterPollInterval);
-            return;
-        }
-        QStringList names{sqlLiteral({})};
-        for (const QString &name : *failoverSlots)
-            names += sqlLiteral(name);
-        configureReplication(
-            u"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT "
-            u"active AND NOT synced AND (slot_name LIKE 'clustd\\_%' OR slot_name IN (%1)); ALTER "
-            u"SYSTEM SET hot_standby_feedback = on; ALTER SYSTEM SET sync_replication_slots = on; "_s
-                .arg(names.join(u", "_s)));
-    }));
+    m_masterSession.ask(
+        query, 5s, guardedByCurrentStep([this](const Result<QStringList> &failoverSlots) {
+            if (!failoverSlots) {
+                m_replicaWatch.setNotStreamingReason(failoverSlots.error().text());
+                scheduleMasterPoll(kMasterPollInterval);
+                return;
+            }
+            QStringList names{sqlLiteral({})};
+            for (const QString &name : *failoverSlots)
+                names += sqlLiteral(name);
+            configureReplication(
+                u"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT "
+                u"active AND NOT synced AND (slot_name LIKE 'clustd\\_%' OR slot_name IN (%1)); "
+                u"ALTER SYSTEM SET hot_standby_feedback = on; "
+                u"ALTER SYSTEM SET sync_replication_slots = on; "_s.arg(names.join(u", "_s)));
+        }));
 }
 
 /// @param extraSql statements to run before the replication settings are changed
@@ -303,14 +305,14 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
                   m_slotName, sqlLiteral(replicationConninfo(scope().node)))
             + rule,
         config().timeouts.check,
-        inStep([this, names, address = masterConninfo(), token = m_topology.token](
-                   const Result<QStringList> &result) {
+        guardedByCurrentStep([this, names, address = masterConninfo(), token = m_topology.token](
+                                 const Result<QStringList> &result) {
             if (!result) {
                 scheduleMasterPoll(kQuickRetryDelay);
                 return;
             }
             m_followedConninfo = address;
-            m_followedToken = token;
+            m_followedMasterTerm = token;
             if (!names.isEmpty())
                 m_appliedStandbyNames = names;
             m_wasRewound = false;
@@ -330,37 +332,39 @@ void PostgresqlDriver::diagnoseStalledStream()
     const ChildSpec spec = toolSpec({settings().programs + u"/psql"_s, u"-XAtqw"_s, u"-d"_s,
         masterConninfo() + u" replication=true connect_timeout=2"_s, u"-c"_s,
         u"IDENTIFY_SYSTEM"_s});
-    if (m_auxiliaryTool.isRunning()) {
+    if (m_onlineToolRunner.isRunning()) {
         scheduleMasterPoll(kMasterPollInterval);
         return;
     }
-    m_auxiliaryTool.start(spec, u"psql"_s, 10s, inStep([this](const Result<QStringList> &lines) {
-        if (!lines) {
-            m_replicaWatch.setNotStreamingReason(lines.error().text());
-            scheduleMasterPoll(kMasterPollInterval);
-            return;
-        }
-        readPosition(inStep([this](const std::optional<Position> &own) {
-            if (!own) {
-                scheduleMasterPoll(kQuickRetryDelay);
+    m_onlineToolRunner.start(
+        spec, u"psql"_s, 10s, guardedByCurrentStep([this](const Result<QStringList> &lines) {
+            if (!lines) {
+                m_replicaWatch.setNotStreamingReason(lines.error().text());
+                scheduleMasterPoll(kMasterPollInterval);
                 return;
             }
-            const WalFile next{0,
-                own->end / m_controlData->segmentSize * m_controlData->segmentSize,
-                m_controlData->segmentSize};
-            const Query<bool> query = queries::hasWalFile(next.name().right(16));
-            m_masterSession.ask(query, 5s, inStep([this](const Result<bool> &hasWal) {
-                const bool isWaitingForArchive
-                    = !serverConfig().value(u"restore_command"_s).isEmpty()
-                    && m_replicaWatch.timeWithoutProgress() < kArchiveRecoveryTimeout;
-                if (hasWal && !*hasWal && !isWaitingForArchive)
-                    takeBaseBackup(u"the master does not have the WAL that it needs next"_s,
-                        CopyFetch::ExistingData::Behind);
-                else
-                    verifyReplicationSettings();
+            readPosition(guardedByCurrentStep([this](const std::optional<Position> &own) {
+                if (!own) {
+                    scheduleMasterPoll(kQuickRetryDelay);
+                    return;
+                }
+                const WalFile next{0,
+                    own->end / m_controlData->segmentSize * m_controlData->segmentSize,
+                    m_controlData->segmentSize};
+                const Query<bool> query = queries::hasWalFile(next.name().right(16));
+                m_masterSession.ask(
+                    query, 5s, guardedByCurrentStep([this](const Result<bool> &hasWal) {
+                        const bool isWaitingForArchive
+                            = !serverConfig().value(u"restore_command"_s).isEmpty()
+                            && m_replicaWatch.timeWithoutProgress() < kArchiveRecoveryTimeout;
+                        if (hasWal && !*hasWal && !isWaitingForArchive)
+                            takeBaseBackup(u"the master does not have the WAL that it needs next"_s,
+                                CopyFetch::ExistingData::Behind);
+                        else
+                            verifyReplicationSettings();
+                    }));
             }));
         }));
-    }));
 }
 
 /// Checks the replication settings of the local server, which an operator may have reset.
@@ -368,7 +372,7 @@ void PostgresqlDriver::verifyReplicationSettings()
 {
     m_localSession.ask(queries::hasSettings({{u"primary_slot_name"_s, m_slotName},
                            {u"primary_conninfo"_s, replicationConninfo(scope().node)}}),
-        config().timeouts.check, inStep([this](const Result<bool> &isConfigured) {
+        config().timeouts.check, guardedByCurrentStep([this](const Result<bool> &isConfigured) {
             // Configure replication again if the settings were changed. Also do so if the replica
             // uses a slot, because the master drops the slot of a replica that has been absent for
             // long.
@@ -399,17 +403,17 @@ void PostgresqlDriver::onLeftRecovery()
 void PostgresqlDriver::scheduleRestart(const QString &why)
 {
     const auto turn = std::max<qsizetype>(m_topology.machines.indexOf(scope().node), 0);
-    QTimer::singleShot(
-        turn * kMasterPollInterval, this, inStep([this, why] { restartIfAllAreStreaming(why); }));
+    QTimer::singleShot(turn * kMasterPollInterval, this,
+        guardedByCurrentStep([this, why] { restartIfAllReplicasAreStreaming(why); }));
 }
 
 /// Restarts only while all replicas are streaming, so that a bad setting cannot take them all down.
-void PostgresqlDriver::restartIfAllAreStreaming(const QString &why)
+void PostgresqlDriver::restartIfAllReplicasAreStreaming(const QString &why)
 {
     if (m_step != Step::Replica || isPaused() || m_topology.master.isEmpty())
         return;
     m_masterSession.ask(queries::areAllStreaming(m_topology.machines), 5s,
-        inStep([this, why](const Result<bool> &areAllStreaming) {
+        guardedByCurrentStep([this, why](const Result<bool> &areAllStreaming) {
             if (areAllStreaming && *areAllStreaming)
                 relaunch(why);
             else
@@ -449,7 +453,7 @@ void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &re
     }
     // Save the current WAL position. The machine votes with the saved position until the repaired
     // replica has caught up (D5).
-    readPosition(inStep([this, stop](const std::optional<Position> &position) {
+    readPosition(guardedByCurrentStep([this, stop](const std::optional<Position> &position) {
         if (!position) {
             scheduleMasterPoll(kQuickRetryDelay);
             return;

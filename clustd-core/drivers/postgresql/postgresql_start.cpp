@@ -24,7 +24,7 @@ constexpr Duration kControlDataTimeout = 10s;
 /// may begin with a crash recovery.
 constexpr Duration kSurveyTimeout = 24h;
 /// A former primary that is not elected within this time starts as a replica.
-constexpr std::chrono::milliseconds kRestTimeout = 10s;
+constexpr std::chrono::milliseconds kFormerPrimaryElectionTimeout = 10s;
 constexpr Duration kSettingsCompareInterval = 10s;
 /// The first PostgreSQL version with the setting allow_alter_system.
 constexpr int kAllowAlterSystemVersionMin = 17;
@@ -70,20 +70,20 @@ ServerConfig PostgresqlDriver::serverConfig() const
 void PostgresqlDriver::prepareStart()
 {
     setStep(Step::Preparing);
-    m_offlineTool.start(
+    m_offlineToolRunner.start(
         toolSpec({settings().programs + u"/pg_controldata"_s, u"-D"_s, m_dataDirectory.path()}),
         u"pg_controldata"_s, kControlDataTimeout,
         whenOperationEnds([this](const Result<QStringList> &lines) {
             const auto control = lines ? ControlData::fromLines(*lines) : std::nullopt;
             if (control)
-                onControlRead(*control);
+                onControlDataRead(*control);
             else
                 fail(u"%1 cannot be read: %2"_s.arg(m_dataDirectory.path(),
                     lines ? u"pg_controldata says nothing of use"_s : lines.error().text()));
         }));
 }
 
-void PostgresqlDriver::onControlRead(const ControlData &control)
+void PostgresqlDriver::onControlDataRead(const ControlData &control)
 {
     m_controlData = control;
     m_walEnd.reset();
@@ -93,7 +93,7 @@ void PostgresqlDriver::onControlRead(const ControlData &control)
     case StartStep::Survey:
         return surveyDatabase(u"postgres"_s);
     case StartStep::Rest:
-        return restUntilMasterIsKnown();
+        return stayShutDownUntilMasterIsKnown();
     case StartStep::Replica:
         return launch(StartAs::Replica);
     case StartStep::Primary:
@@ -125,12 +125,12 @@ StartFacts PostgresqlDriver::startFacts() const
     else if (isUntouched && m_memory.role() == CopyMemory::Role::Primary && written != Term{})
         copy = written == m_activation.token ? Copy::Resumed : Copy::Primary;
     else if (isUntouched && m_surveyedPosition)
-        copy = m_origin == 0 ? Copy::Empty : Copy::Used;
+        copy = m_userDataSystemId == 0 ? Copy::Empty : Copy::Used;
     const bool isElsewhere = !m_topology.master.isEmpty() && m_topology.master != scope().node;
     const Master master = m_activation.isOfMaster() ? Master::Here
         : isElsewhere                               ? Master::Elsewhere
                                                     : Master::Unknown;
-    return {copy, master, m_controlData->isShutDownAsPrimary(), m_hasServerRun, isPaused()};
+    return {copy, master, m_controlData->isShutDownAsPrimary(), m_wasServerLaunched, isPaused()};
 }
 
 /// Inspects a database that clustd has never run. It uses single-user mode, because a start as a
@@ -151,21 +151,21 @@ void PostgresqlDriver::surveyDatabase(const QString &database)
         + sqlLiteral(ownerName()).toUtf8() + ") THEN CREATE ROLE \"" + ownerName().toUtf8()
         + "\" SUPERUSER LOGIN; END IF; END$$\n";
     const QByteArray create = database == u"postgres" ? "" : "CREATE DATABASE postgres\n";
-    m_offlineTool.start(toolSpec(argv + QStringList{database}), u"postgres --single"_s,
+    m_offlineToolRunner.start(toolSpec(argv + QStringList{database}), u"postgres --single"_s,
         kSurveyTimeout, whenOperationEnds([this, database](const Result<QStringList> &lines) {
             // If the database "postgres" cannot be opened, it may be missing, so retry with
             // template1. Any other error will occur again there and be reported.
             if (!lines && database == u"postgres")
                 surveyDatabase(u"template1"_s);
             else if (lines)
-                onSurveyed(*lines);
+                onDatabaseSurveyed(*lines);
             else
                 fail(lines.error().text());
         }),
         create + account + queries::survey().sql.toUtf8());
 }
 
-void PostgresqlDriver::onSurveyed(const QStringList &lines)
+void PostgresqlDriver::onDatabaseSurveyed(const QStringList &lines)
 {
     const std::optional<queries::Survey> found = queries::survey().parse(lines);
     if (!found) {
@@ -173,7 +173,7 @@ void PostgresqlDriver::onSurveyed(const QStringList &lines)
         return;
     }
     m_surveyedPosition = Position{found->history, 0};
-    m_origin = found->hasUserData || found->history.last() != Term{}
+    m_userDataSystemId = found->hasUserData || found->history.last() != Term{}
         ? m_controlData->systemIdentifier.toULongLong()
         : 0;
     prepareStart(); // The survey has changed pg_control, so read it again.
@@ -192,7 +192,7 @@ void PostgresqlDriver::detectManualPromotion()
     // If the promotion created a timeline, its start is the divergence point. Otherwise the point
     // is unknown, which is recorded as 0.
     const quint64 newest = beginOfNewestTimeline(m_dataDirectory.path() + u"/pg_wal"_s);
-    const quint64 divergence = newest > history.lastStart() ? newest : 0;
+    const quint64 divergence = newest > history.lastEntryStartPosition() ? newest : 0;
     qCWarning(lcDrivers).noquote()
         << u"%1: this copy was a primary without clustd's order -> take back what only it has"_s
                .arg(config().name);
@@ -202,14 +202,15 @@ void PostgresqlDriver::detectManualPromotion()
     m_memory.setDivergence(divergence);
 }
 
-void PostgresqlDriver::restUntilMasterIsKnown()
+void PostgresqlDriver::stayShutDownUntilMasterIsKnown()
 {
     setStep(Step::Resting);
     finishAction(Outcome::ok());
     scheduleMasterPoll(0ms);
     const bool wasManagedPrimary = m_memory.role() == CopyMemory::Role::Primary;
     if (wasManagedPrimary && !m_dataDirectory.isRestorePending())
-        scheduleInStep(kRestTimeout, [this] { launch(StartAs::Replica); });
+        scheduleWithinCurrentStep(
+            kFormerPrimaryElectionTimeout, [this] { launch(StartAs::Replica); });
 }
 
 // ---- Launching the server
@@ -217,7 +218,7 @@ void PostgresqlDriver::restUntilMasterIsKnown()
 void PostgresqlDriver::launch(StartAs as)
 {
     setStep(Step::Launching);
-    m_hasServerRun = true;
+    m_wasServerLaunched = true;
     m_lastCpuTicks = 0;
     m_startOutput.clear();
     if (const Result<void> written = writeStartFiles(as); !written) {
@@ -228,7 +229,7 @@ void PostgresqlDriver::launch(StartAs as)
     // machine's configuration file does not (J1).
     PostgresqlSettings effective = settings();
     effective.isSynchronous = effective.isSynchronous || m_commitRule.isSynchronous();
-    m_areCommitsEnforced = effective.isSynchronous;
+    m_hasSyncCommitOverrides = effective.isSynchronous;
     m_serverOptions = serverOptions(as, effective, serverConfig(), *m_controlData);
     // Allow ALTER SYSTEM, because the driver uses it to configure replication.
     if (m_dataDirectory.version() >= kAllowAlterSystemVersionMin)
@@ -330,16 +331,16 @@ void PostgresqlDriver::onLaunched(StartAs as)
     m_localSession.setServer(spec);
     m_slowSession.setServer(spec);
     m_diskProbe.begin(config().timeouts.check);
-    if (mayWeakenCommits()) {
+    if (hasSettingsThatWeakenSyncCommits()) {
         relaunch(u"replication became synchronous while it started"_s);
     } else if (as == StartAs::Primary) {
         setStep(Step::Promoting);
-        m_isResumed
+        m_isPrimaryRestartedInSameTerm
             = m_memory.historyOf(m_controlData->systemIdentifier).last() == m_activation.token;
-        if (m_isResumed)
+        if (m_isPrimaryRestartedInSameTerm)
             enterPrimaryRole();
         else
-            recordTenure();
+            recordTenureInWriteHistory();
     } else if (as == StartAs::Restored) {
         setStep(Step::Promoting);
         awaitPromotion(clusterNow() + config().timeouts.start);
@@ -362,9 +363,9 @@ void PostgresqlDriver::onLaunched(StartAs as)
 /// Whether the server needs a restart to make synchronous replication safe. That is the case if it
 /// was started while replication was asynchronous, and its `synchronous_commit` is weaker than `on`
 /// or its `recovery_min_apply_delay` is set.
-bool PostgresqlDriver::mayWeakenCommits() const
+bool PostgresqlDriver::hasSettingsThatWeakenSyncCommits() const
 {
-    if (!m_commitRule.isSynchronous() || m_areCommitsEnforced)
+    if (!m_commitRule.isSynchronous() || m_hasSyncCommitOverrides)
         return false;
     const ServerConfig config = serverConfig();
     const QString commit = config.value(u"synchronous_commit"_s).toLower();
@@ -378,7 +379,7 @@ bool PostgresqlDriver::mayWeakenCommits() const
 void PostgresqlDriver::checkSettingsAgainstPrimary()
 {
     const Instant now = clusterNow();
-    if (m_auxiliaryTool.isRunning() || now - m_settingsComparedAt < kSettingsCompareInterval)
+    if (m_onlineToolRunner.isRunning() || now - m_settingsComparedAt < kSettingsCompareInterval)
         return;
     m_settingsComparedAt = now;
     compareSettings([this](bool isTooSmall) {
@@ -389,11 +390,11 @@ void PostgresqlDriver::checkSettingsAgainstPrimary()
 
 void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)> &then)
 {
-    m_auxiliaryTool.cancel();
-    m_auxiliaryTool.start(
+    m_onlineToolRunner.cancel();
+    m_onlineToolRunner.start(
         toolSpec({settings().programs + u"/pg_controldata"_s, u"-D"_s, m_dataDirectory.path()}),
         u"pg_controldata"_s, kControlDataTimeout,
-        inStep([this, then](const Result<QStringList> &lines) {
+        guardedByCurrentStep([this, then](const Result<QStringList> &lines) {
             const auto control = lines ? ControlData::fromLines(*lines) : std::nullopt;
             if (!control) {
                 then(false);
@@ -413,8 +414,9 @@ void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)
                 return;
             }
             m_localSession.ask(queries::hasSettingBelow(control->replicaMinimums),
-                config().timeouts.check,
-                inStep([then](const Result<bool> &isBelow) { then(isBelow && *isBelow); }));
+                config().timeouts.check, guardedByCurrentStep([then](const Result<bool> &isBelow) {
+                    then(isBelow && *isBelow);
+                }));
         }));
 }
 

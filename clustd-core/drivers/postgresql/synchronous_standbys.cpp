@@ -65,22 +65,22 @@ void SynchronousStandbys::setRule(const CommitRule &rule)
         return;
     // If the previous rule was asynchronous, commits start waiting for replicas under the new rule.
     // Any earlier permission to commit without replicas (D4) is no longer valid.
-    const bool doCommitsWait = m_doCommitsWait || !before.isSynchronous();
+    const bool doCommitsWait = m_doCommitsWaitForReplicas || !before.isSynchronous();
     if (!m_isPrimary) {
-        m_doCommitsWait = doCommitsWait;
+        m_doCommitsWaitForReplicas = doCommitsWait;
         return;
     }
-    m_wasSettingApplied = false;
-    m_commitsPossibleAt = clusterNow();
+    m_wereStandbyNamesEverLoaded = false;
+    m_commitsLastUnblockedAt = clusterNow();
     m_pollTimer.start(kReplicaPollInterval);
-    m_doCommitsWait = doCommitsWait;
-    applySetting(doCommitsWait);
+    m_doCommitsWaitForReplicas = doCommitsWait;
+    applyStandbyNames(doCommitsWait);
 }
 
 void SynchronousStandbys::begin()
 {
-    m_hasBegun = true;
-    m_doCommitsWait = true;
+    m_wasBeginCalled = true;
+    m_doCommitsWaitForReplicas = true;
     m_lastReport = {m_lastReport.number + 1, {}};
     Q_EMIT copiesSeen(m_lastReport);
     resume();
@@ -90,17 +90,17 @@ void SynchronousStandbys::resume()
 {
     // If begin() was never called, this object was created by a configuration reload. Start from
     // scratch, so that commits wait for replicas even if they did not before the reload.
-    if (!m_hasBegun) {
+    if (!m_wasBeginCalled) {
         begin();
         return;
     }
     m_isPrimary = true;
     if (!m_rule.isSynchronous())
         return;
-    m_commitsPossibleAt = clusterNow();
-    m_isSettingApplied = m_wasSettingApplied = false;
+    m_commitsLastUnblockedAt = clusterNow();
+    m_areStandbyNamesLoaded = m_wereStandbyNamesEverLoaded = false;
     m_pollTimer.start(kReplicaPollInterval);
-    awaitSetting(clusterNow() + kReloadTimeout);
+    awaitStandbyNamesLoaded(clusterNow() + kReloadTimeout);
 }
 
 void SynchronousStandbys::end()
@@ -112,19 +112,19 @@ void SynchronousStandbys::end()
         Q_EMIT delayed(false);
 }
 
-void SynchronousStandbys::applySetting(bool doCommitsWait)
+void SynchronousStandbys::applyStandbyNames(bool doCommitsWait)
 {
-    const bool before = std::exchange(m_doCommitsWait, doCommitsWait);
-    m_isSettingApplied = false;
-    m_commitsWaitFrom.reset();
+    const bool before = std::exchange(m_doCommitsWaitForReplicas, doCommitsWait);
+    m_areStandbyNamesLoaded = false;
+    m_synchronousSinceWalPosition.reset();
     ++m_generation;
     m_localSession.ask(applySql(wantedStandbyNames()), kQueryTimeout,
         [this, before, generation = m_generation](const Result<QStringList> &result) {
             if (generation != m_generation)
                 return;
             if (!result)
-                m_doCommitsWait = before; // The next poll tries again.
-            awaitSetting(clusterNow() + kReloadTimeout);
+                m_doCommitsWaitForReplicas = before; // The next poll tries again.
+            awaitStandbyNamesLoaded(clusterNow() + kReloadTimeout);
         });
 }
 
@@ -133,10 +133,10 @@ void SynchronousStandbys::applySetting(bool doCommitsWait)
 /// do during a running checkpoint. Once a new checkpoint has ended, every commit is certain to
 /// wait.
 /// @param until if the server does not have the value by this deadline, the value is written again
-void SynchronousStandbys::awaitSetting(Instant until)
+void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
 {
     const quint64 generation = ++m_generation;
-    m_commitsWaitFrom.reset();
+    m_synchronousSinceWalPosition.reset();
     const Query<bool> query
         = queries::hasSettings({{u"synchronous_standby_names"_s, wantedStandbyNames()}});
     m_slowSession.ask(
@@ -148,44 +148,44 @@ void SynchronousStandbys::awaitSetting(Instant until)
                     if (generation != m_generation)
                         return;
                     if (clusterNow() < until)
-                        awaitSetting(until);
+                        awaitStandbyNamesLoaded(until);
                     else
-                        restoreSetting();
+                        restoreStandbyNames();
                 });
                 return;
             }
-            m_isSettingApplied = m_wasSettingApplied = true;
-            if (!m_doCommitsWait || !m_rule.isSynchronous())
+            m_areStandbyNamesLoaded = m_wereStandbyNamesEverLoaded = true;
+            if (!m_doCommitsWaitForReplicas || !m_rule.isSynchronous())
                 return;
             m_slowSession.ask(queries::checkpoint(), kCheckpointTimeout,
                 [this, generation, until](const Result<quint64> &end) {
                     if (generation != m_generation)
                         return;
                     if (end)
-                        m_commitsWaitFrom = *end;
+                        m_synchronousSinceWalPosition = *end;
                     else
                         // Retry the checkpoint. Until one succeeds, no replica is reported as
                         // having all commits.
                         QTimer::singleShot(kSettingPollInterval, this, [this, generation, until] {
                             if (generation == m_generation)
-                                awaitSetting(until);
+                                awaitStandbyNamesLoaded(until);
                         });
                 });
         });
 }
 
-void SynchronousStandbys::restoreSetting()
+void SynchronousStandbys::restoreStandbyNames()
 {
     // A mismatch before the value was ever loaded is no outside change: the commit rule has changed
     // since the server started. Write the new value without a warning.
-    if (!m_wasSettingApplied) {
-        applySetting(m_doCommitsWait);
+    if (!m_wereStandbyNamesEverLoaded) {
+        applyStandbyNames(m_doCommitsWaitForReplicas);
         return;
     }
     qCWarning(lcDrivers).noquote()
         << u"%1: synchronous_standby_names is not as clustd has set it -> set it again"_s.arg(
                m_driverName);
-    applySetting(m_doCommitsWait);
+    applyStandbyNames(m_doCommitsWaitForReplicas);
     Q_EMIT restored();
 }
 
@@ -200,28 +200,29 @@ void SynchronousStandbys::pollReplicas()
 
 void SynchronousStandbys::handleReplicaStates(const queries::Standbys &standbys)
 {
-    if (m_isSettingApplied && !m_rule.isSynchronous()) { // Synchronous replication has ended.
+    if (m_areStandbyNamesLoaded && !m_rule.isSynchronous()) { // Synchronous replication has ended.
         m_pollTimer.stop();
         updateDelayAlarm(true);
         m_lastReport = {m_lastReport.number + 1, {}};
         Q_EMIT copiesSeen(m_lastReport);
         return;
     }
-    if (m_isSettingApplied && standbys.synchronousNames != wantedStandbyNames()) {
-        restoreSetting();
+    if (m_areStandbyNamesLoaded && standbys.synchronousNames != wantedStandbyNames()) {
+        restoreStandbyNames();
         return;
     }
-    const ReplicaSummary replicas = summarizeReplicas(standbys, m_rule.members, m_commitsWaitFrom);
-    updateDelayAlarm(replicas.isAnyNear);
-    const CommitRule obeyed = m_commitsWaitFrom ? m_rule : CommitRule();
+    const ReplicaSummary replicas
+        = summarizeReplicas(standbys, m_rule.members, m_synchronousSinceWalPosition);
+    updateDelayAlarm(replicas.isAnyNearlyCaughtUp);
+    const CommitRule obeyed = m_synchronousSinceWalPosition ? m_rule : CommitRule();
     if (replicas.complete != m_lastReport.whole || obeyed != m_lastReport.rule) {
         m_lastReport = {m_lastReport.number + 1, replicas.complete, obeyed};
         Q_EMIT copiesSeen(m_lastReport);
     }
-    const CommitWaitStep step = commitWaitStep({.doCommitsWait = m_doCommitsWait,
-        .isAnyReplicaNear = replicas.isAnyNear,
-        .latestReport = m_lastReport.number,
-        .permittedReport = m_permittedReport});
+    const CommitWaitStep step = commitWaitStep({.doCommitsWait = m_doCommitsWaitForReplicas,
+        .isAnyReplicaNearlyCaughtUp = replicas.isAnyNearlyCaughtUp,
+        .latestReportNumber = m_lastReport.number,
+        .reportNumberAllowingUnreplicatedCommits = m_reportNumberAllowingUnreplicatedCommits});
     if (step == CommitWaitStep::Keep)
         return;
     const bool isBack = step == CommitWaitStep::WaitForReplicas;
@@ -230,17 +231,17 @@ void SynchronousStandbys::handleReplicaStates(const queries::Standbys &standbys)
                     ? u": a replica is back -> commits wait for it again"_s
                     : u": no replica has the data, and no other machine can become master -> "
                       u"synchronous replication is suspended; commits are on this machine only"_s);
-    applySetting(isBack);
+    applyStandbyNames(isBack);
 }
 
 /// Emits delayed() when commits become blocked by missing replicas, and when they are unblocked.
 /// The operator needs this alarm, because to clients the database just appears to hang.
-void SynchronousStandbys::updateDelayAlarm(bool isAnyNear)
+void SynchronousStandbys::updateDelayAlarm(bool isAnyNearlyCaughtUp)
 {
     const Instant now = clusterNow();
-    if (isAnyNear || !m_doCommitsWait)
-        m_commitsPossibleAt = now;
-    const bool isDelayed = now - m_commitsPossibleAt >= kCommitDelayAlarmAfter;
+    if (isAnyNearlyCaughtUp || !m_doCommitsWaitForReplicas)
+        m_commitsLastUnblockedAt = now;
+    const bool isDelayed = now - m_commitsLastUnblockedAt >= kCommitDelayAlarmAfter;
     if (std::exchange(m_isDelayReported, isDelayed) != isDelayed)
         Q_EMIT delayed(isDelayed);
 }

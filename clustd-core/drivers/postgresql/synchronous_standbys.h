@@ -33,7 +33,10 @@ public:
     /// Returns the SQL that sets `synchronous_standby_names` to @p names and reloads.
     [[nodiscard]] static QString applySql(const QString &names);
 
-    void setTopology(const Topology &topology) { m_permittedReport = topology.aloneSince; }
+    void setTopology(const Topology &topology)
+    {
+        m_reportNumberAllowingUnreplicatedCommits = topology.aloneSince;
+    }
     /// Sets which replicas a commit waits for, and how many. A running primary applies the change
     /// without a restart.
     void setRule(const CommitRule &rule);
@@ -55,15 +58,15 @@ Q_SIGNALS:
     void restored();
 
 private:
-    void applySetting(bool doCommitsWait);
-    void awaitSetting(Instant until);
-    void restoreSetting();
+    void applyStandbyNames(bool doCommitsWait);
+    void awaitStandbyNamesLoaded(Instant until);
+    void restoreStandbyNames();
     void pollReplicas();
     void handleReplicaStates(const queries::Standbys &standbys);
-    void updateDelayAlarm(bool isAnyNear);
+    void updateDelayAlarm(bool isAnyNearlyCaughtUp);
     [[nodiscard]] QString wantedStandbyNames() const
     {
-        return m_doCommitsWait ? standbyNamesFor(m_rule) : QString();
+        return m_doCommitsWaitForReplicas ? standbyNamesFor(m_rule) : QString();
     }
 
     PsqlSession &m_localSession;
@@ -72,27 +75,27 @@ private:
     CommitRule m_rule;
     /// The number of the replica report in response to which the election allows the primary to
     /// commit without replicas; 0 if that is not allowed. Copied from Topology::aloneSince.
-    quint64 m_permittedReport = 0;
+    quint64 m_reportNumberAllowingUnreplicatedCommits = 0;
     bool m_isPrimary = false; ///< True from begin() or resume() until end().
     /// True if commits wait for replicas; false while synchronous replication is suspended.
-    bool m_doCommitsWait = true;
+    bool m_doCommitsWaitForReplicas = true;
     /// True once the server has loaded the intended `synchronous_standby_names`.
-    bool m_isSettingApplied = false;
+    bool m_areStandbyNamesLoaded = false;
     /// True if the server has loaded the intended `synchronous_standby_names` at least once. If the
     /// value differs later, someone has changed it outside clustd.
-    bool m_wasSettingApplied = false;
+    bool m_wereStandbyNamesEverLoaded = false;
     quint64 m_generation = 0; ///< Incremented to discard the results of earlier queries.
     /// Every commit after this WAL position has waited for replicas. A replica that has reached it
     /// has every acknowledged commit.
-    std::optional<quint64> m_commitsWaitFrom;
+    std::optional<quint64> m_synchronousSinceWalPosition;
     /// The last report that told the election which replicas have all acknowledged commits. Report
     /// numbers start at the current time, so that a new object does not reuse earlier numbers.
     CopiesSeen m_lastReport{
         quint64(clusterNow().time_since_epoch() / std::chrono::milliseconds(1)), {}};
-    bool m_hasBegun = false;
+    bool m_wasBeginCalled = false;
     /// The last time at which commits were not blocked by missing replicas. The delay before the
     /// alarm about blocked commits is measured from this time.
-    Instant m_commitsPossibleAt{};
+    Instant m_commitsLastUnblockedAt{};
     bool m_isDelayReported = false;
     QTimer m_pollTimer;
 };

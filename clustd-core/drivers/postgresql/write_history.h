@@ -32,7 +32,7 @@ public:
     void add(const Entry &entry);
     [[nodiscard]] Term last() const { return m_entries.empty() ? Term{} : m_entries.back().token; }
 
-    [[nodiscard]] quint64 lastStart() const
+    [[nodiscard]] quint64 lastEntryStartPosition() const
     {
         return m_entries.empty() ? 0 : m_entries.back().from;
     }

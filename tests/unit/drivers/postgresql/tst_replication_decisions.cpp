@@ -25,8 +25,8 @@ private Q_SLOTS:
             QTest::newRow(name) << facts << step;
         };
         row("running", {}, FollowStep::CompareHistories);
-        row("resting", {.isResting = true}, FollowStep::StartReplica);
-        row("same database, in use", {.contents = Contents::Used, .isResting = true},
+        row("resting", {.isShutDownAwaitingMaster = true}, FollowStep::StartReplica);
+        row("same database, in use", {.contents = Contents::Used, .isShutDownAwaitingMaster = true},
             FollowStep::StartReplica);
         row("no data", {.isUsable = false}, FollowStep::CloneMissingData);
         row("unusable other database", {.isUsable = false, .isOtherDatabase = true},
@@ -37,15 +37,15 @@ private Q_SLOTS:
             {.isRebuildRequested = true, .isOtherDatabase = true, .contents = Contents::Used},
             FollowStep::CloneOnRequest);
         row("other database, managed", {.isOtherDatabase = true},
-            FollowStep::CloneBesideOtherDatabase);
+            FollowStep::CloneAndKeepOtherDatabase);
         row("other database, empty", {.isOtherDatabase = true, .contents = Contents::Empty},
             FollowStep::CloneOverEmptyDatabase);
         row("other database, in use",
-            {.isOtherDatabase = true, .contents = Contents::Used, .isResting = true},
+            {.isOtherDatabase = true, .contents = Contents::Used, .isShutDownAwaitingMaster = true},
             FollowStep::AwaitOperator);
         row("other database, in use, master chosen",
-            {.isOtherDatabase = true, .contents = Contents::Used, .isMasterChosen = true},
-            FollowStep::CloneBesideOtherDatabase);
+            {.isOtherDatabase = true, .contents = Contents::Used, .isMasterChosenByOperator = true},
+            FollowStep::CloneAndKeepOtherDatabase);
     }
 
     void dataDirectory()
@@ -213,8 +213,9 @@ private Q_SLOTS:
     void onlyMembersWithLittleLagAreNear()
     {
         const auto isNear = [](quint64 flushed, const QString &name) {
-            const queries::Standbys standbys{kNearLagMax + 100, {}, {{flushed, name}}};
-            return summarizeReplicas(standbys, {u"b"_s}, std::nullopt).isAnyNear;
+            const queries::Standbys standbys{
+                kNearlyCaughtUpLagBytesMax + 100, {}, {{flushed, name}}};
+            return summarizeReplicas(standbys, {u"b"_s}, std::nullopt).isAnyNearlyCaughtUp;
         };
         QVERIFY(isNear(100, u"b"_s));
         QVERIFY(!isNear(99, u"b"_s));
