@@ -10,10 +10,10 @@ namespace clustd::daemon {
 /// How much of each instance's output is printed.
 enum class Extent { FirstLine, Everything };
 
-/// Runs the current command for every clustd instance on this machine, and prints the results, the
-/// worst first.
-/// @return the worst exit code
-/// Thread: main; blocks until all have ended.
+/// Runs the current command once for each clustd instance on this machine. Prints the results,
+/// starting with the most severe one.
+/// @return the most severe exit code
+/// Thread: main; blocks until all runs have ended.
 [[nodiscard]] ExitCode runForAll(const Arguments &arguments, Extent extent);
 
 } // namespace clustd::daemon

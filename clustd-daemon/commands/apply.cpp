@@ -56,8 +56,9 @@ Result<void> checkHostsAreUp(const std::vector<RolloutTarget> &targets)
             down.join(u" --without "_s)));
 }
 
-/// The hosts come from etcd, which others may be able to write to, and the first request to each
-/// host already contains the secret.
+/// Asks the user to confirm the hosts that will receive the configuration. The host list comes from
+/// etcd, which others may be able to write to, and the very first request contains the cluster
+/// secret.
 bool confirmHosts(const std::vector<RolloutTarget> &targets, const Arguments &arguments)
 {
     QStringList hosts;
@@ -119,14 +120,15 @@ ExitCode executeApply(const Arguments &arguments)
         };
     }
     RolloutCheck check = checkRollout(targets, *offer);
-    // Every join command contains the join key, so a leak of the secret may include that key.
+    // Replace the join key when the secret is rotated. Every join command contains that key, so it
+    // may have leaked together with the secret.
     if (offer->contains(u"key"_s) && check.refusals.isEmpty()
         && (arguments.isSet(u"new-join-key"_s)
             || check.changedKeys.contains(u"cluster.secret"_s))) {
         check = checkRollout(targets, rolloutOffer(loaded, true).value_or(*offer));
         check.changes += u"the join key is replaced, so earlier join commands no longer work"_s;
     }
-    // From here on FileChange notices an edit.
+    // Refuse if the file was edited since it was read. FileChange detects any later edit.
     if (source.isEmpty() && config::loadConfig(path).yaml != loaded.yaml)
         check.refusals += Error{{}, path, u"was changed while apply was running"_s, {}};
     const QStringList &changes = check.changes;

@@ -33,8 +33,8 @@ QString obstacleToFasterFailover(const config::Config &config)
     return {};
 }
 
-/// The advice to raise `failover_within`, if a delay has used more than half of the tolerated
-/// stall.
+/// Returns the advice to raise `failover_within` if the longest measured heartbeat delay exceeds
+/// half of the stall that the cluster tolerates. Otherwise returns nothing.
 std::optional<Finding> adviseSlowerFailover(const control::ClusterStatus &status)
 {
     std::chrono::microseconds worst{};

@@ -5,13 +5,15 @@
 
 #include <QJsonObject>
 
-/// The option --if-needed, for tools that repeat a command. Thread: main.
+/// Support for --if-needed, which makes a command succeed if its work is already done. Tools such
+/// as Ansible need this option because they repeat commands. Thread: main.
 namespace clustd::daemon {
 
 [[nodiscard]] QCommandLineOption ifNeededOption();
 
-/// Prints "already as requested" with @p fact. With --json that is a note, and @p reply is printed
-/// with `ok` and `changed`.
+/// Tells the user that nothing had to change, by printing "already as requested: " and @p fact.
+/// With --json, that text is printed as a note, and the output is @p reply with the additional
+/// fields `ok` and `changed`.
 [[nodiscard]] ExitCode reportUnchanged(
     const QString &fact, const Arguments &arguments, QJsonObject reply);
 
@@ -24,8 +26,8 @@ namespace clustd::daemon {
 [[nodiscard]] ExitCode reportDifferences(
     const QStringList &differences, const QString &file, const Arguments &arguments);
 
-/// Ends an `init` or `join` that found @p config as requested. It starts a clustd that is stopped,
-/// which counts as a change.
+/// Finishes an `init` or `join` command whose requested configuration already exists. If clustd is
+/// stopped, this function starts it (unless the user wants to start it) and reports a change.
 [[nodiscard]] ExitCode confirmMember(
     const config::Config &config, FirstStart &start, const Arguments &arguments, QJsonObject reply);
 

@@ -106,7 +106,8 @@ Result<QString> ownAddress(const NewCluster &cluster, Questions &questions)
             + (own.isEmpty() ? QString() : u": "_s + own.join(u" or "_s)));
 }
 
-/// Whether it is certain that the machines do not reach each other at the floating address.
+/// Returns true only if it is certain that the machines do not use the virtual IP to reach each
+/// other.
 bool isClusterIndependentOfVip(const NewCluster &cluster)
 {
     const QList<Member> members = QList<Member>{cluster.self} + cluster.others;

@@ -8,11 +8,12 @@ namespace clustd::daemon {
 /// Builds the new cluster from the options of `clustd init`, and asks the user for missing values.
 /// The caller fills in the name, the state directory and the secret. Thread: main; blocks. Errors:
 /// Usage, Refused.
-/// @param port the default for addresses without a port
+/// @param port The port to use for addresses that the user gave without a port.
 [[nodiscard]] Result<provisioning::NewCluster> readNewCluster(
     const Arguments &arguments, Questions &questions, int port);
 
-/// Reads only the options, without asking the user or filling in defaults. Errors: Usage.
+/// Builds the cluster description from the command-line options alone. It neither asks the user nor
+/// fills in defaults. Errors: Usage.
 [[nodiscard]] Result<provisioning::NewCluster> readRequestedCluster(
     const Arguments &arguments, int port);
 

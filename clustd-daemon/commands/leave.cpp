@@ -64,7 +64,7 @@ bool isInNoCluster(const QString &file)
 {
     if (isMembershipUnfinished(file))
         return false;
-    // A file that this user cannot see may exist all the same.
+    // Treat the file as missing only on ENOENT. It may exist although this user cannot access it.
     struct stat info = {};
     if (::lstat(QFile::encodeName(file).constData(), &info) == 0 || errno != ENOENT) {
         const std::optional<config::Config> kept = loadFile(file, Uses::State).config;

@@ -10,8 +10,8 @@
 /// Connects the commands to the provisioning library. Thread: main.
 namespace clustd::daemon {
 
-/// The real daemon of a configuration. Each request uses a new connection, since the daemon may
-/// restart between two of them.
+/// Gives access to the clustd daemon that runs on this host for a given configuration. Each request
+/// uses a new connection, because the daemon may restart between two requests.
 class OwnDaemonAccess : public provisioning::DaemonAccess
 {
 public:
@@ -30,7 +30,8 @@ private:
 [[nodiscard]] QList<QCommandLineOption> sshOptions();
 [[nodiscard]] provisioning::SshAccess sshAccessOf(const Arguments &arguments);
 
-/// The remote side of an SshCommand: replies to each line of standard input until the input ends.
+/// Serves the requests that another machine sends over SSH (see SshCommand). Reads one JSON request
+/// per line from standard input and prints each reply, until the input ends.
 void answerQuestions(const std::function<Result<QJsonObject>(const QJsonObject &)> &answer);
 
 /// The command line of this process, quoted for a shell.

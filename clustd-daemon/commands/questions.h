@@ -15,7 +15,7 @@ namespace clustd::daemon {
 class Questions
 {
 public:
-    /// @param arguments the arguments of a command that has yesOption()
+    /// @param arguments The parsed command line. The command must accept --yes (see yesOption()).
     explicit Questions(const Arguments &arguments);
 
     [[nodiscard]] static QCommandLineOption yesOption();

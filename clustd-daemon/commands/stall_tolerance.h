@@ -8,7 +8,8 @@
 /// `doctor`.
 namespace clustd::daemon {
 
-/// Why this machine would kill the service when its lease runs out; empty if it would suspend it.
+/// Returns the reason why this machine must kill the service when its lease expires. Returns an
+/// empty string if the machine can suspend the service instead.
 [[nodiscard]] QString whyNotSuspended(const config::Config &config);
 
 [[nodiscard]] Duration toleratedStallOf(const config::Config &config);

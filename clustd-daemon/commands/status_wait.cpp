@@ -50,7 +50,8 @@ tl::expected<AwaitedStatus, ExitCode> awaitStatus(
     std::optional<ExitCode> failure;
     const auto isOver = [&] {
         if (!last.session || !last.answer) {
-            // A user who may only use the socket has no access while the daemon is down.
+            // Keep waiting if this user has no access yet. A user who may only use the daemon's
+            // local socket cannot connect until the daemon has started.
             if (arguments.tokenFile().isEmpty() && !end.hasExpired() && whyUserMayNotAsk(arguments))
                 return false;
             auto session = ControlSession::make(arguments);
@@ -66,7 +67,8 @@ tl::expected<AwaitedStatus, ExitCode> awaitStatus(
         last.isReached = meetsGoal(*last.answer, wait.goal);
         return last.isReached;
     };
-    // The deadline may pass just after an attempt that created no session. The caller needs one.
+    // The caller needs a session object. Try once more if the timeout expired before one was
+    // created.
     if (!provisioning::waitUntil(isOver, wait.timeout) && !last.session)
         static_cast<void>(isOver());
     if (failure)

@@ -22,8 +22,8 @@ struct AwaitedStatus
     bool isReached = false;
 };
 
-/// Polls the daemon until the goal is reached, the time is up or access is denied. A daemon that
-/// does not answer is asked again. Errors: as ControlSession::make().
+/// Polls the daemon until the cluster reaches the requested state, the timeout expires or access is
+/// denied. Polling continues while the daemon does not answer. Errors: as ControlSession::make().
 [[nodiscard]] tl::expected<AwaitedStatus, ExitCode> awaitStatus(
     const StatusWait &wait, const Arguments &arguments);
 

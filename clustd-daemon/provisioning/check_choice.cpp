@@ -21,7 +21,8 @@ constexpr qsizetype kProbedPortsMax = 8;
 /// Linux assigns ports from this number upward at random, so such a port changes with a restart.
 constexpr quint16 kEphemeralPortMin = 32768;
 
-/// These servers log, count or block clients that connect and leave, or start a job for each.
+/// Returns whether the server is known to log, count or block clients that connect without sending
+/// anything, or to start a job for each connection.
 bool penalizesEmptyConnections(const Listener &listener)
 {
     // FTP, SSH, Telnet, mail, BGP, printers, SQL Server, Oracle, iSCSI, MySQL, RDP, Galera, VNC
@@ -31,7 +32,8 @@ bool penalizesEmptyConnections(const Listener &listener)
     return ports.contains(listener.port) || programs.contains(listener.program);
 }
 
-/// These servers would treat an HTTP request as data, as a protocol error or as an attack.
+/// Returns whether the server is known not to speak plain HTTP. Such a server would treat an HTTP
+/// health check as data, as a protocol error or as an attack.
 bool speaksAnotherProtocol(const Listener &listener)
 {
     // DNS, SMB, LDAP, TLS, syslog, MQTT, Graphite, NFS, ZooKeeper, PostgreSQL, AMQP, Redis, Kafka,
@@ -49,7 +51,8 @@ bool isWildcard(const QHostAddress &address)
     return address == QHostAddress::AnyIPv4 || address == QHostAddress::AnyIPv6;
 }
 
-/// Ports for clients come before those for administration, and IPv4 comes before IPv6.
+/// Returns the sort key for choosing a port to check. Wildcard addresses come first, because they
+/// usually serve clients. Port 80, lower ports and IPv4 are preferred next, in this order.
 auto rankOf(const Listener &listener)
 {
     return std::tuple(!isWildcard(listener.address), listener.port != 80, listener.port,
@@ -156,7 +159,8 @@ CheckChoice chooseCheck(QList<Listener> listeners, bool mayUseHttp, const PortPr
 bool startsAfterItsBackends(const QString &unit, const NewCluster &cluster)
 {
     const QStringList later = cluster.services.mid(cluster.services.indexOf(unit) + 1);
-    // A unit may reach the database at the virtual IP, which is added after the units.
+    // An HTTP check is also ruled out if the cluster has a database. The unit may connect to the
+    // database at the virtual IP, which clustd adds only after it has started the units.
     return std::none_of(later.begin(), later.end(), isServiceUnit)
         && cluster.optionValues.isEmpty();
 }

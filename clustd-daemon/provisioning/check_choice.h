@@ -5,17 +5,18 @@
 
 #include <functional>
 
-/// Chooses the `check` that `init` writes for a unit. A check names a loopback address, so that it
-/// means the same on every machine, and it has just succeeded. Thread: main; blocks.
+/// Chooses the health check that `clustd init` writes into the configuration for a systemd unit.
+/// The check uses a loopback address, so that it is valid on every machine. A check is chosen only
+/// after it has passed once. Thread: main; blocks.
 namespace clustd::provisioning {
 
-/// The connections that are made to choose a check.
+/// The functions that probe a service's ports in order to choose a health check.
 struct PortProbes
 {
     enum class Reaction { Refuses, Greets, Waits };
     /// Connects without sending anything, and returns the server's reaction.
     std::function<Reaction(const QUrl &address)> connect;
-    /// Runs @p check once, as the driver will.
+    /// Runs the health check once, in the same way as the driver will. Returns whether it passed.
     std::function<bool(const QUrl &check)> passes;
 
     [[nodiscard]] static PortProbes real();
@@ -23,19 +24,25 @@ struct PortProbes
 
 struct CheckChoice
 {
-    QUrl check; ///< Empty if no port is suitable
-    QString text; ///< Explains the choice to the user, or why there is none
+    /// The URL of the chosen health check. Empty if no port is suitable.
+    QUrl check;
+    /// A message that tells the user which health check was chosen, or why none was.
+    QString text;
 };
 
-/// @param mayUseHttp false if the pages may depend on something that clustd starts later
+/// Chooses a health check among the ports on which a service listens.
+/// @param mayUseHttp Pass false if the service's web pages may depend on something that clustd
+/// starts later. Only a TCP check is considered then.
 [[nodiscard]] CheckChoice chooseCheck(
     QList<Listener> listeners, bool mayUseHttp, const PortProbes &probes);
 
-/// Whether everything that the pages of @p unit may depend on is running when clustd starts the
-/// unit. The start waits for the health check, so a page that needs a later driver would block it.
+/// Returns whether clustd starts @p unit after all services that its web pages may depend on. Only
+/// then is an HTTP health check safe: clustd waits for the check to pass before it starts the next
+/// service.
 [[nodiscard]] bool startsAfterItsBackends(const QString &unit, const NewCluster &cluster);
 
-/// Fills in the checks of @p cluster from its running units. Returns a note for each service.
+/// Chooses a health check for each running service unit and stores it in @p cluster. Returns one
+/// message per service that explains the choice to the user.
 [[nodiscard]] QStringList addHealthChecks(NewCluster &cluster);
 
 } // namespace clustd::provisioning

@@ -29,7 +29,8 @@ Result<void> ClusterEnd::check()
         || m_config.cluster.election == config::ElectionMode::Etcd)
         return fail(ErrorCode::Usage, u"--all"_s, u"is not for a witness, nor with etcd"_s,
             u"run it on the machine that is to keep the service, or without --all on each"_s);
-    // A machine that was interrupted late in its departure is no longer in the configuration.
+    // Start with the hosts that an interrupted run has stored. A machine whose departure was almost
+    // complete is no longer listed in the configuration.
     m_idsByHost = m_record.value(u"others"_s).toObject();
     m_hosts = m_idsByHost.keys();
     const bool isLastMachine = m_record.exists() ? m_hosts.isEmpty() && !m_daemon.isRunning()
@@ -55,7 +56,8 @@ Result<void> ClusterEnd::findOtherMachines(const control::ClusterStatus &status)
     for (const control::NodeRow &row : status.nodes) {
         const QString host = QUrl(row.uri).host();
         const QString name = row.id.isEmpty() ? host : row.id;
-        // A read-only configuration still lists the machines that have left.
+        // Skip this machine and those that have already left. A read-only configuration file still
+        // lists the machines that have left.
         if (row.id == status.self || gone.contains(host))
             continue;
         if (row.link != u"up") {
@@ -80,7 +82,7 @@ Result<void> ClusterEnd::findOtherMachines(const control::ClusterStatus &status)
         u"'clustd apply'; --force skips it"_s);
 }
 
-/// Moves the service here first, so that it moves only once.
+/// Switches over to this machine before the others leave, so that the service moves only once.
 Result<void> ClusterEnd::moveServiceHere(bool isDryRun)
 {
     if (m_hosts.isEmpty())
@@ -134,7 +136,7 @@ Result<Departure::Outcome> ClusterEnd::run()
             return failWith(stored.error());
     }
     Result<Departure::Outcome> outcome = leaveAsLastMachine();
-    // The error of an unfinished Departure already names the command line.
+    // Return a Timeout error unchanged, because it already tells the user which command to repeat.
     return outcome || outcome.error().code == ErrorCode::Timeout ? outcome
                                                                  : failWith(outcome.error());
 }

@@ -14,8 +14,8 @@ public:
     /// Sends a request to the RemoteDeparture on @p host, always through the same connection.
     using Ask = std::function<Result<QJsonObject>(const QString &host, const QJsonObject &)>;
 
-    /// @p daemon outlives this object. Unless `options.force` is None, machines that are down are
-    /// skipped.
+    /// @p daemon must outlive this object. If `options.force` is not None, unreachable machines are
+    /// skipped instead of causing an error.
     ClusterEnd(config::Config config, DaemonAccess &daemon, Ask ask, Departure::Options options);
 
     /// Checks that every machine can be reached, and that this one can keep the service. Changes
@@ -38,10 +38,11 @@ private:
     QStringList m_hosts; ///< The other hosts, in the order in which they leave.
 };
 
-/// The remote side of `leave --all`. The step `check` acquires the CommandLock. The step `leave`
-/// takes this machine out of the cluster, unless it is the last, and replies with `notes` for the
-/// user. Both steps succeed on a machine that has already left. Thread: main; blocks. Errors: as
-/// Departure.
+/// Handles the requests that `clustd leave --all` sends to this machine over SSH.
+/// The request `check` acquires the CommandLock. The request `leave` removes this machine from the
+/// cluster, unless it is the last member. The reply contains `notes` for the user. Both requests
+/// succeed if the machine has already left.
+/// Thread: main; blocks. Errors: as Departure.
 class RemoteDeparture
 {
 public:

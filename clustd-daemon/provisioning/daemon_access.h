@@ -20,9 +20,12 @@ public:
     virtual ~DaemonAccess() = default;
     Q_DISABLE_COPY_MOVE(DaemonAccess)
 
-    /// Whether a clustd runs here for the configuration, even if it does not answer.
+    /// Returns whether a clustd process is running on this host for the configuration. The result
+    /// is true even if that process does not answer requests.
     [[nodiscard]] virtual bool isRunning() = 0;
-    /// @param machine the address of another machine's daemon; empty for the one of this host
+    /// Sends a request to a daemon and waits for the reply.
+    /// @param machine The address of another machine's daemon, or an empty URL for the local
+    /// daemon.
     [[nodiscard]] virtual Answer send(const QUrl &machine, const QString &method,
         const QCborMap &params, std::chrono::milliseconds timeout)
         = 0;
@@ -38,7 +41,8 @@ public:
 /// Converts the CBOR array @p value to a list of strings.
 [[nodiscard]] QStringList textsIn(const QCborValue &value);
 
-/// Returns the configuration keys that change, from a reply to `reload` or to a check of `apply`.
+/// Extracts the list of changed configuration keys from a reply. The reply answers either a
+/// `reload` request or the `check` step of `clustd apply`.
 [[nodiscard]] QStringList changedKeysIn(const QCborMap &reply);
 
 } // namespace clustd::provisioning

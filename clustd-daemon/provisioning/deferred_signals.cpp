@@ -33,7 +33,8 @@ DeferredSignals::DeferredSignals()
 DeferredSignals::~DeferredSignals()
 {
     for (std::size_t i = 0; i < kSignals.size(); ++i) {
-        // Qt ignores SIGPIPE from its first write on, and relies on that.
+        // Restore a handler only if ours is still installed. Qt sets SIGPIPE to be ignored on its
+        // first write, and relies on that setting.
         struct sigaction current = {};
         ::sigaction(kSignals[i], nullptr, &current);
         if (current.sa_handler == recordSignal)

@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kAnnouncementTimeout = 10s;
 
-// The record's "stage" is the last of these steps that has been reached.
+// The key under which the progress file stores the last stage that `leave` has reached.
 const QString kStageKey = u"stage"_s;
 /// The daemon was asked to give up this machine's membership.
 const QString kStageRequested = u"requested"_s;
@@ -30,7 +30,7 @@ const QString kStageRemoved
     = u"removed"_s; ///< The other machines have removed this one, or it is the last machine.
 const QString kStageStopped = u"stopped"_s; ///< clustd is stopped and disabled
 
-/// With these errors the daemon has changed nothing.
+/// Returns whether @p error means that the daemon rejected the request without changing anything.
 bool isRefusal(const wire::ResponseError &error)
 {
     return error.code != u"timeout" && error.code != u"failed"
@@ -153,7 +153,8 @@ bool Departure::isLastByStoredState() const
     // The naive election never updates the stored voter set, so the machine list must be empty too.
     if (cluster.election == config::ElectionMode::Naive)
         return cluster.machines.empty() && storedVoters(m_config).size() == 1;
-    // A learner may lack the data.
+    // A learner (a new member that is still catching up) may lack the data, so it does not count as
+    // the last machine.
     return cluster.election == config::ElectionMode::Quorum && isOnlyVoter(m_config)
         && !storedCommitment(m_config).isLearner;
 }
@@ -171,7 +172,8 @@ Result<Departure::Plan> Departure::planWithDaemon()
             .voters = textsIn(reply->value(u"voters"_s)),
             .down = textsIn(reply->value(u"down"_s)),
             .endsSynchronous = reply->value(u"ends_synchronous"_s).toBool()};
-        // The link to a machine that has just lost power is not down yet.
+        // Count machines with a suspect link as unreachable too. The link to a machine that has
+        // just lost power is not yet reported as down.
         const control::ClusterStatus status = m_daemon.status().value_or(control::ClusterStatus());
         for (const control::NodeRow &row : status.nodes) {
             if (row.link == u"suspect" && !planned->down.contains(row.id))
@@ -195,7 +197,8 @@ Result<Departure::Plan> Departure::planWithDaemon()
     return planned;
 }
 
-/// With etcd or the naive election there is no voter set that could decide.
+/// Plans the departure for etcd and the naive election. These modes have no set of voters that
+/// could approve the departure.
 Result<Departure::Plan> Departure::planWithoutVoterSet()
 {
     const Result<control::ClusterStatus> status = m_daemon.status();
@@ -203,7 +206,8 @@ Result<Departure::Plan> Departure::planWithoutVoterSet()
         return fail(status.error());
     if (m_config.cluster.election == config::ElectionMode::Etcd)
         return Plan();
-    // The daemon confirms that this machine is the last when it receives the request `let_go`.
+    // The empty machine list is enough for now. The daemon verifies later that this machine is the
+    // last one, when it receives the request `let_go`.
     if (m_config.cluster.machines.empty())
         return Plan{.isLast = true};
     if (!status->master)
@@ -323,8 +327,8 @@ Result<void> Departure::awaitRemoval(Plan &plan)
                     u"another 'clustd leave' ends the cluster"_s);
             return true;
         }
-        // A request without an answer may have been recorded too. While the master hands over,
-        // the daemon answers that there is none.
+        // Assume from now on that the daemon has stored the request, even if no reply arrived.
+        // Errors are retried, because the daemon reports "no master" during a switchover.
         m_isRemovalRequested = true;
         if (reply && reply->value(u"done"_s).toBool())
             return true;
@@ -353,7 +357,7 @@ Result<void> Departure::handOver()
         if (!moved)
             return fail(moved.error());
     }
-    // Maintenance keeps the service from coming back before clustd has stopped.
+    // Turn on maintenance mode, so that the service cannot move back here before clustd stops.
     static_cast<void>(
         m_daemon.request(u"maintenance"_s, {{u"on"_s, true}, {u"reason"_s, u"leaving"_s}}));
     return {};
@@ -380,10 +384,11 @@ void Departure::announceDeparture()
         bool isListed = true;
         const auto hasReceivedAnnouncement = [&] {
             const Result<control::ClusterStatus> remote = m_daemon.status(QUrl(row.uri));
-            // A machine whose port is closed still receives the announcement over its outgoing
-            // link.
+            // If the other machine cannot be queried, assume that it has removed this one. It still
+            // receives the announcement over the connection that it opened itself.
             isListed = remote && remote->find(m_id) != nullptr;
-            // An alarm that was raised before the announcement says nothing about it.
+            // Stop waiting if the other machine raises a new alarm that it cannot update its file.
+            // An alarm that existed before the announcement is unrelated.
             return !isListed
                 || (hasPendingAdmission(*remote, row.id) && !hasPendingAdmission(*before, row.id));
         };
@@ -444,7 +449,9 @@ Result<void> Departure::stopClustd()
     return m_daemon.stop();
 }
 
-/// @param mayHaveHadMaster another machine may hold a lease that rests on this one's promise (V1)
+/// Stores in the progress file that clustd has stopped.
+/// @param mayHaveHadMaster Pass true if another machine may still hold a lease that this machine
+/// has acknowledged (rule V1). The function then first waits for that lease to expire.
 Result<void> Departure::recordStop(bool mayHaveHadMaster)
 {
     if (mayHaveHadMaster) {
@@ -457,7 +464,8 @@ Result<void> Departure::recordStop(bool mayHaveHadMaster)
 
 Result<Departure::Outcome> Departure::cleanUp(bool isLast)
 {
-    // This step comes first, so that a clustd that is started by mistake runs no service.
+    // Mark the machine as having left before anything else. If clustd is then started by mistake,
+    // it runs no service.
     if (const Result<void> left = markAsLeft(m_config); !left)
         return fail(m_record.failure(left.error()));
     Outcome outcome{.wasLast = isLast, .keptFile = m_config.file + u".left"_s};

@@ -7,8 +7,9 @@
 
 namespace clustd::provisioning {
 
-/// Takes this host out of its cluster: the steps of `clustd leave`. Each step can be repeated, so
-/// a new Departure finishes one that was interrupted. The caller holds the CommandLock.
+/// Removes this host from its cluster by running the steps of `clustd leave`. Every step can safely
+/// be repeated, so running the command again completes an interrupted attempt. The caller must hold
+/// the CommandLock.
 ///
 /// Thread: main; blocks.
 /// Errors: Timeout means that the departure is unfinished. After any other error nothing has
@@ -18,23 +19,30 @@ class Departure
 public:
     enum class Force {
         None,
-        AskMaster, ///< The master decides, but may disregard machines that are down
+        /// The master must approve the departure, but it may ignore machines that are down.
+        AskMaster,
         Always ///< This host leaves even if the other machines cannot be told
     };
     struct Options
     {
         Force force = Force::None;
-        QString line = {}; ///< The command line that finishes an interrupted departure
+        /// The command line that the user is told to run again if the departure is interrupted.
+        QString line = {};
         ProgressReport report = [](const QString &) {};
         std::chrono::milliseconds removalTimeout = std::chrono::seconds(90);
     };
     /// What run() will do.
     struct Plan
     {
-        bool isLast = false; ///< The cluster ends, and its services stay on this host
-        bool isRemoved = false; ///< An interrupted departure has already ended the membership
-        bool isStopped = false; ///< That departure has also stopped clustd
-        QStringList voters = {}; ///< The remaining voters; empty without a voter set
+        /// Whether this host is the last member. The cluster then ends, and the services keep
+        /// running here.
+        bool isLast = false;
+        /// Whether an earlier, interrupted `leave` has already removed this host from the cluster.
+        bool isRemoved = false;
+        /// Whether an earlier, interrupted `leave` has already stopped clustd.
+        bool isStopped = false;
+        /// The voters that remain after this host has left. Empty with etcd or the naive election.
+        QStringList voters = {};
         QStringList down = {}; ///< Machines that are unreachable
         bool endsSynchronous = false;
         /// Why the other machines cannot be notified. Only set with Force::Always.
@@ -43,7 +51,8 @@ public:
     struct Outcome
     {
         bool wasLast = false;
-        bool areServicesWorking = true; ///< Can be false only with Force::Always
+        /// Whether the services work without clustd. It can be false only if the user gave --force.
+        bool areServicesWorking = true;
         QString keptFile = {}; ///< The new path of the configuration file
     };
 
@@ -59,9 +68,9 @@ public:
     /// Returns the consequences for the last machine of the cluster of @p config.
     [[nodiscard]] static QStringList consequencesOfEnd(const config::Config &config);
 
-    /// Whether @p record belongs to a `leave` that has only sent its request to the daemon so far.
-    /// The daemon then has the alarm `leave-unfinished`, and `maintenance off` cancels the
-    /// departure.
+    /// Returns whether @p record describes an interrupted `leave` that got no further than asking
+    /// the daemon to remove this machine. In that state, the daemon raises the alarm
+    /// `leave-unfinished`, and the user can cancel the departure with `maintenance off`.
     [[nodiscard]] static bool isOnlyRequested(const Unfinished &record);
     /// Finishes a departure that was interrupted after it had renamed the configuration @p file.
     /// Returns nothing if there is no such departure.
@@ -88,7 +97,8 @@ private:
     DaemonAccess &m_daemon;
     const Options m_options;
     Unfinished m_record;
-    bool m_isRemovalRequested = false; ///< The daemon may have recorded the departure
+    /// Whether the daemon may already have stored the request to remove this machine.
+    bool m_isRemovalRequested = false;
 };
 
 } // namespace clustd::provisioning

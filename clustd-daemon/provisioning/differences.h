@@ -10,9 +10,11 @@
 /// have additional machines, drivers and keys. Thread: main; no I/O.
 namespace clustd::provisioning {
 
-/// @param self an empty id or address matches any
+/// Lists how this machine's id and address in @p config differ from those in @p self. An id or
+/// address that is empty in @p self is not compared.
 [[nodiscard]] QStringList differencesFrom(const Member &self, const config::Config &config);
-/// @param cluster an empty interface matches any
+/// Lists how @p config differs from the requested @p cluster. The network interface is compared
+/// only if the request names one.
 [[nodiscard]] QStringList differencesFrom(const NewCluster &cluster, const config::Config &config);
 
 } // namespace clustd::provisioning

@@ -45,8 +45,8 @@ QList<Finding> examineHeartbeatInterface(const config::Config &config)
     if (config.cluster.role == election::MachineRole::Witness
         || std::none_of(config.drivers.begin(), config.drivers.end(), movesVirtualIp))
         return {};
-    // This machine's address is the fallback, in case it is still alone or no other machine's name
-    // resolves to a remote address.
+    // Find the heartbeat interface from the route to another machine. Fall back to this machine's
+    // own address if no other machine has a usable remote address.
     QList<QUrl> uris;
     for (const config::Machine &machine : config.cluster.machines)
         uris += machine.uri;

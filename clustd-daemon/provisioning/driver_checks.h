@@ -11,15 +11,15 @@ namespace clustd::provisioning {
 using drivers::Finding;
 using drivers::Health;
 
-/// Returns the text of @p finding with the program output. That output may contain secrets, so show
-/// it only to users who may read the configuration.
+/// Returns the text of @p finding, followed by the output of the program that the check ran. That
+/// output may contain secrets, so show it only to users who may read the configuration.
 [[nodiscard]] QString factOf(const Finding &finding);
 
 /// Runs the preflight checks of all drivers on this machine. Returns no findings on a witness,
 /// which runs no driver.
 [[nodiscard]] QList<Finding> examineDrivers(const config::Config &config);
 
-/// Warns of each virtual IP on another interface than the one that carries the heartbeats.
+/// Returns a warning for each virtual IP whose network interface does not carry the heartbeats.
 [[nodiscard]] QList<Finding> examineHeartbeatInterface(const config::Config &config);
 
 } // namespace clustd::provisioning

@@ -16,7 +16,8 @@ struct TypeOption : drivers::InitOption
 /// The options of all driver types, in the order in which their drivers start.
 [[nodiscard]] const QList<TypeOption> &typeOptions();
 
-/// Returns the replicated data of @p config on this machine, or null if no driver has any.
+/// Returns an object for accessing this machine's replica of the data, such as a PostgreSQL data
+/// directory. Returns null if no driver in @p config replicates data.
 [[nodiscard]] std::unique_ptr<drivers::LocalData> localDataOf(const config::Config &config);
 /// Like localDataOf(), but returns null on a witness, which runs no driver.
 [[nodiscard]] std::unique_ptr<drivers::LocalData> managedDataOf(const config::Config &config);

@@ -127,7 +127,7 @@ Result<void> FileChange::put()
         return {};
     if (m_previousRevision)
         runner::undoApplyRecord(m_proposed, *m_previousRevision);
-    // A reload without an answer may have taken effect.
+    // If the reload request got no reply, the daemon may still have loaded the new file.
     Error why = reloaded.error();
     const bool mayBeInForce = why.code == ErrorCode::Timeout || why.code == ErrorCode::Unreachable;
     const bool isRestored
@@ -165,7 +165,8 @@ Result<void> FileChange::undo(const QByteArray &previous)
     const QByteArray record = m_previousRevision.value_or(QByteArray());
     if (!m_daemon.isRunning() || runner::isRecordOf(record, m_proposed))
         return {}; // `apply` has changed nothing here.
-    // Another machine supplied the previous text, and must not choose what root runs here.
+    // Accept the previous configuration only if it matches what this machine has recorded. The text
+    // comes from another machine, which must not choose the commands that root runs here.
     const config::Loaded restored = config::parseConfig(previous, m_file);
     if (!restored.config || restored.config->cluster.id != m_proposed.config->cluster.id
         || !runner::isRecordOf(record, restored))
@@ -196,7 +197,8 @@ Result<void> FileChange::finish() const
     const auto key = runner::JoinKey::fromText(m_offer[u"key"_s].toString().toLatin1());
     if (!m_isInstalled || !key)
         return {};
-    // The installed file reflects the sender's admissions, so none of them may be applied again.
+    // Store the sender's admissions (signed records of joins and departures) as already applied.
+    // The installed configuration includes their changes.
     const runner::Admissions own = runner::Admissions::readFrom(*key, config.stateDir);
     const runner::Admissions all(
         *key, own.lines() + m_offer[u"admissions"_s].toVariant().toStringList());

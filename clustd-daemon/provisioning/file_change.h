@@ -11,17 +11,18 @@
 
 namespace clustd::provisioning {
 
-/// The steps of `clustd apply` on one machine, as JSON requests and replies that can travel through
-/// ssh. The `step` of a request is one of these:
+/// Performs the steps of `clustd apply` on one machine. Requests and replies are JSON objects, so
+/// that they can be sent over SSH. The field `step` of a request has one of these values:
 ///
-/// - `check` reads `config` as this machine would, and checks that it could run the drivers. The
-///   answer has `changes`, and the present file as `previous`.
-/// - `put` writes the file, keeps the previous one as FILE.old, and reloads.
-/// - `undo` restores what `put` has changed. If the file was edited in place, the daemon goes back
-///   to `previous` of the request, provided that this was in force here. The edit stays in the
-///   file.
+/// - `check` validates the new configuration in the field `config`, and checks that this machine
+///   could run its drivers. The reply lists the `changes`, and contains the current file as
+///   `previous`.
+/// - `put` saves the current file as FILE.old, writes the new file and reloads the daemon.
+/// - `undo` reverts `put`. If the user edited the file in place, the daemon returns to the
+///   configuration in the request's field `previous`, provided that this machine used it before.
+///   The user's edit stays in the file.
 ///
-/// This object holds the CommandLock from `check` on.
+/// This object acquires the CommandLock in `check` and keeps it.
 ///
 /// Thread: main; blocks.
 /// Errors: after a failed `put`, Refused means that nothing has changed.
@@ -30,14 +31,15 @@ class FileChange
 public:
     using HostCheck = std::function<QList<Finding>(const config::Config &)>;
 
-    /// @p daemon outlives this object.
-    /// @param checkLastResort runs if `last_resort` or `watchdog` changes
+    /// @p daemon must outlive this object.
+    /// @param checkLastResort A preflight check of this host. It is called if the new configuration
+    /// changes the key `last_resort` or `watchdog`.
     FileChange(QString file, DaemonAccess &daemon, HostCheck checkLastResort);
 
     [[nodiscard]] Result<QJsonObject> ask(const QJsonObject &question);
-    /// Call this after the last request. If the file was installed, this function stores the
-    /// offered join key. Machines that were set up by hand need that key to verify joins and
-    /// departures.
+    /// Stores the join key that came with the new configuration, provided that the configuration
+    /// was installed. Call this function after the last request. Machines that were set up by hand
+    /// need the key to verify that other machines may join or leave.
     [[nodiscard]] Result<void> finish() const;
 
 private:
@@ -53,11 +55,14 @@ private:
     DaemonAccess &m_daemon;
     const HostCheck m_checkLastResort;
     std::optional<CommandLock> m_lock;
-    QJsonObject m_offer; ///< The `check` request
+    /// The last `check` request. It contains the new configuration and possibly the join key.
+    QJsonObject m_offer;
     config::Loaded m_previous;
     config::Loaded m_proposed;
-    std::optional<QByteArray> m_previousRevision; ///< From runner::recordApply()
-    QByteArray m_previousBackup; ///< FILE.old before `put`; empty if there was none
+    /// The value that runner::recordApply() returned. It is needed to undo that call.
+    std::optional<QByteArray> m_previousRevision;
+    /// The content of the backup file (FILE.old) before put() replaced it. Empty if there was none.
+    QByteArray m_previousBackup;
     bool m_isInstalled = false;
 };
 

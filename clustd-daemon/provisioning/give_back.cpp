@@ -24,7 +24,8 @@ bool giveServicesBack(const config::Config &config, const ProgressReport &report
     for (std::size_t i = 0; i < results.size(); ++i) {
         const drivers::DriverConfig &driver = config.drivers[i];
         Result<QString> &result = results[i];
-        // The check comes last because the virtual IP may belong to a later driver.
+        // Verify each service only after all drivers have been handed back. A service may need a
+        // virtual IP that belongs to a later driver.
         if (result && driver.runOn != drivers::RunOn::Others) {
             if (const auto verified = driver.type->provisioning().verifyHandBack(driver, context);
                 !verified)

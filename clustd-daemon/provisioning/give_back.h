@@ -7,11 +7,12 @@
 /// what they do and what the user must still do. They can be repeated. Thread: main; all block.
 namespace clustd::provisioning {
 
-/// For the last machine: keeps the services running, and makes them start at boot. Returns false if
-/// a service does not work.
+/// Hands the services back to the operating system when the last machine leaves the cluster. The
+/// services keep running and are set to start at boot. Returns false if a service does not work.
 [[nodiscard]] bool giveServicesBack(const config::Config &config, const ProgressReport &report);
 
-/// For any other machine: restarts only the enabled units that have `run_on: all`.
+/// Leaves the services stopped after this machine has left a cluster that continues to exist. The
+/// exception is enabled units with `run_on: all`, which are restarted.
 void keepServicesStopped(const config::Config &config, const ProgressReport &report);
 
 } // namespace clustd::provisioning

@@ -52,8 +52,9 @@ HostSetup::HostSetup(const NewConfigFile &file, Unfinished::Kind kind, bool star
 
 bool HostSetup::hasWritten(const Unfinished &record, const QString &file)
 {
-    // The checksum covers an interruption between writing the file and storing the flag. The flag
-    // covers a later edit of the file.
+    // Either the flag `written` or a matching checksum is proof. The flag is missing if the command
+    // was interrupted right after writing the file. The checksum differs if the file was edited
+    // later.
     return record.exists() && QFileInfo::exists(file)
         && (record.value(u"written"_s).toBool()
             || record.value(u"checksum"_s) == checksumOf(config::loadConfig(file).yaml));
@@ -100,7 +101,8 @@ Result<QList<Finding>> HostSetup::begin(
     if (!units.isEmpty()) {
         if (const auto done = disableUnits(units); !done)
             return fail(m_record.failure(done.error()));
-        // Other things that start the units become visible only once the units are disabled.
+        // Repeat the preflight checks. They can detect other software that starts the units only
+        // after the units are disabled.
         for (const Finding &one : examineDrivers(*loaded.config)) {
             if (one.health == Health::Warning)
                 warnings += one;
@@ -139,7 +141,8 @@ Result<void> HostSetup::write(
     Result<void> done = prepareState();
     if (done)
         done = clearLeftMark(*loaded.config);
-    // With --force, the keepalived record of the replaced configuration remains valid.
+    // When --force replaces an existing configuration, keep the stored note on whether clustd has
+    // stopped keepalived, unless this command has stopped it.
     const bool hasEndedKeepalived = m_record.value(u"keepalived"_s).toBool();
     if (done && (hasEndedKeepalived || !QFileInfo::exists(m_file.path())))
         done = KeepalivedReturn::onThisHost(m_file.path())

@@ -10,9 +10,10 @@
 
 namespace clustd::provisioning {
 
-/// The changes that `init` and `join` make to a host. The configuration file is written last. A
-/// command that was interrupted before that starts again from the beginning; after that, only
-/// start() is left to do. The caller holds the CommandLock and defers signals.
+/// Makes the changes to a host for `clustd init` and `clustd join`. The configuration file is
+/// written last. If the command is interrupted before the file is written, the next run repeats all
+/// steps. If it is interrupted later, the next run only calls start(). The caller must hold the
+/// CommandLock and defer signals.
 ///
 /// Thread: main; blocks.
 /// Errors: Timeout means that the command is unfinished. After any other error nothing has changed.
@@ -26,12 +27,13 @@ public:
         bool hasKeepalived = false;
     };
 
-    /// @p file outlives this object.
-    /// @param kind Init or Join
-    /// @param startsClustd false if the user starts clustd
+    /// @p file must outlive this object.
+    /// @param kind The command that is running: Init or Join.
+    /// @param startsClustd Pass false if the user will start clustd manually.
     HostSetup(const NewConfigFile &file, Unfinished::Kind kind, bool startsClustd);
 
-    /// Whether the command of @p record has written its configuration @p file.
+    /// Returns whether the interrupted `init` or `join` that @p record describes has already
+    /// written the configuration @p file.
     [[nodiscard]] static bool hasWritten(const Unfinished &record, const QString &file);
     /// Undoes an `init` or `join` that was interrupted before it wrote the configuration @p file.
     /// Returns false if there was no such command. Errors: System.
@@ -39,20 +41,23 @@ public:
 
     [[nodiscard]] Unfinished &record() { return m_record; }
 
-    /// Records the command with @p details, disables the units and stops keepalived.
+    /// Starts the setup. It first stores @p details on disk, so that an interrupted command can be
+    /// resumed. It then disables the service's systemd units and stops keepalived.
     /// @return the preflight warnings that remain once the units are disabled
     [[nodiscard]] Result<QList<Finding>> begin(
         const config::Loaded &loaded, const Obstacles &obstacles, QJsonObject details);
-    /// Stops a clustd that runs for the previous configuration, and deletes its membership.
-    /// Errors: System.
+    /// Stops clustd if it is still running with the previous configuration. Then deletes the stored
+    /// state of the previous cluster. Errors: System.
     [[nodiscard]] Result<void> leavePreviousCluster(
         const config::Config &config, DaemonAccess &daemon) const;
     /// Runs @p prepareState, then writes the configuration.
     [[nodiscard]] Result<void> write(
         const config::Loaded &loaded, const std::function<Result<void>()> &prepareState);
-    /// Starts clustd, unless that is left to the user, and removes the record of the command.
+    /// Starts clustd, unless the user will start it manually. Then deletes the file that marks the
+    /// command as unfinished.
     [[nodiscard]] Result<void> start(const config::Config &config, DaemonAccess &daemon);
-    /// Starts clustd on a host that is already set up. It needs no record. Errors: System.
+    /// Starts clustd on a host that is already set up. Unlike start(), this function does not use
+    /// the file that marks a command as unfinished. Errors: System.
     [[nodiscard]] Result<void> startAgain(const config::Config &config) const;
 
 private:

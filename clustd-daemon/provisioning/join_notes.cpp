@@ -9,10 +9,12 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-// Machine ids contain no colon, so these lines cannot be mistaken for admissions.
+// The notes travel in the same list as the signed membership records, which name a machine id. Ids
+// contain no colon, so the colon in these prefixes prevents confusion.
 const QString kRulePrefix = u"pg_hba: "_s;
 const QString kEmptyDatabase = u"database: empty"_s;
-/// The notes share one message with the configuration.
+/// The maximum total length of the access rules. They must fit into one message together with the
+/// configuration.
 constexpr qsizetype kRulesLengthMax = qsizetype{32} * 1024;
 
 } // namespace
@@ -23,7 +25,8 @@ JoinNotes JoinNotes::ofThisHost(const config::Config &config)
     if (!database)
         return {};
     JoinNotes notes{database->accessRules(), !database->hasUserData()};
-    // A truncated list could admit clients that the complete list rejects.
+    // Send no access rules at all if they are too long. A truncated list could admit clients that
+    // the complete list rejects.
     if (notes.accessRules.join(u'\n').size() > kRulesLengthMax)
         notes.accessRules.clear();
     return notes;

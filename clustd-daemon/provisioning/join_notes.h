@@ -7,16 +7,19 @@
 
 namespace clustd::provisioning {
 
-/// Information about the inviting host that a joining machine needs besides the configuration.
-/// `invite` stores these notes, and the runner appends them to the sealed list of admissions.
-/// Earlier releases ignore the lines, since they are not signed as admissions. Thread: main.
+/// Information about the inviting host that a joining machine needs in addition to the
+/// configuration. `clustd invite` stores these notes. The runner sends them in the join reply, as
+/// extra lines in the list of admissions (signed records of membership changes). Earlier releases
+/// ignore the extra lines, because they have no signature. Thread: main.
 struct JoinNotes
 {
-    QStringList accessRules = {}; ///< See drivers::LocalData::accessRules()
+    /// The client access rules of the inviting host's database (pg_hba.conf).
+    QStringList accessRules = {};
     bool isDatabaseEmpty = false;
 
     [[nodiscard]] static JoinNotes ofThisHost(const config::Config &config);
-    /// Reads the notes among the @p lines of a `join` reply whose seal was verified.
+    /// Extracts the notes from the @p lines of a `join` reply. The caller must have verified that
+    /// the reply is authentic.
     [[nodiscard]] static JoinNotes fromLines(const QStringList &lines);
     [[nodiscard]] QStringList lines() const;
     /// Writes the notes to the state directory. Errors: System.

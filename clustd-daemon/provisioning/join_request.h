@@ -16,7 +16,8 @@ namespace clustd::provisioning {
 class JoinRequest
 {
 public:
-    /// Sends a `join` request to the inviter, with the credentials of the token.
+    /// A function that sends a `join` request to the inviting machine. It authenticates with the
+    /// credentials from the join token.
     using Sender = std::function<DaemonAccess::Answer(
         crypto::Credentials token, const QUrl &inviter, const QCborMap &params)>;
 
@@ -28,31 +29,36 @@ public:
 
     [[nodiscard]] const QUrl &inviter() const { return m_inviter; }
     [[nodiscard]] const runner::JoinKey &key() const { return *m_key; }
-    /// Whether the command was printed by the cluster of @p config, even if its token is used or
-    /// has expired. Sends nothing.
+    /// Returns whether this join command was issued by the cluster that @p config describes. The
+    /// check is local, and it also works for a join token that is used up or has expired.
     [[nodiscard]] bool isFor(const config::Config &config) const;
     /// Whether the same join command has already written the configuration.
     [[nodiscard]] bool isDone() const { return m_isDone; }
     /// Records that this join command has written the configuration.
     [[nodiscard]] Result<void> noteDone() const { return writeRecord(true); }
 
-    /// The seal covers the first four members. The others come from the inviter's daemon.
+    /// The inviting machine's reply to a join request. The first four members are authenticated
+    /// with the join key. The other members come from that machine's daemon and are not verified.
     struct Answer
     {
         QByteArray yaml;
         runner::Admissions admissions;
         runner::Admissions pending; ///< See runner::kPendingPrefix.
         JoinNotes notes;
-        bool isOpen = false; ///< The token also admits a machine that the file does not list
+        /// Whether the join token also admits a machine that the configuration does not list.
+        bool isOpen = false;
         bool hasMaster = false;
-        bool reservesRole = false; ///< An earlier release refuses a request that names a role.
+        /// Whether the inviting machine can reserve a role (witness or not) for this machine.
+        /// Earlier releases cannot, and they refuse a request that names a role.
+        bool reservesRole = false;
         QList<quint16> closed; ///< The requested ports that the inviter could not reach
     };
-    /// Sends the join request. This machine may repeat it, but no other machine can use the token
-    /// afterwards. Errors: those of the protocol.
-    /// @param name the id that this machine takes if it is not listed
-    /// @param ports the ports of this machine that the inviter should try to reach
-    /// @param isWitness reserves the role; only for the last request before the file is written
+    /// Sends the join request. This machine may repeat the request, but no other machine can use
+    /// the join token afterwards. Errors: those of the protocol.
+    /// @param name The id for this machine, if the configuration does not list it yet.
+    /// @param ports The ports of this machine that the inviting machine should try to reach.
+    /// @param isWitness If set, reserves the role for this machine. Set it only in the last request
+    /// before the configuration is written.
     [[nodiscard]] tl::expected<Answer, wire::ResponseError> ask(const QString &name,
         const QList<quint16> &ports = {}, std::optional<bool> isWitness = {}) const;
 
@@ -63,7 +69,8 @@ private:
     QUrl m_inviter;
     QByteArray m_token;
     std::optional<runner::JoinKey> m_key;
-    QString m_recordPath; ///< The file that stores the next three members
+    /// The file that stores the invitation name, the nonce and whether the join is complete.
+    QString m_recordPath;
     QByteArray m_invitationName; ///< The name in the join token
     QByteArray m_nonce;
     bool m_isDone = false;

@@ -18,10 +18,10 @@ inline const QString kKeepalivedDirectory = QStringLiteral("/etc/keepalived");
 /// Returns the keywords in keepalived's files for features that clustd does not take over, such as
 /// health checks, notification scripts and routes.
 [[nodiscard]] QStringList keepalivedExtras();
-/// Whether keepalived puts addresses on an interface of its own, from which clustd would not remove
-/// them.
+/// Returns whether keepalived creates its own network interface for its addresses (`use_vmac` or
+/// `use_ipvlan`). clustd would not remove the addresses from such an interface.
 [[nodiscard]] bool keepalivedUsesOwnInterface(const QString &directory = kKeepalivedDirectory);
-/// Returns the addresses that keepalived moves and that no driver of @p config has.
+/// Returns the virtual IPs that appear in keepalived's configuration but not in @p config.
 [[nodiscard]] QStringList otherAddressesOfKeepalived(
     const config::Config &config, const QString &directory = kKeepalivedDirectory);
 
@@ -31,8 +31,9 @@ inline const QString kKeepalivedDirectory = QStringLiteral("/etc/keepalived");
 /// Disables keepalived and kills it, so that it cannot remove its addresses. Errors: System.
 [[nodiscard]] Result<void> replaceKeepalived();
 
-/// Whether a keepalived backup on another machine takes over the virtual IP @p floating after
-/// replaceKeepalived(). Blocks for as long as a backup would wait.
+/// Returns whether keepalived on another machine takes over the virtual IP @p floating. Call this
+/// after replaceKeepalived() has stopped the local keepalived. It blocks for at most the time that
+/// a VRRP backup waits before it takes over.
 [[nodiscard]] bool doesBackupTakeOver(const QString &floating, int port);
 
 /// Enables and starts keepalived, and waits long enough for it to become master. keepalived first

@@ -14,8 +14,8 @@ namespace {
 
 constexpr const char *kKeepalivedStateName = "keepalived.state";
 
-/// Also returns true without a record, because earlier releases stopped keepalived without writing
-/// one.
+/// Returns whether clustd may have stopped keepalived on this host. The result is also true if the
+/// state file is missing, because earlier releases stopped keepalived without writing that file.
 bool mayHaveEndedKeepalived(const config::Config &config)
 {
     return runner::readStateFile(config.stateDir, kKeepalivedStateName) != "untouched";

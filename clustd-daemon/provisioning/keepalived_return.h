@@ -4,8 +4,8 @@
 
 namespace clustd::provisioning {
 
-/// Decides whether the end of a cluster starts keepalived again. One keepalived process runs all
-/// `vrrp_instance`s, so the decision concerns every instance of clustd on this host.
+/// Decides whether to start keepalived again when a cluster is dissolved. One keepalived process
+/// manages all virtual IPs of the host, so the decision must consider every clustd instance here.
 ///
 /// Thread: main; blocks.
 class KeepalivedReturn
@@ -20,8 +20,8 @@ public:
 
     /// Reads the configurations of all instances on this host, except the one in @p file.
     [[nodiscard]] static KeepalivedReturn onThisHost(const QString &file);
-    /// @param others the configurations of the other instances
-    /// @param directory contains keepalived's files
+    /// @param others The configurations of the other clustd instances on this host.
+    /// @param directory The directory that contains keepalived's configuration files.
     KeepalivedReturn(std::vector<config::Config> others, QString directory);
 
     /// Stores whether `init` or `join` has stopped keepalived. Errors: System.

@@ -16,7 +16,8 @@ struct Listener
 };
 
 [[nodiscard]] QList<Listener> listenersOfProcess(qint64 pid);
-/// Covers all processes in the control group of @p unit. Empty if the unit does not run.
+/// Returns the listening TCP sockets of all processes in the systemd unit's control group. The list
+/// is empty if the unit is not running.
 [[nodiscard]] QList<Listener> listenersOfUnit(const QString &unit);
 
 } // namespace clustd::provisioning

@@ -157,8 +157,8 @@ Result<runner::JoinKey> joinKeyOf(const config::Config &config)
 Result<void> storeJoinKey(
     const config::Config &config, const runner::JoinKey &key, const runner::Admissions &admissions)
 {
-    // The admissions are written first. With the key but without them, old admissions would be
-    // applied to the configuration again.
+    // Write the admissions (signed records of joins and departures) before the key. If a crash left
+    // only the key, old admissions would be applied to the configuration again.
     const Result<void> stored = writeStateFile(config, runner::kAdmissionsName, admissions.text());
     return stored ? writeStateFile(config, runner::kJoinKeyName, key.text() + '\n') : stored;
 }

@@ -17,20 +17,25 @@ namespace clustd::provisioning {
 /// Like forgetCluster(), but also records that this machine has left, so that it never starts a
 /// cluster by itself (rule V4).
 [[nodiscard]] Result<void> markAsLeft(const config::Config &config);
-/// Whether markAsLeft() was called, and this machine has not joined a cluster since.
+/// Returns whether this machine has left its cluster (see markAsLeft()) and has not joined one
+/// since.
 [[nodiscard]] bool hasLeftCluster(const config::Config &config);
 /// Undoes markAsLeft(), for a machine that creates or joins a cluster.
 [[nodiscard]] Result<void> clearLeftMark(const config::Config &config);
 
-/// The ids in the stored voter set, sorted. Empty if there is no valid vote.
+/// Returns the sorted ids of the voters that are stored in the state directory. The list is empty
+/// if the file `vote` is missing or invalid.
 [[nodiscard]] QStringList storedVoters(const config::Config &config);
-/// Whether the stored voter set is exactly this machine.
+/// Returns whether this machine is the only voter, according to its state directory.
 [[nodiscard]] bool isOnlyVoter(const config::Config &config);
-/// The longest promise that this machine may have given (V3), and whether it is a learner (J3).
+/// Reads two facts from the state directory. The first is the longest time for which this machine
+/// may have promised not to vote for a new master (rule V3). The second is whether it is a learner,
+/// which is a new member that may still lack the data (rule J3).
 [[nodiscard]] election::Commitment storedCommitment(const config::Config &config);
 
-/// Stores a signed admission that removes this machine from the cluster. The daemon announces it
-/// after its next reload. Errors: also Refused, if there is no join key.
+/// Stores a signed statement that this machine has left the cluster. The daemon sends the statement
+/// to the other machines after its next reload. Errors: System; Refused, if there is no join key to
+/// sign with.
 [[nodiscard]] Result<void> storeDeparture(const config::Config &config);
 
 /// Returns the cluster's join key, and creates one if there is none yet.

@@ -40,7 +40,8 @@ QString entryOf(const Member &member)
     return member.id.isEmpty() ? uri : u"{uri: %1, id: %2}"_s.arg(uri, yamlQuoted(member.id));
 }
 
-/// "backup" for backup.timer; with a number if that name is in @p taken.
+/// Derives a driver name from a unit name, such as "backup" from backup.timer. Appends a number if
+/// the name is already in @p taken.
 QString driverNameFor(const QString &unit, const QStringList &taken)
 {
     static const QRegularExpression plain(u"^[A-Za-z][A-Za-z0-9_-]{0,47}"_s);
@@ -52,7 +53,8 @@ QString driverNameFor(const QString &unit, const QStringList &taken)
     return name;
 }
 
-/// The entries of the drivers that options of driver types add at @p order.
+/// Returns the YAML entries for the drivers that the user requested with type-specific options of
+/// `init`. Only drivers with the start position @p order are included.
 QString optionEntries(const NewCluster &cluster, TypeOption::StartOrder order)
 {
     QString text;

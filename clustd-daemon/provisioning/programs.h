@@ -10,7 +10,7 @@
 /// Helpers for the commands that set up this machine. Thread: main; all block.
 namespace clustd::provisioning {
 
-/// Receives a sentence for the user about a step that is under way or done.
+/// A callback that shows the user a progress message about a running or completed step.
 using ProgressReport = std::function<void(const QString &)>;
 
 using drivers::runProgram;

@@ -22,7 +22,8 @@ std::vector<RolloutTarget> rolloutTargets(const config::Config &proposed,
         const auto entry = std::ranges::find_if(listed, [&row](const config::Machine &one) {
             return one.uri == QUrl(row.uri) || one.id == NodeId(row.id.toStdString());
         });
-        // The daemon is unprivileged, so it must not choose which hosts receive the secret.
+        // Take the address from the configuration file, except with etcd. The status comes from the
+        // unprivileged daemon, which must not choose the hosts that receive the secret.
         const QUrl uri = entry != listed.end()                        ? entry->uri
             : proposed.cluster.election == config::ElectionMode::Etcd ? QUrl(row.uri)
                                                                       : QUrl();
@@ -47,7 +48,8 @@ Result<QJsonObject> rolloutOffer(const config::Loaded &loaded, bool renewsJoinKe
         {u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(loaded.yaml.toBase64())}};
     if (config.cluster.machines.empty())
         return offer;
-    // A new key is stored only by the machines that install the file.
+    // Do not store a newly generated join key here. Each machine stores it when it installs the
+    // file.
     const runner::JoinKey current
         = runner::JoinKey::readFrom(config.stateDir).value_or(runner::JoinKey::fresh());
     const runner::JoinKey key = renewsJoinKey ? runner::JoinKey::fresh() : current;

@@ -11,29 +11,33 @@
 /// FileChange is the side of each machine. Thread: main; all functions block.
 namespace clustd::provisioning {
 
-/// A machine that gets the file.
+/// A machine on which `clustd apply` installs the new configuration.
 struct RolloutTarget
 {
     QString name;
-    QUrl uri = {}; ///< Empty for this machine
+    /// The machine's address. Empty if the target is the local machine.
+    QUrl uri = {};
     bool isConnected = true; ///< The local daemon has a link to that machine
     /// Sends a request to the machine's FileChange. Errors: System, if the reply was lost.
     std::function<Result<QJsonObject>(const QJsonObject &)> ask = {};
 };
 
-/// Returns the machines of the running cluster that @p proposed still lists, in the order in which
-/// they reload: the other followers, this machine, and the master last. Their addresses come from
-/// @p proposed. With etcd the file lists no machines, so the user must confirm those of @p status.
+/// Returns the members of the running cluster that the new configuration @p proposed still lists.
+/// They are in reload order: the other followers, this machine, and the master last. The addresses
+/// come from @p proposed. With etcd, the file lists no machines, so the addresses come from @p
+/// status and the user must confirm them.
 [[nodiscard]] std::vector<RolloutTarget> rolloutTargets(const config::Config &proposed,
     const control::ClusterStatus &status, const QStringList &excluded);
 
-/// Builds the `check` request for @p loaded, without changing anything. Errors: Refused.
+/// Builds the request that asks each machine to validate the new configuration @p loaded. This
+/// function changes nothing. Errors: Refused.
 [[nodiscard]] Result<QJsonObject> rolloutOffer(
     const config::Loaded &loaded, bool renewsJoinKey = false);
 
 struct RolloutCheck
 {
-    /// Each distinct change. A change that affects only some machines names them.
+    /// One line of text per configuration change. If a change affects only some machines, its line
+    /// names those machines.
     QStringList changes;
     QList<Error> refusals;
     /// The current file of the last remote machine that was checked, in base64. May be empty.
@@ -43,9 +47,10 @@ struct RolloutCheck
 [[nodiscard]] RolloutCheck checkRollout(
     const std::vector<RolloutTarget> &targets, const QJsonObject &offer);
 
-/// Installs the checked file on one machine after the other. If one refuses it, the others get
-/// their previous file back. Errors: Refused, if all machines are as before; Timeout, if they may
-/// differ, and then @p record stays.
+/// Installs the validated configuration on one machine at a time. If a machine refuses it, the
+/// machines that were already updated get their previous file back.
+/// Errors: Refused means that all machines have their previous configuration. Timeout means that
+/// their configurations may differ; @p record is then kept to mark the command as unfinished.
 [[nodiscard]] Result<void> runRollout(
     const std::vector<RolloutTarget> &targets, const RolloutCheck &check, Unfinished &record);
 

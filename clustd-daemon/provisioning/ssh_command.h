@@ -7,17 +7,19 @@
 
 namespace clustd::provisioning {
 
-/// How the other machines are reached.
+/// The settings for reaching the other machines over SSH.
 struct SshAccess
 {
-    QString command = {}; ///< "ssh -l admin"; empty for plain ssh
+    /// The SSH command line, such as "ssh -l admin". If it is empty, plain `ssh` is used.
+    QString command = {};
     bool usesSudo = false;
 };
 
-/// Runs a clustd command on another machine through the user's own ssh. clustd's port is not used,
-/// because no process behind that port may write a file that root trusts. The command's standard
-/// error is passed through. ^C and a lost terminal end ssh only if they end this process. Thread:
-/// main; blocks.
+/// Runs a clustd command on another machine through the user's own ssh. clustd's network port is
+/// not used for this, because the process that listens there must not write files that root trusts.
+/// The remote command's standard error is passed through. ssh ignores Ctrl+C and the loss of the
+/// terminal, but it ends when this process ends.
+/// Thread: main; blocks.
 class SshCommand
 {
 public:
@@ -30,8 +32,8 @@ public:
     SshCommand(const SshCommand &) = delete;
     SshCommand &operator=(const SshCommand &) = delete;
 
-    /// Sends one JSON line and reads the reply. Errors: Refused or Timeout, as answerFor() has
-    /// encoded them; System, if there is no reply.
+    /// Sends one JSON line to the remote command and reads the reply. Errors: Refused or Timeout,
+    /// if the remote command reports a failure; System, if there is no reply.
     [[nodiscard]] Result<QJsonObject> ask(const QJsonObject &question);
     /// Closes the command's input, and waits for it to exit. Errors: System, unless it exits with
     /// 0.

@@ -29,7 +29,7 @@ Result<void> controlUnit(const QString &unit, const QStringList &arguments)
 
 bool hasSystemUnit(const config::Instance &instance)
 {
-    // sd_booted(3)
+    // Detect systemd in the same way as sd_booted(3).
     return ::geteuid() == 0 && QFileInfo(u"/run/systemd/system"_s).isDir()
         && systemctl({u"cat"_s, instance.unit()}).has_value();
 }
@@ -45,8 +45,8 @@ Result<void> installDropIn(const config::Instance &instance, const drivers::Drop
         return {};
     const QString folder = u"/etc/systemd/system/%1.d"_s.arg(unit);
     const QString path = folder + u'/' + QFileInfo(dropIn.source).fileName();
-    // A link to /dev/null is how an administrator turns such a file off. It is replaced, not
-    // written through.
+    // If the drop-in is a symbolic link, replace the link instead of writing to its target.
+    // Administrators disable a drop-in by linking it to /dev/null.
     if (QFileInfo(path).isSymLink())
         QFile::remove(path);
     QSaveFile file(path);
@@ -60,8 +60,8 @@ Result<void> installDropIn(const config::Instance &instance, const drivers::Drop
 
 Result<void> disableUnits(const QStringList &units, const QString &directory)
 {
-    // `systemctl disable` also removes the link by which systemd finds a unit outside its
-    // directories.
+    // Remember the units that are links to files outside systemd's directories. `systemctl disable`
+    // removes these links, so they must be created again.
     QStringList linked;
     for (const QString &unit : units) {
         const QFileInfo file(directory + u'/' + unit);

@@ -12,7 +12,8 @@ namespace clustd::provisioning {
 
 /// Whether systemd runs here, the unit of @p instance exists, and this process runs as root.
 [[nodiscard]] bool hasSystemUnit(const config::Instance &instance);
-/// Adds @p dropIn to the unit, unless the unit already has its capabilities. Errors: System.
+/// Installs the systemd drop-in file @p dropIn for clustd's unit. Does nothing if the unit already
+/// has the Linux capabilities that the file grants. Errors: System.
 [[nodiscard]] Result<void> installDropIn(
     const config::Instance &instance, const drivers::DropIn &dropIn);
 enum class Restart { No, Yes };
@@ -23,8 +24,8 @@ enum class Restart { No, Yes };
 /// Disables and stops the unit. A master first hands its services over. Errors: System.
 [[nodiscard]] Result<void> stopSystemUnit(const config::Instance &instance);
 
-/// Disables the @p units of a service. Units that are linked into @p directory stay known to
-/// systemd. Errors: System.
+/// Disables the systemd @p units of a service. If a unit file is a symbolic link in @p directory,
+/// the link is recreated afterwards, so that systemd still finds the unit. Errors: System.
 [[nodiscard]] Result<void> disableUnits(
     const QStringList &units, const QString &directory = QStringLiteral("/etc/systemd/system"));
 

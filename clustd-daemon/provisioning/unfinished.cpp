@@ -47,7 +47,8 @@ Unfinished::Unfinished(QString file, Kind kind)
     : m_file(std::move(file))
     , m_kind(kind)
 {
-    // A user who may not read the record still learns that it exists.
+    // Check for the file separately from reading it, so that users without read access also learn
+    // that a command is unfinished.
     const QString path = companionPathOf(m_file, suffix());
     m_exists = QFileInfo::exists(path);
     if (const auto bytes = readTrustedFile(path, kRecordBytesMax))

@@ -8,22 +8,24 @@
 
 #include <optional>
 
-/// The record and the lock by which a command that changes a host survives a kill or a power cut,
-/// and excludes other commands. Their files are beside the configuration, or in the state directory
-/// if the configuration's directory is read-only. Thread: main.
+/// Two safeguards for commands that change a host. A progress file lets a command resume after a
+/// kill or a power cut. A lock file keeps two commands from running at once. Both files are beside
+/// the configuration, or in the state directory if the configuration's directory is read-only.
+/// Thread: main.
 namespace clustd::provisioning {
 
-/// The record of a command that has begun to change this host. It is on disk before the first
-/// change and is removed after the last one. It holds no secret.
+/// A progress file that marks a command such as `init` or `leave` as unfinished. The file is
+/// written before the command's first change to this host, and removed after the last change. It
+/// contains no secret.
 class Unfinished
 {
 public:
     enum class Kind { Init, Join, Leave, LeaveAll, Apply };
 
-    /// Reads the record of this kind for the configuration @p file, if there is one.
+    /// Loads the progress file of the command @p kind for the configuration @p file, if it exists.
     Unfinished(QString file, Kind kind);
 
-    /// All records that exist for @p file.
+    /// Returns all unfinished commands for the configuration @p file.
     [[nodiscard]] static QList<Unfinished> allOf(const QString &file);
     static void removeAllOf(const QString &file);
 
@@ -37,13 +39,15 @@ public:
     [[nodiscard]] QString text() const;
     [[nodiscard]] QJsonValue value(const QString &key) const { return m_values.value(key); }
 
-    /// Sets the command line that remedy() names. The next store() writes it.
+    /// Sets the command line that the user is told to run again. The next store() writes it to
+    /// disk.
     void setLine(const QString &line);
-    /// Adds @p values and writes the record durably. Errors: System.
+    /// Adds @p values to the progress file and syncs the file to disk. Errors: System.
     [[nodiscard]] Result<void> store(const QJsonObject &values = {});
     void remove();
 
-    /// Wraps @p cause in the error of an unfinished command, which is Timeout (exit code 7).
+    /// Returns an error that tells the user that the command is unfinished because of @p cause. The
+    /// error has the code Timeout (exit code 7).
     [[nodiscard]] Error failure(const Error &cause) const;
 
 private:

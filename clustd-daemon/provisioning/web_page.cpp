@@ -25,7 +25,7 @@ QString pageSummary(const QString &address, quint16 port, const QByteArray &requ
     static const QRegularExpression status(u"^HTTP/1\\.[01] ([0-9]{3})"_s);
     static const QRegularExpression title(
         u"<title[^<>]*>([^<]*)<"_s, QRegularExpression::CaseInsensitiveOption);
-    // The title is printed on a terminal.
+    // Matches control characters. They are removed from the title, which is printed on a terminal.
     static const QRegularExpression control(u"\\p{C}"_s);
 
     const QDeadlineTimer end(kPageTimeoutMs);
