@@ -33,7 +33,7 @@ ExitCode serveRemoteApply(const QString &file)
 {
     OwnDaemonAccess daemon(config::loadConfig(file).asFarAsRead);
     FileChange change(file, daemon, examineLastNets);
-    answerQuestions([&change](const QJsonObject &question) { return change.ask(question); });
+    serveRequestsFromStdin([&change](const QJsonObject &question) { return change.ask(question); });
     finishChange(change);
     return ExitCode::Done;
 }
@@ -91,7 +91,7 @@ ExitCode executeApply(const Arguments &arguments)
     printWarnings(loaded);
     const QString path = loaded.config->file;
     OwnDaemonAccess daemon(*loaded.config);
-    const Result<QJsonObject> offer = rolloutOffer(loaded);
+    const Result<QJsonObject> offer = buildRolloutCheckRequest(loaded);
     const Result<control::ClusterStatus> status = offer ? daemon.status() : fail(offer.error());
     if (!status)
         return report(status.error(), arguments);
@@ -119,13 +119,13 @@ ExitCode executeApply(const Arguments &arguments)
             return ssh->ask(question);
         };
     }
-    RolloutCheck check = checkRollout(targets, *offer);
+    RolloutCheckResult check = checkRollout(targets, *offer);
     // Replace the join key when the secret is rotated. Every join command contains that key, so it
     // may have leaked together with the secret.
     if (offer->contains(u"key"_s) && check.refusals.isEmpty()
         && (arguments.isSet(u"new-join-key"_s)
             || check.changedKeys.contains(u"cluster.secret"_s))) {
-        check = checkRollout(targets, rolloutOffer(loaded, true).value_or(*offer));
+        check = checkRollout(targets, buildRolloutCheckRequest(loaded, true).value_or(*offer));
         check.changes += u"the join key is replaced, so earlier join commands no longer work"_s;
     }
     // Refuse if the file was edited since it was read. FileChange detects any later edit.

@@ -32,11 +32,12 @@ ExitCode printDeparture(
     const QString earlier = file + u".old"_s;
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, outcome->areServicesWorking},
-            {u"changed"_s, true}, {u"last"_s, outcome->wasLast}, {u"file"_s, outcome->keptFile}});
+            {u"changed"_s, true}, {u"last"_s, outcome->wasLast},
+            {u"file"_s, outcome->keptConfigPath}});
     else
         printOut(
             u"This machine has left. Its configuration, with the secret, is kept as %1%2\n"_s.arg(
-                outcome->keptFile,
+                outcome->keptConfigPath,
                 QFile::exists(earlier) ? u", an earlier one as "_s + earlier : QString()));
     return outcome->areServicesWorking ? ExitCode::Done : ExitCode::Failed;
 }
@@ -45,7 +46,7 @@ ExitCode printDeparture(
 /// there is no such command.
 std::optional<ExitCode> leaveWithoutFile(const QString &file, const Arguments &arguments)
 {
-    if (const std::optional<Departure::Outcome> outcome = Departure::finishRenamed(file))
+    if (const std::optional<Departure::Outcome> outcome = Departure::finishAfterConfigRenamed(file))
         return printDeparture(*outcome, file, arguments);
     const Result<bool> wasAbandoned = HostSetup::abandon(file);
     if (!wasAbandoned)
@@ -92,10 +93,10 @@ ExitCode leaveAll(const config::Config &config, DaemonAccess &daemon,
                 QStringList{u"leave"_s, u"--receive"_s})
             .first->second.ask(question);
     };
-    ClusterEnd end(config, daemon, ask, options);
+    ClusterDissolution end(config, daemon, ask, options);
     if (const Result<void> checked = end.check(); !checked)
         return report(checked.error(), arguments);
-    if (!Questions(arguments).confirm(Departure::consequencesOfEnd(config)))
+    if (!Questions(arguments).confirm(Departure::consequencesOfDissolvingCluster(config)))
         return ExitCode::Failed;
     const DeferredSignals deferred;
     return printDeparture(end.run(), config.file, arguments);
@@ -107,7 +108,8 @@ ExitCode executeLeave(const Arguments &arguments)
     if (arguments.isSet(u"receive"_s)) {
         OwnDaemonAccess daemon(loadFile(file, Uses::State).asFarAsRead);
         RemoteDeparture departure(file, daemon);
-        answerQuestions([&](const QJsonObject &question) { return departure.ask(question); });
+        serveRequestsFromStdin(
+            [&](const QJsonObject &question) { return departure.ask(question); });
         return ExitCode::Done;
     }
     const Result<CommandLock> lock = CommandLock::acquire(file);

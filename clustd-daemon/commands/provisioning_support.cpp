@@ -83,14 +83,14 @@ provisioning::SshAccess sshAccessOf(const Arguments &arguments)
     return {arguments.value(u"ssh"_s), arguments.isSet(u"sudo"_s)};
 }
 
-void answerQuestions(const std::function<Result<QJsonObject>(const QJsonObject &)> &answer)
+void serveRequestsFromStdin(const std::function<Result<QJsonObject>(const QJsonObject &)> &answer)
 {
     QFile input;
     if (!input.open(stdin, QIODevice::ReadOnly | QIODevice::Unbuffered))
         return;
     for (QByteArray line = input.readLine(); line.endsWith('\n'); line = input.readLine())
         printJson(
-            provisioning::SshCommand::answerFor(answer(QJsonDocument::fromJson(line).object())));
+            provisioning::SshCommand::encodeReply(answer(QJsonDocument::fromJson(line).object())));
 }
 
 QString typedLine()

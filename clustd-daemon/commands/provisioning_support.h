@@ -32,7 +32,7 @@ private:
 
 /// Serves the requests that another machine sends over SSH (see SshCommand). Reads one JSON request
 /// per line from standard input and prints each reply, until the input ends.
-void answerQuestions(const std::function<Result<QJsonObject>(const QJsonObject &)> &answer);
+void serveRequestsFromStdin(const std::function<Result<QJsonObject>(const QJsonObject &)> &answer);
 
 /// The command line of this process, quoted for a shell.
 [[nodiscard]] QString typedLine();

@@ -12,18 +12,18 @@ namespace clustd::provisioning {
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 
-ClusterEnd::ClusterEnd(
+ClusterDissolution::ClusterDissolution(
     config::Config config, DaemonAccess &daemon, Ask ask, Departure::Options options)
     : m_config(std::move(config))
     , m_daemon(daemon)
-    , m_askHost(std::move(ask))
+    , m_sendRequestToHost(std::move(ask))
     , m_options(std::move(options))
     , m_record(m_config.file, Unfinished::Kind::LeaveAll)
 {
     m_record.setLine(m_options.line);
 }
 
-Result<void> ClusterEnd::check()
+Result<void> ClusterDissolution::check()
 {
     if (m_config.cluster.role == election::MachineRole::Witness
         || m_config.cluster.election == config::ElectionMode::Etcd)
@@ -42,14 +42,14 @@ Result<void> ClusterEnd::check()
     if (checked)
         checked = moveServiceHere(true);
     for (qsizetype i = 0; checked && i < m_hosts.size(); ++i) {
-        if (const auto answer = m_askHost(m_hosts[i], {{u"step"_s, u"check"_s}}); !answer)
+        if (const auto answer = m_sendRequestToHost(m_hosts[i], {{u"step"_s, u"check"_s}}); !answer)
             checked = fail(ErrorCode::Refused, m_idsByHost.value(m_hosts[i]).toString(),
                 answer.error().what, answer.error().remedy);
     }
     return checked || !m_record.exists() ? checked : fail(m_record.failure(checked.error()));
 }
 
-Result<void> ClusterEnd::findOtherMachines(const control::ClusterStatus &status)
+Result<void> ClusterDissolution::findOtherMachines(const control::ClusterStatus &status)
 {
     const QStringList gone = m_record.value(u"gone"_s).toVariant().toStringList();
     QStringList down;
@@ -83,7 +83,7 @@ Result<void> ClusterEnd::findOtherMachines(const control::ClusterStatus &status)
 }
 
 /// Switches over to this machine before the others leave, so that the service moves only once.
-Result<void> ClusterEnd::moveServiceHere(bool isDryRun)
+Result<void> ClusterDissolution::moveServiceHere(bool isDryRun)
 {
     if (m_hosts.isEmpty())
         return {};
@@ -101,7 +101,7 @@ Result<void> ClusterEnd::moveServiceHere(bool isDryRun)
     return moved ? Result<void>() : fail(moved.error());
 }
 
-Result<Departure::Outcome> ClusterEnd::run()
+Result<Departure::Outcome> ClusterDissolution::run()
 {
     const DeferredSignals deferred;
     bool hasChanged = m_record.exists();
@@ -122,7 +122,7 @@ Result<Departure::Outcome> ClusterEnd::run()
             return failWith(
                 {ErrorCode::Timeout, {}, u"it was interrupted before %1 left"_s.arg(name), {}});
         m_options.report(name + u" leaves"_s);
-        const Result<QJsonObject> left = m_askHost(host,
+        const Result<QJsonObject> left = m_sendRequestToHost(host,
             {{u"step"_s, u"leave"_s}, {u"force"_s, m_options.force != Departure::Force::None}});
         hasChanged = hasChanged || left || left.error().code != ErrorCode::Refused;
         if (!left)
@@ -141,7 +141,7 @@ Result<Departure::Outcome> ClusterEnd::run()
                                                                  : failWith(outcome.error());
 }
 
-Result<Departure::Outcome> ClusterEnd::leaveAsLastMachine()
+Result<Departure::Outcome> ClusterDissolution::leaveAsLastMachine()
 {
     // A read-only configuration still lists the machines that have left, so the master must
     // disregard them.
@@ -180,7 +180,7 @@ Result<QJsonObject> RemoteDeparture::ask(const QJsonObject &question)
     }
     QJsonObject answer{{u"ok"_s, true}};
     if (!QFileInfo::exists(m_file) && !m_daemon.isRunning()) {
-        static_cast<void>(Departure::finishRenamed(m_file));
+        static_cast<void>(Departure::finishAfterConfigRenamed(m_file));
         return answer;
     }
     const config::Loaded loaded = config::loadConfig(m_file);

@@ -8,7 +8,7 @@ namespace clustd::provisioning {
 
 /// The steps of `clustd leave --all`: all other machines leave, and then this one leaves as the
 /// last. The caller holds the CommandLock. Thread: main; blocks. Errors: as Departure.
-class ClusterEnd
+class ClusterDissolution
 {
 public:
     /// Sends a request to the RemoteDeparture on @p host, always through the same connection.
@@ -16,7 +16,8 @@ public:
 
     /// @p daemon must outlive this object. If `options.force` is not None, unreachable machines are
     /// skipped instead of causing an error.
-    ClusterEnd(config::Config config, DaemonAccess &daemon, Ask ask, Departure::Options options);
+    ClusterDissolution(
+        config::Config config, DaemonAccess &daemon, Ask ask, Departure::Options options);
 
     /// Checks that every machine can be reached, and that this one can keep the service. Changes
     /// nothing.
@@ -31,7 +32,7 @@ private:
 
     const config::Config m_config;
     DaemonAccess &m_daemon;
-    const Ask m_askHost;
+    const Ask m_sendRequestToHost;
     const Departure::Options m_options;
     Unfinished m_record;
     QJsonObject m_idsByHost; ///< The ids of the machines that have yet to leave

@@ -17,13 +17,13 @@ Result<QCborMap> DaemonAccess::request(
 
 Result<control::ClusterStatus> DaemonAccess::status(const QUrl &machine)
 {
-    const Answer answer = send(machine, u"get_cluster"_s, {}, kUsualTimeout);
+    const Answer answer = send(machine, u"get_cluster"_s, {}, kDefaultRequestTimeout);
     if (!answer)
         return fail(control::toError(answer.error(), machine.toString()));
     return control::statusFromCbor(*answer);
 }
 
-QStringList textsIn(const QCborValue &value)
+QStringList toStringListFromCbor(const QCborValue &value)
 {
     QStringList texts;
     for (const QCborValue one : value.toArray())
@@ -34,9 +34,9 @@ QStringList textsIn(const QCborValue &value)
 QStringList changedKeysIn(const QCborMap &reply)
 {
     if (reply.contains(u"keys"_s))
-        return textsIn(reply.value(u"keys"_s));
+        return toStringListFromCbor(reply.value(u"keys"_s));
     // An earlier release sends only one line per change, which begins with the key.
-    QStringList keys = textsIn(reply.value(u"changes"_s));
+    QStringList keys = toStringListFromCbor(reply.value(u"changes"_s));
     for (QString &key : keys)
         key = key.section(u':', 0, 0);
     return keys;

@@ -14,7 +14,7 @@ class DaemonAccess
 {
 public:
     using Answer = control::ControlClient::Answer;
-    static constexpr std::chrono::milliseconds kUsualTimeout{8000};
+    static constexpr std::chrono::milliseconds kDefaultRequestTimeout{8000};
 
     DaemonAccess() = default;
     virtual ~DaemonAccess() = default;
@@ -34,12 +34,12 @@ public:
 
     /// Sends a request to the daemon of this host. Errors: as control::toError().
     [[nodiscard]] Result<QCborMap> request(const QString &method, const QCborMap &params = {},
-        std::chrono::milliseconds timeout = kUsualTimeout);
+        std::chrono::milliseconds timeout = kDefaultRequestTimeout);
     [[nodiscard]] Result<control::ClusterStatus> status(const QUrl &machine = {});
 };
 
 /// Converts the CBOR array @p value to a list of strings.
-[[nodiscard]] QStringList textsIn(const QCborValue &value);
+[[nodiscard]] QStringList toStringListFromCbor(const QCborValue &value);
 
 /// Extracts the list of changed configuration keys from a reply. The reply answers either a
 /// `reload` request or the `check` step of `clustd apply`.

@@ -37,11 +37,12 @@ bool isRefusal(const wire::ResponseError &error)
         && error.code != QLatin1StringView(control::kUnreachable);
 }
 
-KeepalivedReturn::Decision keepalivedDecisionFor(const config::Config &config)
+KeepalivedRestartPolicy::Decision keepalivedDecisionFor(const config::Config &config)
 {
-    const KeepalivedReturn::Decision decision
-        = KeepalivedReturn::onThisHost(config.file).decide(config);
-    return !decision.text.isEmpty() && hasSystemUnit({}) ? decision : KeepalivedReturn::Decision();
+    const KeepalivedRestartPolicy::Decision decision
+        = KeepalivedRestartPolicy::onThisHost(config.file).decide(config);
+    return !decision.text.isEmpty() && hasSystemUnit({}) ? decision
+                                                         : KeepalivedRestartPolicy::Decision();
 }
 
 /// Returns true if @p machine cannot write a join or a departure into its configuration file.
@@ -69,13 +70,14 @@ bool Departure::isOnlyRequested(const Unfinished &record)
     return record.kind() == Unfinished::Kind::Leave && record.value(kStageKey) == kStageRequested;
 }
 
-std::optional<Departure::Outcome> Departure::finishRenamed(const QString &file)
+std::optional<Departure::Outcome> Departure::finishAfterConfigRenamed(const QString &file)
 {
     const Unfinished record(file, Unfinished::Kind::Leave);
     if (record.value(kStageKey) != kStageStopped || QFile::exists(file))
         return std::nullopt;
     Unfinished::removeAllOf(file);
-    return Outcome{.wasLast = record.value(u"last"_s).toBool(), .keptFile = file + u".left"_s};
+    return Outcome{
+        .wasLast = record.value(u"last"_s).toBool(), .keptConfigPath = file + u".left"_s};
 }
 
 Result<Departure::Plan> Departure::plan()
@@ -93,11 +95,11 @@ Result<Departure::Plan> Departure::plan()
         return planned;
     Error why = planned.error();
     const bool hasAnswered = why.code != ErrorCode::Unreachable && why.code != ErrorCode::Timeout;
-    if ((!isRunning || (isForced && !hasAnswered)) && isLastByStoredState())
+    if ((!isRunning || (isForced && !hasAnswered)) && isLastMachineByStoredState())
         return Plan{.isLast = true};
     if (isForced)
         return Plan{.announcementError = why.what};
-    if (hasAnswered && isLastIfForced())
+    if (hasAnswered && wouldBeLastMachineIfForced())
         return fail(ErrorCode::Refused, {},
             u"this machine is the only voter, but its configuration still lists machines that are "
             u"unreachable or witnesses"_s,
@@ -140,14 +142,14 @@ bool Departure::haveVotersChanged() const
         && storedVoters(m_config) != m_record.value(u"voters"_s).toVariant().toStringList();
 }
 
-bool Departure::isLastIfForced()
+bool Departure::wouldBeLastMachineIfForced()
 {
     const Result<QCborMap> reply
         = m_daemon.request(u"leave"_s, {{u"dry_run"_s, true}, {u"force"_s, true}});
     return reply && reply->value(u"last"_s).toBool();
 }
 
-bool Departure::isLastByStoredState() const
+bool Departure::isLastMachineByStoredState() const
 {
     const config::Cluster &cluster = m_config.cluster;
     // The naive election never updates the stored voter set, so the machine list must be empty too.
@@ -166,11 +168,11 @@ Result<Departure::Plan> Departure::planWithDaemon()
         planned = planWithoutVoterSet();
     } else if (const DaemonAccess::Answer reply = m_daemon.send({}, u"leave"_s,
                    {{u"dry_run"_s, true}, {u"force"_s, m_options.force != Force::None}},
-                   DaemonAccess::kUsualTimeout)) {
+                   DaemonAccess::kDefaultRequestTimeout)) {
         m_isRemovalRequested = reply->value(u"leaving"_s).toBool();
         planned = Plan{.isLast = reply->value(u"last"_s).toBool(),
-            .voters = textsIn(reply->value(u"voters"_s)),
-            .down = textsIn(reply->value(u"down"_s)),
+            .voters = toStringListFromCbor(reply->value(u"voters"_s)),
+            .down = toStringListFromCbor(reply->value(u"down"_s)),
             .endsSynchronous = reply->value(u"ends_synchronous"_s).toBool()};
         // Count machines with a suspect link as unreachable too. The link to a machine that has
         // just lost power is not yet reported as down.
@@ -215,7 +217,7 @@ Result<Departure::Plan> Departure::planWithoutVoterSet()
     return Plan();
 }
 
-QStringList Departure::consequencesOfEnd(const config::Config &config)
+QStringList Departure::consequencesOfDissolvingCluster(const config::Config &config)
 {
     QStringList lines{
         u"the cluster is dissolved; its services keep running here, without clustd"_s};
@@ -229,7 +231,7 @@ QStringList Departure::consequences(const Plan &plan) const
     if (plan.isRemoved)
         return {};
     if (plan.isLast) {
-        QStringList lines = consequencesOfEnd(m_config);
+        QStringList lines = consequencesOfDissolvingCluster(m_config);
         QStringList others;
         for (const config::Machine &machine : m_config.cluster.machines)
             others += machine.id ? QString::fromStdString(machine.id->value()) : machine.uri.host();
@@ -270,7 +272,7 @@ Result<Departure::Outcome> Departure::run(Plan plan)
             return fail(ended.error());
     }
     if (plan.isLast) {
-        if (const Result<void> stopped = stopAsLast(); !stopped)
+        if (const Result<void> stopped = stopAsLastMachine(); !stopped)
             return fail(stopped.error());
         return cleanUp(true);
     }
@@ -314,7 +316,7 @@ Result<void> Departure::awaitRemoval(Plan &plan)
     QString reported;
     const auto isDecided = [&] {
         const DaemonAccess::Answer reply = m_daemon.send({}, u"leave"_s,
-            {{u"force"_s, m_options.force != Force::None}}, DaemonAccess::kUsualTimeout);
+            {{u"force"_s, m_options.force != Force::None}}, DaemonAccess::kDefaultRequestTimeout);
         if (!reply && !m_isRemovalRequested && isRefusal(reply.error())) {
             result = fail(control::toError(reply.error(), {}));
             return true;
@@ -401,12 +403,12 @@ void Departure::announceDeparture()
                          u"cluster.machines there"_s.arg(stillListing.join(u", "_s)));
 }
 
-Result<void> Departure::stopAsLast()
+Result<void> Departure::stopAsLastMachine()
 {
     const bool returnsToKeepalived = keepalivedDecisionFor(m_config).isStarted;
     const auto refuse = [&](const Error &why) {
         if (returnsToKeepalived)
-            static_cast<void>(replaceKeepalived());
+            static_cast<void>(disableAndKillKeepalived());
         m_record.remove();
         return fail(why);
     };
@@ -418,9 +420,9 @@ Result<void> Departure::stopAsLast()
     bool wasMaster = false;
     if (m_daemon.isRunning()) {
         const DaemonAccess::Answer released
-            = m_daemon.send({}, u"let_go"_s, {}, DaemonAccess::kUsualTimeout);
+            = m_daemon.send({}, u"let_go"_s, {}, DaemonAccess::kDefaultRequestTimeout);
         if (!released && released.error().code == u"refused"
-            && !(m_options.force == Force::Always && isLastByStoredState()))
+            && !(m_options.force == Force::Always && isLastMachineByStoredState()))
             return refuse(control::toError(released.error(), {}));
         wasMaster = released && released->value(u"master"_s).toBool();
     }
@@ -450,11 +452,11 @@ Result<void> Departure::stopClustd()
 }
 
 /// Stores in the progress file that clustd has stopped.
-/// @param mayHaveHadMaster Pass true if another machine may still hold a lease that this machine
-/// has acknowledged (rule V1). The function then first waits for that lease to expire.
-Result<void> Departure::recordStop(bool mayHaveHadMaster)
+/// @param mayOtherMachineHoldLease Pass true if another machine may still hold a lease that this
+/// machine has acknowledged (rule V1). The function then first waits for that lease to expire.
+Result<void> Departure::recordStop(bool mayOtherMachineHoldLease)
 {
-    if (mayHaveHadMaster) {
+    if (mayOtherMachineHoldLease) {
         m_options.report(u"waiting until no other machine can hold a lease"_s);
         std::this_thread::sleep_for(
             std::max(storedCommitment(m_config).promise, m_config.timing.promise));
@@ -468,9 +470,9 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
     // it runs no service.
     if (const Result<void> left = markAsLeft(m_config); !left)
         return fail(m_record.failure(left.error()));
-    Outcome outcome{.wasLast = isLast, .keptFile = m_config.file + u".left"_s};
+    Outcome outcome{.wasLast = isLast, .keptConfigPath = m_config.file + u".left"_s};
     if (isLast)
-        outcome.areServicesWorking = giveServicesBack(m_config, m_options.report);
+        outcome.areServicesWorking = handServicesBackToSystem(m_config, m_options.report);
     else
         keepServicesStopped(m_config, m_options.report);
     if (!outcome.areServicesWorking && m_options.force != Force::Always)
@@ -478,9 +480,9 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
             u"correct that, or add --force to leave it as it is"_s}));
     QFile::remove(NewConfigFile::joinNoteOf(m_config.file));
     if (QFile::exists(m_config.file)) {
-        QFile::remove(outcome.keptFile);
-        if (!QFile::rename(m_config.file, outcome.keptFile))
-            outcome.keptFile = m_config.file;
+        QFile::remove(outcome.keptConfigPath);
+        if (!QFile::rename(m_config.file, outcome.keptConfigPath))
+            outcome.keptConfigPath = m_config.file;
     }
     Unfinished::removeAllOf(m_config.file);
     return outcome;

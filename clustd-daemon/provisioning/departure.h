@@ -53,7 +53,7 @@ public:
         bool wasLast = false;
         /// Whether the services work without clustd. It can be false only if the user gave --force.
         bool areServicesWorking = true;
-        QString keptFile = {}; ///< The new path of the configuration file
+        QString keptConfigPath = {}; ///< The new path of the configuration file
     };
 
     /// @p daemon outlives this object.
@@ -66,7 +66,7 @@ public:
     /// Returns one sentence for each consequence of @p plan, for the user to confirm.
     [[nodiscard]] QStringList consequences(const Plan &plan) const;
     /// Returns the consequences for the last machine of the cluster of @p config.
-    [[nodiscard]] static QStringList consequencesOfEnd(const config::Config &config);
+    [[nodiscard]] static QStringList consequencesOfDissolvingCluster(const config::Config &config);
 
     /// Returns whether @p record describes an interrupted `leave` that got no further than asking
     /// the daemon to remove this machine. In that state, the daemon raises the alarm
@@ -74,22 +74,22 @@ public:
     [[nodiscard]] static bool isOnlyRequested(const Unfinished &record);
     /// Finishes a departure that was interrupted after it had renamed the configuration @p file.
     /// Returns nothing if there is no such departure.
-    [[nodiscard]] static std::optional<Outcome> finishRenamed(const QString &file);
+    [[nodiscard]] static std::optional<Outcome> finishAfterConfigRenamed(const QString &file);
 
 private:
     [[nodiscard]] std::optional<Plan> resumedPlan();
     [[nodiscard]] Result<Plan> planWithDaemon();
     [[nodiscard]] Result<Plan> planWithoutVoterSet();
-    [[nodiscard]] bool isLastIfForced();
-    [[nodiscard]] bool isLastByStoredState() const;
+    [[nodiscard]] bool wouldBeLastMachineIfForced();
+    [[nodiscard]] bool isLastMachineByStoredState() const;
     [[nodiscard]] bool haveVotersChanged() const;
     [[nodiscard]] Result<void> endMembership(Plan &plan);
     [[nodiscard]] Result<void> awaitRemoval(Plan &plan);
     [[nodiscard]] Result<void> handOver();
     void announceDeparture();
-    [[nodiscard]] Result<void> stopAsLast();
+    [[nodiscard]] Result<void> stopAsLastMachine();
     [[nodiscard]] Result<void> stopClustd();
-    [[nodiscard]] Result<void> recordStop(bool mayHaveHadMaster);
+    [[nodiscard]] Result<void> recordStop(bool mayOtherMachineHoldLease);
     [[nodiscard]] Result<Outcome> cleanUp(bool isLast);
 
     const config::Config m_config;

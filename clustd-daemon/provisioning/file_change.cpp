@@ -25,7 +25,7 @@ Result<QJsonObject> FileChange::ask(const QJsonObject &question)
 {
     const QString step = question[u"step"_s].toString();
     if (step == u"check") {
-        m_offer = question;
+        m_checkRequest = question;
         return check();
     }
     if (!m_proposed.config || (step != u"put" && step != u"undo"))
@@ -52,7 +52,7 @@ Result<QJsonObject> FileChange::check()
         m_lock.emplace(std::move(*lock));
     }
     m_proposed = config::parseConfig(
-        QByteArray::fromBase64(m_offer[u"config"_s].toString().toLatin1()), m_file);
+        QByteArray::fromBase64(m_checkRequest[u"config"_s].toString().toLatin1()), m_file);
     if (!m_proposed.config)
         return fail(ErrorCode::Config, {}, m_proposed.faultText());
     const config::Config &proposed = *m_proposed.config;
@@ -86,7 +86,7 @@ Result<QJsonObject> FileChange::check()
         const Result<QCborMap> unread = reload(true);
         if (!unread)
             return fail(unread.error());
-        lines = textsIn(unread->value(u"changes"_s));
+        lines = toStringListFromCbor(unread->value(u"changes"_s));
         keys = changedKeysIn(*unread);
     }
     return QJsonObject{{u"ok"_s, true}, {u"changes"_s, QJsonArray::fromStringList(lines)},
@@ -194,14 +194,14 @@ Result<QCborMap> FileChange::reload(bool isDryRun) const
 Result<void> FileChange::finish() const
 {
     const config::Config &config = m_previous.asFarAsRead;
-    const auto key = runner::JoinKey::fromText(m_offer[u"key"_s].toString().toLatin1());
+    const auto key = runner::JoinKey::fromText(m_checkRequest[u"key"_s].toString().toLatin1());
     if (!m_isInstalled || !key)
         return {};
     // Store the sender's admissions (signed records of joins and departures) as already applied.
     // The installed configuration includes their changes.
     const runner::Admissions own = runner::Admissions::readFrom(*key, config.stateDir);
     const runner::Admissions all(
-        *key, own.lines() + m_offer[u"admissions"_s].toVariant().toStringList());
+        *key, own.lines() + m_checkRequest[u"admissions"_s].toVariant().toStringList());
     if (key == runner::JoinKey::readFrom(config.stateDir) && all.lines() == own.lines())
         return {};
     return storeJoinKey(config, *key, all);

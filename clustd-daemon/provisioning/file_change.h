@@ -56,7 +56,7 @@ private:
     const HostCheck m_checkLastResort;
     std::optional<CommandLock> m_lock;
     /// The last `check` request. It contains the new configuration and possibly the join key.
-    QJsonObject m_offer;
+    QJsonObject m_checkRequest;
     config::Loaded m_previous;
     config::Loaded m_proposed;
     /// The value that runner::recordApply() returned. It is needed to undo that call.

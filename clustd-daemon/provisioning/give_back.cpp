@@ -7,7 +7,7 @@ namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
-bool giveServicesBack(const config::Config &config, const ProgressReport &report)
+bool handServicesBackToSystem(const config::Config &config, const ProgressReport &report)
 {
     const std::vector<drivers::InterfaceAddress> virtualIps = floatingAddressesOf(config);
     const drivers::HandBackContext context{.scope = config::scopeOf(config),

@@ -9,7 +9,8 @@ namespace clustd::provisioning {
 
 /// Hands the services back to the operating system when the last machine leaves the cluster. The
 /// services keep running and are set to start at boot. Returns false if a service does not work.
-[[nodiscard]] bool giveServicesBack(const config::Config &config, const ProgressReport &report);
+[[nodiscard]] bool handServicesBackToSystem(
+    const config::Config &config, const ProgressReport &report);
 
 /// Leaves the services stopped after this machine has left a cluster that continues to exist. The
 /// exception is enabled units with `run_on: all`, which are restarted.

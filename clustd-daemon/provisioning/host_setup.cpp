@@ -72,7 +72,7 @@ Result<bool> HostSetup::abandon(const QString &file)
                 return fail(enabled.error());
         }
         if (record.value(u"keepalived"_s).toBool()
-            && KeepalivedReturn::onThisHost(file).addressOfOtherInstance().isEmpty()) {
+            && KeepalivedRestartPolicy::onThisHost(file).addressOfOtherInstance().isEmpty()) {
             if (const Result<void> restored = restoreKeepalived(); !restored)
                 return fail(restored.error());
         }
@@ -116,7 +116,7 @@ Result<QList<Finding>> HostSetup::begin(
         }
     }
     if (obstacles.hasKeepalived) {
-        if (const Result<void> replaced = replaceKeepalived(); !replaced)
+        if (const Result<void> replaced = disableAndKillKeepalived(); !replaced)
             return fail(m_record.failure(replaced.error()));
     }
     return warnings;
@@ -140,12 +140,12 @@ Result<void> HostSetup::write(
 {
     Result<void> done = prepareState();
     if (done)
-        done = clearLeftMark(*loaded.config);
+        done = clearLeftClusterMarker(*loaded.config);
     // When --force replaces an existing configuration, keep the stored note on whether clustd has
     // stopped keepalived, unless this command has stopped it.
     const bool hasEndedKeepalived = m_record.value(u"keepalived"_s).toBool();
     if (done && (hasEndedKeepalived || !QFileInfo::exists(m_file.path())))
-        done = KeepalivedReturn::onThisHost(m_file.path())
+        done = KeepalivedRestartPolicy::onThisHost(m_file.path())
                    .record(*loaded.config, hasEndedKeepalived);
     if (done)
         done = m_file.write(loaded.yaml);
@@ -175,7 +175,7 @@ Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon
     return {};
 }
 
-Result<void> HostSetup::startAgain(const config::Config &config) const
+Result<void> HostSetup::startConfiguredClustd(const config::Config &config) const
 {
     const Result<void> installed = installDropIns(config, m_instance);
     return installed ? startSystemUnit(m_instance, Restart::No) : installed;

@@ -58,7 +58,7 @@ public:
     [[nodiscard]] Result<void> start(const config::Config &config, DaemonAccess &daemon);
     /// Starts clustd on a host that is already set up. Unlike start(), this function does not use
     /// the file that marks a command as unfinished. Errors: System.
-    [[nodiscard]] Result<void> startAgain(const config::Config &config) const;
+    [[nodiscard]] Result<void> startConfiguredClustd(const config::Config &config) const;
 
 private:
     const NewConfigFile &m_file;

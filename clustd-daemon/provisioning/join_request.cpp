@@ -94,7 +94,7 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     answer.reservesRole = data->value(u"reserves_role"_s).toBool();
     for (const QCborValue port : data->value(u"closed"_s).toArray())
         answer.closed += quint16(port.toInteger());
-    const QStringList lines = textsIn(data->value(u"admissions"_s));
+    const QStringList lines = toStringListFromCbor(data->value(u"admissions"_s));
     // The configuration contains commands that root runs. It has passed through the inviter's
     // daemon, which is exposed to the network, so its seal must be verified.
     if (m_key->seal(answer.yaml, lines) != data->value(u"seal"_s).toString().toLatin1())

@@ -112,7 +112,7 @@ bool isKeepalivedOn()
         || systemctl({u"is-enabled"_s, kKeepalivedUnit});
 }
 
-Result<void> replaceKeepalived()
+Result<void> disableAndKillKeepalived()
 {
     if (const auto disabled = systemctl({u"disable"_s, kKeepalivedUnit}); !disabled)
         return fail(disabled.error());

@@ -29,11 +29,11 @@ inline const QString kKeepalivedDirectory = QStringLiteral("/etc/keepalived");
 [[nodiscard]] bool isKeepalivedOn();
 
 /// Disables keepalived and kills it, so that it cannot remove its addresses. Errors: System.
-[[nodiscard]] Result<void> replaceKeepalived();
+[[nodiscard]] Result<void> disableAndKillKeepalived();
 
 /// Returns whether keepalived on another machine takes over the virtual IP @p floating. Call this
-/// after replaceKeepalived() has stopped the local keepalived. It blocks for at most the time that
-/// a VRRP backup waits before it takes over.
+/// after disableAndKillKeepalived() has stopped the local keepalived. It blocks for at most the
+/// time that a VRRP backup waits before it takes over.
 [[nodiscard]] bool doesBackupTakeOver(const QString &floating, int port);
 
 /// Enables and starts keepalived, and waits long enough for it to become master. keepalived first

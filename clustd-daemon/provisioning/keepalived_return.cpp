@@ -23,7 +23,7 @@ bool mayHaveEndedKeepalived(const config::Config &config)
 
 } // namespace
 
-KeepalivedReturn KeepalivedReturn::onThisHost(const QString &file)
+KeepalivedRestartPolicy KeepalivedRestartPolicy::onThisHost(const QString &file)
 {
     std::vector<config::Config> others;
     const std::optional<config::Instance> own = config::Instance::ofFile(file);
@@ -34,13 +34,14 @@ KeepalivedReturn KeepalivedReturn::onThisHost(const QString &file)
     return {std::move(others), kKeepalivedDirectory};
 }
 
-KeepalivedReturn::KeepalivedReturn(std::vector<config::Config> others, QString directory)
+KeepalivedRestartPolicy::KeepalivedRestartPolicy(
+    std::vector<config::Config> others, QString directory)
     : m_otherInstances(std::move(others))
     , m_directory(std::move(directory))
 {
 }
 
-Result<void> KeepalivedReturn::record(const config::Config &config, bool hasEnded) const
+Result<void> KeepalivedRestartPolicy::record(const config::Config &config, bool hasEnded) const
 {
     // The first instance stops keepalived for all instances, and the last one to leave restarts it.
     const bool isEnded = hasEnded
@@ -51,7 +52,8 @@ Result<void> KeepalivedReturn::record(const config::Config &config, bool hasEnde
     return writeStateFile(config, kKeepalivedStateName, isEnded ? "ended\n" : "untouched\n");
 }
 
-KeepalivedReturn::Decision KeepalivedReturn::decide(const config::Config &config) const
+KeepalivedRestartPolicy::Decision KeepalivedRestartPolicy::decide(
+    const config::Config &config) const
 {
     const QString address = addressOfKeepalived(config, m_directory);
     if (address.isEmpty())
@@ -67,7 +69,7 @@ KeepalivedReturn::Decision KeepalivedReturn::decide(const config::Config &config
     return {true, u"keepalived is enabled and started here, and moves %1 again"_s.arg(address)};
 }
 
-QString KeepalivedReturn::addressOfOtherInstance() const
+QString KeepalivedRestartPolicy::addressOfOtherInstance() const
 {
     for (const config::Config &other : m_otherInstances) {
         if (QString address = addressOfKeepalived(other, m_directory); !address.isEmpty())

@@ -8,7 +8,7 @@ namespace clustd::provisioning {
 /// manages all virtual IPs of the host, so the decision must consider every clustd instance here.
 ///
 /// Thread: main; blocks.
-class KeepalivedReturn
+class KeepalivedRestartPolicy
 {
 public:
     struct Decision
@@ -19,10 +19,10 @@ public:
     };
 
     /// Reads the configurations of all instances on this host, except the one in @p file.
-    [[nodiscard]] static KeepalivedReturn onThisHost(const QString &file);
+    [[nodiscard]] static KeepalivedRestartPolicy onThisHost(const QString &file);
     /// @param others The configurations of the other clustd instances on this host.
     /// @param directory The directory that contains keepalived's configuration files.
-    KeepalivedReturn(std::vector<config::Config> others, QString directory);
+    KeepalivedRestartPolicy(std::vector<config::Config> others, QString directory);
 
     /// Stores whether `init` or `join` has stopped keepalived. Errors: System.
     [[nodiscard]] Result<void> record(const config::Config &config, bool hasEnded) const;

@@ -88,7 +88,7 @@ bool hasLeftCluster(const config::Config &config)
     return storedCommitment(config).hasLeft && storedVoters(config).isEmpty();
 }
 
-Result<void> clearLeftMark(const config::Config &config)
+Result<void> clearLeftClusterMarker(const config::Config &config)
 {
     return storedCommitment(config).hasLeft ? removeStateFiles(config, {kCommitmentName})
                                             : Result<void>();

@@ -21,7 +21,7 @@ namespace clustd::provisioning {
 /// since.
 [[nodiscard]] bool hasLeftCluster(const config::Config &config);
 /// Undoes markAsLeft(), for a machine that creates or joins a cluster.
-[[nodiscard]] Result<void> clearLeftMark(const config::Config &config);
+[[nodiscard]] Result<void> clearLeftClusterMarker(const config::Config &config);
 
 /// Returns the sorted ids of the voters that are stored in the state directory. The list is empty
 /// if the file `vote` is missing or invalid.

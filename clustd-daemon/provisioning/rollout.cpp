@@ -37,7 +37,7 @@ std::vector<RolloutTarget> rolloutTargets(const config::Config &proposed,
     return targets;
 }
 
-Result<QJsonObject> rolloutOffer(const config::Loaded &loaded, bool renewsJoinKey)
+Result<QJsonObject> buildRolloutCheckRequest(const config::Loaded &loaded, bool renewsJoinKey)
 {
     const config::Config &config = *loaded.config;
     for (const config::Machine &machine : config.cluster.machines) {
@@ -63,9 +63,9 @@ Result<QJsonObject> rolloutOffer(const config::Loaded &loaded, bool renewsJoinKe
     return offer;
 }
 
-RolloutCheck checkRollout(const std::vector<RolloutTarget> &targets, const QJsonObject &offer)
+RolloutCheckResult checkRollout(const std::vector<RolloutTarget> &targets, const QJsonObject &offer)
 {
-    RolloutCheck check;
+    RolloutCheckResult check;
     QHash<QString, QStringList> machinesByChange;
     for (const RolloutTarget &target : targets) {
         const Result<QJsonObject> answer = target.ask(offer);
@@ -91,7 +91,7 @@ RolloutCheck checkRollout(const std::vector<RolloutTarget> &targets, const QJson
 }
 
 Result<void> runRollout(
-    const std::vector<RolloutTarget> &targets, const RolloutCheck &check, Unfinished &record)
+    const std::vector<RolloutTarget> &targets, const RolloutCheckResult &check, Unfinished &record)
 {
     const DeferredSignals deferred;
     const bool wasUnfinished = record.exists();

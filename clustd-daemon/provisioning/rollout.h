@@ -31,10 +31,10 @@ struct RolloutTarget
 
 /// Builds the request that asks each machine to validate the new configuration @p loaded. This
 /// function changes nothing. Errors: Refused.
-[[nodiscard]] Result<QJsonObject> rolloutOffer(
+[[nodiscard]] Result<QJsonObject> buildRolloutCheckRequest(
     const config::Loaded &loaded, bool renewsJoinKey = false);
 
-struct RolloutCheck
+struct RolloutCheckResult
 {
     /// One line of text per configuration change. If a change affects only some machines, its line
     /// names those machines.
@@ -44,7 +44,7 @@ struct RolloutCheck
     QString previous;
     QStringList changedKeys; ///< The configuration keys that change on any machine.
 };
-[[nodiscard]] RolloutCheck checkRollout(
+[[nodiscard]] RolloutCheckResult checkRollout(
     const std::vector<RolloutTarget> &targets, const QJsonObject &offer);
 
 /// Installs the validated configuration on one machine at a time. If a machine refuses it, the
@@ -52,6 +52,6 @@ struct RolloutCheck
 /// Errors: Refused means that all machines have their previous configuration. Timeout means that
 /// their configurations may differ; @p record is then kept to mark the command as unfinished.
 [[nodiscard]] Result<void> runRollout(
-    const std::vector<RolloutTarget> &targets, const RolloutCheck &check, Unfinished &record);
+    const std::vector<RolloutTarget> &targets, const RolloutCheckResult &check, Unfinished &record);
 
 } // namespace clustd::provisioning

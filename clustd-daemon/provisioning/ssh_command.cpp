@@ -88,7 +88,7 @@ Result<QJsonObject> SshCommand::ask(const QJsonObject &question)
     return fail(failure());
 }
 
-QJsonObject SshCommand::answerFor(const Result<QJsonObject> &result)
+QJsonObject SshCommand::encodeReply(const Result<QJsonObject> &result)
 {
     if (result)
         return *result;

@@ -40,7 +40,7 @@ public:
     [[nodiscard]] Result<void> finish();
 
     /// Encodes @p result as the reply that the remote command prints.
-    [[nodiscard]] static QJsonObject answerFor(const Result<QJsonObject> &result);
+    [[nodiscard]] static QJsonObject encodeReply(const Result<QJsonObject> &result);
 
 private:
     [[nodiscard]] Error failure() const;

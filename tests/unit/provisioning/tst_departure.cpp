@@ -230,7 +230,8 @@ private Q_SLOTS:
             ++questions;
             return Result<QJsonObject>();
         };
-        const Result<void> checked = ClusterEnd(m_host->config(), m_host->daemon, ask, {}).check();
+        const Result<void> checked
+            = ClusterDissolution(m_host->config(), m_host->daemon, ask, {}).check();
         QCOMPARE(errorOf(checked), ErrorCode::Refused);
         QCOMPARE(checked.error().what, u"b cannot be reached"_s);
         QCOMPARE(questions, 0);
@@ -252,7 +253,7 @@ private Q_SLOTS:
             return QJsonObject();
         };
         const auto leaveAll = [&]() -> Result<Departure::Outcome> {
-            ClusterEnd end(m_host->config(), m_host->daemon, ask, {});
+            ClusterDissolution end(m_host->config(), m_host->daemon, ask, {});
             const Result<void> checked = end.check();
             return checked ? end.run() : fail(checked.error());
         };

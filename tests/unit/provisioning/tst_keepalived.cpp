@@ -21,7 +21,7 @@ class TestKeepalived : public QObject
     [[nodiscard]] QString directory() const { return m_files.path({}); }
     void configure(const QByteArray &text) const { m_files.write(u"keepalived.conf"_s, text); }
 
-    [[nodiscard]] KeepalivedReturn beside(std::vector<config::Config> others) const
+    [[nodiscard]] KeepalivedRestartPolicy beside(std::vector<config::Config> others) const
     {
         return {std::move(others), directory()};
     }
@@ -66,7 +66,7 @@ private Q_SLOTS:
     void returnsUnlessClustdIsKnownNotToHaveEndedIt()
     {
         const ScriptedHost host(vip("10.0.0.100"));
-        const KeepalivedReturn alone = beside({});
+        const KeepalivedRestartPolicy alone = beside({});
         QVERIFY(alone.decide(host.config()).isStarted); // An earlier release has left no record.
         QVERIFY(alone.record(host.config(), false));
         QVERIFY(!alone.decide(host.config()).isStarted);

@@ -42,7 +42,7 @@ class TestRollout : public QObject
             targets.push_back({QString::number(i), i == kOwn ? QUrl() : QUrl(u"ws://other:1"_s),
                 true, [&change = *changes.back()](const QJsonObject &q) { return change.ask(q); }});
         }
-        const RolloutCheck check = checkRollout(targets,
+        const RolloutCheckResult check = checkRollout(targets,
             {{u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(m_fresh.toBase64())},
                 {u"key"_s, QString::fromLatin1(runner::JoinKey::fresh().text())}});
         if (!check.refusals.isEmpty())
@@ -112,7 +112,7 @@ private Q_SLOTS:
         const auto old = runner::JoinKey::fresh();
         const config::MachineEntry gone{u"d"_s, QUrl(u"ws://d:3001"_s), std::nullopt};
         QVERIFY(storeJoinKey(*loaded.config, old, {old, {old.sign(gone, 4).line}}));
-        const QJsonObject offer = rolloutOffer(loaded, true).value();
+        const QJsonObject offer = buildRolloutCheckRequest(loaded, true).value();
         const auto key = runner::JoinKey::fromText(offer[u"key"_s].toString().toLatin1()).value();
         QVERIFY(key != old);
         const QStringList lines = offer[u"admissions"_s].toVariant().toStringList();
@@ -146,7 +146,7 @@ private Q_SLOTS:
         config::LoadOptions options;
         options.host = config::Host{{}, u"a"_s, {}};
         const auto before = host(kOwn).files();
-        QVERIFY(rolloutOffer(config::loadConfig(host(kOwn).file(), options))
+        QVERIFY(buildRolloutCheckRequest(config::loadConfig(host(kOwn).file(), options))
                     .value()
                     .contains(u"key"_s));
         QCOMPARE(host(kOwn).files(), before);
@@ -206,7 +206,7 @@ private Q_SLOTS:
         QCOMPARE(changedKeysIn({{u"changes"_s, lines}, {u"keys"_s, QCborArray{u"log"_s}}}),
             QStringList{u"log"_s});
         FileChange change(host(kOwn).file(), host(kOwn).daemon, nullptr);
-        const RolloutCheck check = checkRollout(
+        const RolloutCheckResult check = checkRollout(
             {{u"a"_s, QUrl(), true, [&change](const QJsonObject &q) { return change.ask(q); }}},
             {{u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(m_fresh.toBase64())}});
         QCOMPARE(check.changedKeys, QStringList{u"log.level"_s});
