@@ -28,7 +28,8 @@ bool AntiAffinity::avoidsTransitively(const QString &from, const QString &to) co
 QStringList AntiAffinity::apartFrom() const
 {
     QStringList names = m_filesByInstance.value(m_ownInstance).avoid;
-    // Instances that form a cycle all avoid each other, even those that do not name each other.
+    // If the `avoid` settings form a cycle, every instance in the cycle avoids all the others,
+    // including those that it does not name directly.
     for (auto file = m_filesByInstance.keyBegin(); file != m_filesByInstance.keyEnd(); ++file) {
         const QString &other = *file;
         if (avoidsTransitively(m_ownInstance, other) && avoidsTransitively(other, m_ownInstance))

@@ -10,7 +10,8 @@ namespace clustd::config {
 struct AvoidingFile
 {
     QStringList avoid; ///< The instances named in `cluster.avoid`.
-    /// True if `failback` is set, which allows a healthy master to hand over.
+    /// True if the instance sets `failback`, which allows a healthy master to hand over to another
+    /// machine.
     bool movesBack = false;
 };
 
@@ -28,8 +29,9 @@ public:
     /// The instances that this instance avoids. A machine that is master of one of them is the last
     /// choice as the next master of this instance.
     [[nodiscard]] QStringList apartFrom() const;
-    /// The subset of apartFrom() that makes a running master of this instance move to another
-    /// machine.
+    /// The instances that this instance gives way to. If one of them is master on the same machine,
+    /// the master of this instance moves to another machine. The result is a subset of
+    /// avoidedInstances().
     [[nodiscard]] QStringList givesWayTo() const;
 
 private:

@@ -7,9 +7,10 @@
 
 namespace clustd::config {
 
-/// Returns a finding, with its configuration key, for each certificate in @p files
-/// (Config::renewed) that has expired or expires soon (util/expiry.h). In a CA bundle, only the
-/// certificate that expires last is checked, because the others are being replaced.
+/// Checks the certificates in the given files (Config::renewed) for expiry. Returns one finding,
+/// with its configuration key, for each certificate that has expired or expires soon
+/// (util/expiry.h). In a CA bundle, only the certificate that expires last is checked, because the
+/// others are being replaced.
 /// Thread: any. Reads the files on each call.
 [[nodiscard]] QList<yaml::Finding> endingCertificates(
     const QList<yaml::RenewedFile> &files, const QDateTime &now);

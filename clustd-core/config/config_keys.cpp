@@ -97,7 +97,8 @@ QString text(const std::vector<Machine> &machines)
     return u'[' + shown.join(u", "_s) + u']';
 }
 
-/// The member of @p config that the chain of member pointers kPath selects.
+/// Returns a nested member of the configuration. kPath is the chain of member pointers that leads
+/// to it.
 template <auto... kPath> auto &memberOf(auto &config)
 {
     return (config.*....*kPath);
@@ -120,14 +121,15 @@ template <auto... kPath> void copyMember(Config &config, const Config &from)
     memberOf<kPath...>(config) = memberOf<kPath...>(from);
 }
 
-/// A setting whose changes a reload reports.
-/// @param key needed only if the table row covers several keys
+/// Creates a Setting whose changes are listed in the report of a configuration reload.
+/// @param key the configuration key. It is needed only if the table row covers several keys.
 template <auto... kPath> Setting reportedSetting(const QString &key = {})
 {
     return {key, &changeText<kPath...>, &copyMember<kPath...>};
 }
 
-/// A setting whose changes are reported under other keys, or by the code that applies it.
+/// Creates a Setting that adds no line of its own to the report of a configuration reload. Its
+/// changes are reported under other keys, or by the code that applies them.
 template <auto... kPath> Setting unreportedSetting()
 {
     return {{}, nullptr, &copyMember<kPath...>};

@@ -7,12 +7,14 @@
 
 namespace clustd::config {
 
-/// Compares and copies the member of Config that one configuration key sets.
+/// Connects one configuration key to the member of Config that stores its value. A reload uses the
+/// two functions to compare and to copy that member.
 struct Setting
 {
     QString key; ///< The configuration key, such as "cluster.name".
-    /// Describes a change of the value, such as "2s -> 3s", or returns an empty string if there is
-    /// none. The pointer is null if changes are reported elsewhere.
+    /// Describes how the value differs between two configurations, such as "2s -> 3s". Returns an
+    /// empty string if the value is unchanged. The pointer is null if other code reports changes of
+    /// this key.
     QString (*change)(const Config &old, const Config &updated);
     void (*copyMember)(Config &config, const Config &from);
 };
@@ -33,8 +35,9 @@ struct KeyRow
 /// All configuration keys except those of drivers, which each driver type documents. Thread: any.
 [[nodiscard]] const QList<KeyRow> &keyTable();
 
-/// Copies from @p from to @p config either all keys that a reload applies (Live) or all keys that
-/// need a restart (AtStart).
+/// Copies one group of settings from one configuration into another.
+/// @param applies selects the group: Live for the keys that a reload applies, or AtStart for the
+/// keys that need a restart
 void takeKeys(KeyRow::Applies applies, Config &config, const Config &from);
 
 } // namespace clustd::config

@@ -14,7 +14,7 @@ class Instance
 {
 public:
     Instance() = default;
-    /// @param name must satisfy isName()
+    /// @param name the name of the instance, for which isName() must return true
     explicit Instance(QString name)
         : m_name(std::move(name))
     {
@@ -27,6 +27,7 @@ public:
     [[nodiscard]] static QList<Instance> all();
 
     [[nodiscard]] const QString &name() const { return m_name; }
+    /// Whether this is the default instance, which uses /etc/clustd/config.yml.
     [[nodiscard]] bool isUsual() const { return *this == Instance(); }
     [[nodiscard]] QString file() const;
     [[nodiscard]] QString unit() const;

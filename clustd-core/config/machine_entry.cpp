@@ -161,7 +161,8 @@ private:
     QList<qsizetype> m_entryLines; ///< The zero-based first line of each entry.
 };
 
-/// The entries of `cluster.prefer`, and the line of its key.
+/// Returns the entries of `cluster.prefer` in the YAML text, and the line number of the key
+/// `prefer`.
 std::pair<std::vector<YamlNode>, int> preferredIn(const QByteArray &yaml)
 {
     const yaml::YamlDocument document = yaml::parseYaml(yaml);

@@ -26,9 +26,10 @@ struct MachineEntry
 /// Formats @p entry as YAML: "{uri: 'ws://10.0.0.3:3001', id: 'cm-3', role: witness}".
 [[nodiscard]] QString entryText(const MachineEntry &entry);
 
-/// Returns @p yaml with @p entry replacing the entry that has the same id or address, or appended
-/// if there is none. Returns the same bytes if nothing needs to change. A machine that is removed
-/// is also removed from `cluster.prefer`.
+/// Returns the text of a configuration file with one entry of `cluster.machines` changed. The new
+/// entry replaces the entry that has the same id or address, or is appended if there is none. If
+/// nothing needs to change, the text is returned as it is. A machine that is removed is also
+/// removed from `cluster.prefer`.
 /// Errors: Refused, if the address belongs to another machine or the list cannot be edited line by
 /// line.
 [[nodiscard]] Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry);

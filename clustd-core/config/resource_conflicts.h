@@ -15,7 +15,7 @@ struct Claimed
     bool isHarmful = false;
 };
 
-/// The exclusive resources that both @p loaded and @p other claim.
+/// Returns the exclusive resources, such as ports and directories, that both configurations claim.
 [[nodiscard]] QList<Claimed> claimedByBoth(const Loaded &loaded, const Config &other);
 
 } // namespace clustd::config

@@ -10,17 +10,19 @@ namespace clustd::config {
 /// The file in the state directory that stores the machine's id and address.
 inline constexpr auto kKeptName = "machine";
 
-/// The contents of the file kKeptName for the machine of @p config.
+/// Returns the text to write to the file that stores this machine's id and address (kKeptName).
 [[nodiscard]] QByteArray keptNameText(const Config &config);
 
-/// The id under which a machine with the address in @p config previously ran on this host. Empty if
-/// there is none, or if it is the current id.
+/// Returns the id that this machine had when it last ran, as stored in a state directory on this
+/// host. The stored address must match the configured address. The result is empty if no such id is
+/// stored, or if the id has not changed.
 [[nodiscard]] QString keptName(const Config &config);
 
 /// All directories `state-<id>` next to the configuration file, for any id.
 [[nodiscard]] QStringList usualStateFolders(const Config &config);
 
-/// Whether @p folder holds the state of a machine with the address in @p config.
+/// Whether the state directory @p folder belongs to this machine. It does if the address stored in
+/// it matches the configured address.
 [[nodiscard]] bool isStateFolderOf(const Config &config, const QString &folder);
 
 } // namespace clustd::config

@@ -102,8 +102,8 @@ template <typename Format, typename Row> typename Format::Map mapOf(const Row &r
 
 template <typename Row> void readRow(MapReader &reader, Row &row);
 
-/// Reads the value of @p key. If it has the wrong type, @p value keeps its default and @p reader
-/// records the error.
+/// Reads the map entry with the given key into @p value. If the entry has the wrong type, the value
+/// keeps its default and the reader records the error.
 template <typename T> void readValue(MapReader &reader, const QString &key, T &value)
 {
     if (!reader.has(key))

@@ -14,13 +14,15 @@ enum class Shown {
     Always,
     IfSet, ///< Omitted while the field has its default value.
     NullIfEmpty, ///< Always included. An empty string becomes null in `--json`.
-    ToMachines, ///< Like IfSet in CBOR, and never included in `--json`.
+    /// Sent in CBOR to peers and clients, unless the field has its default value. Never included in
+    /// `--json`.
+    ToMachines,
     Here ///< Local to this machine: never included in CBOR or JSON.
 };
 
-/// One member of a row and its key. The wire format has no floats, so `--json` converts two units:
-/// a key ending in `_us` becomes `_ms`, and a key ending in `_ppm` loses the suffix and becomes a
-/// fraction from 0 to 1.
+/// Pairs one member of a status struct (a row) with its key in CBOR and JSON. The wire format has
+/// no floats, so `--json` converts two units: a key ending in `_us` becomes `_ms`, and a key ending
+/// in `_ppm` loses the suffix and becomes a fraction from 0 to 1.
 template <typename Row, typename Value> struct Field
 {
     constexpr Field(const char *name, Value Row::*which, Shown when = Shown::Always)

@@ -18,13 +18,15 @@ constexpr std::int64_t kObservedSecondsMin = 300;
 /// for hours may still stall for 100 ms in its busiest hour.
 constexpr std::int64_t kDaySeconds = 86'400;
 constexpr std::int64_t kAdvisedBeforeADayMsMin = 500;
-/// A heartbeat round may be late by lease - fence - heartbeat, which is a quarter of
-/// `failover_within` (election/timing.h).
+/// `failover_within` must be at least this many times the longest delay of a heartbeat round. A
+/// round may be late by lease - fence - heartbeat, which is a quarter of `failover_within`
+/// (election/timing.h).
 constexpr std::int64_t kFailoverToDelayRatio = 4;
-/// A durable write may take 1/30 of `failover_within`.
+/// `failover_within` must be at least this many times the duration of a synchronous disk write.
 constexpr std::int64_t kFailoverToWriteRatio = 30;
 
-/// A shorter observation misses more of the rare delays, so it needs a larger safety factor.
+/// Returns the safety factor for delays that were measured over the given number of seconds. A
+/// shorter observation misses more of the rare delays, so it needs a larger factor.
 std::int64_t safetyFactorAfter(std::int64_t seconds)
 {
     return seconds < 3600 ? 5 : seconds < kDaySeconds ? 3 : 2;
@@ -45,8 +47,9 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
         const QString name = node.id.isEmpty() ? node.uri : node.id;
         if (node.state == u"unreachable")
             return {{}, u"%1 is unreachable, so its delays are not known"_s.arg(name)};
-        // A release that reports delays also adopts the master's timing (T3), which makes it safe
-        // to change the value one machine at a time.
+        // Give advice only if every machine reports its delays. A release that reports delays also
+        // adopts the master's timing (T3), so `failover_within` can safely be changed one machine
+        // at a time.
         if (!node.delays)
             return {{},
                 u"%1 runs an earlier release, with which different values are not safe, even for a moment"_s
@@ -89,7 +92,7 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
 
 QString tradeOffText(std::int64_t failoverMs, std::int64_t toleratedStallMs)
 {
-    // The tolerated stall is a guarantee, so it is rounded down.
+    // Round the tolerated stall down, because users read the printed value as a guarantee.
     const std::int64_t step = toleratedStallMs < 1000 ? 10 : toleratedStallMs < 10'000 ? 100 : 1000;
     return u"fails over in about %1; tolerates a stall of %2"_s.arg(
         durationText((failoverMs + 5) / 10 * 10), durationText(toleratedStallMs / step * step));

@@ -7,12 +7,15 @@ namespace clustd::control {
 /// The smallest safe `failover_within`, based on the delays that all machines have measured.
 struct TimingAdvice
 {
-    /// The advised value, which is below the current one, or nothing to keep the current value.
+    /// The recommended `failover_within` in milliseconds, which is always below the current
+    /// setting. Empty if the current setting should be kept.
     std::optional<std::int64_t> withinMs;
     QString why; ///< The measurements behind the advice, or the reason why there is no advice.
 };
 
-/// Valid only for a quorum election whose timing is derived entirely from `failover_within`.
+/// Recommends a value for `failover_within` from the delays that the machines have measured. The
+/// advice is valid only if the cluster uses the quorum election and derives all of its timeouts
+/// from `failover_within`.
 /// Thread: any.
 [[nodiscard]] TimingAdvice adviseTiming(const ClusterStatus &status);
 

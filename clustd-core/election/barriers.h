@@ -8,15 +8,16 @@
 
 namespace clustd::election {
 
-/// Recent write positions of the primary, used to decide whether a replica has caught up (J2). A
-/// replica that has reached one of them has every write that was committed before that position was
-/// read.
+/// A list of recent write positions of the primary, called barriers. The master uses them to decide
+/// whether a replica has caught up (J2). A replica that has reached a barrier has every write that
+/// was committed before the barrier was read.
 ///
-/// The master reads its position only while a decision depends on it.
+/// The master reads the primary's position only while a decision depends on it.
 class Barriers
 {
 public:
-    /// Asks the master to keep reading its position at least until @p until.
+    /// Requests that the master keep polling the primary's write position, at least until the given
+    /// time.
     void requestUntil(Instant until);
     [[nodiscard]] bool areRequested(Instant now) const { return now < m_requestedUntil; }
 
@@ -25,7 +26,8 @@ public:
     void add(const DataPosition &position, Instant askedAt);
     void dropBefore(Instant time);
 
-    /// The oldest position whose reading began at @p time or later.
+    /// Returns the oldest recorded write position that was requested at or after the given time, if
+    /// there is one.
     [[nodiscard]] std::optional<DataPosition> firstSince(Instant time) const;
 
 private:

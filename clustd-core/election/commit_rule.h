@@ -8,18 +8,20 @@
 
 namespace clustd::election {
 
-/// The replicas that a commit waits for while this machine is master (synchronous replication: D3,
-/// J1).
+/// Specifies which replicas must acknowledge a write before it commits, and how many of them. The
+/// rule applies while this machine is master and replication is synchronous (D3, J1).
 struct CommitRule
 {
-    /// The machines whose acknowledgements count. The list may include the master.
+    /// The machines whose acknowledgements of a write count towards `acks`. The list may include
+    /// the master.
     std::vector<NodeId> members;
     std::uint32_t acks = 0; ///< The number of replicas that must have a write. 0: asynchronous.
 
     friend bool operator==(const CommitRule &, const CommitRule &) = default;
 };
 
-/// The pointer changes only when the rule does. It is null while replication is asynchronous.
+/// A shared, immutable commit rule. A new object is allocated only when the rule changes, so
+/// comparing pointers detects a change. The pointer is null while replication is asynchronous.
 using SharedCommitRule = std::shared_ptr<const CommitRule>;
 
 } // namespace clustd::election

@@ -17,21 +17,24 @@ struct DataPosition
     friend auto operator<=>(const DataPosition &, const DataPosition &) = default;
 };
 
-/// The position that a candidate claims after an operator has accepted data loss (`--accept-loss`,
-/// D5). It is ahead of every real position, so no voter refuses the candidate for its data.
+/// The data position that a candidate reports after an operator has accepted data loss
+/// (`--accept-loss`, D5). It is ahead of every real position, so no voter rejects the candidate for
+/// having outdated data.
 inline constexpr DataPosition kLossAccepted{
     Term{std::numeric_limits<std::int64_t>::max()}, std::numeric_limits<std::int64_t>::max()};
 
 /// The replication settings of a service that replicates its own data.
 struct DataRules
 {
-    /// True if the configuration asks that a write commit only once a majority has it (D3). The
-    /// voter set decides whether that is in effect (J1).
+    /// True if the configuration asks for synchronous replication: a write commits only once a
+    /// majority has it (D3). This is only a request. The mode in effect is stored in the voter set
+    /// (J1).
     bool isSynchronous = false;
-    /// With asynchronous replication, the largest offset by which a new master may lag (D6).
+    /// With asynchronous replication, how far a candidate's data may lag behind the most recent
+    /// data for it still to be elected (D6). The unit is that of DataPosition::offset.
     std::uint64_t maxLag = 0;
-    /// A hash of the driver type and data directory. It changes when a reload points to other data,
-    /// which requires a new election (D9).
+    /// Identifies which data the service uses, as a hash of the driver type and the data directory.
+    /// If a reload changes the hash, a new election is required (D9).
     std::uint64_t place = 0;
 
     friend bool operator==(const DataRules &, const DataRules &) = default;

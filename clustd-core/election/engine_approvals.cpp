@@ -28,8 +28,9 @@ void ElectionEngine::on(const ApprovalAsked &event)
     peer->isEligible = false;
 }
 
-/// Keeps a machine ineligible as successor once a command for it has been approved. The reservation
-/// ends when its status shows the command, or after failover_within if the command never arrives.
+/// Marks a peer as ineligible to become master after the master has approved `leave` or
+/// `maintenance on` for it. This reservation ends when the peer's own status shows the command. If
+/// the peer never receives the command, the reservation ends after failover_within.
 void ElectionEngine::applyReservation(Peer &peer)
 {
     if (!m_mandate || !m_mandate->reservation
@@ -56,7 +57,8 @@ Approval ElectionEngine::decide(const ApprovalAsked &asked)
         return {Verdict::Pending,
             "a command for " + reservation->approved.machine.value() + " is in progress"};
     if (asked.machine == m_self.machine && !isDeparting(asked.machine)) {
-        // A delayed status message can make a machine look eligible until its next status arrives.
+        // Wait two heartbeat intervals after the previous approval. Until then, a delayed status
+        // message could make the machine of that approval look eligible to become master.
         if (m_now < m_mandate->reservedAt + 2 * m_timing.heartbeat)
             return {Verdict::Pending, "a command for another machine is in progress"};
         HandOverAsked handOver;
@@ -69,7 +71,8 @@ Approval ElectionEngine::decide(const ApprovalAsked &asked)
                                            : Approval{Verdict::Approved, {}};
 }
 
-/// Decides whether @p machine may leave. If it is already leaving, the answer reports the progress.
+/// Decides whether a machine may leave the cluster. If the machine is already leaving, the result
+/// reports its progress.
 Approval ElectionEngine::decideDeparture(const NodeId &machine)
 {
     const bool hasBegun = isDeparting(machine);
@@ -104,7 +107,9 @@ Approval ElectionEngine::decideDeparture(const NodeId &machine)
         return obstacle(Verdict::Refused, "no other machine could become a voter that serves");
     if (!isMajority(next, [this](const NodeId &id) { return hears(id); }))
         return obstacle(Verdict::Refused, "no majority of the remaining voters is reachable");
-    // A master that leaves hands over first, which gives its successor all writes (D7).
+    // Check that the remaining voters have all committed writes. Skip the check if the master
+    // itself leaves and one voter remains: the master hands over first, which gives that voter all
+    // writes (D7).
     if (next.size() > 1 || machine != m_self.machine) {
         if (std::string why = dataRefusalOfSet(next); !why.empty())
             return obstacle(Verdict::Pending, std::move(why));

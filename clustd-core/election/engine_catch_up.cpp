@@ -17,7 +17,8 @@ constexpr int kBarrierLifetimeFactor = 4;
 
 // ---- Synchronous replication (J1)
 
-/// Commits keep waiting until a majority has stored the set that ends synchronous replication.
+/// Whether commits must wait for replicas. When the cluster changes to asynchronous replication,
+/// this stays true until a majority has stored the voter set that records the change.
 bool ElectionEngine::isSynchronous() const
 {
     if (!m_set || !m_machine.data)
@@ -28,8 +29,9 @@ bool ElectionEngine::isSynchronous() const
     return m_set->isSynchronous() || (m_oldSet && m_oldSet->isSynchronous());
 }
 
-/// D3: the master and its acknowledging replicas are a majority of the set. That majority overlaps
-/// every majority of this set and of each set that differs from it by one member.
+/// Computes which replicas must acknowledge a commit, and how many. Together with the master, they
+/// must form a majority of the voter set (D3). That majority overlaps every majority of this voter
+/// set, and of any voter set that differs from it by one member.
 void ElectionEngine::updateCommitRule()
 {
     if (!isSynchronous()) {
@@ -40,8 +42,8 @@ void ElectionEngine::updateCommitRule()
     CommitRule rule;
     rule.acks = std::uint32_t(m_set->majority() - (isVoter() ? 1 : 0));
     for (const Member &member : m_set->members()) {
-        // Leaving a member out of the commit rule is always safe, so the configuration file may
-        // decide that.
+        // Leave out the machines that the local configuration file lists as witnesses. The file can
+        // be trusted here, because leaving a machine out of the commit rule is always safe.
         if (!isWitnessByFile(member.id))
             rule.members.push_back(member.id);
     }
@@ -60,13 +62,14 @@ bool ElectionEngine::areCommitsProtected() const
         return false;
     const bool isStored = m_set->isSynchronous() && isSetOfOwnTerm()
         && (!m_oldSet || (m_oldSet->isSynchronous() && m_oldSet->epoch().term >= m_mandate->token));
-    // While the server changes from one rule to the next, commits obey one of the two.
+    // The database server need not have confirmed the latest commit rule. While it changes from one
+    // synchronous rule to the next, every commit obeys one of the two.
     return isStored && m_mandate->endsSynchronousSince == kNever && m_replication.rule.acks > 0
         && !isAlone();
 }
 
-/// The value of `synchronous` that all reachable machines with data agree on. Empty if they differ,
-/// or if no other voter confirms it.
+/// Returns the value of the setting `synchronous` if all reachable machines with data have the same
+/// value. Returns nothing if their values differ, or if no other voter has reported its value.
 std::optional<bool> ElectionEngine::agreedSynchronous() const
 {
     const bool own = m_machine.data && m_machine.data->isSynchronous;
@@ -90,9 +93,9 @@ bool ElectionEngine::hearsEarlierRelease() const
         [this](const Peer &peer) { return peer.isEarlierRelease && hears(peer.id); });
 }
 
-/// Issues the voter set that ends synchronous replication. The set carries a floor: a position that
-/// every later master must have reached. The floor is read only after the master has stopped
-/// reporting that commits are protected.
+/// Changes to asynchronous replication by issuing a new voter set. The set includes a minimum data
+/// position (the floor) that every later master must have reached. The master reads that position
+/// only after it has stopped reporting that commits are protected against loss.
 void ElectionEngine::endSynchronous()
 {
     std::optional<DataPosition> floor = DataPosition{};
@@ -114,9 +117,10 @@ void ElectionEngine::readBarrier()
         m_effects.isDataWanted = true;
 }
 
-/// Whether machine @p id has all writes that were committed before @p since, and before its current
-/// incarnation was first heard. As a side effect, the master keeps reading its own position, so
-/// that a later call can succeed.
+/// Whether the replica on the given machine has caught up with the primary. It must have every
+/// write that was committed before @p since, and every write that was committed before the master
+/// first heard from its current clustd process. As a side effect, the master keeps polling its own
+/// write position, so that a later call can succeed.
 bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
 {
     if (id == m_self.machine)
@@ -126,8 +130,8 @@ bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
     if (!m_machine.data)
         return true;
     const Peer &peer = *m_peers.find(id);
-    // An earlier release reports no position, so rely on the primary's list of up-to-date replicas
-    // (D4).
+    // A peer that runs an earlier release does not report its data position. Use the primary's list
+    // of up-to-date replicas instead (D4).
     if (peer.isEarlierRelease)
         return !isSynchronous() || !m_set->contains(id)
             || std::ranges::count(m_replication.whole, id) > 0;
@@ -140,8 +144,9 @@ bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
         && (*peer.reached >= *barrier || mayLack(*peer.reached, *barrier));
 }
 
-/// Why a master elected by the voter set @p next might lack committed writes. Empty if that cannot
-/// happen.
+/// Checks whether changing to the voter set @p next could lose data. Returns the reason why a
+/// master elected by that set might lack committed writes, or an empty string if the change is
+/// safe.
 std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
 {
     if (!m_machine.data || mutated(Mutation::ChangeWithoutData))
@@ -149,15 +154,17 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
     const Member *own = next.find(m_self.machine);
     if (own && !own->isWitness && countElectable(next.members()) == 1)
         return {};
-    // The majorities stay the same, and no machine but this one becomes electable.
+    // A change of the voter set cannot lose data if the members stay the same and no witness, other
+    // than this machine, becomes a full voter.
     const auto isNoRisk = [this](const Member &present, const Member &later) {
         return present.id == later.id
             && (later.isWitness || !present.isWitness || later.id == m_self.machine);
     };
     if (std::ranges::equal(m_set->members(), next.members(), isNoRisk))
         return {};
-    // Writes after the barrier position reach a majority of the current voter set, which overlaps
-    // every majority of the next set.
+    // Only older writes need to be checked. Once the primary has confirmed the commit rule, each
+    // new write reaches a majority of the current voter set, and that majority overlaps every
+    // majority of the next set.
     updateCommitRule();
     if (isSynchronous() && !isCommitRuleConfirmed())
         return "the primary has not confirmed yet that commits wait for replicas";
@@ -178,8 +185,9 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
 
 // ---- Learners (J3)
 
-/// Whether this machine's vote is restricted because it may lack committed writes. That applies to
-/// a learner, and to a full voter of a synchronous set that keeps no data at all.
+/// Whether this machine's vote is restricted because it may lack committed writes. This applies to
+/// a learner, which is a machine whose replica has not caught up yet. With synchronous replication,
+/// it also applies to a voter that keeps no data although it is not a witness.
 bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidateData) const
 {
     if (candidateData == kLossAccepted || mutated(Mutation::LearnerVotes))
@@ -188,9 +196,10 @@ bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidate
     return isLearner() || (!m_machine.data && m_set->isSynchronous() && own && !own->isWitness);
 }
 
-/// A learner cannot judge a candidate by its own data, but it refuses one that is behind the voter
-/// set's minimum position (the floor). It also refuses a candidate of an earlier release, which
-/// would count the learner's vote as a full vote.
+/// Whether this machine refuses its vote while it is a learner (a machine whose replica has not
+/// caught up yet). A learner cannot compare the candidate's data with its own. It refuses a
+/// candidate whose data are behind the minimum position stored in the voter set. It also refuses a
+/// candidate that runs an earlier release, which would count the learner's vote as a full vote.
 bool ElectionEngine::refusesAsLearner(
     const NodeId &candidate, const std::optional<DataPosition> &candidateData) const
 {
@@ -201,8 +210,9 @@ bool ElectionEngine::refusesAsLearner(
         || candidateData.value_or(DataPosition{}) < m_set->policy().floor;
 }
 
-/// Ends the learner state when the master confirms that this machine has caught up. A master of an
-/// earlier release never confirms that, so it is then enough to replicate that master's writes.
+/// Makes this machine a full voter, instead of a learner, once the master confirms that the local
+/// replica has caught up. A master that runs an earlier release never sends that confirmation. With
+/// such a master, it is enough that the local replica is replicating from it.
 void ElectionEngine::considerCaughtUp(const NodeId &master, const Heartbeat &heartbeat)
 {
     if (heartbeat.isCaughtUp)
@@ -216,8 +226,9 @@ void ElectionEngine::considerCaughtUp(const NodeId &master, const Heartbeat &hea
         endLearning("the data here follow " + master.value());
 }
 
-/// The position to use in elections. A learner's data count as not written by this cluster (D8), so
-/// their token is replaced with 0.
+/// Returns the data position that this machine uses in elections. While it is a learner (its
+/// replica has not caught up yet), its data may come from another cluster (D8). The term in the
+/// position is then replaced with 0, so that such data cannot outrank this cluster's data.
 DataPosition ElectionEngine::countedPosition(const DataPosition &position) const
 {
     const bool isForeignData

@@ -8,13 +8,14 @@
 
 namespace clustd::election {
 
-/// While no master is known, this machine reads and publishes its data position, which determines
-/// the order of candidates.
+/// Updates the data position that this machine publishes to its peers. While no master is known, it
+/// reads the position from the service, because the positions determine the order of candidates.
 void ElectionEngine::considerData()
 {
-    // A candidate's promise to itself does not count, because no other machine writes meanwhile. A
-    // machine that is recovering lost state (V4) also publishes its position, for the first start
-    // (D8).
+    // Do not publish a position read from the service while this machine is master or has promised
+    // to support one, because the data may still change. A candidate's promise to itself is an
+    // exception: no other machine writes meanwhile. A machine that is recovering lost election
+    // state (V4) does publish its position, because the cluster's first start needs it (D8).
     const bool isBound = m_mandate || (m_now < m_promise.freeForAll() && !m_candidacy);
     if (!m_machine.data || isBound) {
         m_freeSince = kNever;
@@ -23,8 +24,9 @@ void ElectionEngine::considerData()
         if (m_machine.data && m_mandate)
             now = DataPosition{m_mandate->token, 0};
         m_machine.service.origin = 0;
-        // The token tells the replicas which master's writes they receive. Send it at once, because
-        // commits may be waiting for them.
+        // The master's fencing token in the status tells the replicas whose writes they are
+        // receiving. Send a changed token at once, because commits may be waiting for those
+        // replicas.
         if (std::exchange(m_machine.service.data, now) != now && now)
             sendToAll(ownStatus());
     } else if (m_freeSince == kNever) {
@@ -66,13 +68,15 @@ void ElectionEngine::on(const DataRead &event)
     }
 }
 
-/// Why this machine refuses its vote to @p asker, whose data are at @p position, or nothing if the
-/// data are recent enough (D1). A local position read before @p since may be stale, and must be
-/// read again (D2).
+/// Compares a candidate's data position with the local one. Returns the reason for refusing the
+/// vote, or nothing if the candidate's data are recent enough (D1).
+/// @param since a local position that was read before this time may be stale, and must be read
+/// again (D2)
 std::optional<Refusal> ElectionEngine::dataRefusal(
     const NodeIncarnation &asker, const std::optional<DataPosition> &position, Instant since) const
 {
-    // The holder of this machine's promise had the most recent data when the promise was given.
+    // Skip the comparison if this machine has already promised its support to this candidate. The
+    // candidate had the most recent data when that promise was given.
     const bool isPromised = m_promise.holder() == asker && m_now < m_promise.until();
     if (isPromised || mutated(Mutation::DataIgnored))
         return std::nullopt;
@@ -92,8 +96,9 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
         if (theirs.origin != m_dataRead->origin)
             return Refusal::OlderData;
     }
-    // This machine would not replicate from a master that its configuration does not list, so
-    // commits would block. If it has the same data, it is the better master (J1).
+    // Refuse a candidate that is missing from the local configuration, if this machine has the same
+    // data and can be master itself (J1). This machine would not replicate from an unlisted master,
+    // so synchronous commits would block.
     const bool isListed
         = !m_wanted.complete || std::ranges::count(m_wanted.others, asker.machine) > 0;
     if (!isListed && isSynchronous() && position == own && standingRefusal().empty())
@@ -106,8 +111,8 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
         : std::optional(Refusal::OlderData);
 }
 
-/// Whether a master at @p behind is acceptable although @p newest exists. Asynchronous replication
-/// tolerates a loss of up to max_lag (D6).
+/// Whether a machine whose data are at @p behind may become master although another machine has
+/// newer data. Only asynchronous replication allows this, and only for a lag of up to max_lag (D6).
 bool ElectionEngine::mayLack(const DataPosition &behind, const DataPosition &newest) const
 {
     const bool hasFloor = behind >= m_set->policy().floor || mutated(Mutation::NoFloor);
@@ -115,15 +120,17 @@ bool ElectionEngine::mayLack(const DataPosition &behind, const DataPosition &new
         && newest.offset - behind.offset <= m_machine.data->maxLag;
 }
 
-/// Whether no master of this cluster has written to the data at @p position (D8). Before the first
-/// master, any token in the data comes from a previous cluster.
+/// Whether no master of this cluster has ever written to the data at this position (D8). This is
+/// always true before the cluster's first master is elected, because any term in the data then
+/// comes from a previous cluster.
 bool ElectionEngine::isUnwritten(const DataPosition &position) const
 {
     return position.token == Term{} || m_set->epoch().term == Term{};
 }
 
-/// Why this machine may not become the first master with data that this cluster has never written
-/// to (D8). Empty if it may. A machine must not win merely because another is down or slow.
+/// Checks whether this machine may become the cluster's first master, with data that the cluster
+/// has never written to (D8). Returns the reason why it may not, or an empty string if it may. The
+/// check keeps a machine from winning only because the machine with the real data is down or slow.
 std::string ElectionEngine::firstStartRefusal() const
 {
     const std::optional<DataPosition> &position = m_machine.service.data;
@@ -206,19 +213,23 @@ std::string ElectionEngine::rivalsText() const
     return rivals;
 }
 
-/// The highest fencing token in any machine's data. A new term must exceed it: the data may be
-/// older than the state directories (V4), and old data must not outrank future writes.
+/// Returns the highest fencing token (the term of the writing master) found in any machine's data.
+/// A new term must exceed it, so that old data cannot outrank future writes. The stored term is not
+/// enough, because the data may be older than the state directories (V4).
 Term ElectionEngine::highestToken() const
 {
     Term highest;
-    // Other machines reject a larger jump of the term.
+    // Ignore tokens far above the current term, because the other machines would reject such a
+    // large jump of the term.
     const Term credible{m_term.value() + kTermJumpMax / 2};
     const auto consider = [&](const std::optional<DataPosition> &data) {
         if (data && data->token <= credible)
             highest = std::max(highest, data->token);
     };
     consider(m_machine.service.data);
-    // A learner reports no token, but as master it would append to data that carry one.
+    // A learner (a machine whose replica has not caught up yet) publishes 0 as the fencing token of
+    // its data. Include the real token too, because as master this machine would append to those
+    // data.
     if (isLearner() && m_dataRead)
         consider(m_dataRead->position);
     for (const Peer &peer : m_peers.all())
@@ -226,8 +237,8 @@ Term ElectionEngine::highestToken() const
     return highest;
 }
 
-/// An operator has accepted data loss. This machine campaigns at once, even if the cluster is
-/// paused.
+/// Handles an operator's `--accept-loss`. This machine starts an election at once, even if the
+/// cluster is paused.
 void ElectionEngine::on(const LossAccepted &event)
 {
     if (m_mandate || m_candidacy || m_recovery || m_master)
@@ -251,9 +262,10 @@ void ElectionEngine::on(const ReplicationSeen &event)
     considerSetChange();
 }
 
-/// The voter set to move towards: the configured set, in which a machine is a witness until it has
-/// every committed write (D4). If only two machines have data and the replica is lost, it becomes a
-/// witness so that the master can commit alone.
+/// Returns the members that the voter set should have next. These are the configured members, but a
+/// machine stays a witness (it votes but cannot be elected) until it has every committed write
+/// (D4). If only two machines have data and the replica is lost, the replica becomes a witness
+/// again. The master can then commit without waiting for it.
 std::vector<Member> ElectionEngine::aimedMembers() const
 {
     std::vector<Member> members = *m_wanted.wanted;
@@ -261,7 +273,8 @@ std::vector<Member> ElectionEngine::aimedMembers() const
         return members;
     const auto copies = std::count_if(
         members.begin(), members.end(), [](const Member &member) { return !member.isWitness; });
-    // A standby is not in the voter set, so a change of the set cannot keep it from being elected.
+    // The master may commit without replicas only if the cluster has no standbys. A standby is not
+    // in the voter set, so changing that set cannot keep the standby from being elected.
     const bool hasStandbys = m_wanted.others.size() + 1 > members.size();
     // The master itself may still be a witness if it was elected with --accept-loss.
     const Member *own = m_set->find(m_self.machine);
@@ -280,13 +293,14 @@ std::vector<Member> ElectionEngine::aimedMembers() const
     return members;
 }
 
-/// Whether this master is the only electable machine. That remains true until it changes the voter
-/// set itself, because no other master's set is in effect.
+/// Whether this machine is master and no other machine can be elected. Once true, this stays true
+/// until this master changes the voter set, because no voter set from another master is in effect.
 bool ElectionEngine::isAlone() const
 {
     const auto &members = m_set->members();
-    // The voters of a synchronous set refuse to elect standbys in this state. With any other set,
-    // as under an earlier release, the cluster must have no standbys.
+    // Standbys must not be electable either. If the voter set is marked as synchronous, the voters
+    // refuse to elect a standby while all other voters are witnesses. Without that mark, as under
+    // an earlier release, the cluster must have no standbys.
     return isLeading() && (m_set->isSynchronous() || m_wanted.others.size() + 1 == members.size())
         && std::all_of(members.begin(), members.end(), [this](const Member &member) {
                return member.isWitness || member.id == m_self.machine;

@@ -6,8 +6,9 @@
 
 namespace clustd::election {
 
-/// Call this when SelfChanged::isRestartDue may have changed. The restart begins when that flag is
-/// cleared.
+/// Records when a planned restart of the local database server becomes due, and when it begins. The
+/// restart begins when the flag SelfChanged::isRestartDue is cleared. Call this whenever that flag
+/// may have changed.
 void ElectionEngine::trackRestart(bool wasDue)
 {
     if (m_machine.isRestartDue && !wasDue) {
@@ -25,8 +26,9 @@ void ElectionEngine::trackRestart(bool wasDue)
         m_restartedAt = kNever;
 }
 
-/// Whether the local server is down or not replicating. It then restarts without waiting for its
-/// turn, and must not delay the others.
+/// Whether a restart is due and the local database server is already down or not replicating. Such
+/// a server restarts without waiting for its turn in the rolling restart, and must not delay the
+/// other machines.
 bool ElectionEngine::isServerDown() const
 {
     if (m_restartDueSince == kNever)
@@ -36,8 +38,9 @@ bool ElectionEngine::isServerDown() const
     return m_now >= m_restartDueSince + 2 * m_timing.failoverWithin;
 }
 
-/// Ends the restart once the server replicates again. A replica that is up but does not replicate
-/// may need the primary's new settings, so it gives up its turn after a timeout.
+/// Marks the planned restart as finished once the local database server replicates again. A replica
+/// that is running but not replicating may need the primary to restart with the new settings first.
+/// Its restart therefore counts as finished after a timeout.
 void ElectionEngine::trackRestart(const DataRead &read)
 {
     constexpr Duration kReplicationTimeout = std::chrono::seconds(30);
@@ -46,7 +49,9 @@ void ElectionEngine::trackRestart(const DataRead &read)
         m_restartedAt = kNever;
 }
 
-/// A server that does not come back stays UnderWay, so a bad setting reaches no other server.
+/// Returns this machine's state in a rolling restart. If the database server does not come back
+/// after its restart, the state stays UnderWay. That blocks further restarts, so a bad setting
+/// reaches no other server.
 PlannedRestart ElectionEngine::plannedRestart() const
 {
     if (m_restartedAt != kNever)
@@ -63,7 +68,8 @@ bool ElectionEngine::mayRestart() const
         return true;
     if (m_mandate)
         return m_mandate->restartTurn == m_self.machine;
-    // Without a master the service is down anyway, and the new settings may be what repairs it.
+    // If the cluster has had no master for failover_within, restart without waiting for a turn. The
+    // service is down anyway, and the new settings may repair it.
     if (!m_master)
         return m_now - m_timing.failoverWithin >= m_masterUntil;
     const Peer *master = m_peers.find(m_master->machine);
@@ -89,7 +95,8 @@ void ElectionEngine::assignRestartTurn()
     }
     if (turn || m_restartDueSince == kNever)
         return;
-    // Replicas restart before the primary, and their reload may come a moment later, so wait.
+    // Delay the primary's restart by failover_within if there are replicas. They must restart
+    // first, and their configuration may be reloaded a moment later than the primary's.
     const bool hasReplicas = std::ranges::any_of(m_peers.all(),
         [this](const Peer &peer) { return hears(peer.id) && peer.membership.wantsSynchronous; });
     if (!hasReplicas || m_now >= m_restartDueSince + m_timing.failoverWithin)

@@ -13,9 +13,10 @@ using namespace std::chrono_literals;
 
 // ---- On the master
 
-/// Whether the master may suspend its service instead of fencing it (U1). It may not while it
-/// campaigns for a higher term (M4): voters then acknowledge heartbeats of a term below their own,
-/// so a majority of acknowledgements would not prove that no other master was elected.
+/// Whether a master whose lease runs out may suspend its service instead of fencing it (U1). It may
+/// not while it campaigns for a higher term (M4). During such a campaign, voters acknowledge
+/// heartbeats of a term below their own. A majority of acknowledgements would then not prove that
+/// no other master was elected.
 bool ElectionEngine::maySuspend() const
 {
     return m_machine.isSuspendable && m_mandate->phase == Phase::Active && !m_mandate->renewal;
@@ -47,9 +48,10 @@ void ElectionEngine::considerSuspension()
         sendProbe();
 }
 
-/// U2: the probe is a pre-vote. Any answer shows that messages pass in both directions, and the
-/// voter promises nothing. A heartbeat would renew its promise, and could block an election. The
-/// nonce is the time of sending, so that the answer shows the round trip.
+/// Tests whether the voters are reachable while the service is suspended (U2). The probe is a
+/// pre-vote, because answering one commits a voter to nothing. A heartbeat would renew the voter's
+/// promise to this master, and could block an election. The nonce is the time of sending, so that
+/// the answer gives the round-trip time.
 void ElectionEngine::sendProbe()
 {
     Suspension &suspension = *m_mandate->suspension;
@@ -109,16 +111,19 @@ void ElectionEngine::considerResuming()
         "a majority acknowledged term " + number(m_term) + " -> the service resumes after "
             + milliseconds(span));
     command(ServiceCommand::Kind::Resume, "a majority answers again");
-    // Send the next heartbeat at once. Voters outside that majority have timed out, or soon will.
+    // Send the next heartbeat at once. The voters that have not acknowledged a heartbeat yet have
+    // timed out, or soon will.
     m_tickAt = m_now;
 }
 
 // ---- On the other machines
 
-/// The time by which a campaign with a pre-vote at @p preVoteAt must have won (U5). It must not win
-/// after a suspended master has resumed, because the voters may have read their positions while
-/// that master was committing (D2). The majority that resumed the master is bound for one promise
-/// duration from the heartbeat, which was sent at most a quarter of a lease before the pre-vote.
+/// Returns the deadline for winning an election whose pre-vote was sent at the given time (U5). The
+/// deadline keeps a candidate from winning after a suspended master has resumed. The voters may
+/// have read their data positions while that master was committing, so those positions would be
+/// stale (D2). The voters that let the master resume refuse other candidates for one promise
+/// duration after its heartbeat. That heartbeat was sent at most a quarter of a lease before the
+/// pre-vote.
 Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
 {
     if (!isSynchronous())
@@ -130,9 +135,9 @@ Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
     return preVoteAt + promise * (75 - 2 * kClockErrorPercent) / 100;
 }
 
-/// U6: this machine has lost the master and a majority at the same time, so the network has
-/// probably failed as a whole. Followers that can reach each other send a status as soon as a
-/// heartbeat is late (V7).
+/// Whether this machine has lost contact with the master and with a majority at the same time (U6).
+/// If so, the whole network has probably failed. If only the master had failed, the other followers
+/// would be heard, because they send a status as soon as a heartbeat is late (V7).
 bool ElectionEngine::isIsolated() const
 {
     if (!m_lastMaster || !m_set || m_now < m_masterHeardAt + m_timing.promise * 2 / 3
@@ -146,7 +151,8 @@ bool ElectionEngine::isIsolated() const
     });
 }
 
-/// Whether to delay campaigning, so that the last master can resume if it is suspended (U6).
+/// Whether this machine delays starting an election, to give the previous master time to resume its
+/// suspended service (U6).
 bool ElectionEngine::awaitsLastMaster() const
 {
     return m_lastMaster && (m_now < m_awaitMasterUntil || isIsolated());

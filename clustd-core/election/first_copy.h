@@ -6,8 +6,9 @@
 
 namespace clustd::election {
 
-/// A machine's database before any master of this cluster has written to it (first start, D8). Its
-/// position alone is not enough, because the positions of unrelated databases cannot be compared.
+/// Describes the database that a machine has at the cluster's first start, before any master of
+/// this cluster has written to it (D8). It holds an identifier as well as a position, because the
+/// positions of unrelated databases cannot be compared.
 struct FirstCopy
 {
     DataPosition position;

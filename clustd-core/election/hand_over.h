@@ -10,24 +10,27 @@
 /// these functions, and differ only in how long a silent machine counts as reachable.
 namespace clustd::election {
 
-/// Why this machine, in the state @p here, cannot begin the handover @p asked. Empty if it can.
+/// Checks whether this machine can begin the requested handover of the master role. Returns the
+/// reason why it cannot, or an empty string if it can.
+/// @param here the current election state of this machine
 [[nodiscard]] std::string mandateRefusal(
     const HandOverAsked &asked, const Situation &here, const NodeId &self, bool isPaused);
 
-/// Whether the master names a successor when it steps down. Stopping clustd during a pause is not a
-/// request for a switchover, so it names none (C4).
+/// Whether a master that steps down asks another machine to succeed it. It always does, except when
+/// clustd is stopped while the cluster is paused: that is not a request for a switchover (C4).
 [[nodiscard]] constexpr bool callsSuccessor(HandOverReason reason, bool isPaused)
 {
     return !isPaused || reason != HandOverReason::Shutdown;
 }
 
-/// Why none of @p peers can be the successor in the handover @p asked. Empty if one can.
+/// Checks whether a peer can become master in the requested handover. Returns the reason why none
+/// can, or an empty string if one can.
 /// @param reach how long after its last message a machine counts as reachable
 [[nodiscard]] std::string successorRefusal(
     const HandOverAsked &asked, const PeerTable &peers, Duration reach, Instant now);
 
-/// Chooses the successor: @p to if it is still eligible and reachable, otherwise the highest-ranked
-/// eligible peer, if there is one.
+/// Chooses the next master in a handover. The requested machine (@p to) is chosen if it is still
+/// eligible and reachable. Otherwise the highest-ranked eligible peer is chosen, if there is one.
 [[nodiscard]] std::optional<NodeId> successorAmong(
     const PeerTable &peers, const std::optional<NodeId> &to, Duration reach, Instant now);
 

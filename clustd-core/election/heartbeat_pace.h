@@ -7,15 +7,16 @@
 
 namespace clustd::election {
 
-/// Estimates how long a promise must last for a master of an earlier release, which does not send
-/// its timing (T3). By default such a master's lease is six heartbeat intervals, and the interval
-/// can be measured.
+/// Estimates the lease of a master that runs an earlier release of clustd, which does not send its
+/// timing settings (T3). A voter needs the estimate because its promise not to vote for another
+/// machine must outlast that lease. By default the lease is six heartbeat intervals, so this class
+/// measures the interval.
 class HeartbeatPace
 {
 public:
-    /// Records that heartbeat @p seq of @p master arrived at @p now.
-    /// @return the promise duration of @p own, doubled until it is long enough. Coarse steps avoid
-    /// a disk write for each bit of jitter.
+    /// Records the arrival of a heartbeat, and returns how long this voter must promise not to vote
+    /// for another machine. The result is the locally configured duration, doubled until it covers
+    /// the master's estimated lease. Such coarse steps avoid a disk write for each bit of jitter.
     [[nodiscard]] Duration promiseAfter(
         const NodeIncarnation &master, std::uint64_t seq, Instant now, const Timing &own)
     {

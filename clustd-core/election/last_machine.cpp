@@ -10,8 +10,9 @@ bool isLastMachine(const View &view, const NodeId &self, bool isListedAlone)
 {
     if (mutated(Mutation::LastByFile))
         return isListedAlone;
-    // A change of the voter set may be in progress even with one member, for example while the
-    // cluster number is being committed. So check the old set too.
+    // Check the previous voter set as well as the current one. Even a set with one member can be in
+    // the middle of a change, for example while the cluster's identifying number is being
+    // committed.
     const auto isOnlySelf = [&self](const SharedVoterSet &set) {
         return set && set->size() == 1 && set->contains(self);
     };

@@ -4,10 +4,11 @@
 
 namespace clustd::election {
 
-/// J1: whether no other machine can become master without @p self, so that `clustd leave` may keep
-/// the service running there. The voter set decides that, and never the configuration.
+/// Whether this machine (@p self) is the last one in the cluster, so that no other machine can
+/// become master without it. If so, `clustd leave` may keep the service running here. The voter set
+/// must confirm this; the configuration file alone is not enough (J1).
 ///
-/// @param isListedAlone the configuration of @p self names no other machine
+/// @param isListedAlone true if this machine's configuration lists no other machine
 [[nodiscard]] bool isLastMachine(const View &view, const NodeId &self, bool isListedAlone);
 
 } // namespace clustd::election

@@ -9,24 +9,30 @@
 
 namespace clustd::election {
 
-/// J3: the names that joining hosts have claimed at the master and that no configuration lists yet.
-/// Names are compared without regard to case, as host names are.
+/// The machine names that the master has reserved for joining hosts, so that two hosts cannot join
+/// under one name (J3). A reservation covers the time until the configuration lists the new
+/// machine. Names are compared without regard to case, as host names are.
 class NameClaims
 {
 public:
-    /// The time that a host has from its last claim until its entry is in the configuration.
+    /// How long a name stays reserved after a joining host last claimed it. The host must be added
+    /// to the configuration within this time.
     static constexpr Duration kLifetime = std::chrono::minutes(5);
 
-    /// Reserves @p name for the host at @p address.
-    /// @return the address of another host that holds the name; then nothing is reserved
+    /// Reserves a machine name for the joining host at the given address.
+    /// @return nothing on success. If another host has already reserved the name, that host's
+    /// address.
     [[nodiscard]] std::optional<std::string> claim(
         const std::string &name, const std::string &address, Instant now);
-    /// Records that the holder of @p name is about to write its configuration with @p role.
+    /// Records that the joining host that reserved this name is about to write its configuration
+    /// file, and which role it will have.
     void commit(const std::string &name, MachineRole role);
     /// Frees the name and the reserved role of a machine that leaves the cluster.
     void release(const std::string &name);
 
-    /// The roles of all committed claims except that of @p name, by name in lower case.
+    /// Returns the roles that other joining hosts have announced with commit(), keyed by machine
+    /// name in lower case.
+    /// @param name the host to leave out of the result
     [[nodiscard]] std::map<std::string, MachineRole> rolesBeside(
         const std::string &name, Instant now) const;
 

@@ -15,8 +15,8 @@ namespace clustd::election {
 class Transition
 {
 public:
-    /// @param stored the stored state. If there is none, or its release did not record the election
-    /// method, no transition is needed.
+    /// @param stored the election state that was loaded from disk. No transition is needed if there
+    /// is none, or if it was written by a release that did not record the election method.
     /// @param elector the current election method, as in Commitment::elector
     Transition(const std::optional<DurableState> &stored, const std::string &elector, NodeId self);
 
@@ -28,26 +28,33 @@ public:
     /// Ends the transition. Call this once a master has been elected by the current method, because
     /// the machines that elected it have already waited.
     void end() { m_previousMethod.clear(); }
-    /// Stops waiting for the machines in @p gone, which an operator has declared permanently gone.
+    /// Stops waiting for the given machines to switch to the new election method, because an
+    /// operator has declared them permanently gone.
     void giveUp(const std::vector<NodeId> &gone);
 
-    /// The machines that have not switched yet. After a quorum election, not all of them need to.
+    /// The machines that are not yet known to use the new election method. If the previous method
+    /// was the quorum election, the transition can end before this list is empty.
     [[nodiscard]] std::vector<NodeId> waitingFor() const;
-    /// Explains to users what this machine is waiting for. Valid only until isOver().
+    /// Returns a message for users that explains which machines must still switch to the new
+    /// election method. Call this only while isOver() is false.
     [[nodiscard]] std::string text() const;
 
 private:
     [[nodiscard]] bool hasSwitched(const NodeId &id) const;
     void endIfEnoughSwitched();
 
-    std::string m_previousMethod; ///< Empty once the transition is over.
-    SharedVoterSet m_previousVoters; ///< Null unless the previous method was the quorum election.
+    /// The election method that the cluster used before the change. Empty once the transition is
+    /// over.
+    std::string m_previousMethod;
+    /// The voters of the previous election method. Null unless that method was the quorum election.
+    SharedVoterSet m_previousVoters;
     std::vector<NodeId> m_previousMachines;
     std::vector<NodeId> m_switched;
     std::vector<NodeId> m_declaredGone;
 };
 
-/// The values of Commitment::elector for `election: quorum` and `election: naive`.
+/// The names under which the election methods `quorum` and `naive` are stored on disk
+/// (Commitment::elector).
 inline constexpr const char *kByVotes = "votes";
 inline constexpr const char *kNaively = "naive";
 

@@ -11,7 +11,8 @@
 
 namespace clustd::etcd {
 
-/// The state that an etcd server exposes without a login.
+/// The information that an etcd server provides without authentication: its database size and its
+/// TLS certificate.
 struct ServerState
 {
     QString server; ///< The server's URL, such as "https://10.0.0.1:2379".

@@ -12,7 +12,8 @@ namespace clustd::etcd {
 
 /// The gRPC status codes that etcd's JSON gateway passes on.
 enum Code : int {
-    /// Also means a wrong user or password, or a token issued before etcd's users changed.
+    /// etcd also returns this code for a wrong user name or password, and for an authentication
+    /// token that was issued before its users changed.
     kInvalidArgument = 3,
     kPermissionDenied = 7,
     kResourceExhausted = 8,
@@ -34,7 +35,7 @@ struct Trouble
 /// calls nest the error one level deeper, and its field names differ between etcd releases.
 [[nodiscard]] std::optional<Trouble> refusalIn(const QJsonObject &answer);
 
-/// The error of the finished @p reply with the body @p body, or nothing if the request succeeded.
+/// Returns the error of a finished HTTP request to etcd, or nothing if the request succeeded.
 [[nodiscard]] std::optional<Trouble> troubleOf(const QNetworkReply &reply, const QByteArray &body);
 
 } // namespace clustd::etcd

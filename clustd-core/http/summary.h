@@ -13,10 +13,11 @@ namespace clustd::http {
 
 [[nodiscard]] std::string_view pageText();
 
-/// Summaries of the last ten incidents, such as failovers, in @p entries. The newest comes first.
+/// Returns summaries of the last ten incidents, such as failovers, in the given journal entries.
+/// The newest incident comes first.
 [[nodiscard]] QJsonArray lastStories(std::vector<control::EventEntry> entries);
 
-/// The JSON body of /summary. The output of drivers is withheld.
+/// Returns the JSON body for the HTTP route /summary. The body leaves out the output of drivers.
 [[nodiscard]] std::string summaryText(
     const control::ClusterStatus &status, const QJsonArray &stories);
 

@@ -22,8 +22,9 @@ void Link::watchProgress(std::shared_ptr<LossMeter> loss)
     markAsControlTraffic(socketDescriptor());
 }
 
-/// Called before each write. The other side's kernel acknowledges data even while its process is
-/// stalled, so a write that is still unacknowledged at the next check has been lost in the network.
+/// Checks whether the network still delivers data to the peer. It is called before each write. The
+/// peer's kernel acknowledges data even while the peer's process is stalled. A write that is still
+/// unacknowledged at the next check has therefore been lost in the network.
 void Link::checkProgress()
 {
     const Instant now = m_clock.now();

@@ -22,7 +22,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 constexpr qsizetype kLengthPrefixBytes = 4;
 
-/// @param call bind(2) or connect(2)
+/// Calls bind(2) or connect(2), passed as @p call, with the Unix socket address for the given name.
 template <typename Call> bool callWithAddress(Call call, int socket, const QByteArray &name)
 {
     sockaddr_un address{};

@@ -16,7 +16,9 @@ class LossMeter
 public:
     static constexpr Duration kPeriod = std::chrono::seconds(30);
 
-    /// @param lost may be negative, when a retransmission turns out to have been needless
+    /// Records how many TCP segments were sent and lost since the previous call.
+    /// @param lost the number of lost segments. It is negative if earlier retransmissions turn out
+    /// to have been unnecessary.
     void add(std::int64_t sent, std::int64_t lost, Instant now)
     {
         const std::int64_t number = now.time_since_epoch() / kPeriod;

@@ -60,7 +60,8 @@ void markAsControlTraffic(qintptr socket)
     const auto set = [socket](int level, int option, int value) {
         setsockopt(static_cast<int>(socket), level, option, &value, sizeof value);
     };
-    // An IPv6 socket may carry IPv4, and an IPv4 socket ignores the second option.
+    // Set the traffic class for both IP versions, because an IPv6 socket may also carry IPv4. On an
+    // IPv4 socket, the IPv6 option has no effect.
     set(IPPROTO_IP, IP_TOS, IPTOS_CLASS_CS6);
     set(IPPROTO_IPV6, IPV6_TCLASS, IPTOS_CLASS_CS6);
     // TC_PRIO_INTERACTIVE is the highest priority that needs no privileges. Set it last, because
@@ -71,7 +72,8 @@ void markAsControlTraffic(qintptr socket)
 
 void keepNeighbourEntry(const QHostAddress &address)
 {
-    // The kernel's MSG_PROBE, which glibc calls MSG_PROXY: look the route up, but send nothing.
+    // MSG_PROXY is glibc's name for the kernel's MSG_PROBE flag. With it, the kernel looks up the
+    // route but sends no packet.
     constexpr int kFlags = MSG_CONFIRM | MSG_PROXY | MSG_DONTWAIT;
     constexpr quint16 kDiscardPort = 9;
     const auto confirm = [](int family, const auto &to) {

@@ -6,10 +6,10 @@
 
 namespace clustd::link {
 
-/// The maximum TCP segment size of a link, in both directions. With headers this makes 576 bytes,
-/// which every path must carry (RFC 791). So links survive tunnels that silently drop larger
-/// packets, as many do when ICMP is filtered. The cost is 8 ms of CPU time per MB, and none for a
-/// message of typical size.
+/// The maximum TCP segment size of a link in bytes, in both directions. With headers, a packet then
+/// has 576 bytes, which every network path must carry (RFC 791). Links therefore work through
+/// tunnels that silently drop larger packets, as many do when ICMP is filtered. The small segments
+/// cost 8 ms of CPU time per MB, and nothing for a message of typical size.
 inline constexpr int kSegmentMax = 536;
 
 /// Limits the segment size to kSegmentMax. Call this before @p socket connects, or on a listening
@@ -29,7 +29,9 @@ struct TcpCounters
 {
     quint64 bytesAcked = 0;
     quint32 segmentsSent = 0; ///< Segments that carry data, including retransmissions.
-    quint32 segmentsLost = 0; ///< Retransmitted, and not reported as duplicates by the receiver.
+    /// The number of segments that were retransmitted, minus those that the receiver reported as
+    /// duplicates.
+    quint32 segmentsLost = 0;
 };
 /// Returns nothing if the kernel does not report the counters (TCP_INFO, Linux 4.19). Thread: any.
 [[nodiscard]] std::optional<TcpCounters> tcpCounters(qintptr socket);
@@ -38,9 +40,10 @@ struct TcpCounters
 /// (SO_PRIORITY) and for those of switches and routers (DSCP CS6). Thread: any.
 void markAsControlTraffic(qintptr socket);
 
-/// Tells the kernel that its ARP or neighbour entry for the route to @p address is still valid. No
-/// packet is sent. Once an entry has failed, the kernel asks for it only once a second, which would
-/// prolong an outage by as much. Thread: any.
+/// Tells the kernel that its ARP or neighbour cache entry for the route to @p address is still
+/// valid. No packet is sent. This keeps the entry from expiring during a network outage. The kernel
+/// retries a failed entry only once a second, which would prolong the outage by up to a second.
+/// Thread: any.
 void keepNeighbourEntry(const QHostAddress &address);
 
 } // namespace clustd::link

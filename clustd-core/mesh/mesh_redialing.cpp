@@ -1,6 +1,7 @@
-// After an outage, TCP resumes only at its next retransmission, and doubles the interval between
-// those. So fresh connections are tried beside a stalled link, and the first that succeeds replaces
-// it. That also gets past a firewall that has lost its connection table.
+// Reconnects quickly after a network outage. A stalled TCP connection resumes only at its next
+// retransmission, and the interval between retransmissions doubles each time. The mesh therefore
+// tries new connections in parallel with a stalled link, and the first one that succeeds replaces
+// the link. This also helps when a firewall has lost its connection table.
 
 #include "mesh/mesh_private.h"
 
@@ -76,8 +77,8 @@ void Mesh::Private::redial(Target &target, const Peer &peer)
             std::move(settings.credentials[peer.keyIndex]), settings.ready, settings.liveness, {}},
         this, clock, this);
     watch(attempt, nullptr);
-    // A refusal shows that the network works again, so stop redialing. The ordinary dialer reports
-    // the refusal and backs off.
+    // If the peer refuses the connection, the network works again, so stop these rapid attempts.
+    // The regular dialer then reports the refusal and retries with back-off.
     connect(
         attempt, &Link::lost, target.dialer.get(), [&target](const link::Disconnection &ending) {
             if (ending.isRefusal())

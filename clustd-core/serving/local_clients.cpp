@@ -29,7 +29,8 @@ std::optional<uid_t> userOf(const QLocalSocket &socket)
     return isKnown ? std::optional(credentials.uid) : std::nullopt;
 }
 
-/// Other users are named by their uid, because looking up a user name can block for a long time.
+/// Returns a display name for a local user: "cli" for root and the daemon's own user. Other users
+/// are shown by uid, because looking up a user name can block for a long time.
 QString nameOf(uid_t user)
 {
     return user == 0 || user == ::geteuid() ? u"cli"_s : u"uid-%1"_s.arg(user);

@@ -8,8 +8,9 @@
 #include <string>
 #include <vector>
 
-/// Keeps the stored vote valid when operators rename machines (T5). The vote refers to machines by
-/// id. Their addresses map the old ids to the new ones, so the vote is kept and terms keep rising.
+/// Keeps the vote that is stored on disk valid when operators rename machines (T5). The stored vote
+/// refers to machines by id. These functions match old ids to new ids by address, so that the vote
+/// and the term survive the renaming.
 namespace clustd::storage {
 
 /// The file in the state directory that stores the MachineNames.
@@ -22,20 +23,24 @@ struct MachineName
 
     friend bool operator==(const MachineName &, const MachineName &) = default;
 };
-/// This machine first, then the machines that have an id in its configuration, then machines that
-/// were known earlier.
+/// A list of machine ids with their addresses. This machine comes first, then the machines that
+/// have an id in the configuration, then machines that are known only from earlier configurations.
 using MachineNames = std::vector<MachineName>;
 
-/// The file format has one line per machine. parseNames() skips malformed lines.
+/// Formats the list for the state file, with one line per machine. parseNames() reads that format
+/// and skips malformed lines.
 [[nodiscard]] QByteArray formatNames(const MachineNames &names);
 [[nodiscard]] MachineNames parseNames(const QByteArray &text);
 
-/// Returns @p present, followed by the entries of @p before whose ids are not in @p present.
+/// Merges two lists of machines. The result is the present list, followed by each machine of the
+/// earlier list whose id is not in the present list.
 [[nodiscard]] MachineNames withEarlier(MachineNames present, const MachineNames &before);
 
-/// Translates the machine ids in @p state from those in @p before to those in @p present. Returns
-/// nothing if the state does not belong to this machine: its own address has changed, or the
-/// configuration does not list a majority of the stored voters.
+/// Returns the stored election state with each old machine id replaced by the machine's current id.
+/// Returns nothing if the state does not belong to this machine. That is the case if this machine's
+/// address has changed, or if the configuration does not list a majority of the stored voters.
+/// @param before the ids and addresses at the time when the state was stored
+/// @param present the ids and addresses in the current configuration
 [[nodiscard]] std::optional<election::DurableState> underPresentNames(
     election::DurableState state, const MachineNames &before, const MachineNames &present);
 

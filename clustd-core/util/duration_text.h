@@ -17,15 +17,19 @@ namespace clustd {
 /// often mean seconds, as in most other programs.
 struct Unitless
 {
-    Duration least = std::chrono::milliseconds(100); ///< Smaller values are certainly mistakes.
-    /// Values from this one up certainly mean milliseconds.
+    /// A number without a unit is certainly a mistake if it gives a shorter duration than this.
+    Duration least = std::chrono::milliseconds(100);
+    /// A number without a unit certainly means milliseconds if it gives at least this duration.
     Duration clear = std::chrono::seconds(1);
 };
 enum class Meaning { Clear, Doubtful, Impossible };
-/// Judges whether the user really meant @p span by @p text, or may have forgotten the unit.
+/// Judges whether the user may have forgotten the unit of a duration.
+/// @param text the duration as the user wrote it
+/// @param span the duration that was parsed from the text
 [[nodiscard]] Meaning meaningOf(QStringView text, Duration span, const Unitless &unitless = {});
 
-/// The shortest exact form that parseDuration() reads: "2s", "66.667ms". Rounded to microseconds.
+/// Formats a duration in the shortest exact form that parseDuration() accepts, such as "2s" or
+/// "66.667ms". The value is first rounded to microseconds.
 [[nodiscard]] QString durationText(Duration span);
 
 } // namespace clustd

@@ -6,9 +6,10 @@
 /// Decides when to warn users that a certificate or a similar credential expires. Thread: any.
 namespace clustd {
 
-/// Whether a credential that is valid from @p begin to @p end has expired or expires within two
-/// weeks. One with a lifetime under three days is assumed to be renewed automatically, and counts
-/// only in the last quarter of its lifetime.
+/// Whether a credential has expired or expires within two weeks. A credential with a lifetime under
+/// three days is assumed to be renewed automatically. For such a credential, the result is true
+/// only from the last quarter of its lifetime on.
+/// @param begin, end the period in which the credential is valid
 [[nodiscard]] bool endsSoon(const QDateTime &begin, const QDateTime &end, const QDateTime &now);
 
 /// Describes an expiry for users: "expires on 2026-12-29, in 9 days" or "expired on 2026-12-11".

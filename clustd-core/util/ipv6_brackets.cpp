@@ -8,7 +8,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// A final group with fewer digits is taken as part of the IPv6 address, not as a port.
+/// The minimum number of digits after the last colon for them to be read as a port. A shorter group
+/// is read as part of the IPv6 address.
 constexpr qsizetype kPortDigitsMin = 3;
 
 bool isIpv6(const QString &text)

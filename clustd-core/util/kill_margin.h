@@ -6,9 +6,9 @@
 
 namespace clustd {
 
-/// The time reserved at the end of a lease for killing a suspendable service that was not suspended
-/// in time (G9). Such a service needs no stop command, so SIGKILL and the removal of its virtual
-/// IPs are enough.
+/// Returns how long before the lease expires a service is killed if an attempt to suspend it has
+/// not succeeded (G9). The margin can be short because a suspendable service needs no stop command:
+/// SIGKILL and the removal of its virtual IPs are enough.
 /// @param fence the time reserved for ordinary fencing (`timing.fence`)
 [[nodiscard]] constexpr Duration killMargin(Duration fence)
 {

@@ -27,7 +27,8 @@ void raiseSessionPriority()
         = getsid(0) == getpid() ? open("/proc/self/autogroup", O_WRONLY | O_CLOEXEC) : -1;
     if (file < 0)
         return;
-    // Without CAP_SYS_ADMIN, the kernel accepts one such write in 100 ms from the whole machine.
+    // Retry the write to /proc/self/autogroup. Without CAP_SYS_ADMIN, the kernel accepts only one
+    // such write per 100 ms on the whole machine.
     constexpr int kAttempts = 3;
     constexpr useconds_t kRetryInterval = 110'000;
     constexpr std::string_view kNice = "-20";
@@ -43,8 +44,8 @@ void lockUsedMemory()
     rlimit limit{};
     const bool isUnlimited
         = getrlimit(RLIMIT_MEMLOCK, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
-    // In a user namespace, the capability is shown but does not lift the limit. Then the call
-    // fails, because the libraries alone exceed the usual limit.
+    // In a user namespace, CAP_IPC_LOCK appears to be granted but does not lift RLIMIT_MEMLOCK.
+    // mlockall() then fails and locks nothing, because the libraries alone exceed the usual limit.
     if (isUnlimited || hasCapability(CAP_IPC_LOCK))
         mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT);
 }

@@ -1,18 +1,21 @@
 #pragma once
 
-/// Keeps the processes that renew the lease running on a starved host. Each function does what its
-/// privileges allow and ignores the rest; `clustd doctor` reports the result.
+/// These functions keep the processes that renew the lease responsive when the host is short of CPU
+/// time or memory. Each function silently skips the steps for which it lacks privileges. `clustd
+/// doctor` reports the result.
 namespace clustd {
 
 /// Gives the calling thread the highest priority short of real time. Threads and processes that it
 /// starts get ordinary priority. Async-signal-safe.
 void raiseThreadPriority();
 
-/// With autogroup scheduling, a nice level counts only within its session. This raises the whole
-/// session, provided that this process leads it. It may sleep for a fraction of a second.
+/// Raises the scheduling priority of this process's whole session, if this process is the session
+/// leader. This is needed because with Linux autogroup scheduling, a nice level has an effect only
+/// within its session. The call may sleep for a fraction of a second.
 void raiseSessionPriority();
 
-/// Locks the pages that this process uses, now and later, if no limit could make allocations fail.
+/// Locks this process's pages in memory as they are used, so that they are never swapped out. Does
+/// nothing if RLIMIT_MEMLOCK applies, because later allocations could then fail.
 void lockUsedMemory();
 
 } // namespace clustd

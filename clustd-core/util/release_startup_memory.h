@@ -8,9 +8,10 @@ enum class Keep {
     OwnCode
 };
 
-/// Releases the pages of the executable and libraries that only startup needed, and the freed heap.
-/// A clustd process touches about 20 MiB during startup and uses only a few afterwards. Pages that
-/// are needed again come from the page cache or from disk.
+/// Reduces resident memory after startup. It releases freed heap memory and the read-only pages of
+/// the executable and its libraries. A clustd process touches about 20 MiB during startup and uses
+/// only a few MiB afterwards. The kernel reloads a page from the page cache or from disk if it is
+/// needed again.
 void releaseStartupPages(Keep keep = Keep::Nothing);
 
 } // namespace clustd

@@ -3,19 +3,21 @@
 #include "common/theme.h"
 #include "model/cluster.h"
 
-/// Builds the rich text of the window's header. The cluster must have a status.
+/// Builds the rich text of the window's header. Call these functions only for a cluster whose
+/// status has been received.
 /// Thread: the GUI thread.
 namespace clustd::monitor {
 
 [[nodiscard]] QString inTone(
     const QString &html, Tone tone, const QPalette &palette, bool isBold = false);
 
-/// The parts of the header's first and second line, the most important first.
+/// Return the text fragments for the first and the second line of the window's header. The most
+/// important fragment comes first.
 [[nodiscard]] QStringList headlineParts(const Cluster &cluster, const QPalette &colors);
 [[nodiscard]] QStringList sublineParts(const Cluster &cluster, const QPalette &colors);
 
-/// Joins as many of @p parts as fit into @p width pixels, at least one, followed by the elided
-/// beginning of the next part.
+/// Joins text fragments into one line that is at most @p width pixels wide. The first fragment is
+/// always included. The first fragment that does not fit is shortened with an ellipsis.
 [[nodiscard]] QString fittedLine(QStringList parts, const QFont &font, int width);
 
 } // namespace clustd::monitor

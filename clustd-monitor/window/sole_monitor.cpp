@@ -12,7 +12,8 @@ SoleMonitor::SoleMonitor(const QString &folder, const QString &settingsFile, QOb
 {
     if (folder.isEmpty())
         return;
-    // The lock is per display, because the user cannot see a monitor on another display.
+    // Use a separate lock for each display, because the user cannot see a clustd-monitor window
+    // that is open on another display.
     const QByteArray sessionKey
         = settingsFile.toUtf8() + '\n' + qgetenv("DISPLAY") + '\n' + qgetenv("WAYLAND_DISPLAY");
     m_path = u"%1/clustd-monitor-%2"_s.arg(folder,
