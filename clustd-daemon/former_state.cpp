@@ -45,7 +45,7 @@ QString stateDirPointerPath(const config::Config &config)
 void recordStateDirectory(const config::Config &config)
 {
     if (config.stateDir == unitStateDirectory()
-        || config::usualStateFolders(config).contains(config.stateDir)) {
+        || config::defaultStateDirectories(config).contains(config.stateDir)) {
         QFile::remove(stateDirPointerPath(config));
         return;
     }
@@ -96,7 +96,7 @@ QString formerStateFolder(const config::Config &config)
     const QByteArray recorded
         = readTrustedFile(stateDirPointerPath(config), kPathMax).value_or(QByteArray());
     for (const QString &folder : QStringList{QFile::decodeName(recorded), unitStateDirectory()}
-            + config::usualStateFolders(config)) {
+            + config::defaultStateDirectories(config)) {
         if (!folder.isEmpty() && config::isStateFolderOf(config, folder)
             && (QFileInfo::exists(folder + u'/' + kVoteFileName)
                 || (hasRunIn(folder) && !hasRunIn(config.stateDir))))

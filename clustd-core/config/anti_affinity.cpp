@@ -5,7 +5,7 @@
 
 namespace clustd::config {
 
-AntiAffinity::AntiAffinity(QString ownInstance, QMap<QString, AvoidingFile> files)
+AntiAffinity::AntiAffinity(QString ownInstance, QMap<QString, AntiAffinitySettings> files)
     : m_ownInstance(std::move(ownInstance))
     , m_filesByInstance(std::move(files))
 {
@@ -25,7 +25,7 @@ bool AntiAffinity::avoidsTransitively(const QString &from, const QString &to) co
     return false;
 }
 
-QStringList AntiAffinity::apartFrom() const
+QStringList AntiAffinity::avoidedInstances() const
 {
     QStringList names = m_filesByInstance.value(m_ownInstance).avoid;
     // If the `avoid` settings form a cycle, every instance in the cycle avoids all the others,
@@ -43,9 +43,9 @@ QStringList AntiAffinity::apartFrom() const
 QStringList AntiAffinity::givesWayTo() const
 {
     const auto rank = [this](const QString &name) {
-        return std::pair(m_filesByInstance.value(name).movesBack, name);
+        return std::pair(m_filesByInstance.value(name).hasFailback, name);
     };
-    QStringList names = apartFrom();
+    QStringList names = avoidedInstances();
     names.removeIf([&](const QString &other) {
         return avoidsTransitively(other, m_ownInstance) && rank(m_ownInstance) < rank(other);
     });

@@ -75,10 +75,10 @@ QString textOf(const ExclusiveResource &resource)
 
 } // namespace
 
-QList<Claimed> claimedByBoth(const Loaded &loaded, const Config &other)
+QList<ResourceConflict> findResourceConflicts(const Loaded &loaded, const Config &other)
 {
     const Config &config = loaded.asFarAsRead;
-    QList<Claimed> claimed;
+    QList<ResourceConflict> claimed;
     const auto claim
         = [&](const QString &key, const QString &what, const QString &remedy, bool isHarmful) {
               yaml::Findings findings;

@@ -6,7 +6,7 @@
 namespace clustd::config {
 
 /// A resource, such as a port or a directory, that two configuration files both claim.
-struct Claimed
+struct ResourceConflict
 {
     yaml::Finding finding; ///< The warning, located in the first of the two files.
     /// True if two instances would undo each other's work on the resource, so the second must not
@@ -16,6 +16,7 @@ struct Claimed
 };
 
 /// Returns the exclusive resources, such as ports and directories, that both configurations claim.
-[[nodiscard]] QList<Claimed> claimedByBoth(const Loaded &loaded, const Config &other);
+[[nodiscard]] QList<ResourceConflict> findResourceConflicts(
+    const Loaded &loaded, const Config &other);
 
 } // namespace clustd::config

@@ -45,7 +45,7 @@ QString keptName(const Config &config)
         return {};
     const QString present = QString::fromStdString(config.cluster.id.value());
     QStringList names;
-    for (const QString &folder : usesDefaultStateDirectory(config) ? usualStateFolders(config)
+    for (const QString &folder : usesDefaultStateDirectory(config) ? defaultStateDirectories(config)
                                                                    : QStringList{config.stateDir}) {
         if (const QList<QByteArray> words = readStoredIdAndAddress(folder);
             words.value(1) == address)
@@ -54,7 +54,7 @@ QString keptName(const Config &config)
     return names.isEmpty() || names.contains(present) ? QString() : names.first();
 }
 
-QStringList usualStateFolders(const Config &config)
+QStringList defaultStateDirectories(const Config &config)
 {
     const QDir folder = QFileInfo(config.file).absoluteDir();
     QStringList paths;

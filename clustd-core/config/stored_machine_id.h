@@ -19,7 +19,7 @@ inline constexpr auto kKeptName = "machine";
 [[nodiscard]] QString keptName(const Config &config);
 
 /// All directories `state-<id>` next to the configuration file, for any id.
-[[nodiscard]] QStringList usualStateFolders(const Config &config);
+[[nodiscard]] QStringList defaultStateDirectories(const Config &config);
 
 /// Whether the state directory @p folder belongs to this machine. It does if the address stored in
 /// it matches the configured address.

@@ -19,7 +19,7 @@ void Barriers::dropBefore(Instant time)
     std::erase_if(m_readings, [time](const Reading &reading) { return reading.askedAt < time; });
 }
 
-std::optional<DataPosition> Barriers::firstSince(Instant time) const
+std::optional<DataPosition> Barriers::oldestPositionSince(Instant time) const
 {
     const auto found = std::find_if(m_readings.begin(), m_readings.end(),
         [time](const Reading &reading) { return reading.askedAt >= time; });

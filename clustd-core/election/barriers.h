@@ -28,7 +28,7 @@ public:
 
     /// Returns the oldest recorded write position that was requested at or after the given time, if
     /// there is one.
-    [[nodiscard]] std::optional<DataPosition> firstSince(Instant time) const;
+    [[nodiscard]] std::optional<DataPosition> oldestPositionSince(Instant time) const;
 
 private:
     struct Reading

@@ -101,7 +101,7 @@ void ElectionEngine::endSynchronous()
     std::optional<DataPosition> floor = DataPosition{};
     if (m_machine.data) {
         m_mandate->barriers.requestUntil(m_now + m_timing.failoverWithin);
-        floor = m_mandate->barriers.firstSince(m_mandate->endsSynchronousSince);
+        floor = m_mandate->barriers.oldestPositionSince(m_mandate->endsSynchronousSince);
     }
     if (floor)
         issueSet(m_set->members(), m_set->identity(), {Replication::Asynchronous, *floor},
@@ -139,7 +139,7 @@ bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
         return false;
     m_mandate->barriers.requestUntil(m_now + m_timing.failoverWithin);
     const std::optional<DataPosition> barrier
-        = m_mandate->barriers.firstSince(std::max(since, peer.incarnationSince));
+        = m_mandate->barriers.oldestPositionSince(std::max(since, peer.incarnationSince));
     return barrier && peer.reached && peer.reached->token == barrier->token
         && (*peer.reached >= *barrier || mayLack(*peer.reached, *barrier));
 }

@@ -155,7 +155,7 @@ std::string ElectionEngine::firstStartRefusal() const
                 = own.position.offset != 0 && mayLack(own.position, theirs.position);
             if (own.isEmpty() && !theirs.isEmpty())
                 newer = id.value() + " has data, and this machine has none yet";
-            else if (!own.isRivalOf(theirs) && !theirs.yieldsTo(own) && !isLagTolerable)
+            else if (!own.isUnrelatedDatabase(theirs) && !theirs.yieldsTo(own) && !isLagTolerable)
                 newer = id.value() + " has newer data";
         } else if (std::find(m_gone.begin(), m_gone.end(), id) != m_gone.end()) {
             continue;
@@ -199,7 +199,7 @@ std::string ElectionEngine::rivalsText() const
         if (!first) {
             first = &id;
             copy = other;
-        } else if (rivals.empty() && copy.isRivalOf(other)) {
+        } else if (rivals.empty() && copy.isUnrelatedDatabase(other)) {
             rivals = first->value() + " and " + id.value()
                 + " hold different databases: 'clustd switchover --to ID --accept-loss' decides "
                   "which one stays";

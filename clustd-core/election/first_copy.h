@@ -18,7 +18,7 @@ struct FirstCopy
     /// Whether the database holds no data worth keeping.
     [[nodiscard]] bool isEmpty() const { return origin == 0 && position.token == Term{}; }
     /// Whether this database and @p other both hold data and are unrelated.
-    [[nodiscard]] bool isRivalOf(const FirstCopy &other) const
+    [[nodiscard]] bool isUnrelatedDatabase(const FirstCopy &other) const
     {
         return origin != 0 && other.origin != 0 && origin != other.origin;
     }
@@ -27,7 +27,7 @@ struct FirstCopy
     {
         if (isEmpty() != other.isEmpty())
             return isEmpty();
-        return !isRivalOf(other) && other.position >= position;
+        return !isUnrelatedDatabase(other) && other.position >= position;
     }
 };
 

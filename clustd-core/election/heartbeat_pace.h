@@ -20,10 +20,12 @@ public:
     [[nodiscard]] Duration promiseAfter(
         const NodeIncarnation &master, std::uint64_t seq, Instant now, const Timing &own)
     {
-        const Duration gap = m_master == master && seq == m_seq + 1 ? now - m_at : Duration::zero();
+        const Duration gap = m_master == master && seq == m_lastSequenceNumber + 1
+            ? now - m_lastHeartbeatAt
+            : Duration::zero();
         m_master = master;
-        m_seq = seq;
-        m_at = now;
+        m_lastSequenceNumber = seq;
+        m_lastHeartbeatAt = now;
         Duration promise = own.promise;
         while (gap > 2 * own.uncappedHeartbeat && promise < 7 * gap)
             promise *= 2;
@@ -32,8 +34,8 @@ public:
 
 private:
     NodeIncarnation m_master;
-    std::uint64_t m_seq = 0;
-    Instant m_at;
+    std::uint64_t m_lastSequenceNumber = 0;
+    Instant m_lastHeartbeatAt;
 };
 
 } // namespace clustd::election

@@ -19,7 +19,8 @@ std::optional<std::string> NameClaims::claim(
     const std::string &name, const std::string &address, Instant now)
 {
     std::erase_if(m_claims, [now](const auto &entry) { return entry.second.until <= now; });
-    Claim &held = m_claims.try_emplace(claimKey(name), Claim{address, now}).first->second;
+    NameReservation &held
+        = m_claims.try_emplace(claimKey(name), NameReservation{address, now}).first->second;
     if (held.address != address)
         return held.address;
     held.until = now + kLifetime;
@@ -37,7 +38,7 @@ void NameClaims::release(const std::string &name)
     m_claims.erase(claimKey(name));
 }
 
-std::map<std::string, MachineRole> NameClaims::rolesBeside(
+std::map<std::string, MachineRole> NameClaims::rolesOfOtherJoiningHosts(
     const std::string &name, Instant now) const
 {
     std::map<std::string, MachineRole> roles;

@@ -33,17 +33,17 @@ public:
     /// Returns the roles that other joining hosts have announced with commit(), keyed by machine
     /// name in lower case.
     /// @param name the host to leave out of the result
-    [[nodiscard]] std::map<std::string, MachineRole> rolesBeside(
+    [[nodiscard]] std::map<std::string, MachineRole> rolesOfOtherJoiningHosts(
         const std::string &name, Instant now) const;
 
 private:
-    struct Claim
+    struct NameReservation
     {
         std::string address;
         Instant until;
         std::optional<MachineRole> role = {};
     };
-    std::map<std::string, Claim> m_claims;
+    std::map<std::string, NameReservation> m_claims;
 };
 
 } // namespace clustd::election

@@ -10,7 +10,7 @@ namespace clustd::election {
 
 Transition::Transition(
     const std::optional<DurableState> &stored, const std::string &elector, NodeId self)
-    : m_switched{std::move(self)}
+    : m_switchedMachines{std::move(self)}
 {
     if (!stored || stored->commitment.elector == elector || mutated(Mutation::NoTransition))
         return;
@@ -26,7 +26,8 @@ Transition::Transition(
 
 bool Transition::hasSwitched(const NodeId &id) const
 {
-    return std::find(m_switched.begin(), m_switched.end(), id) != m_switched.end()
+    return std::find(m_switchedMachines.begin(), m_switchedMachines.end(), id)
+        != m_switchedMachines.end()
         || std::find(m_declaredGone.begin(), m_declaredGone.end(), id) != m_declaredGone.end();
 }
 
@@ -34,13 +35,13 @@ void Transition::noteHere(const NodeId &id)
 {
     if (isOver() || hasSwitched(id))
         return;
-    m_switched.push_back(id);
+    m_switchedMachines.push_back(id);
     endIfEnoughSwitched();
 }
 
 void Transition::noteGone(const NodeId &id)
 {
-    std::erase(m_switched, id);
+    std::erase(m_switchedMachines, id);
 }
 
 void Transition::giveUp(const std::vector<NodeId> &gone)

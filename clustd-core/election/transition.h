@@ -49,7 +49,7 @@ private:
     /// The voters of the previous election method. Null unless that method was the quorum election.
     SharedVoterSet m_previousVoters;
     std::vector<NodeId> m_previousMachines;
-    std::vector<NodeId> m_switched;
+    std::vector<NodeId> m_switchedMachines;
     std::vector<NodeId> m_declaredGone;
 };
 

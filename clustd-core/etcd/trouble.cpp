@@ -57,7 +57,7 @@ QString remedyFor(int code, const QNetworkReply &reply, bool isPlainText)
 
 } // namespace
 
-std::optional<Trouble> refusalIn(const QJsonObject &answer)
+std::optional<Trouble> errorInAnswer(const QJsonObject &answer)
 {
     const QJsonValue error = answer[u"error"];
     const QJsonObject refusal = error.isObject() ? error.toObject() : answer;
@@ -72,7 +72,7 @@ std::optional<Trouble> troubleOf(const QNetworkReply &reply, const QByteArray &b
 {
     constexpr qsizetype kTextMax = 200;
     const QJsonDocument answer = QJsonDocument::fromJson(body);
-    std::optional<Trouble> trouble = refusalIn(answer.object());
+    std::optional<Trouble> trouble = errorInAnswer(answer.object());
     if (!trouble && reply.error() == QNetworkReply::NoError && answer.isObject())
         return std::nullopt;
     if (!trouble)

@@ -33,7 +33,7 @@ struct Trouble
 
 /// Extracts the error from etcd's JSON @p answer, or returns nothing if there is none. Streaming
 /// calls nest the error one level deeper, and its field names differ between etcd releases.
-[[nodiscard]] std::optional<Trouble> refusalIn(const QJsonObject &answer);
+[[nodiscard]] std::optional<Trouble> errorInAnswer(const QJsonObject &answer);
 
 /// Returns the error of a finished HTTP request to etcd, or nothing if the request succeeded.
 [[nodiscard]] std::optional<Trouble> troubleOf(const QNetworkReply &reply, const QByteArray &body);

@@ -38,7 +38,7 @@ class LocalChannel : public QObject
     Q_OBJECT
 public:
     /// The maximum size in bytes of a message from a client, and of one from the daemon.
-    static constexpr quint32 kFromProgramMax = 64 * 1024;
+    static constexpr quint32 kClientMessageBytesMax = 64 * 1024;
     static constexpr quint32 kFromDaemonMax = 64 * 1024 * 1024;
 
     /// @param socket a connected socket, which becomes a child of this object

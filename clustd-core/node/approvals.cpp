@@ -163,7 +163,7 @@ QString Approvals::roleRefusal(const QString &name, election::MachineRole role) 
     roles.push_back(role);
     QStringList joining;
     for (const auto &[other, otherRole] :
-        m_nameClaims.rolesBeside(name.toStdString(), m_self.clock.now())) {
+        m_nameClaims.rolesOfOtherJoiningHosts(name.toStdString(), m_self.clock.now())) {
         joining += text(other);
         if (!isListed(text(other)))
             roles.push_back(otherRole);

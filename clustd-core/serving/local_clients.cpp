@@ -65,7 +65,7 @@ void LocalClients::accept()
         }
         const mesh::ClientId id = m_nextClientId++;
         auto *channel = new link::LocalChannel(
-            socket, crypto::PeerRole::Admin, link::LocalChannel::kFromProgramMax, this);
+            socket, crypto::PeerRole::Admin, link::LocalChannel::kClientMessageBytesMax, this);
         m_clients[id] = {channel, *user};
         connect(channel, &link::LocalChannel::received, this,
             [this, id](const wire::Content &content) { Q_EMIT received(id, content); });

@@ -67,7 +67,7 @@ QList<yaml::Finding> conflictsWithOtherInstances(const config::Loaded &loaded)
     yaml::Findings findings;
     if (isInstance(loaded)) {
         for (const config::Config &other : otherInstanceConfigs(loaded.asFarAsRead.file)) {
-            for (const config::Claimed &one : config::claimedByBoth(loaded, other))
+            for (const config::ResourceConflict &one : config::findResourceConflicts(loaded, other))
                 findings.warn(one.finding);
         }
     }
@@ -81,9 +81,10 @@ std::optional<yaml::Finding> harmfulConflict(const config::Loaded &loaded, Again
     if (against != Against::Running && !isInstance(loaded))
         return std::nullopt;
     for (const config::Config &other : otherInstanceConfigs(own)) {
-        const QList<config::Claimed> claimed = config::claimedByBoth(loaded, other);
+        const QList<config::ResourceConflict> claimed
+            = config::findResourceConflicts(loaded, other);
         const auto harmful = std::find_if(claimed.begin(), claimed.end(),
-            [](const config::Claimed &one) { return one.isHarmful; });
+            [](const config::ResourceConflict &one) { return one.isHarmful; });
         const bool isSelected = against == Against::All
             || (against == Against::Earlier && other.file < own)
             || (against == Against::Running && ControlSocket::find(other));

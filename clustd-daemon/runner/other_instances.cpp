@@ -113,7 +113,7 @@ void OtherInstances::Survey::listInstances()
 void OtherInstances::Survey::readAvoidance()
 {
     const QString self = QFileInfo(file).completeBaseName();
-    QMap<QString, config::AvoidingFile> files{{self, own}};
+    QMap<QString, config::AntiAffinitySettings> files{{self, own}};
     QStringList names = own.avoid;
     while (!names.isEmpty()) {
         const QString name = names.takeFirst();
@@ -124,7 +124,7 @@ void OtherInstances::Survey::readAvoidance()
         names += cluster.avoid;
     }
     const config::AntiAffinity avoidance(self, files);
-    avoided = avoidance.apartFrom();
+    avoided = avoidance.avoidedInstances();
     takingPrecedence = avoidance.givesWayTo();
 }
 

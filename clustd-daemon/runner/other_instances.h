@@ -44,10 +44,10 @@ private:
     struct Survey
     {
         QString file; ///< This instance's configuration file.
-        config::AvoidingFile own;
+        config::AntiAffinitySettings own;
         /// The modification time of the configuration directory when its files were last read.
         std::optional<QDateTime> listedAt = {};
-        QStringList avoided = {}; ///< See config::AntiAffinity::apartFrom().
+        QStringList avoided = {}; ///< See config::AntiAffinity::avoidedInstances().
         QStringList takingPrecedence = {}; ///< See config::AntiAffinity::givesWayTo().
         QMap<QString, QString> addresses = {}; ///< The URI of each other instance, by name.
         /// The control sockets of avoided instances that are running but not yet connected.

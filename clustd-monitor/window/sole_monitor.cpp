@@ -16,18 +16,18 @@ SoleMonitor::SoleMonitor(const QString &folder, const QString &settingsFile, QOb
     // that is open on another display.
     const QByteArray sessionKey
         = settingsFile.toUtf8() + '\n' + qgetenv("DISPLAY") + '\n' + qgetenv("WAYLAND_DISPLAY");
-    m_path = u"%1/clustd-monitor-%2"_s.arg(folder,
+    m_socketPath = u"%1/clustd-monitor-%2"_s.arg(folder,
         QLatin1StringView(
             QCryptographicHash::hash(sessionKey, QCryptographicHash::Sha256).toHex().first(12)));
-    m_lock = std::make_unique<QLockFile>(m_path + u".lock"_s);
+    m_lock = std::make_unique<QLockFile>(m_socketPath + u".lock"_s);
     // The lock is stale only if its process has ended, never because of its age.
     m_lock->setStaleLockTime(0);
     if (!m_lock->tryLock()) {
         m_isFirst = m_lock->error() != QLockFile::LockFailedError;
         return;
     }
-    QLocalServer::removeServer(m_path);
-    m_server.listen(m_path);
+    QLocalServer::removeServer(m_socketPath);
+    m_server.listen(m_socketPath);
     connect(&m_server, &QLocalServer::newConnection, this, [this] {
         while (QLocalSocket *caller = m_server.nextPendingConnection())
             caller->deleteLater();
@@ -38,7 +38,7 @@ SoleMonitor::SoleMonitor(const QString &folder, const QString &settingsFile, QOb
 bool SoleMonitor::callFirst() const
 {
     QLocalSocket socket;
-    socket.connectToServer(m_path);
+    socket.connectToServer(m_socketPath);
     return socket.waitForConnected(1000);
 }
 

@@ -27,7 +27,7 @@ Q_SIGNALS:
     void called();
 
 private:
-    QString m_path;
+    QString m_socketPath;
     std::unique_ptr<QLockFile> m_lock;
     QLocalServer m_server;
     bool m_isFirst = true;

@@ -14,7 +14,7 @@ class TestAntiAffinity : public QObject
     Q_OBJECT
 
 private:
-    using Files = QMap<QString, AvoidingFile>;
+    using Files = QMap<QString, AntiAffinitySettings>;
     using Places = QMap<QString, int>; ///< Of the masters, by the number of their machine
 
     static bool isBeside(const QStringList &names, const Places &places, int machine)
@@ -29,10 +29,10 @@ private:
         Places after = before;
         for (auto it = before.begin(); it != before.end(); ++it) {
             const AntiAffinity own(it.key(), files);
-            if (!files[it.key()].movesBack || !isBeside(own.givesWayTo(), before, it.value()))
+            if (!files[it.key()].hasFailback || !isBeside(own.givesWayTo(), before, it.value()))
                 continue;
             for (int machine = machines - 1; machine >= 0; --machine) {
-                if (machine != it.value() && !isBeside(own.apartFrom(), before, machine))
+                if (machine != it.value() && !isBeside(own.avoidedInstances(), before, machine))
                     after[it.key()] = machine;
             }
         }
@@ -63,9 +63,9 @@ private Q_SLOTS:
         Files all;
         Places now;
         for (const QString &file : files) {
-            const bool movesBack = !file.startsWith(u'!');
-            const QStringList words = file.sliced(movesBack ? 0 : 1).split(u':');
-            all[words[0]] = {words[1].split(u' ', Qt::SkipEmptyParts), movesBack};
+            const bool hasFailback = !file.startsWith(u'!');
+            const QStringList words = file.sliced(hasFailback ? 0 : 1).split(u':');
+            all[words[0]] = {words[1].split(u' ', Qt::SkipEmptyParts), hasFailback};
             now[words[0]] = 0;
         }
         for (int turn = 0; turn < 10; ++turn)

@@ -92,9 +92,9 @@ private Q_SLOTS:
         const Loaded loaded = file("db", "3002", own);
         Config there = file("web", "3001", other).asFarAsRead;
         there.cluster.machines.emplace_back().uri = QUrl(u"ws://10.9.9.9:3001"_s);
-        const QList<Claimed> claimed = claimedByBoth(loaded, there);
+        const QList<ResourceConflict> claimed = findResourceConflicts(loaded, there);
         const auto found = std::find_if(claimed.begin(), claimed.end(),
-            [&](const Claimed &one) { return one.finding.what.contains(thing); });
+            [&](const ResourceConflict &one) { return one.finding.what.contains(thing); });
         QVERIFY2(found != claimed.end(), qPrintable(loaded.faultText()));
         QCOMPARE(found->finding.key, key);
         QVERIFY(found->finding.line > 0);
@@ -106,9 +106,9 @@ private Q_SLOTS:
     void aDatabaseIsNamedOnce()
     {
         const QByteArray database = driver("type: postgresql, cluster: 15/main");
-        QCOMPARE(
-            claimedByBoth(file("db", "3002", database), file("web", "3001", database).asFarAsRead)
-                .size(),
+        QCOMPARE(findResourceConflicts(
+                     file("db", "3002", database), file("web", "3001", database).asFarAsRead)
+                     .size(),
             1);
     }
 
@@ -120,7 +120,7 @@ private Q_SLOTS:
         const Loaded other = file("web", "3001",
             "http: {bind: '127.0.0.1:3080'}\n"
                 + driver("type: vip, interface: eth0, address: 10.0.0.101/24"));
-        QCOMPARE(claimedByBoth(own, other.asFarAsRead).size(), 0);
+        QCOMPARE(findResourceConflicts(own, other.asFarAsRead).size(), 0);
     }
 
     /// Two machines of one cluster on one host, as people try it: one of them is master.
@@ -132,7 +132,7 @@ private Q_SLOTS:
         other.cluster.id = clustd::NodeId("cm-2");
         other.stateDir = u"/srv/other"_s;
         other.log.journal.clear();
-        QCOMPARE(claimedByBoth(own, other).size(), 0);
+        QCOMPARE(findResourceConflicts(own, other).size(), 0);
     }
 };
 

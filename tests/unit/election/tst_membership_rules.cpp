@@ -248,14 +248,14 @@ private Q_SLOTS:
     {
         NameClaims claims;
         QVERIFY(!claims.claim("cm-3", "10.0.0.3", at(0s)));
-        QVERIFY(claims.rolesBeside("cm-4", at(1s)).empty());
+        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(1s)).empty());
         claims.commit("CM-3", MachineRole::Witness);
         QVERIFY(!claims.claim("cm-3", "10.0.0.3", at(1s)));
-        QVERIFY(claims.rolesBeside("cm-4", at(2s)).at("cm-3") == MachineRole::Witness);
-        QVERIFY(claims.rolesBeside("cm-3", at(2s)).empty());
-        QVERIFY(claims.rolesBeside("cm-4", at(1s + NameClaims::kLifetime)).empty());
+        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(2s)).at("cm-3") == MachineRole::Witness);
+        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-3", at(2s)).empty());
+        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(1s + NameClaims::kLifetime)).empty());
         claims.release("cm-3");
-        QVERIFY(claims.rolesBeside("cm-4", at(2s)).empty());
+        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(2s)).empty());
     }
 };
 
