@@ -17,7 +17,8 @@ QStringList logicalLines(const QString &text)
     return text.split(lineEnd);
 }
 
-/// The fields of @p line with one space between them; empty for a comment.
+/// Normalizes a pg_hba.conf line: removes its comment and joins its fields with single spaces.
+/// Returns an empty string if the line holds no rule.
 QString ruleIn(QString line)
 {
     static const QRegularExpression field(u"#.*|(?:\"[^\"]*\"|[^\\s\"#])+"_s);
@@ -48,7 +49,7 @@ MergedRules mergeRules(const QString &text, const QStringList &rules)
     QStringList lines = logicalLines(text);
     QStringList own(lines.size());
     std::transform(lines.cbegin(), lines.cend(), own.begin(), ruleIn);
-    // Before the first rule, or else before the end of the last line.
+    // New rules are inserted before the file's first rule, or at the end if the file has no rules.
     qsizetype place = 0;
     while (place < own.size() - 1 && own[place].isEmpty())
         ++place;

@@ -3,11 +3,13 @@
 #include <QString>
 #include <QStringList>
 
-/// The rules in the text of a pg_hba.conf. Thread: any; no I/O.
+/// Functions that extract and merge the access rules in the text of a pg_hba.conf file.
+/// Thread: any. They do no I/O.
 namespace clustd::drivers {
 
-/// The rules of @p text that mean the same on another host, in their order and without comments.
-/// Rules that name other files are left out: a server does not start if such a file is missing.
+/// Returns the pg_hba.conf rules in @p text that can be copied to another host, in order and
+/// without comments. Rules that refer to other files are omitted, because a server does not start
+/// if such a file is missing.
 [[nodiscard]] QStringList portableRules(const QString &text);
 
 struct MergedRules
@@ -15,8 +17,9 @@ struct MergedRules
     QString text;
     QStringList added;
 };
-/// Adds the @p rules that @p text lacks. The first matching rule decides in PostgreSQL, so each
-/// one is inserted directly after its predecessor in @p rules.
+/// Adds the missing @p rules to the pg_hba.conf content @p text. PostgreSQL uses the first rule
+/// that matches, so order matters. Each new rule is inserted after the rule that precedes it in the
+/// list.
 [[nodiscard]] MergedRules mergeRules(const QString &text, const QStringList &rules);
 
 } // namespace clustd::drivers

@@ -28,7 +28,8 @@ QStringList allCaptures(const QString &text, const QString &pattern)
     return found;
 }
 
-/// pgBackRest's options have the same names on the command line and in its configuration files.
+/// Returns pgBackRest's log, spool, lock and local repository directories. The command line and the
+/// configuration files are searched together, because both use the same option names.
 QStringList pgbackrestDirectories(const QString &command, const QString &root)
 {
     QStringList files = allCaptures(command, u"--config[= ](/\\S+)"_s);
@@ -56,7 +57,8 @@ QStringList pgbackrestDirectories(const QString &command, const QString &root)
     return folders;
 }
 
-/// WALG_FILE_PREFIX can be set in the command, in a configuration file, or in an envdir directory.
+/// Returns the local directories in which WAL-G stores backups (WALG_FILE_PREFIX). That variable
+/// can be set in the command, in a configuration file, or in an envdir directory.
 QStringList walgDirectories(const QString &command, const QString &home, const QString &root)
 {
     QStringList files = allCaptures(command, u"--config[= ](/\\S+)"_s);

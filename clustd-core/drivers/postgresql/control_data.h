@@ -18,8 +18,8 @@ struct ControlData
     quint64 segmentSize = 0; ///< The size of a WAL segment in bytes.
     quint64 pageSize = 0; ///< The size of a WAL page in bytes.
     QString walLevel; ///< The wal_level with which the WAL was written.
-    /// The minimum values that a replica needs, by setting name. They are the values of the primary
-    /// that wrote the WAL.
+    /// The lowest values of settings such as max_connections with which a replica can start, by
+    /// setting name. They are the values that the primary had when it wrote the WAL.
     QMap<QString, int> replicaMinimums;
 
     /// Whether the server shut down cleanly as a primary, so that its WAL ends with a shutdown

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kRetryDelay = 1s;
 constexpr std::chrono::milliseconds kProgressPollInterval = 2s;
-/// This allows for a large database on a slow network.
+/// The time limit for a base backup. It is long enough for a large database on a slow network.
 constexpr Duration kBackupTimeout = 7 * 24h;
 
 } // namespace
@@ -54,7 +54,8 @@ void CopyFetch::start(const Source &source, ExistingData existingData)
     m_isRunning = true;
     m_isCancelled = false;
     m_isMasterDamaged = false;
-    // The last backup was unusable, for example too old.
+    // If the replica never streamed after the previous backup, count that backup as a failure. It
+    // may have been too old, for example.
     if (std::exchange(m_isLastBackupUnproven, false))
         ++m_consecutiveFailures;
     planDirectories();
@@ -120,8 +121,9 @@ void CopyFetch::planDirectories()
         });
 }
 
-/// Clears the old data first if the backup needs their space. The `copy` command also restores
-/// tablespaces to their paths on the master, so those paths must be empty.
+/// Starts the base backup, and clears the old data first where that is necessary. It is necessary
+/// if the disks cannot hold both. It is also necessary if the user's `copy` command restores
+/// tablespaces, because that command writes directly to their final paths.
 void CopyFetch::makeRoom()
 {
     const bool hasRoom = m_places->hasRoom();
@@ -132,7 +134,8 @@ void CopyFetch::makeRoom()
                  m_settings.dataFolder),
                 u"save what you need of it, then run 'clustd rebuild' here"_s});
     } else if (!m_places->areLargeEnough()) {
-        // Keep the local data, which may be the only copy besides the master's.
+        // The master's data would not fit even on empty disks. Do not delete the local data, which
+        // may be the only copy besides the master's.
         reportDiskTooSmall();
     } else if (!mustClearFirst) {
         runBackup();
@@ -160,7 +163,8 @@ void CopyFetch::reportDiskTooSmall()
         u"make room"_s});
 }
 
-/// The configured `copy` command is tried first. After failures, it alternates with pg_basebackup.
+/// Whether the next attempt runs the user's `copy` command instead of pg_basebackup. A configured
+/// command is tried first. After failures, the two methods alternate.
 bool CopyFetch::usesCopyCommand() const
 {
     return !m_settings.copy.argv.isEmpty() && m_consecutiveFailures % 2 == 0;
@@ -188,9 +192,9 @@ void CopyFetch::runBackup()
         !isCopyCommand);
 }
 
-/// A failed pg_basebackup removes its output, unless the backup is complete and a page failed its
-/// checksum. Every further attempt would fail at its very end too, so checksums are no longer
-/// verified.
+/// Checks whether pg_basebackup failed because the master has pages with bad checksums. That is the
+/// only failure after which pg_basebackup leaves its output in place. Later attempts then skip
+/// checksum verification, because they would all fail in the same way.
 void CopyFetch::detectChecksumFailure()
 {
     if (!QFile::exists(m_places->stagingDirectory() + u"/global/pg_control"_s)

@@ -33,13 +33,18 @@ public:
 
     /// Describes the data that the base backup replaces.
     enum class ExistingData {
-        Behind, ///< No data, or an earlier state of the master's data. They are deleted.
-        Diverged, ///< Data with discarded writes. They are kept if possible.
-        /// A different database that is in use. No backup is taken unless it can be kept.
+        /// The local data are missing, or are an earlier state of the master's data. They are
+        /// deleted.
+        Behind,
+        /// The local data contain writes that the master lacks. They are moved aside if possible.
+        Diverged,
+        /// The data directory holds an unrelated database with user data. The base backup is taken
+        /// only if that database can be moved aside and kept.
         OtherDatabase
     };
 
-    /// @param master a session with the master's server; it and @p memory must outlive this object
+    /// @param master a session with the master's PostgreSQL server
+    /// Both @p master and @p memory must outlive this object.
     CopyFetch(PostgresqlSettings settings, CopyMemory &memory, PsqlSession &master, ToolSpec spec,
         const ProcessScope &scope, QString driver, QObject *parent);
 
@@ -49,8 +54,9 @@ public:
         /// The libpq connection string for the master, without a database name.
         QString connection;
 
-        /// Without keepalives, a tool waits for hours on a master that has lost power. The user's
-        /// settings come later in the string and override these.
+        /// Returns the connection string with timeouts and TCP keepalives added. Without them, a
+        /// tool would wait for hours on a master that has lost power. The user's settings come
+        /// later in the string, so they override the added ones.
         [[nodiscard]] QString withKeepalives() const
         {
             return QStringLiteral("connect_timeout=10 keepalives_idle=10 keepalives_interval=5 "
@@ -59,12 +65,13 @@ public:
         }
     };
     void start(const Source &source, ExistingData existingData);
-    /// Changes the master. A running backup continues, and the next attempt uses the new master.
+    /// Sets the master from which base backups are taken. A running backup continues, and the next
+    /// attempt uses the new master.
     void setSource(const Source &source) { m_source = source; }
     [[nodiscard]] bool isRunning() const { return m_isRunning; }
     /// Aborts the backup. ended(false) is emitted once the running tool has exited.
     void cancel();
-    /// Empty if no backup is running.
+    /// The progress of the running base backup; empty if no backup is running.
     [[nodiscard]] const std::optional<control::CopyRow> &progress() const { return m_progress; }
 
     /// Records that the replica is streaming, which proves that the last backup was usable.
@@ -72,7 +79,8 @@ public:
 
     /// Deletes the remains of earlier backups and replaced data in the background.
     void removeLeftovers();
-    /// Aborts removeLeftovers(). Its next call deletes the rest.
+    /// Aborts the background deletion that removeLeftovers() started. The next call of
+    /// removeLeftovers() deletes the remaining files.
     void cancelCleanup() { m_cleanupProcess.cancel(); }
 
 Q_SIGNALS:
@@ -102,7 +110,8 @@ private:
     CopyMemory &m_memory;
     PsqlSession &m_masterSession;
     const ToolSpec m_toolSpec;
-    const QString m_applicationName; ///< Identifies this backup on the master.
+    /// The application_name by which this base backup is found in the master's statistics views.
+    const QString m_applicationName;
     const QString m_driverName;
     Source m_source;
     ExistingData m_existingData = ExistingData::Behind;
@@ -112,7 +121,9 @@ private:
     bool m_isMasterDamaged = false;
     bool m_isOldDataCleared = false; ///< The old data have been deleted or moved aside.
     QString m_keptDataPath; ///< Where the old data were moved; empty if they were not kept.
-    bool m_isLastBackupUnproven = false; ///< The replica has not streamed since the last backup.
+    /// True from the installation of a base backup until the replica streams WAL, which proves that
+    /// the backup was usable.
+    bool m_isLastBackupUnproven = false;
     quint64 m_consecutiveFailures = 0;
     ToolRun m_tool;
     ToolRun m_cleanupProcess;

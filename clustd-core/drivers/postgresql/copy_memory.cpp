@@ -26,8 +26,8 @@ CopyMemory::CopyMemory(const ProcessScope &scope, const QString &driver)
     , m_tablespacesNote(scope, driver, u"tablespaces"_s)
     , m_replaceNote(scope, driver, u"replace"_s)
 {
-    // The note holds the role, the system identifier and the history, for example
-    // "replica 7721968849635991634 5@50331648,7@83886080".
+    // The history file holds the replication role, the system identifier and the write history, for
+    // example "replica 7721968849635991634 5@50331648,7@83886080".
     const QList<QByteArray> fields = m_historyNote.text().split(' ');
     for (const auto &[role, name] : kRoles) {
         if (fields.value(0) == name)

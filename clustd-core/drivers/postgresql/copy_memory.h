@@ -8,12 +8,13 @@
 
 namespace clustd::drivers {
 
-/// The state that this machine stores about its data directory. It survives restarts.
+/// Persistent facts about this machine's data directory: its replication role, its repair state and
+/// its write history (which master wrote which range of WAL).
 ///
-/// A replica acknowledges commits as soon as it receives them, but may replay them hours later if a
-/// query, a configured delay or an operator holds up the replay. The history in its own tables may
-/// therefore be out of date (D2 of docs/RULES.md). The history kept here is the master's, and is
-/// stored before the master's WAL is received.
+/// The write history is also stored in the database, but a replica's tables may be out of date. A
+/// replica acknowledges commits when it receives them, and may replay them hours later (rule D2 of
+/// docs/RULES.md). This class therefore stores the master's history before the replica receives
+/// that master's WAL.
 ///
 /// Thread: the driver chain's. Errors: handled as in DriverNote.
 class CopyMemory
@@ -30,33 +31,33 @@ public:
     };
     void record(Role role, const QString &system, const WriteHistory &history);
     [[nodiscard]] Role role() const { return m_role; }
-    /// Whether @p system is the recorded system identifier. If none is recorded, whether this
-    /// machine has had data.
+    /// Whether @p system is the system identifier of the database that clustd has run on this
+    /// machine. If no identifier is recorded, returns whether this machine has ever had data.
     [[nodiscard]] bool isKnownDatabase(const QString &system) const
     {
         return m_role == Role::Unknown ? hadData() : system == m_systemId;
     }
-    /// Returns the stored history, or an empty one if @p system is not the recorded system
-    /// identifier.
+    /// Returns the stored write history (which master wrote which range of WAL). The result is
+    /// empty if @p system differs from the recorded system identifier.
     [[nodiscard]] WriteHistory historyOf(const QString &system) const
     {
         return system == m_systemId ? m_history : WriteHistory();
     }
 
-    /// D5: the position before the repair began. The machine votes with it until the replica has
-    /// caught up.
+    /// The replica's WAL position before its repair began; empty if none is recorded. In elections,
+    /// the machine reports this position until the repaired replica has caught up (rule D5).
     [[nodiscard]] const std::optional<DataCopy> &positionBeforeRepair() const
     {
         return m_positionBeforeRepair;
     }
     void recordPositionBeforeRepair(DataCopy copy);
     void clearPositionBeforeRepair();
-    /// Lowers the recorded position to the master's position @p end. This is safe because a master
-    /// has every acknowledged commit.
+    /// Lowers the recorded pre-repair WAL position to the master's position @p end, if it is
+    /// higher. This is safe because the master has every acknowledged commit.
     void limitPositionBeforeRepair(const DataCopy &end);
 
-    /// The WAL position from which the data contain writes that no master made. It is 0 if the
-    /// position is unknown, and empty if there are no such writes.
+    /// The WAL position at which the local data diverge from the history of the cluster's masters.
+    /// It is 0 if the data diverge at an unknown position, and empty if they do not diverge.
     [[nodiscard]] std::optional<quint64> divergence() const { return m_divergence; }
     void setDivergence(std::optional<quint64> from);
 
@@ -64,8 +65,9 @@ public:
     [[nodiscard]] bool isBroken() const { return m_brokenNote.isThere(); }
     void setBroken(bool isBroken);
 
-    /// `clustd join --replace-data` has asked for a base backup. The request ends when the data
-    /// have been replaced, or when this machine becomes the primary.
+    /// Whether `clustd join --replace-data` has requested that a base backup replace the local
+    /// data. The request is cleared when the data have been replaced, or when this machine becomes
+    /// the primary.
     [[nodiscard]] bool isReplacementAsked() const { return m_replaceNote.isThere(); }
     void setReplacementAsked(bool isAsked);
 

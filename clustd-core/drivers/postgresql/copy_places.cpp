@@ -35,7 +35,8 @@ QString currentErrnoMessage()
     return QString::fromLocal8Bit(std::strerror(errno));
 }
 
-/// rename() cannot move a file or directory between mounts, even if they are on the same disk.
+/// Whether @p path is a mount point. This matters because rename() cannot move files between
+/// mounts, even if they are on the same disk.
 bool isMountPoint(const QString &path)
 {
     return QStorageInfo(path).rootPath() == path;
@@ -146,8 +147,8 @@ Result<CopyPlaces> CopyPlaces::find(const QString &dataFolder, const std::option
                 u"move it away"_s);
         if (QFileInfo::exists(one.path))
             continue;
-        // The primary chooses this path, so it is created with the owner's privileges and never as
-        // root.
+        // Create the tablespace directory as the database's user and never as root, because its
+        // path comes from another machine (the primary).
         if (const Result<void> made = places.createDirectory(one.path, owner); !made)
             return pathError(one.path, u"a tablespace of the master belongs here"_s,
                 u"make the folder: install -d -m 700 -o %1 %2"_s.arg(
@@ -186,7 +187,8 @@ QStringList CopyPlaces::baseBackupOptions() const
 
 bool CopyPlaces::fitsOnDisks(qint64 (QStorageInfo::*bytes)() const) const
 {
-    // For each device: a path on it, and the bytes needed.
+    // Maps each disk device to one path on that device and to the bytes that the backup needs
+    // there.
     QMap<dev_t, std::pair<QString, qint64>> needed;
     const auto add = [&needed](const QString &path, qint64 size) {
         auto &[where, sum] = needed[deviceOf(path)];
@@ -206,11 +208,12 @@ bool CopyPlaces::canKeepOldData() const
 {
     if (!m_walDirectory.isEmpty() || !m_oldTablespaces.isEmpty() || isMountPoint(m_dataDirectory))
         return false;
-    // Try to create a directory, because access(2) checks the real user and not the current
-    // privileges.
+    // Test for write access by creating a directory. access(2) is unsuitable, because it checks the
+    // real user and ignores the privileges that were just switched.
     const FileRights rights(keeperOf(parentDirectory(), m_owner));
     const QByteArray trial = QFile::encodeName(m_dataDirectory + u".clustd-trial"_s);
-    (void)::rmdir(trial.constData()); // A killed run may have left it behind.
+    // Remove the test directory that a killed process may have left behind.
+    (void)::rmdir(trial.constData());
     return ::mkdir(trial.constData(), 0700) == 0 && ::rmdir(trial.constData()) == 0;
 }
 
@@ -276,7 +279,8 @@ Result<void> CopyPlaces::moveOldDataToTrash() const
     return {};
 }
 
-/// The directory is moved with a single rename, so that a power failure cannot split it.
+/// The old data directory is moved with a single rename, so that a power failure cannot leave its
+/// files in two places.
 Result<QString> CopyPlaces::keepOldData() const
 {
     const QFileInfo data(m_dataDirectory);

@@ -40,7 +40,8 @@ public:
         QString versionDirectoryName;
     };
 
-    /// @param dataFolder the data directory, which is created if it is missing
+    /// Determines the local directories that a base backup will use, and creates missing ones.
+    /// @param dataFolder the data directory
     /// @param previousTablespaces the tablespace paths that earlier data on this machine used
     [[nodiscard]] static Result<CopyPlaces> find(const QString &dataFolder,
         const std::optional<Account> &owner, const QStringList &previousTablespaces,
@@ -63,15 +64,16 @@ public:
 
     /// Moves the old data into the trash subdirectories, for later deletion.
     [[nodiscard]] Result<void> moveOldDataToTrash() const;
-    /// Keeps the old data next to the data directory. Call it only if that was found to be
-    /// possible.
+    /// Preserves the old data by renaming the data directory. Call this function only if
+    /// canKeepOldData() returns true.
     /// @return the new path of the old data; empty if there was no data
     [[nodiscard]] Result<QString> keepOldData() const;
     /// Moves the staged base backup into its final directories.
     [[nodiscard]] Result<void> install() const;
     /// The paths to delete: the trash subdirectories and the remains of an unfinished base backup.
     [[nodiscard]] QStringList leftovers() const;
-    /// The old data directories that were kept for the current database, except @p newest.
+    /// Lists the directories in which earlier repairs preserved old data of this same database. The
+    /// directory @p newest is omitted.
     [[nodiscard]] QStringList olderKeptDirectories(const QString &newest) const;
 
 private:
@@ -86,7 +88,8 @@ private:
     /// The parent of the data directory.
     [[nodiscard]] QString parentDirectory() const;
     /// Creates a directory that belongs to the database's user.
-    /// @param keeper the account that creates it, as returned by keeperOf(); nothing means root
+    /// @param keeper the account with whose privileges the directory is created; std::nullopt means
+    /// root
     [[nodiscard]] Result<void> createDirectory(
         const QString &path, const std::optional<Account> &keeper) const;
     [[nodiscard]] QStringList contentsOf(const QString &place) const;

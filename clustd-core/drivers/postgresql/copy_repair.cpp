@@ -110,7 +110,8 @@ void CopyRepair::setSource(const Source &source)
 {
     m_source = source;
     m_fetch.setSource(source);
-    // The divergence point depends on the master, so it must be determined again.
+    // Cancel a rewind that has not changed the data yet. Its divergence point applied to the
+    // previous master, and must be determined again.
     if (!m_fetch.isRunning() && !m_memory.isBroken())
         cancel();
 }
@@ -129,9 +130,10 @@ void CopyRepair::awaitCheckpoint(quint64 divergence)
         });
 }
 
-/// Two machines that were promoted independently create the same timeline number, and pg_rewind
-/// mistakes the two timelines for one. A dry run therefore shows where pg_rewind would rewind to.
-/// The real run follows only if that position is not after @p divergence.
+/// Runs pg_rewind with --dry-run to learn the position to which it would rewind. The real run
+/// follows only if that position is not after @p divergence. The check is needed because two
+/// independently promoted machines create the same timeline number, and pg_rewind mistakes those
+/// two timelines for one.
 void CopyRepair::dryRunRewind(quint64 divergence)
 {
     QStringList argv{m_settings.programs + u"/pg_rewind"_s, u"-D"_s, m_dataDirectory.path(),
@@ -139,7 +141,8 @@ void CopyRepair::dryRunRewind(quint64 divergence)
     if (!m_settings.configFile.isEmpty()
         && m_dataDirectory.version() >= kRewindConfigFileVersionMin)
         argv += u"--config-file="_s + m_settings.configFile;
-    // standby.signal would prevent pg_rewind's crash recovery.
+    // Remove standby.signal, because that file would prevent the crash recovery that pg_rewind
+    // runs.
     (void)m_dataDirectory.setStandby(false);
     m_tool.start(m_toolSpec(argv + QStringList{u"--dry-run"_s}), u"pg_rewind"_s, kRewindTimeout,
         [=, this](const Result<QStringList> &lines) {
@@ -157,7 +160,8 @@ void CopyRepair::dryRunRewind(quint64 divergence)
                 else
                     requireWalOnMaster(next.name().right(16), rewind);
             } else if (!lines && reason.contains("connection to server"_L1)) {
-                // A connection failure does not justify a base backup of terabytes.
+                // pg_rewind could not connect to the master. Retry the rewind instead of falling
+                // back to a base backup, which may copy terabytes.
                 Q_EMIT troubleOccurred({reason + u"; clustd tries again"_s});
                 retryAfter(kRewindRetryDelay, [this, divergence] { dryRunRewind(divergence); });
             } else {
@@ -184,8 +188,9 @@ void CopyRepair::runRewind(const QStringList &argv, quint64 divergence)
         });
 }
 
-/// A rewound server replays from the last checkpoint before the divergence point. If that WAL file
-/// no longer exists anywhere, the server would wait forever.
+/// Checks that the first WAL file that the rewound server must replay is available, and takes a
+/// base backup if it is not. Replay starts at the last checkpoint before the divergence point.
+/// Without that file, the server would wait forever.
 void CopyRepair::checkWalForRecovery()
 {
     const auto start = [this] {

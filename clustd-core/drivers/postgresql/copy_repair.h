@@ -15,23 +15,25 @@ class CopyRepair : public QObject
 {
     Q_OBJECT
 public:
-    /// @param master a session with the master's server; it, @p folder and @p memory must outlive
-    /// this object
+    /// @param master a session with the master's PostgreSQL server
+    /// The objects @p master, @p folder and @p memory must outlive this object.
     CopyRepair(const PostgresqlSettings &settings, const DataFolder &folder, CopyMemory &memory,
         PsqlSession &master, const CopyFetch::ToolSpec &spec, const ProcessScope &scope,
         const QString &driver, QObject *parent);
 
     using Source = CopyFetch::Source;
+    /// Starts a repair with pg_rewind, and falls back to a base backup if the rewind fails.
     /// @param divergence the WAL position from which the replica has writes that the master lacks
     void rewind(const Source &source, quint64 divergence);
     void fetch(const Source &source, CopyFetch::ExistingData existingData);
-    /// Changes the master during a repair. A rewind that has not yet changed the data is cancelled.
+    /// Switches a running repair to a new master. If pg_rewind has not changed the data yet, the
+    /// repair is cancelled instead.
     void setSource(const Source &source);
 
     [[nodiscard]] bool isRunning() const { return m_isRunning; }
     /// Aborts the repair. ended(false) is emitted once the running tool has exited.
     void cancel();
-    /// This function and the next three forward to CopyFetch.
+    /// The progress of the running base backup; empty if no backup is running.
     [[nodiscard]] const std::optional<control::CopyRow> &progress() const
     {
         return m_fetch.progress();
@@ -41,7 +43,8 @@ public:
     void cancelCleanup() { m_fetch.cancelCleanup(); }
 
 Q_SIGNALS:
-    /// @param isRepaired true if the replica now has the master's history
+    /// Emitted when the repair has finished or was cancelled.
+    /// @param isRepaired true if the replica's data no longer diverge from the master's
     void ended(bool isRepaired);
     void progressChanged();
     void troubleOccurred(const clustd::drivers::RepairTrouble &trouble);
@@ -53,8 +56,8 @@ private:
     void runRewind(const QStringList &argv, quint64 divergence);
     void checkWalForRecovery();
     [[nodiscard]] bool hasArchive() const;
-    /// Calls @p then if the master has the WAL file, and takes a base backup otherwise.
-    /// @param nameEnd see queries::hasWalFile()
+    /// Calls @p then if the master still has a given WAL file, and takes a base backup otherwise.
+    /// @param nameEnd the whole WAL file name, or its last 16 digits to accept any timeline
     void requireWalOnMaster(const QString &nameEnd, const std::function<void()> &then);
     void fallBackToBaseBackup(const QString &reason);
     void retryAfter(std::chrono::milliseconds after, const std::function<void()> &what);
@@ -67,7 +70,9 @@ private:
     const CopyFetch::ToolSpec m_toolSpec;
     const QString m_driverName;
     Source m_source;
-    std::optional<SavedWal> m_savedWal; ///< Exists while pg_rewind runs.
+    /// Keeps pg_rewind from destroying WAL files that the replica needs. Set only while pg_rewind
+    /// runs.
+    std::optional<SavedWal> m_savedWal;
     bool m_isRunning = false;
     bool m_isCancelled = false;
     ToolRun m_tool;

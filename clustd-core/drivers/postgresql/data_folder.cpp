@@ -48,9 +48,9 @@ std::optional<DataFolder::Server> DataFolder::server() const
     return server.pid > 0 ? std::optional(server) : std::nullopt;
 }
 
-/// A power failure leaves postmaster.pid behind, and its process id may have been reused. The
-/// command line is checked, because reading the process's working directory or environment needs
-/// CAP_SYS_PTRACE.
+/// Checks the command line of the process that postmaster.pid names. The process id alone proves
+/// nothing, because a power failure leaves the file behind and the id may have been reused. The
+/// process's working directory and environment cannot be read without CAP_SYS_PTRACE.
 bool DataFolder::isServed() const
 {
     const auto known = server();
@@ -78,7 +78,8 @@ Result<void> DataFolder::setStandby(bool isStandby) const
             return fileError(file.fileName(), file.errorString());
         return {};
     }
-    // If another user created the file, it cannot be opened and must be replaced.
+    // Create standby.signal. If the file exists and belongs to another user, it cannot be opened
+    // and must be replaced.
     if (!file.open(QIODevice::WriteOnly) && !(file.remove() && file.open(QIODevice::WriteOnly)))
         return fileError(file.fileName(), file.errorString());
     return endRestore();
@@ -127,8 +128,8 @@ int DataFolder::version() const
     return file.open(QIODevice::ReadOnly) ? file.readAll().trimmed().toInt() : 0;
 }
 
-/// In pg_control, the state follows the system identifier and two version numbers (see PostgreSQL's
-/// catalog/pg_control.h).
+/// Reads the cluster state directly from pg_control. The state field follows the system identifier
+/// and two version numbers (see PostgreSQL's catalog/pg_control.h).
 bool DataFolder::isShutDown() const
 {
     constexpr qint64 kStateOffset = 16;
@@ -277,8 +278,8 @@ Result<bool> addRequiredHbaRules(
     QSaveFile whole(present.filePath());
     const auto giveTo
         = [&whole](uint user, uint group) { return ::fchown(whole.handle(), user, group) == 0; };
-    // An unprivileged account may be unable to restore the owner. The file then belongs to that
-    // account.
+    // Only root must succeed in giving the new file the owner of the old one. An unprivileged
+    // account may be unable to do so, and then owns the new file.
     if (!whole.open(QIODevice::WriteOnly)
         || (!giveTo(present.ownerId(), present.groupId()) && !keeper)
         || whole.write(added + before) != added.size() + before.size() || !whole.commit())

@@ -50,8 +50,8 @@ public:
     /// Whether this is a restored backup whose point-in-time recovery has not finished
     /// (recovery.signal exists and standby.signal does not).
     [[nodiscard]] bool isRestorePending() const;
-    /// Removes recovery.signal. A replica leaves that file in place, and would enter recovery again
-    /// after its promotion.
+    /// Removes recovery.signal from the data directory. A replica does not remove that file itself,
+    /// and would enter recovery again after its promotion.
     [[nodiscard]] Result<void> endRestore() const;
     /// The name of the WAL file at which replay of a base backup starts, according to backup_label;
     /// empty if there is no such label.
@@ -83,8 +83,9 @@ public:
     }
     [[nodiscard]] Result<void> writePassword(const QByteArray &password) const;
 
-    /// Removes the history files of timelines after @p own for which there is no local WAL. The
-    /// server would refuse to start if such a timeline began before the end of its data.
+    /// Removes the history files of timelines that are newer than timeline @p own and have no local
+    /// WAL. PostgreSQL refuses to start if such a timeline branched off before the end of the local
+    /// data.
     void removeUnusedTimelineHistories(quint32 own) const;
 
 private:
@@ -99,9 +100,10 @@ private:
     std::optional<Account> m_owner;
 };
 
-/// The account with whose privileges clustd edits @p file. This is normally @p owner. It is root
-/// (nothing) if the file is in the directory of @p configFile and root controls that directory,
-/// because clustd's own configuration determines that path.
+/// Returns the account with whose privileges clustd edits @p file; std::nullopt means root. The
+/// account is normally the database's user, @p owner. Root is used only if the file is next to
+/// @p configFile in a directory that root controls. That is safe because the path then comes from
+/// clustd's own configuration.
 [[nodiscard]] std::optional<Account> keeperOfFile(
     const QString &file, const QString &configFile, const std::optional<Account> &owner);
 

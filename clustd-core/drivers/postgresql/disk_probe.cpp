@@ -24,8 +24,9 @@ namespace {
 constexpr std::chrono::milliseconds kDiskPollInterval = 500ms;
 constexpr Duration kDiskWriteInterval = 2s;
 
-/// The file is unnamed (O_TMPFILE). It therefore never appears in a backup, and the database's user
-/// cannot use a symbolic link to make root overwrite another file.
+/// Writes and flushes a temporary file in @p folder to test its disk. The file has no name
+/// (O_TMPFILE), so it never appears in a backup. For the same reason, the database's user cannot
+/// use a symbolic link to make root overwrite another file.
 void writeBlockIn(const QString &folder)
 {
     const QByteArray path = QFile::encodeName(folder);

@@ -24,13 +24,15 @@ class DiskProbe : public QObject
 public:
     DiskProbe(QString dataFolder, QObject *parent);
 
+    /// Starts the periodic test writes to the database's disks.
     /// @param hangTimeout a write that takes longer than this counts as hung
     void begin(Duration hangTimeout);
-    /// Starts no further writes. A pending write is still monitored until it ends.
+    /// Stops the periodic test writes. A write that is in progress is still monitored until it
+    /// ends.
     void end() { m_isEnabled = false; }
 
     [[nodiscard]] bool hangs() const { return pendingWriteAge() >= m_hangTimeout; }
-    /// How long the pending write has been running; zero if there is none.
+    /// How long the current test write to the disk has been running; zero if none is running.
     [[nodiscard]] Duration pendingWriteAge() const;
     /// Describes the hang, for example "the disk of /srv/db takes no writes".
     [[nodiscard]] QString hangDescription() const;
@@ -47,7 +49,8 @@ private:
     Duration m_hangTimeout = Duration::max();
     bool m_isEnabled = false;
     bool m_isAlarmRaised = false;
-    /// Shared with the writing thread, which may outlive this object.
+    /// The state of the latest round of test writes. It is shared with the writing thread, which
+    /// may outlive this object.
     std::shared_ptr<WriteRound> m_round;
     Instant m_roundStartedAt{};
     QTimer m_timer;

@@ -54,7 +54,8 @@ Result<void> LocalDatabase::handBack() const
     const DataFolder folder(m_settings.dataFolder, m_settings.owner);
     DataFolder::Own own{{u"synchronous_standby_names"_s, {}}, {u"primary_conninfo"_s, {}},
         {u"primary_slot_name"_s, {}}};
-    // clustd has passed these two settings on the command line, and clients depend on them.
+    // clustd passed listen_addresses and port on the server's command line. Store them in the
+    // configuration now, so that clients can still connect.
     QMap<QString, QString> effective{
         {u"listen_addresses"_s, u"*"_s}, {u"port"_s, QString::number(m_settings.port)}};
     for (const auto &[name, value] : m_settings.parameters) {
@@ -72,8 +73,8 @@ Result<void> LocalDatabase::handBack() const
         detached = folder.setOwn(own);
     if (!detached)
         return detached;
-    // The database user controls these directories, so the commands run with its privileges.
-    // Unused replication slots would fill the disk.
+    // Delete clustd's replication slots, which would otherwise retain WAL until the disk is full.
+    // The file commands run as the database's user, because that user controls the directories.
     const QStringList asOwner = m_settings.owner
         ? QStringList{u"setpriv"_s, u"--reuid=%1"_s.arg(m_settings.owner->uid),
             u"--regid=%1"_s.arg(m_settings.owner->gid), u"--clear-groups"_s}
@@ -142,14 +143,15 @@ std::optional<QString> LocalDatabase::readAccessFile() const
     QFile file(m_settings.hbaFile);
     if (!QFileInfo(file).isFile() || !file.open(QIODevice::ReadOnly))
         return std::nullopt;
-    // Latin-1 keeps every byte, whatever the encoding is.
+    // Decode the file as Latin-1, which preserves every byte whatever the real encoding is.
     return QString::fromLatin1(file.readAll());
 }
 
 QStringList LocalDatabase::accessRules() const
 {
     const QStringList rules = portableRules(readAccessFile().value_or(QString()));
-    // The second of clustd's two rules does not depend on the owner.
+    // Skip the two rules that clustd adds at the top of pg_hba.conf. They are recognized by the
+    // second rule, because the first contains the name of the database's user, which varies.
     const QStringList clustdRules = portableRules(accessLines(u"postgres"_s));
     return rules.value(clustdRules.size() - 1) == clustdRules.last() ? rules.mid(clustdRules.size())
                                                                      : rules;

@@ -15,7 +15,8 @@ namespace clustd::drivers {
 class LocalDatabase final : public LocalData
 {
 public:
-    /// Only setReplacementRequested() needs @p scope.
+    /// @param scope locates the driver's state files. It may be omitted unless
+    /// setReplacementRequested() is called.
     explicit LocalDatabase(const DriverConfig &driver, ProcessScope scope = {});
 
     [[nodiscard]] QString name() const override;
@@ -25,31 +26,33 @@ public:
     void setReplacementRequested(bool isRequested) const override;
 
     [[nodiscard]] QString accessFileName() const override;
-    /// Omits the rules that clustd adds itself.
+    /// Returns the rules in pg_hba.conf, except those that clustd adds itself.
     [[nodiscard]] QStringList accessRules() const override;
-    /// Returns no rules if pg_hba.conf is in the data directory, since a base backup then copies
-    /// it.
+    /// Returns the entries of @p rules that the local pg_hba.conf lacks. The result is empty if
+    /// pg_hba.conf is inside the data directory, because a base backup then copies the whole file.
     [[nodiscard]] QStringList missingAccessRules(const QStringList &rules) const override;
     [[nodiscard]] Result<void> addAccessRules(const QStringList &rules) const override;
 
-    /// Makes the system start the server again, as a primary without replicas that listens where
-    /// it did under clustd. Errors: System.
+    /// Returns control of the PostgreSQL server from clustd to its systemd unit, and starts that
+    /// unit. The server runs as a standalone primary, on the same addresses and port as under
+    /// clustd. Errors: System.
     [[nodiscard]] Result<void> handBack() const;
     /// Waits until the server accepts connections at @p host. Errors: System.
     [[nodiscard]] Result<void> awaitConnections(const QString &host) const;
-    /// The distribution's unit fails when clustd takes its server over. This function waits for
-    /// that, and resets the unit.
+    /// Clears the failed state of the distribution's PostgreSQL systemd unit. That unit fails when
+    /// clustd takes over the server, so this function first waits for the unit to end.
     void resetSystemUnit() const;
 
 private:
-    /// The account with whose privileges pg_hba.conf is read and written, unless that is root.
+    /// The account with whose privileges pg_hba.conf is read and written; std::nullopt means root.
     [[nodiscard]] std::optional<Account> accessFileAccount() const;
     [[nodiscard]] std::optional<QString> readAccessFile() const;
 
     ProcessScope m_scope;
     QString m_driverName;
     PostgresqlSettings m_settings;
-    QString m_unit; ///< The distribution's unit for this server; empty if there is none
+    /// The distribution's systemd unit for this PostgreSQL server; empty if there is none.
+    QString m_unit;
 };
 
 } // namespace clustd::drivers

@@ -9,7 +9,8 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr QStringView kSlotColumns = u"slot_name, slot_type, restart_lsn, wal_status";
-/// PostgreSQL creates slots that begin with pg_ for the duration of a base backup.
+/// The SQL clause that selects other programs' permanent replication slots. It excludes names that
+/// begin with pg_, because PostgreSQL creates such slots during a base backup.
 constexpr QStringView kFromForeignSlots
     = u"FROM pg_replication_slots s WHERE NOT temporary AND slot_name !~ '^(clustd|pg)_'";
 
@@ -154,7 +155,8 @@ Query<QList<Slot>> foreignSlots()
     return {u"SELECT %1 %2;"_s.arg(kSlotColumns, kFromForeignSlots), parseSlots};
 }
 
-/// A failover slot keeps `synced` after a promotion, so that column counts only on a replica.
+/// The query honors the column `synced` only on a replica, because a failover slot still has that
+/// flag after its server was promoted.
 Query<QList<Slot>> unusedSlots()
 {
     const QString sql
@@ -175,7 +177,8 @@ Query<QStringList> createSlotAndListFailoverSlots(const QString &name)
           u"pg_replication_slots WHERE slot_name = '%1'); SELECT 'has ' || slot_name FROM "
           u"pg_replication_slots WHERE failover;"_s.arg(name);
     const auto parse = [](const QStringList &rows) -> std::optional<QStringList> {
-        const bool wasCreated = rows.value(0).startsWith(u'('); // "(clustd_cm_2,0/3000060)"
+        // If the slot was created, the first row looks like "(clustd_cm_2,0/3000060)".
+        const bool wasCreated = rows.value(0).startsWith(u'(');
         QStringList names;
         for (qsizetype i = wasCreated ? 1 : 0; i < rows.size(); ++i) {
             if (!rows.at(i).startsWith("has "_L1))

@@ -15,7 +15,8 @@ struct PendingRestart
 {
     QString version; ///< The version of the running server.
     QString settings; ///< The settings that a restart would change, separated by commas.
-    /// The restart would lower a setting that a replica must have at least as large as its primary.
+    /// True if the restart would lower a setting such as max_connections. PostgreSQL requires such
+    /// a setting to be at least as large on a replica as on its primary.
     bool lowersReplicaMinimum = false;
     /// For how long the oldest replica has been connected; nothing if there is no replica.
     std::optional<std::chrono::seconds> oldestReplicaAge;
@@ -24,27 +25,35 @@ struct PendingRestart
 
 struct PrimaryHealth
 {
-    QString failingArchiver; ///< The command or library; empty if archiving works or is off.
+    /// The archive_command or archive_library that is failing; empty if archiving works or is off.
+    QString failingArchiver;
     qint64 checksumFailures = 0;
-    /// Where synchronous_commit is weakened for sessions: "all roles" or "database NAME". A value
-    /// that one role or one session chooses is not listed.
+    /// The scopes ("all roles" or "database NAME") in which synchronous_commit is set so that
+    /// commits do not wait for a replica's disk. Values set for a single role or session are not
+    /// listed.
     QStringList weakCommitScopes;
-    QString weakCommitFile; ///< The configuration file that weakens it; empty if none does.
+    /// The configuration file that sets synchronous_commit to a level weaker than `on`; empty if no
+    /// file does.
+    QString weakCommitFile;
 };
 [[nodiscard]] Query<PrimaryHealth> primaryHealth();
 
-/// One description for each database whose indexes were built with another version of their
-/// collation than this machine has. Needs PostgreSQL 15 or later.
+/// Lists the databases whose indexes were built with a different collation version than the one
+/// installed on this machine. Needs PostgreSQL 15 or later.
 [[nodiscard]] Query<QStringList> collationMismatches();
 
 /// The content of postgresql.auto.conf.
 [[nodiscard]] Query<QByteArray> autoConf();
 
-/// The configuration that clients and archives rely on after a failover.
+/// The settings and access rules that are compared between a replica and its primary. Clients and
+/// WAL archiving rely on them being the same after a failover.
 struct ComparedSettings
 {
-    QMap<QString, QString> values; ///< Omits settings that wait for a restart or are disabled.
-    QStringList accessRules; ///< The lines of pg_hba.conf without options, which may be passwords.
+    /// The setting values by name. Settings that are disabled or wait for a restart are omitted.
+    QMap<QString, QString> values;
+    /// The rules in pg_hba.conf. Their authentication options are omitted, because those may
+    /// contain passwords.
+    QStringList accessRules;
 };
 [[nodiscard]] Query<ComparedSettings> comparedSettings();
 
@@ -52,13 +61,15 @@ struct Slot
 {
     QString name;
     bool isPhysical = false;
-    QString restartLsn; ///< "0/3000060"; empty if the slot retains no WAL.
+    /// The slot's restart_lsn, such as "0/3000060"; empty if the slot retains no WAL.
+    QString restartLsn;
     bool isLost = false; ///< The server has removed WAL that the slot needs.
 };
 /// The permanent replication slots that belong neither to clustd nor to PostgreSQL itself.
 [[nodiscard]] Query<QList<Slot>> foreignSlots();
-/// The foreign slots that have no reader and either retain more WAL than the server would keep
-/// anyway, or are logical slots on a replica that PostgreSQL does not synchronize.
+/// Lists other programs' replication slots that have no reader and should be reported. A slot is
+/// listed if it retains more WAL than the server would keep anyway. On a replica, every idle
+/// logical slot that PostgreSQL does not synchronize is listed too.
 [[nodiscard]] Query<QList<Slot>> unusedSlots();
 /// Creates the physical slot @p name if it is missing, and returns the names of the failover slots.
 [[nodiscard]] Query<QStringList> createSlotAndListFailoverSlots(const QString &name);
@@ -68,8 +79,8 @@ struct StandbySlotsChange
     bool isNeeded = false;
     QString names; ///< Slot names separated by commas, safe in SQL. Empty resets the setting.
 };
-/// How synchronized_standby_slots must change to name the streaming replicas. A value that the user
-/// has set needs no change.
+/// Computes the value of synchronized_standby_slots that lists the slots of the currently streaming
+/// replicas. No change is requested if the user has set the value.
 [[nodiscard]] Query<StandbySlotsChange> standbySlotsChange();
 
 } // namespace clustd::drivers::queries

@@ -15,7 +15,8 @@ namespace {
 
 constexpr qsizetype kRulesListedMax = 3;
 
-/// The access rules of @p settings that @p others lacks, in quotes.
+/// Returns the pg_hba.conf rules that are in @p settings but not in @p others. Each rule is quoted
+/// for use in a message.
 QStringList rulesMissingFrom(
     const queries::ComparedSettings &settings, const queries::ComparedSettings &others)
 {
@@ -46,7 +47,9 @@ DataFolder::Own autoConfChangesToApply(
         u"slots|"
         u"sync_replication_slots|hot_standby.*|default_transaction_read_only|port|listen_addresses|"
         u"cluster_name|unix_socket_.*|ssl|.*_file|data_directory)$"_s);
-    QStringList managedNames; // The settings from `parameters`, which each machine applies itself.
+    // The names of the settings in the driver's `parameters` key. They are not copied from the
+    // primary, because each machine applies them itself.
+    QStringList managedNames;
     for (const ServerConfig *config : {&before, &now, &own})
         managedNames += config->value(u"clustd.parameters"_s).split(u',');
     DataFolder::Own changes;
@@ -100,8 +103,9 @@ void PrimarySettings::syncFromPrimary(const QString &master, PsqlSession &primar
     });
 }
 
-/// Applies only changes seen under the same master. Settings that a machine had before it became
-/// the primary are not copied.
+/// Copies the changes in the primary's postgresql.auto.conf since the last poll to the local file.
+/// After a change of master, the first poll only records the file. Settings that a machine had
+/// before it became the primary are therefore not copied.
 void PrimarySettings::applyAutoConfChanges(const QString &master, const QByteArray &file)
 {
     const QByteArray head = master.toUtf8() + '\n';
@@ -127,8 +131,8 @@ void PrimarySettings::applyAutoConfChanges(const QString &master, const QByteArr
 void PrimarySettings::compare(
     const queries::ComparedSettings &theirs, const queries::ComparedSettings &own)
 {
-    // The query lists the rules in the file, not the active ones. No systemd unit reloads this
-    // server, so clustd reloads it when the rules change.
+    // Reload the local server when its pg_hba.conf has changed, because no systemd unit does that.
+    // The query reports the rules in the file, which are not active until a reload.
     if (const QStringList rules = rulesMissingFrom(own, {});
         std::exchange(m_loadedAccessRules, rules) != rules)
         m_server.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});

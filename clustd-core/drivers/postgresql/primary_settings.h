@@ -10,10 +10,11 @@
 
 namespace clustd::drivers {
 
-/// The ALTER SYSTEM changes on the primary that a replica must apply. They exclude clustd's own
-/// settings, and settings that are specific to one machine or to replicas.
-/// @param before, now the previous and the current postgresql.auto.conf of the primary
-/// @param own the postgresql.auto.conf of the replica
+/// Returns the ALTER SYSTEM changes made on the primary that a replica must also apply. Settings
+/// that clustd manages, and settings specific to one machine or to replicas, are excluded.
+/// @param before the primary's previous postgresql.auto.conf
+/// @param now the primary's current postgresql.auto.conf
+/// @param own the replica's postgresql.auto.conf
 [[nodiscard]] DataFolder::Own autoConfChangesToApply(
     const ServerConfig &before, const ServerConfig &now, const ServerConfig &own);
 
@@ -27,7 +28,8 @@ class PrimarySettings : public QObject
 {
     Q_OBJECT
 public:
-    /// @param server a session with the local server; it and @p folder must outlive this object
+    /// @param server a session with the local PostgreSQL server
+    /// Both @p server and @p folder must outlive this object.
     PrimarySettings(PsqlSession &server, const DataFolder &folder, const ProcessScope &scope,
         QString driver, QObject *parent);
 
@@ -52,8 +54,8 @@ private:
     PsqlSession &m_server;
     const DataFolder &m_folder;
     const QString m_driver;
-    /// Stores the master's name on the first line, followed by its postgresql.auto.conf as last
-    /// read.
+    /// A state file with the master's name on the first line, followed by the master's
+    /// postgresql.auto.conf as it was last read.
     const DriverNote m_lastSeenAutoConf;
     QStringList m_loadedAccessRules; ///< The rules in the local pg_hba.conf at the last reload.
     QString m_reportedDifferences;

@@ -19,10 +19,12 @@ namespace clustd::drivers {
 using namespace Qt::Literals::StringLiterals;
 
 namespace {
-constexpr qsizetype kAnswerBytesMax = 1 << 20; ///< clustd's queries return only a few lines.
+/// The size limit for the result of one query. clustd's queries return only a few lines.
+constexpr qsizetype kAnswerBytesMax = 1 << 20;
 
-/// These timeouts are disabled by SQL, because a server rejects connection options that its version
-/// does not know.
+/// SQL that disables idle_session_timeout and transaction_timeout where the server has them. They
+/// cannot be passed as connection options, because an older server rejects options that it does not
+/// know.
 constexpr QByteArrayView kDisableTimeoutsSql
     = "SELECT 1 FROM unnest(ARRAY['idle_session_timeout', 'transaction_timeout']) n WHERE CASE "
       "WHEN "
@@ -107,7 +109,8 @@ void PsqlSession::ask(const QString &sql, Duration timeout, Then then)
     m_pendingQueries.push_back({endMarker, clusterNow() + timeout, std::move(then)});
     const QByteArray text = (isFirst ? kDisableTimeoutsSql.toByteArray() : QByteArray())
         + sql.toUtf8() + "\n\\warn " + endMarker + "\n\\echo " + endMarker + '\n';
-    // The text is far smaller than the socket's buffer, so a short write means that psql hangs.
+    // If the query cannot be sent in full, let it time out at once. A query is far smaller than the
+    // socket's buffer, so a short write means that psql hangs.
     if (::send(m_socket, text.constData(), std::size_t(text.size()), MSG_NOSIGNAL | MSG_DONTWAIT)
         != text.size())
         m_pendingQueries.back().deadline = clusterNow();
@@ -149,7 +152,8 @@ void PsqlSession::onReadable()
     }
 }
 
-/// Several queries may be queued, so their end markers are also printed to standard error.
+/// psql prints each query's end marker to standard error as well. The marker shows which of several
+/// queued queries an error message belongs to.
 QString PsqlSession::takeError(const QByteArray &endMarker)
 {
     std::array<char, 4096> bytes{};

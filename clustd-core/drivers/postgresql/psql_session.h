@@ -44,13 +44,14 @@ public:
     explicit PsqlSession(QObject *parent = nullptr);
     ~PsqlSession() override;
 
-    /// @param spec the psql command and its environment; if they change, the current session is
-    /// closed
+    /// Sets the PostgreSQL server to connect to. If it changes, the current connection is closed.
+    /// @param spec the psql command and its environment
     void setServer(const ChildSpec &spec);
-    /// Runs @p sql. @p then is called once, from the event loop, unless this object is destroyed
-    /// first.
+    /// Runs @p sql asynchronously. The callback @p then is called once from the event loop, unless
+    /// this object is destroyed first.
     void ask(const QString &sql, Duration timeout, Then then);
-    /// Calls @p then with a Result<Value>. Rows that @p query cannot parse are a Malformed error.
+    /// Runs @p query and passes its parsed result to @p then as a Result<Value>. If the rows cannot
+    /// be parsed, the result is a Malformed error.
     template <typename Value, typename Callback>
     void ask(const Query<Value> &query, Duration timeout, const Callback &then)
     {
@@ -71,7 +72,8 @@ public:
 private:
     [[nodiscard]] Result<void> open();
     void onReadable();
-    /// The first error before @p mark, or before the end if @p mark is empty.
+    /// Consumes psql's error output up to @p endMarker, and returns the first error message in it.
+    /// An empty marker consumes all error output.
     [[nodiscard]] QString takeError(const QByteArray &endMarker);
     void handleLine(const QByteArray &line);
     void restartTimeout();

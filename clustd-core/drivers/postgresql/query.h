@@ -40,7 +40,8 @@ public:
         : m_columns(row.split(u'|'))
     {
     }
-    /// Reads the only row of @p rows. With any other number of rows, it is never complete.
+    /// Returns a reader for a result that must have exactly one row. If @p rows has any other size,
+    /// the reader's isComplete() always returns false.
     [[nodiscard]] static RowReader ofOnlyRow(const QStringList &rows);
 
     [[nodiscard]] QString text();
@@ -48,7 +49,7 @@ public:
     [[nodiscard]] QString remainder();
     [[nodiscard]] bool boolean();
     [[nodiscard]] qint64 integer();
-    /// A WAL position, as the number of bytes since 0/0.
+    /// Reads the next column as a WAL position, given as the number of bytes since 0/0.
     [[nodiscard]] quint64 position();
     /// Skips the next column if it is NULL, and returns whether it did.
     [[nodiscard]] bool skipNull();

@@ -4,10 +4,11 @@
 
 namespace clustd::drivers {
 
-/// Why a replica is not consistent yet.
+/// A problem that keeps a replica's data from being consistent, and the remedy for it.
 struct RepairTrouble
 {
-    QString what; ///< Empty if there is no trouble.
+    /// A description of the problem; empty if there is no problem.
+    QString what;
     QString remedy = {}; ///< What the operator must do; empty if clustd repairs the replica itself.
 
     /// The text of the alarm `replica-not-whole`.

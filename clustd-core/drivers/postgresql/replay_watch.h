@@ -21,8 +21,9 @@ public:
     /// @param server a session with the local server
     ReplayWatch(PsqlSession &server, QObject *parent);
 
-    /// Polls frequently for a short time, and after that for as long as a query blocks the replay.
-    /// @param host the master's host
+    /// Starts checking for queries that block WAL replay. The checks run for a short minimum time,
+    /// and then continue for as long as replay is blocked.
+    /// @param host the master's host name or address
     void begin(const QString &host);
     void end() { m_timer.stop(); }
 

@@ -10,7 +10,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Longer than a replica needs to follow a new master.
+/// How long a replica may receive no WAL before an alarm is raised. This is longer than a replica
+/// needs to connect to a new master.
 constexpr Duration kNotStreamingAlarmDelay = 10s;
 constexpr Duration kReplayBlockedAlarmDelay = 10s;
 constexpr qint64 kMiB = 1 << 20;
@@ -39,7 +40,8 @@ void ReplicaWatch::recordProgress(const Progress &progress)
 
 void ReplicaWatch::updateLag(const Progress &progress)
 {
-    // A stalled WAL receiver does not know how far the master has written since.
+    // Estimate the end of the master's WAL from the highest known position. The WAL receiver's
+    // value counts only while it is streaming, because a stalled receiver's value is out of date.
     const qint64 end
         = std::max({progress.isReceiving ? progress.masterEnd : 0, m_topology.written, m_walEnd});
     const auto wholeMiB = [](qint64 bytes) { return bytes / kMiB * kMiB; };
@@ -52,8 +54,8 @@ void ReplicaWatch::updateLag(const Progress &progress)
         = std::exchange(m_isDelayed, progress.isDelayed) != progress.isDelayed;
     if (lag == m_lag && written == m_written && isLate == m_isLate && !hasDelayChanged)
         return;
-    // D6 (a lagging replica does not campaign): the flag is stored, because the master may be gone
-    // after a restart.
+    // Store on disk whether the replica lags too far to be a candidate in elections (rule D6).
+    // After a restart the master may be gone, and the lag could not be measured again.
     if (isLate && !m_isLate)
         m_lateMarker.write();
     else if (!isLate && m_isLate)

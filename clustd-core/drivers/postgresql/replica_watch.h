@@ -29,7 +29,8 @@ public:
         bool isReceiving = false;
         qint64 received = 0; ///< The end of the received WAL; on a primary, of the written WAL.
         qint64 replayed = 0;
-        /// The end of the master's WAL as the stream reports it; 0 if unknown.
+        /// The end of the master's WAL, as last reported over the replication connection; 0 if
+        /// unknown.
         qint64 masterEnd = 0;
         QString replayBlocker; ///< Describes what blocks the replay; empty if nothing does.
         bool isDelayed = false; ///< Whether recovery_min_apply_delay is set.
@@ -46,8 +47,8 @@ public:
     [[nodiscard]] std::optional<qint64> lag() const { return m_lag; }
     /// The WAL position that the server has written, if it is a primary.
     [[nodiscard]] std::optional<qint64> written() const { return m_written; }
-    /// Whether the replica was last known to lag by more than max_lag. The value persists when the
-    /// master is gone.
+    /// Whether the replica was last known to lag behind the master by more than the configured
+    /// max_lag. The value is kept when the master becomes unreachable.
     [[nodiscard]] bool isLate() const { return m_isLate; }
     /// Whether the replica is configured to delay its replay.
     [[nodiscard]] bool isDelayed() const { return m_isDelayed; }

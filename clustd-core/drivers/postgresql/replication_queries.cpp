@@ -9,7 +9,8 @@ namespace clustd::drivers::queries {
 
 using namespace Qt::Literals::StringLiterals;
 
-// The parsers rely on the elements of a braced list being evaluated from left to right.
+// The parsers below read a row's columns inside braced initializer lists. This is safe because C++
+// evaluates the elements of such a list from left to right.
 
 Query<Progress> progress()
 {
@@ -82,7 +83,8 @@ Query<TenureStart> tenureStart()
     return {sql, parse};
 }
 
-/// Other programs choose their own application_name, so each name is the last column of its row.
+/// The query puts application_name in the last column, because other programs choose their own
+/// names, which may contain the column separator.
 Query<Standbys> standbys()
 {
     const QString sql = u"SELECT pg_current_wal_flush_lsn() - '0/0', "
@@ -104,7 +106,8 @@ Query<Standbys> standbys()
     return {sql, parse};
 }
 
-/// Roles do not count as user data, because provisioning creates the same ones on every machine.
+/// The query does not count database roles as user data, because provisioning creates the same
+/// roles on every machine.
 Query<Survey> survey()
 {
     const QString sql
@@ -157,7 +160,8 @@ Query<BackupProgress> backupProgress(const QString &applicationName)
     const auto parse = [](const QStringList &rows) -> std::optional<BackupProgress> {
         if (rows.isEmpty())
             return BackupProgress();
-        RowReader row(rows.constFirst()); // An earlier attempt may still be listed as well.
+        // Read only the first row. An earlier backup attempt may still be listed in a further row.
+        RowReader row(rows.constFirst());
         return row.ifComplete(BackupProgress{.isRunning = true,
             .streamedBytes = row.integer(),
             .totalBytes = row.skipNull() ? 0 : row.integer()});

@@ -7,17 +7,20 @@
 #include <QList>
 #include <QMap>
 
-/// The queries by which a server is checked, promoted, followed and repaired. WAL positions are
-/// numbers of bytes since 0/0.
+/// The SQL queries with which clustd checks, promotes and repairs PostgreSQL servers. WAL positions
+/// are numbers of bytes since 0/0.
 namespace clustd::drivers::queries {
 
 struct Progress
 {
     bool isReplica = false;
     bool isStreaming = false;
-    qint64 received = 0; ///< On a primary, the position that it has flushed.
+    /// The end of the WAL that a replica has received, or that a primary has flushed.
+    qint64 received = 0;
     qint64 replayed = 0;
-    qint64 primaryEnd = 0; ///< As the stream last reported it; 0 if it has not.
+    /// The end of the primary's WAL, as last reported over the replication connection; 0 if
+    /// unknown.
+    qint64 primaryEnd = 0;
     bool isReplayPaused = false;
     bool isReplayBlocked = false; ///< A query holds up the replay.
     bool isReplayDelayed = false; ///< recovery_min_apply_delay is set.
@@ -27,8 +30,11 @@ struct Progress
 struct LocalPosition
 {
     bool isReplica = false;
-    quint64 received = 0; ///< 0 on a primary, and if nothing was received since the start.
-    quint64 replayed = 0; ///< On a primary, the position that it has flushed.
+    /// The end of the WAL that a replica has received. It is 0 on a primary, and on a replica that
+    /// has received nothing since it started.
+    quint64 received = 0;
+    /// The end of the WAL that a replica has replayed, or that a primary has flushed.
+    quint64 replayed = 0;
     WriteHistory history;
     bool isReplayPaused = false;
 };
@@ -40,11 +46,13 @@ struct MasterState
     WriteHistory history;
     bool isPromoted = false;
     QString systemIdentifier;
-    quint64 flushed = 0; ///< 0 until it is promoted.
+    /// The WAL position that the master has flushed; 0 until its server is promoted.
+    quint64 flushed = 0;
 };
 [[nodiscard]] Query<MasterState> masterState();
 
-/// Where the writes of a new primary begin, and the history before them.
+/// The start of a machine's period as master: the WAL position at which its writes begin, and the
+/// history of which masters wrote the earlier WAL.
 struct TenureStart
 {
     quint64 position = 0;
@@ -57,51 +65,60 @@ struct Standbys
     struct Standby
     {
         quint64 flushed = 0;
-        QString name; ///< Its application_name.
+        /// The standby's application_name.
+        QString name;
     };
-    quint64 flushed = 0; ///< The primary's own position.
+    /// The WAL position that the primary itself has flushed.
+    quint64 flushed = 0;
     QString synchronousNames; ///< The value of synchronous_standby_names that is in force.
     QList<Standby> streaming;
 };
 [[nodiscard]] Query<Standbys> standbys();
 
-/// The content of a data directory that clustd has never managed.
+/// The result of inspecting a data directory that clustd has never managed.
 struct Survey
 {
     bool hasUserData = false;
     WriteHistory history;
 };
-/// This query is the input of `postgres --single`, and parses the output of that program.
+/// Checks whether a stopped database contains user data, and reads its stored write history. The
+/// SQL is run with `postgres --single` instead of psql, and the parser expects that program's
+/// output.
 [[nodiscard]] Query<Survey> survey();
 
-/// The primary's tablespaces. Their sizes are 0 if a master of an earlier release hides them.
+/// Lists the primary's tablespaces with their sizes. The sizes are 0 if the role `clustd` may not
+/// read them, which is the case if the master runs an older clustd release.
 [[nodiscard]] Query<CopyPlaces::PrimaryLayout> tablespaces();
 
 struct BackupProgress
 {
     bool isRunning = false;
     qint64 streamedBytes = 0;
-    qint64 totalBytes = 0; ///< 0 until the server has estimated it.
+    /// The total size of the base backup; 0 until the server has estimated it.
+    qint64 totalBytes = 0;
 };
 [[nodiscard]] Query<BackupProgress> backupProgress(const QString &applicationName);
 
-/// Runs a checkpoint, and returns the position that is flushed after it.
+/// Runs a checkpoint, and returns the flushed WAL position after that checkpoint.
 [[nodiscard]] Query<quint64> checkpoint();
-/// A digest of the role `clustd`, which changes with its attributes, privileges and history.
+/// Returns a hash of the database role `clustd`, used to detect changes to that role. The hash
+/// covers the role's attributes, its privileges, and the write history stored in its settings.
 [[nodiscard]] Query<QString> roleDigest();
 
 [[nodiscard]] Query<bool> isInRecovery();
 /// Whether the server is promoted and has had a checkpoint since. Before that checkpoint, pg_rewind
 /// would read the previous timeline.
 [[nodiscard]] Query<bool> isReadyForRewind();
+/// Whether the server's pg_wal directory contains a given WAL file.
 /// @param nameEnd a whole WAL file name, or its last 16 digits to accept any timeline
 [[nodiscard]] Query<bool> hasWalFile(const QString &nameEnd);
 [[nodiscard]] Query<bool> hasSettings(const QMap<QString, QString> &values);
 [[nodiscard]] Query<bool> hasSettingBelow(const QMap<QString, int> &minimums);
-/// Whether all of @p machines but one, the primary itself, are streaming from the primary.
+/// Whether every replica is streaming from the primary.
+/// @param machines the names of the replicas' machines and of the primary's machine
 [[nodiscard]] Query<bool> areAllStreaming(const QStringList &machines);
-/// Unless the replica streams from @p host, ends the queries that block its replay and resumes a
-/// paused replay. Returns whether the replay is still blocked.
+/// Terminates the queries that block WAL replay, and resumes a paused replay. Both steps are
+/// skipped if the replica is streaming from @p host. Returns whether replay is still blocked.
 [[nodiscard]] Query<bool> unblockReplay(const QString &host);
 
 } // namespace clustd::drivers::queries

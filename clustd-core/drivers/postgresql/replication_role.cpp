@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kRolePollInterval = 5s;
 
-/// The functions that pg_rewind needs (see its documentation), and those that replicas call on the
-/// primary.
+/// The SQL functions that the database role `clustd` is allowed to execute. pg_rewind needs some of
+/// them (see its documentation), and replicas call the others on the primary.
 constexpr QStringView kRoleFunctions
     = u"pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text), "
       u"pg_read_binary_file(text, bigint, bigint, boolean), pg_control_system(), "
@@ -52,8 +52,8 @@ void ReplicationRole::begin(const WriteHistory &history)
     createOrRestore();
 }
 
-/// Statement logging and pg_stat_statements are disabled first, so that neither records the
-/// password.
+/// Creates the database role `clustd`, or restores its password and privileges. Statement logging
+/// and pg_stat_statements are disabled first, so that neither records the password.
 void ReplicationRole::createOrRestore()
 {
     m_expectedDigest.clear();

@@ -8,11 +8,9 @@
 
 namespace clustd::drivers {
 
-/// Maintains the database role `clustd` on a primary, as which the other machines connect. The role
-/// is set up at each promotion and restored whenever it changes, because hardening scripts and
-/// password rotation often affect all roles.
-///
-/// Thread: the driver chain's thread. Owner: the driver. Errors: logged as a warning and retried.
+/// Maintains the database role `clustd`, which the other machines use to connect to the primary.
+/// The role is set up at each promotion. It is also restored whenever it changes, because hardening
+/// scripts and password rotation often affect all roles.
 class ReplicationRole : public QObject
 {
     Q_OBJECT
@@ -20,7 +18,8 @@ public:
     /// @param server a session with the local server
     ReplicationRole(PsqlSession &server, QString driver, QObject *parent);
 
-    /// SQL that creates the role if it is missing, and stores @p history in the role's settings.
+    /// Returns SQL that creates the database role `clustd` if it is missing. The SQL also stores
+    /// @p history (which master wrote which range of WAL) in the role's settings.
     [[nodiscard]] static QString storeHistorySql(const WriteHistory &history);
 
     void setPassword(const QByteArray &password);
@@ -35,7 +34,8 @@ private:
     const QString m_driver;
     QByteArray m_password;
     WriteHistory m_history;
-    /// The role's digest after clustd set it up; empty if the setup is still due.
+    /// The hash of the database role's definition right after clustd set the role up; empty if the
+    /// setup has not succeeded yet.
     QString m_expectedDigest;
     QTimer m_timer;
 };

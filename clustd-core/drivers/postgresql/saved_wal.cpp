@@ -44,7 +44,8 @@ SavedWal::~SavedWal()
         return;
     if (const FileRights rights(m_owner); QDir(m_linkDirectory).removeRecursively())
         return;
-    // The directory is empty now, but the database's user cannot write to its parent.
+    // The database's user has emptied the link directory, but may not remove it from its parent.
+    // Remove it with the account that created it.
     const FileRights rights(m_parentAccount);
     ::rmdir(QFile::encodeName(m_linkDirectory).constData());
 }

@@ -21,15 +21,16 @@ public:
     ~SavedWal();
     Q_DISABLE_COPY_MOVE(SavedWal)
 
-    /// Restores the deleted WAL files that end before @p divergencePoint, and are therefore
-    /// identical on all machines.
+    /// Restores the WAL files that pg_rewind deleted, if they end before @p divergencePoint. Such
+    /// files are identical on all machines.
     void restore(quint64 divergencePoint, quint64 fileSize) const;
 
 private:
     const std::optional<Account> m_owner;
     QString m_walDirectory;
     QString m_linkDirectory; ///< The directory with the hard links; empty if there is none.
-    /// The account that may change the parent of m_linkDirectory; see keeperOf().
+    /// The account with whose privileges m_linkDirectory is created and removed; std::nullopt means
+    /// root.
     std::optional<Account> m_parentAccount;
 };
 

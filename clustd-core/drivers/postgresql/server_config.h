@@ -25,7 +25,8 @@ public:
         read(dataFolder + QStringLiteral("/postgresql.auto.conf"), 0);
     }
 
-    /// Why reading stopped at a limit; empty if it did not.
+    /// An error message if reading stopped because a file was too large or not a regular file, or
+    /// because too many files were included; empty otherwise.
     [[nodiscard]] const QString &refusal() const { return m_refusal; }
     [[nodiscard]] QStringList names() const { return m_values.keys(); }
     [[nodiscard]] bool has(const QString &name) const { return m_values.contains(name); }

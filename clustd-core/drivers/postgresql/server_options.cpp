@@ -19,7 +19,8 @@ int serverDefaultOf(const QString &name)
                                                : 0;
 }
 
-/// The value that the server runs with. serverOptions() raises max_wal_senders to its minimum.
+/// Returns the value of the setting @p name with which the server will run. For max_wal_senders
+/// this is at least kWalSendersMin, because serverOptions() raises lower values.
 int effectiveValue(const ServerConfig &config, const QString &name)
 {
     const int value = config.number(name, serverDefaultOf(name));
@@ -43,9 +44,10 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
     if (config.value(u"unix_socket_directories"_s).isEmpty()
         && config.has(u"unix_socket_directories"_s))
         set(u"unix_socket_directories"_s, settings.dataFolder);
-    // These settings go on the command line so that they cannot be changed at run time. A delayed
-    // replica would follow a new master only after replaying all its WAL. A replica that sends no
-    // status reports would not acknowledge commits.
+    // Pass the following settings on the command line, so that they cannot be changed at run time.
+    // With recovery_min_apply_delay, a replica would be slow to follow a new master, because it
+    // must first replay all its WAL. With wal_receiver_status_interval = 0, a replica would not
+    // acknowledge commits.
     if (settings.isSynchronous) {
         set(u"recovery_min_apply_delay"_s, u"0"_s);
         set(u"synchronous_commit"_s,

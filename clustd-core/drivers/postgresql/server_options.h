@@ -10,8 +10,10 @@ namespace clustd::drivers {
 
 /// The mode in which a server is started.
 enum class StartAs {
-    Replica, ///< Also used for a server that is about to be promoted.
-    Primary, ///< The server continues as the primary that it was.
+    /// The server starts as a replica. A server that is about to be promoted also starts this way.
+    Replica,
+    /// The server was the primary when it stopped, and starts as the primary again.
+    Primary,
     Restored ///< A restored backup, which runs a point-in-time recovery and is then promoted.
 };
 
@@ -21,7 +23,8 @@ enum class StartAs {
 [[nodiscard]] QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
     const ServerConfig &config, const ControlData &control);
 
-/// Describes each local setting that is below the minimum that a replica needs, with both values.
+/// Returns a message for each setting, such as max_connections, that is lower here than on the
+/// primary. PostgreSQL does not run a replica with such a value.
 [[nodiscard]] QStringList settingsBelowPrimary(
     const ServerConfig &config, const ControlData &control);
 

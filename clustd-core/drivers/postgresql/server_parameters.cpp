@@ -13,12 +13,13 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// This setting lists the settings that clustd manages. It is stored in postgresql.auto.conf with
-/// them, so every base backup includes it.
+/// The name of a custom PostgreSQL setting whose value lists the settings that clustd manages. It
+/// is stored in postgresql.auto.conf, so every base backup includes the list.
 constexpr auto kManagedNamesSetting = "clustd.parameters"_L1;
 constexpr auto kWalKeepSizeSetting = "wal_keep_size"_L1;
 constexpr auto kSlotWalKeepSizeSetting = "max_slot_wal_keep_size"_L1;
-constexpr qint64 kWalKeepMegabytesMin = 512; ///< The lower bound of both computed WAL limits.
+/// The lowest default that clustd chooses for wal_keep_size and max_slot_wal_keep_size.
+constexpr qint64 kWalKeepMegabytesMin = 512;
 
 /// Sizes wal_keep_size in proportion to the disk. A replica that missed less WAL than this needs no
 /// base backup, and a replica that never returns cannot fill the disk.
@@ -29,7 +30,8 @@ QString defaultWalKeepSize(const QString &dataFolder)
     return u"%1MB"_s.arg(std::max(share / 64 * 64, kWalKeepMegabytesMin));
 }
 
-/// Half of the space available to WAL, so that an unused slot is invalidated before the disk fills.
+/// Returns the default for max_slot_wal_keep_size: half of the disk space available to WAL.
+/// PostgreSQL then invalidates an unused slot before the disk fills.
 QString defaultSlotWalKeepSize(const QString &dataFolder)
 {
     const QDir wal(dataFolder + u"/pg_wal"_s);
@@ -75,8 +77,11 @@ DataFolder::Own slotLinesAtStart(bool isReplica, const ServerConfig &config)
 {
     DataFolder::Own lines;
     lines[u"primary_slot_name"_s] = u""_s; // A previous replication manager may have set it.
-    lines[u"sync_replication_slots"_s] = QString(); // It is set once the replica has a slot.
-    // A previous primary still names slots that a replica drops, and PostgreSQL 17.5 fails on them.
+    // Reset sync_replication_slots. clustd enables it again once the replica has a slot on the
+    // primary.
+    lines[u"sync_replication_slots"_s] = QString();
+    // On a former primary, synchronized_standby_slots still names slots that are dropped when it
+    // becomes a replica. Reset the setting, because PostgreSQL 17.5 fails on such missing slots.
     if (isReplica && config.value(u"synchronized_standby_slots"_s).startsWith(u"clustd_"))
         lines[u"synchronized_standby_slots"_s] = QString();
     return lines;

@@ -6,13 +6,15 @@
 
 namespace clustd::drivers {
 
-/// The changes to postgresql.auto.conf that apply the driver's `parameters`; a running server picks
-/// them up at a reload. They include `wal_keep_size` and `max_slot_wal_keep_size`, in proportion to
-/// the disk, unless the user has set those. A setting that was removed from `parameters` has a null
-/// value. Thread: any.
+/// Returns the changes to postgresql.auto.conf that apply the `parameters` key of the driver's
+/// configuration. A setting that was removed from that key has a null value. The result also sizes
+/// `wal_keep_size` and `max_slot_wal_keep_size` in proportion to the disk, unless the user has set
+/// them.
+/// Thread: any.
 [[nodiscard]] DataFolder::Own parameterLines(const PostgresqlSettings &settings);
 
-/// The settings about replication slots that are reset in postgresql.auto.conf before a start.
+/// Returns the changes to postgresql.auto.conf that reset replication slot settings before the
+/// server starts.
 [[nodiscard]] DataFolder::Own slotLinesAtStart(bool isReplica, const ServerConfig &config);
 
 } // namespace clustd::drivers

@@ -5,8 +5,8 @@
 
 namespace clustd::drivers {
 
-/// Knows where packages install PostgreSQL: those of Debian, those of postgresql.org for Red Hat,
-/// and Red Hat's own.
+/// Locates PostgreSQL's programs and systemd units. It supports Debian's packages, Red Hat's
+/// packages, and the postgresql.org packages for Red Hat.
 ///
 /// Thread: any. Errors: none.
 class ServerPlaces

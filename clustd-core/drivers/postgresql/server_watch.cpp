@@ -30,11 +30,12 @@ constexpr auto kDropStaleSlotsSql
     = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name LIKE "
       "'clustd\\_%' AND NOT active AND pg_current_wal_lsn() - restart_lsn > pg_size_bytes("
       "current_setting('wal_keep_size'));";
-/// PostgreSQL records collation versions from this version on.
+/// The first PostgreSQL major version that records the collation version of each database.
 constexpr int kFirstWithCollationVersions = 15;
 
-/// Versions have the form "15.18 (Debian 15.18-0+deb12u1)". The packager's suffix is shown only if
-/// the upstream versions are equal.
+/// Returns a message that names the running and the installed PostgreSQL version. Versions have the
+/// form "15.18 (Debian 15.18-0+deb12u1)". The part in parentheses is shown only if the version
+/// numbers are equal.
 QString versionChange(const QString &running, const QString &installed)
 {
     const QString from = running.section(u' ', 0, 0);
@@ -44,7 +45,8 @@ QString versionChange(const QString &running, const QString &installed)
         isSame ? running : from, isSame ? installed : to);
 }
 
-/// Whether a library that @p server has loaded was replaced since.
+/// Whether the process @p server uses a shared library that has since been replaced on disk, for
+/// example by a package upgrade.
 bool hasOldLibrary(pid_t server)
 {
     static const QRegularExpression form(u"\\.so[.\\d]* \\(deleted\\)\n"_s);
@@ -197,14 +199,16 @@ void ServerWatch::checkVersion(const queries::PendingRestart &pending)
         [this, running, waiting](const Result<QStringList> &output) {
             // The output has the form "postgres (PostgreSQL) 15.20 (Debian 15.20-0+deb12u1)".
             const QString installed = output ? output->value(0).section(u") "_s, 1) : QString();
-            // Without a version, the package is only partly installed.
+            // If postgres printed no version, its package is only partly installed. Wait for the
+            // next poll.
             if (m_timer.isActive() && !installed.isEmpty())
                 checkPendingRestart(waiting + QStringList{versionChange(running, installed)});
         });
 }
 
-/// Acts only when two consecutive polls find the same reasons, because a package installation or a
-/// file edit may still be in progress.
+/// Handles a pending restart: a replica asks to be restarted, and a primary raises an alarm. This
+/// happens only when two consecutive polls find the same reasons, because a package installation or
+/// a file edit may still be in progress.
 void ServerWatch::checkPendingRestart(const QStringList &waiting)
 {
     const QString what = waiting.join(u", and "_s);
@@ -223,8 +227,9 @@ void ServerWatch::checkPendingRestart(const QStringList &waiting)
             u"pending-restart"_s, what.isEmpty() ? QString() : what + u". To fix: "_s + remedy);
 }
 
-/// The advice for a primary that needs a restart; empty while the replicas may still restart. A
-/// switchover helps only after the replicas run with the new settings or version.
+/// Returns the advice for the operator when the primary needs a restart. The result is empty while
+/// the replicas may still be restarting, because a switchover helps only after they run with the
+/// new settings or version.
 QString ServerWatch::restartRemedy() const
 {
     const Duration waited = clusterNow() - m_restartPendingSince;
@@ -260,6 +265,7 @@ void ServerWatch::checkDiskSpace()
                 + u". A database stops when its disk is full. To fix: free disk space"_s);
 }
 
+/// Raises an alarm if WAL archiving has been failing for kArchiveAlarmDelay.
 /// @param failing the archive command that fails; empty if archiving works
 void ServerWatch::checkArchiving(const QString &failing)
 {

@@ -80,13 +80,15 @@ private:
     std::optional<Instant> m_standbyNamesRestoredAt;
     QString m_restartReasons; ///< Why a restart was pending at the last poll.
     Instant m_restartPendingSince{};
-    /// A pending change lowers a setting that the primary must lower before its replicas.
+    /// True if a pending restart would lower a setting such as max_connections. The primary must
+    /// lower such a setting before its replicas can.
     bool m_lowersReplicaMinimum = false;
     std::optional<Duration> m_oldestReplicaAge; ///< How long the oldest replica has been connected.
     QMap<QString, QString> m_reportedAlarms; ///< The text of each raised alarm, by alarm code.
     ToolRun m_versionRun;
     QTimer m_timer;
-    /// Also runs while the server is down, because a full disk may be the cause.
+    /// Triggers the disk space check. This timer also runs while the server is down, because a full
+    /// disk may be the reason why it is down.
     QTimer m_diskTimer;
 };
 

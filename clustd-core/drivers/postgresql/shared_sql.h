@@ -6,13 +6,14 @@
 /// SQL expressions that several queries share.
 namespace clustd::drivers {
 
-/// The WriteHistory stored in the settings of the role `clustd`; empty if none is stored.
+/// An SQL expression that reads the write history (which master wrote which range of WAL) from the
+/// settings of the database role `clustd`. It yields an empty string if no history is stored.
 inline constexpr QStringView kHistoryInTables
     = u"coalesce((SELECT split_part(c, '=', 2) FROM pg_db_role_setting s JOIN pg_roles a ON a.oid "
       u"= s.setrole, unnest(s.setconfig) c WHERE rolname = 'clustd' AND s.setdatabase = 0 AND c "
       u"LIKE 'clustd.history=%'), '')";
 
-/// Whether a query blocks WAL replay.
+/// An SQL condition that is true if a query blocks WAL replay on a replica.
 inline constexpr QStringView kIsReplayBlocked
     = u"EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND (wait_event_type "
       u"IN ('Lock', 'BufferPin') OR wait_event LIKE 'RecoveryConflict%'))";

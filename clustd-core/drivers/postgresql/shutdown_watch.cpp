@@ -26,9 +26,9 @@ QString procFile(pid_t pid, const char *name)
     return file.open(QIODevice::ReadOnly) ? QString::fromUtf8(file.readAll()) : QString();
 }
 
-/// The user that the walsender process @p pid serves; empty if it is not a walsender. The process
-/// title is never translated: "postgres: 15/main: walsender barman 10.0.0.9(4711) streaming
-/// 0/3000148".
+/// Returns the database user that is connected to the walsender process @p pid; empty for any other
+/// process. The name is read from the process title, which is never translated, for example
+/// "postgres: 15/main: walsender barman 10.0.0.9(4711) streaming 0/3000148".
 QString receiverOf(pid_t pid)
 {
     static const QRegularExpression form(u": walsender (\\S+) "_s);

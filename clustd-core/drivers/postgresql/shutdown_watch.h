@@ -9,17 +9,19 @@
 
 namespace clustd::drivers {
 
-/// Keeps a clean shutdown from waiting for stalled WAL archiving, or for WAL receivers outside the
-/// cluster. Neither makes the cluster's data safer, and clients are not served during the wait.
+/// Keeps a clean PostgreSQL shutdown from waiting for stalled WAL archiving, or for WAL receivers
+/// outside the cluster. Waiting for them would prolong the downtime without making the cluster's
+/// data safer.
 ///
 /// Thread: the driver chain's thread. Owner: the driver.
 class ShutdownWatch : public QObject
 {
     Q_OBJECT
 public:
-    /// @param folder, disk must outlive this object
+    /// Both @p folder and @p disk must outlive this object.
     ShutdownWatch(const DataFolder &folder, const DiskProbe &disk, QString driver, QObject *parent);
 
+    /// Starts monitoring a shutdown.
     /// @param server the process id of the server, which has just been signalled to shut down
     void begin(pid_t server);
     void end() { m_timer.stop(); }
@@ -36,7 +38,8 @@ private:
     const QString m_driver;
     pid_t m_serverPid = 0;
     Instant m_shutdownStartedAt{};
-    /// When archiving last made progress, or the shutdown last had other work to do.
+    /// The start of the timeout for stalled WAL archiving. It is reset whenever archiving makes
+    /// progress, and for as long as the shutdown is not waiting for archiving alone.
     Instant m_archivedAt{};
     qsizetype m_unarchivedCount = 0;
     QTimer m_timer;

@@ -17,9 +17,9 @@ QString fromIdleMirrorSlot(const QString &name)
            u"active"_s.arg(sqlLiteral(name));
 }
 
-/// SQL that creates or advances the local mirror of a primary's slot. The mirror is recreated if it
-/// differs from the original in whether it retains WAL, or if it holds back vacuum for a previous
-/// reader.
+/// Returns SQL that creates or advances a mirror slot, which is a replica's copy of a slot on the
+/// primary. The mirror is recreated if only one of the two slots retains WAL. It is also recreated
+/// if it still holds back vacuum (has an xmin) for a previous reader.
 /// @param position the restart_lsn of the primary's slot; empty if that slot retains no WAL
 QString syncMirrorSlotSql(const QString &name, const QString &position)
 {
@@ -105,7 +105,9 @@ void SlotWatch::onPrimaryRead(
             sql += syncMirrorSlotSql(slot.name, slot.restartLsn);
     }
     for (const QString &gone : m_knownSlots - names) {
-        if (master != m_master) // If the master is unchanged, the slot was dropped on purpose.
+        // A missing slot counts as lost only after a change of master. Under the same master,
+        // somebody dropped it on purpose.
+        if (master != m_master)
             m_lostSince.insert(gone, now);
         if (!isLocalPrimary)
             sql += u"SELECT pg_drop_replication_slot(slot_name) %1; "_s.arg(
@@ -134,7 +136,8 @@ void SlotWatch::reportUnusedSlots(const QList<queries::Slot> &rows, bool isLocal
     QStringList texts;
     for (const queries::Slot &slot : rows) {
         const QString &name = slot.name;
-        // Mirror slots are expected to have no reader.
+        // Do not report a replica's copies of the primary's physical slots. They are expected to
+        // have no reader until a failover.
         if (isLocalPrimary || !m_knownSlots.contains(name) || !slot.isPhysical)
             texts
                 += u"nobody reads the replication slot %1, for which WAL is kept here. To fix: "

@@ -30,8 +30,8 @@ public:
     /// @param master the name of the primary's machine
     /// @param primary a session with the primary; on the primary itself, the constructor's session
     void syncFromPrimary(const QString &master, PsqlSession &primary);
-    /// Records the slots of the local primary as it stops, since some may be newer than the last
-    /// poll.
+    /// Records the names of the local primary's replication slots when the server stops. This
+    /// catches slots that were created after the last poll.
     void recordLocalSlots(const QStringList &names);
     void end();
 
@@ -47,10 +47,12 @@ private:
     void reportAlarm(const QString &code, const QString &what);
 
     PsqlSession &m_server;
-    const DriverNote m_storedSlots; ///< Persists m_master and m_knownSlots.
+    /// The state file that keeps the master's name and its replication slot names across restarts.
+    const DriverNote m_storedSlots;
     const QString m_localMachine;
     QString m_master;
-    QSet<QString> m_knownSlots; ///< The slots of m_master at the last poll.
+    /// The names of other programs' replication slots on the master, as of the last poll.
+    QSet<QString> m_knownSlots;
     QMap<QString, Instant> m_lostSince; ///< When each lost slot was found missing.
     /// The last reported text of each alarm, by alarm code.
     QMap<QString, QString> m_reportedAlarms;

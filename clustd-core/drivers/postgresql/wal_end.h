@@ -32,8 +32,9 @@ struct WalFile
     [[nodiscard]] std::optional<quint64> endOfRecord(const QString &line, quint64 page = 0) const;
 };
 
-/// The WAL position at which the newest timeline began, according to the history files in @p
-/// folder; 0 if there are none.
+/// Returns the WAL position at which the newest timeline began; 0 if there are no timeline history
+/// files.
+/// @param folder the pg_wal directory
 [[nodiscard]] quint64 beginOfNewestTimeline(const QString &folder);
 
 } // namespace clustd::drivers
