@@ -19,7 +19,7 @@ QStringList logicalLines(const QString &text)
 
 /// Normalizes a pg_hba.conf line: removes its comment and joins its fields with single spaces.
 /// Returns an empty string if the line holds no rule.
-QString ruleIn(QString line)
+QString normalizedHbaRule(QString line)
 {
     static const QRegularExpression field(u"#.*|(?:\"[^\"]*\"|[^\\s\"#])+"_s);
     QStringList fields;
@@ -33,22 +33,23 @@ QString ruleIn(QString line)
 
 } // namespace
 
-QStringList portableRules(const QString &text)
+QStringList portableHbaRules(const QString &text)
 {
     static const QRegularExpression namesFile(u"^include|[ ,]@"_s);
     QStringList rules;
     for (const QString &line : logicalLines(text)) {
-        if (const QString rule = ruleIn(line); !rule.isEmpty() && !rule.contains(namesFile))
+        if (const QString rule = normalizedHbaRule(line);
+            !rule.isEmpty() && !rule.contains(namesFile))
             rules += rule;
     }
     return rules;
 }
 
-MergedRules mergeRules(const QString &text, const QStringList &rules)
+MergedHbaRules mergeHbaRules(const QString &text, const QStringList &rules)
 {
     QStringList lines = logicalLines(text);
     QStringList own(lines.size());
-    std::transform(lines.cbegin(), lines.cend(), own.begin(), ruleIn);
+    std::transform(lines.cbegin(), lines.cend(), own.begin(), normalizedHbaRule);
     // New rules are inserted before the file's first rule, or at the end if the file has no rules.
     qsizetype place = 0;
     while (place < own.size() - 1 && own[place].isEmpty())

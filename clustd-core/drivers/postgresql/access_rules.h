@@ -10,9 +10,9 @@ namespace clustd::drivers {
 /// Returns the pg_hba.conf rules in @p text that can be copied to another host, in order and
 /// without comments. Rules that refer to other files are omitted, because a server does not start
 /// if such a file is missing.
-[[nodiscard]] QStringList portableRules(const QString &text);
+[[nodiscard]] QStringList portableHbaRules(const QString &text);
 
-struct MergedRules
+struct MergedHbaRules
 {
     QString text;
     QStringList added;
@@ -20,6 +20,6 @@ struct MergedRules
 /// Adds the missing @p rules to the pg_hba.conf content @p text. PostgreSQL uses the first rule
 /// that matches, so order matters. Each new rule is inserted after the rule that precedes it in the
 /// list.
-[[nodiscard]] MergedRules mergeRules(const QString &text, const QStringList &rules);
+[[nodiscard]] MergedHbaRules mergeHbaRules(const QString &text, const QStringList &rules);
 
 } // namespace clustd::drivers

@@ -28,9 +28,9 @@ CopyFetch::CopyFetch(PostgresqlSettings settings, CopyMemory &memory, PsqlSessio
     ToolSpec spec, const ProcessScope &scope, QString driver, QObject *parent)
     : QObject(parent)
     , m_settings(std::move(settings))
-    , m_memory(memory)
+    , m_persistentState(memory)
     , m_masterSession(master)
-    , m_toolSpec(std::move(spec))
+    , m_makeToolSpec(std::move(spec))
     , m_applicationName(u"clustd-copy-"_s + scope.node)
     , m_driverName(std::move(driver))
     , m_tool(this)
@@ -53,10 +53,10 @@ void CopyFetch::start(const Source &source, ExistingData existingData)
     m_existingData = existingData;
     m_isRunning = true;
     m_isCancelled = false;
-    m_isMasterDamaged = false;
+    m_hasMasterChecksumFailures = false;
     // If the replica never streamed after the previous backup, count that backup as a failure. It
     // may have been too old, for example.
-    if (std::exchange(m_isLastBackupUnproven, false))
+    if (std::exchange(m_isAwaitingStreamingAfterBackup, false))
         ++m_consecutiveFailures;
     planDirectories();
 }
@@ -70,13 +70,13 @@ void CopyFetch::cancel()
         end(false);
 }
 
-void CopyFetch::end(bool isFetched)
+void CopyFetch::end(bool isBackupInstalled)
 {
     m_retryTimer.stop();
     m_progressTimer.stop();
     setProgress({});
     if (std::exchange(m_isRunning, false))
-        Q_EMIT ended(isFetched);
+        Q_EMIT ended(isBackupInstalled);
 }
 
 void CopyFetch::reportAndRetry(const RepairTrouble &trouble)
@@ -110,30 +110,30 @@ void CopyFetch::planDirectories()
                 return;
             }
             const Result<CopyPlaces> places = CopyPlaces::find(
-                m_settings.dataFolder, m_settings.owner, m_memory.tablespaces(), *wanted);
+                m_settings.dataFolder, m_settings.owner, m_persistentState.tablespaces(), *wanted);
             if (!places) {
                 retryAfterError(places.error());
                 return;
             }
-            m_places = *places;
+            m_directories = *places;
             m_cleanupProcess.cancel();
-            removePaths(m_places->leftovers(), [this] { makeRoom(); });
+            removePaths(m_directories->leftovers(), [this] { freeDiskSpaceAndRunBackup(); });
         });
 }
 
 /// Starts the base backup, and clears the old data first where that is necessary. It is necessary
 /// if the disks cannot hold both. It is also necessary if the user's `copy` command restores
 /// tablespaces, because that command writes directly to their final paths.
-void CopyFetch::makeRoom()
+void CopyFetch::freeDiskSpaceAndRunBackup()
 {
-    const bool hasRoom = m_places->hasRoom();
-    const bool mustClearFirst = !hasRoom || (usesCopyCommand() && m_places->hasTablespaces());
-    if (m_existingData == ExistingData::OtherDatabase && !m_places->canKeepOldData()) {
+    const bool hasRoom = m_directories->hasRoom();
+    const bool mustClearFirst = !hasRoom || (usesCopyCommand() && m_directories->hasTablespaces());
+    if (m_existingData == ExistingData::OtherDatabase && !m_directories->canKeepOldData()) {
         reportAndRetry(
             {u"%1 holds another database than the master, and cannot be moved aside"_s.arg(
                  m_settings.dataFolder),
                 u"save what you need of it, then run 'clustd rebuild' here"_s});
-    } else if (!m_places->areLargeEnough()) {
+    } else if (!m_directories->areDisksLargeEnough()) {
         // The master's data would not fit even on empty disks. Do not delete the local data, which
         // may be the only copy besides the master's.
         reportDiskTooSmall();
@@ -145,11 +145,11 @@ void CopyFetch::makeRoom()
                  m_settings.dataFolder),
                 u"make room, or save what you need of it and run 'clustd rebuild' here"_s});
     } else {
-        m_memory.setBroken(true);
+        m_persistentState.setBroken(true);
         if (!removeOrKeepOldData(hasRoom))
             return;
-        removePaths(m_places->leftovers(), [this] {
-            if (m_places->hasRoom())
+        removePaths(m_directories->leftovers(), [this] {
+            if (m_directories->hasRoom())
                 runBackup();
             else
                 reportDiskTooSmall();
@@ -172,17 +172,17 @@ bool CopyFetch::usesCopyCommand() const
 
 void CopyFetch::runBackup()
 {
-    const QString fresh = m_places->stagingDirectory();
+    const QString fresh = m_directories->stagingDirectory();
     const bool isCopyCommand = usesCopyCommand();
     QStringList argv = m_settings.copy.argv;
     if (!isCopyCommand)
         argv = QStringList{m_settings.programs + u"/pg_basebackup"_s, u"-D"_s, fresh, u"-X"_s,
                    u"stream"_s, u"-c"_s, u"fast"_s, u"-d"_s,
                    m_source.withKeepalives() + u" application_name='%1'"_s.arg(m_applicationName)}
-            + m_places->baseBackupOptions();
-    if (!isCopyCommand && m_isMasterDamaged)
+            + m_directories->baseBackupOptions();
+    if (!isCopyCommand && m_hasMasterChecksumFailures)
         argv += u"--no-verify-checksums"_s;
-    m_copyingSince = clusterNow();
+    m_backupStartedAt = clusterNow();
     m_progressTimer.start(kProgressPollInterval);
     setProgress(control::CopyRow());
     runTool(
@@ -197,8 +197,8 @@ void CopyFetch::runBackup()
 /// checksum verification, because they would all fail in the same way.
 void CopyFetch::detectChecksumFailure()
 {
-    if (!QFile::exists(m_places->stagingDirectory() + u"/global/pg_control"_s)
-        || std::exchange(m_isMasterDamaged, true))
+    if (!QFile::exists(m_directories->stagingDirectory() + u"/global/pg_control"_s)
+        || std::exchange(m_hasMasterChecksumFailures, true))
         return;
     qCWarning(lcDrivers).noquote()
         << u"%1: the master's data have damaged pages, named above -> copy them as they are"_s.arg(
@@ -207,17 +207,18 @@ void CopyFetch::detectChecksumFailure()
 
 void CopyFetch::installBackup()
 {
-    m_memory.setBroken(true); // The data are unusable until the backup is fully installed.
+    m_persistentState.setBroken(true); // The data are unusable until the backup is fully installed.
     if (!m_isOldDataCleared && !removeOrKeepOldData(true))
         return;
-    if (const Result<void> installed = m_places->install(); !installed) {
+    if (const Result<void> installed = m_directories->install(); !installed) {
         retryAfterError(installed.error());
         return;
     }
-    m_memory.setBroken(false);
-    m_isLastBackupUnproven = true;
-    removePaths(
-        m_keptDataPath.isEmpty() ? QStringList() : m_places->olderKeptDirectories(m_keptDataPath),
+    m_persistentState.setBroken(false);
+    m_isAwaitingStreamingAfterBackup = true;
+    removePaths(m_keptDataPath.isEmpty()
+            ? QStringList()
+            : m_directories->olderPreservedDataDirectories(m_keptDataPath),
         [this] { end(true); });
 }
 
@@ -225,14 +226,14 @@ bool CopyFetch::removeOrKeepOldData(bool hasRoom)
 {
     m_keptDataPath.clear();
     Result<void> done;
-    if (hasRoom && m_existingData != ExistingData::Behind && m_places->canKeepOldData()) {
-        const Result<QString> kept = m_places->keepOldData();
+    if (hasRoom && m_existingData != ExistingData::Behind && m_directories->canKeepOldData()) {
+        const Result<QString> kept = m_directories->keepOldData();
         if (kept)
             m_keptDataPath = *kept;
         else
             done = fail(kept.error());
     } else {
-        done = m_places->moveOldDataToTrash();
+        done = m_directories->moveOldDataToTrash();
     }
     if (!done)
         retryAfterError(done.error());
@@ -246,19 +247,19 @@ bool CopyFetch::removeOrKeepOldData(bool hasRoom)
 
 void CopyFetch::markStreaming()
 {
-    m_isLastBackupUnproven = false;
+    m_isAwaitingStreamingAfterBackup = false;
     m_consecutiveFailures = 0;
 }
 
 void CopyFetch::removeLeftovers()
 {
-    m_memory.setTablespaces(CopyPlaces::tablespacesOf(m_settings.dataFolder));
-    const Result<CopyPlaces> places
-        = CopyPlaces::find(m_settings.dataFolder, m_settings.owner, m_memory.tablespaces(), {});
+    m_persistentState.setTablespaces(CopyPlaces::tablespacesOf(m_settings.dataFolder));
+    const Result<CopyPlaces> places = CopyPlaces::find(
+        m_settings.dataFolder, m_settings.owner, m_persistentState.tablespaces(), {});
     const QStringList left = places ? places->leftovers() : QStringList();
     if (!left.isEmpty() && !m_cleanupProcess.isRunning())
-        m_cleanupProcess.start(m_toolSpec(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + left), u"rm"_s,
-            kBackupTimeout, [](const auto &) {});
+        m_cleanupProcess.start(m_makeToolSpec(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + left),
+            u"rm"_s, kBackupTimeout, [](const auto &) {});
 }
 
 void CopyFetch::removePaths(const QStringList &paths, const std::function<void()> &then)
@@ -276,7 +277,7 @@ void CopyFetch::pollProgress()
             if (!backup || !backup->isRunning || !m_progressTimer.isActive())
                 return;
             control::CopyRow progress{backup->streamedBytes, backup->totalBytes, {}};
-            const auto seconds = double((clusterNow() - m_copyingSince) / 1ms) / 1000;
+            const auto seconds = double((clusterNow() - m_backupStartedAt) / 1ms) / 1000;
             if (progress.doneBytes > 0 && progress.totalBytes > progress.doneBytes)
                 progress.secondsLeft
                     = qint64(seconds * double(progress.totalBytes - progress.doneBytes)
@@ -294,7 +295,7 @@ void CopyFetch::setProgress(const std::optional<control::CopyRow> &progress)
 void CopyFetch::runTool(const QStringList &argv, const QString &what,
     const std::function<void()> &then, const QList<QByteArray> &environment, bool isPgBasebackup)
 {
-    ChildSpec spec = m_toolSpec(argv);
+    ChildSpec spec = m_makeToolSpec(argv);
     spec.environment = withEnvironment(spec.environment, environment);
     m_tool.start(spec, what, kBackupTimeout,
         [this, what, then, isPgBasebackup](const Result<QStringList> &lines) {

@@ -84,13 +84,13 @@ public:
     void cancelCleanup() { m_cleanupProcess.cancel(); }
 
 Q_SIGNALS:
-    void ended(bool isFetched);
+    void ended(bool isBackupInstalled);
     void progressChanged();
     void troubleOccurred(const clustd::drivers::RepairTrouble &trouble);
 
 private:
     void planDirectories();
-    void makeRoom();
+    void freeDiskSpaceAndRunBackup();
     void reportDiskTooSmall();
     void runBackup();
     void detectChecksumFailure();
@@ -103,33 +103,33 @@ private:
         const QList<QByteArray> &environment = {}, bool isPgBasebackup = false);
     void reportAndRetry(const RepairTrouble &trouble);
     void retryAfterError(const Error &error);
-    void end(bool isFetched);
+    void end(bool isBackupInstalled);
     [[nodiscard]] bool usesCopyCommand() const;
 
     const PostgresqlSettings m_settings;
-    CopyMemory &m_memory;
+    CopyMemory &m_persistentState;
     PsqlSession &m_masterSession;
-    const ToolSpec m_toolSpec;
+    const ToolSpec m_makeToolSpec;
     /// The application_name by which this base backup is found in the master's statistics views.
     const QString m_applicationName;
     const QString m_driverName;
     Source m_source;
     ExistingData m_existingData = ExistingData::Behind;
-    std::optional<CopyPlaces> m_places;
+    std::optional<CopyPlaces> m_directories;
     bool m_isRunning = false;
     bool m_isCancelled = false;
-    bool m_isMasterDamaged = false;
+    bool m_hasMasterChecksumFailures = false;
     bool m_isOldDataCleared = false; ///< The old data have been deleted or moved aside.
     QString m_keptDataPath; ///< Where the old data were moved; empty if they were not kept.
     /// True from the installation of a base backup until the replica streams WAL, which proves that
     /// the backup was usable.
-    bool m_isLastBackupUnproven = false;
+    bool m_isAwaitingStreamingAfterBackup = false;
     quint64 m_consecutiveFailures = 0;
     ToolRun m_tool;
     ToolRun m_cleanupProcess;
     QTimer m_retryTimer;
     QTimer m_progressTimer;
-    Instant m_copyingSince{};
+    Instant m_backupStartedAt{};
     std::optional<control::CopyRow> m_progress;
 };
 

@@ -18,46 +18,46 @@ constexpr std::array<std::pair<CopyMemory::Role, const char *>, 3> kRoles{
 } // namespace
 
 CopyMemory::CopyMemory(const ProcessScope &scope, const QString &driver)
-    : m_historyNote(scope, driver, u"history"_s)
-    , m_positionBeforeRepairNote(scope, driver, u"touched"_s)
-    , m_divergenceNote(scope, driver, u"parted"_s)
-    , m_brokenNote(scope, driver, u"rewinding"_s)
-    , m_hadDataNote(scope, driver, u"copy"_s)
-    , m_tablespacesNote(scope, driver, u"tablespaces"_s)
-    , m_replaceNote(scope, driver, u"replace"_s)
+    : m_historyFile(scope, driver, u"history"_s)
+    , m_positionBeforeRepairFile(scope, driver, u"touched"_s)
+    , m_divergencePointFile(scope, driver, u"parted"_s)
+    , m_unusableDataMarker(scope, driver, u"rewinding"_s)
+    , m_hadDataMarker(scope, driver, u"copy"_s)
+    , m_tablespacePathsFile(scope, driver, u"tablespaces"_s)
+    , m_replacementRequestMarker(scope, driver, u"replace"_s)
 {
     // The history file holds the replication role, the system identifier and the write history, for
     // example "replica 7721968849635991634 5@50331648,7@83886080".
-    const QList<QByteArray> fields = m_historyNote.text().split(' ');
+    const QList<QByteArray> fields = m_historyFile.text().split(' ');
     for (const auto &[role, name] : kRoles) {
         if (fields.value(0) == name)
             m_role = role;
     }
     m_systemId = QString::fromLatin1(fields.value(1));
     m_history = WriteHistory::fromText(QString::fromLatin1(fields.value(2)));
-    if (m_positionBeforeRepairNote.isThere()) {
-        const QList<QByteArray> words = m_positionBeforeRepairNote.text().split(' ');
+    if (m_positionBeforeRepairFile.isThere()) {
+        const QList<QByteArray> words = m_positionBeforeRepairFile.text().split(' ');
         m_positionBeforeRepair
             = DataCopy{Term{words.value(0).toULongLong()}, words.value(1).toULongLong(), false};
     }
-    if (m_divergenceNote.isThere())
-        m_divergence = m_divergenceNote.text().toULongLong();
+    if (m_divergencePointFile.isThere())
+        m_divergencePoint = m_divergencePointFile.text().toULongLong();
 }
 
 void CopyMemory::setReplacementAsked(bool isAsked)
 {
     if (isAsked)
-        m_replaceNote.write();
+        m_replacementRequestMarker.write();
     else
-        m_replaceNote.remove();
+        m_replacementRequestMarker.remove();
 }
 
 void CopyMemory::record(Role role, const QString &system, const WriteHistory &history)
 {
     if (role == Role::Repaired || role == Role::Primary)
         setReplacementAsked(false);
-    if (!m_hadDataNote.isThere())
-        m_hadDataNote.write();
+    if (!m_hadDataMarker.isThere())
+        m_hadDataMarker.write();
     if (role == m_role && system == m_systemId && history == m_history)
         return;
     m_role = role;
@@ -65,7 +65,7 @@ void CopyMemory::record(Role role, const QString &system, const WriteHistory &hi
     m_history = history;
     for (const auto &[known, name] : kRoles) {
         if (known == role)
-            m_historyNote.write(name + (u' ' + system + u' ' + history.toText()).toLatin1());
+            m_historyFile.write(name + (u' ' + system + u' ' + history.toText()).toLatin1());
     }
 }
 
@@ -75,7 +75,7 @@ void CopyMemory::recordPositionBeforeRepair(DataCopy copy)
         return;
     copy.isWhole = false;
     m_positionBeforeRepair = copy;
-    m_positionBeforeRepairNote.write(
+    m_positionBeforeRepairFile.write(
         QByteArray::number(copy.token.value()) + ' ' + QByteArray::number(copy.offset));
 }
 
@@ -91,37 +91,37 @@ void CopyMemory::limitPositionBeforeRepair(const DataCopy &end)
 
 void CopyMemory::clearPositionBeforeRepair()
 {
-    m_positionBeforeRepairNote.remove();
+    m_positionBeforeRepairFile.remove();
     m_positionBeforeRepair.reset();
 }
 
 void CopyMemory::setDivergence(std::optional<quint64> from)
 {
-    if (std::exchange(m_divergence, from) == from)
+    if (std::exchange(m_divergencePoint, from) == from)
         return;
     if (from)
-        m_divergenceNote.write(QByteArray::number(*from));
+        m_divergencePointFile.write(QByteArray::number(*from));
     else
-        m_divergenceNote.remove();
+        m_divergencePointFile.remove();
 }
 
 void CopyMemory::setBroken(bool isBroken)
 {
     if (isBroken)
-        m_brokenNote.write();
-    else if (m_brokenNote.isThere())
-        m_brokenNote.remove();
+        m_unusableDataMarker.write();
+    else if (m_unusableDataMarker.isThere())
+        m_unusableDataMarker.remove();
 }
 
 QStringList CopyMemory::tablespaces() const
 {
-    return QFile::decodeName(m_tablespacesNote.text()).split(u'\n', Qt::SkipEmptyParts);
+    return QFile::decodeName(m_tablespacePathsFile.text()).split(u'\n', Qt::SkipEmptyParts);
 }
 
 void CopyMemory::setTablespaces(const QStringList &folders)
 {
     if (folders != tablespaces())
-        m_tablespacesNote.write(QFile::encodeName(folders.join(u'\n')));
+        m_tablespacePathsFile.write(QFile::encodeName(folders.join(u'\n')));
 }
 
 } // namespace clustd::drivers

@@ -58,17 +58,17 @@ public:
 
     /// The WAL position at which the local data diverge from the history of the cluster's masters.
     /// It is 0 if the data diverge at an unknown position, and empty if they do not diverge.
-    [[nodiscard]] std::optional<quint64> divergence() const { return m_divergence; }
+    [[nodiscard]] std::optional<quint64> divergence() const { return m_divergencePoint; }
     void setDivergence(std::optional<quint64> from);
 
     /// Whether the data must not be used, for example after an interrupted pg_rewind.
-    [[nodiscard]] bool isBroken() const { return m_brokenNote.isThere(); }
+    [[nodiscard]] bool isBroken() const { return m_unusableDataMarker.isThere(); }
     void setBroken(bool isBroken);
 
     /// Whether `clustd join --replace-data` has requested that a base backup replace the local
     /// data. The request is cleared when the data have been replaced, or when this machine becomes
     /// the primary.
-    [[nodiscard]] bool isReplacementAsked() const { return m_replaceNote.isThere(); }
+    [[nodiscard]] bool isReplacementAsked() const { return m_replacementRequestMarker.isThere(); }
     void setReplacementAsked(bool isAsked);
 
     /// The last known directories of the local tablespaces.
@@ -76,21 +76,21 @@ public:
     void setTablespaces(const QStringList &folders);
 
     /// Whether this machine has had data, and so may have acknowledged commits.
-    [[nodiscard]] bool hadData() const { return m_hadDataNote.isThere(); }
+    [[nodiscard]] bool hadData() const { return m_hadDataMarker.isThere(); }
 
 private:
-    const DriverNote m_historyNote;
-    const DriverNote m_positionBeforeRepairNote;
-    const DriverNote m_divergenceNote;
-    const DriverNote m_brokenNote;
-    const DriverNote m_hadDataNote;
-    const DriverNote m_tablespacesNote;
-    const DriverNote m_replaceNote;
+    const DriverNote m_historyFile;
+    const DriverNote m_positionBeforeRepairFile;
+    const DriverNote m_divergencePointFile;
+    const DriverNote m_unusableDataMarker;
+    const DriverNote m_hadDataMarker;
+    const DriverNote m_tablespacePathsFile;
+    const DriverNote m_replacementRequestMarker;
     Role m_role = Role::Unknown;
     QString m_systemId;
     WriteHistory m_history;
     std::optional<DataCopy> m_positionBeforeRepair;
-    std::optional<quint64> m_divergence;
+    std::optional<quint64> m_divergencePoint;
 };
 
 } // namespace clustd::drivers

@@ -139,7 +139,7 @@ Result<CopyPlaces> CopyPlaces::find(const QString &dataFolder, const std::option
     }
     const FileRights rights(owner);
     for (const Tablespace &one : std::as_const(places.m_tablespaces)) {
-        const QStringList there = places.contentsOf(one.path);
+        const QStringList there = places.databaseEntriesIn(one.path);
         if (!places.m_oldTablespaces.contains(one.path) && !there.isEmpty())
             return pathError(one.path,
                 u"a tablespace of the master belongs here, but there is %1, which clustd does not "
@@ -159,7 +159,7 @@ Result<CopyPlaces> CopyPlaces::find(const QString &dataFolder, const std::option
 
 /// Lists the database's entries in @p place, without clustd's staging and trash directories. In a
 /// tablespace, only this PostgreSQL version's subdirectory belongs to the database.
-QStringList CopyPlaces::contentsOf(const QString &place) const
+QStringList CopyPlaces::databaseEntriesIn(const QString &place) const
 {
     const bool isTablespace = place != m_dataDirectory && place != m_walDirectory;
     QStringList names
@@ -267,7 +267,7 @@ Result<void> CopyPlaces::moveOldDataToTrash() const
     if (!m_walDirectory.isEmpty())
         places += m_walDirectory;
     for (const QString &place : std::as_const(places)) {
-        const QStringList names = contentsOf(place);
+        const QStringList names = databaseEntriesIn(place);
         if (names.isEmpty())
             continue;
         Result<void> done = createDirectory(trashPathIn(place), m_owner);
@@ -286,7 +286,7 @@ Result<QString> CopyPlaces::keepOldData() const
     const QFileInfo data(m_dataDirectory);
     const std::optional<Account> keeper = keeperOf(parentDirectory(), m_owner);
     const FileRights rights(keeper);
-    if (contentsOf(m_dataDirectory).isEmpty())
+    if (databaseEntriesIn(m_dataDirectory).isEmpty())
         return QString();
     const QString kept = data.fileName() + u".replaced-"_s
         + QDateTime::currentDateTimeUtc().toString(u"yyyyMMdd-HHmmss"_s);
@@ -375,7 +375,7 @@ QStringList CopyPlaces::leftovers() const
     return found;
 }
 
-QStringList CopyPlaces::olderKeptDirectories(const QString &newest) const
+QStringList CopyPlaces::olderPreservedDataDirectories(const QString &newest) const
 {
     QStringList found;
     const QFileInfo data(m_dataDirectory);

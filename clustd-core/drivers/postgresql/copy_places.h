@@ -57,7 +57,10 @@ public:
     /// Whether the disks have room for the base backup in addition to the old data.
     [[nodiscard]] bool hasRoom() const { return fitsOnDisks(&QStorageInfo::bytesAvailable); }
     /// Whether the disks would have room for the base backup if they were empty.
-    [[nodiscard]] bool areLargeEnough() const { return fitsOnDisks(&QStorageInfo::bytesTotal); }
+    [[nodiscard]] bool areDisksLargeEnough() const
+    {
+        return fitsOnDisks(&QStorageInfo::bytesTotal);
+    }
     [[nodiscard]] bool hasTablespaces() const { return !m_tablespaces.isEmpty(); }
     /// Whether the old data can be kept by renaming the whole data directory.
     [[nodiscard]] bool canKeepOldData() const;
@@ -74,7 +77,7 @@ public:
     [[nodiscard]] QStringList leftovers() const;
     /// Lists the directories in which earlier repairs preserved old data of this same database. The
     /// directory @p newest is omitted.
-    [[nodiscard]] QStringList olderKeptDirectories(const QString &newest) const;
+    [[nodiscard]] QStringList olderPreservedDataDirectories(const QString &newest) const;
 
 private:
     CopyPlaces() = default;
@@ -92,7 +95,7 @@ private:
     /// root
     [[nodiscard]] Result<void> createDirectory(
         const QString &path, const std::optional<Account> &keeper) const;
-    [[nodiscard]] QStringList contentsOf(const QString &place) const;
+    [[nodiscard]] QStringList databaseEntriesIn(const QString &place) const;
 
     QString m_dataDirectory; ///< The canonical path, without symbolic links.
     QString m_walDirectory; ///< Empty if the WAL is inside the data directory.

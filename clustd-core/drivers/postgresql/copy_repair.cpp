@@ -44,22 +44,22 @@ CopyRepair::CopyRepair(const PostgresqlSettings &settings, const DataFolder &fol
     : QObject(parent)
     , m_settings(settings)
     , m_dataDirectory(folder)
-    , m_memory(memory)
+    , m_persistentState(memory)
     , m_masterSession(master)
-    , m_toolSpec(spec)
+    , m_makeToolSpec(spec)
     , m_driverName(driver)
     , m_tool(this)
     , m_retryTimer(this)
-    , m_fetch(settings, memory, master, spec, scope, driver, this)
+    , m_baseBackup(settings, memory, master, spec, scope, driver, this)
 {
     m_retryTimer.setSingleShot(true);
     connect(&m_tool, &ToolRun::said, this, [this](const QStringList &lines) {
         for (const QString &line : lines)
             qCInfo(lcOutput).noquote() << u"%1: %2"_s.arg(m_driverName, line);
     });
-    connect(&m_fetch, &CopyFetch::ended, this, &CopyRepair::end);
-    connect(&m_fetch, &CopyFetch::progressChanged, this, &CopyRepair::progressChanged);
-    connect(&m_fetch, &CopyFetch::troubleOccurred, this, &CopyRepair::troubleOccurred);
+    connect(&m_baseBackup, &CopyFetch::ended, this, &CopyRepair::end);
+    connect(&m_baseBackup, &CopyFetch::progressChanged, this, &CopyRepair::progressChanged);
+    connect(&m_baseBackup, &CopyFetch::troubleOccurred, this, &CopyRepair::troubleOccurred);
 }
 
 void CopyRepair::begin(const Source &source)
@@ -72,8 +72,8 @@ void CopyRepair::begin(const Source &source)
 void CopyRepair::cancel()
 {
     m_isCancelled = true;
-    if (m_fetch.isRunning())
-        m_fetch.cancel();
+    if (m_baseBackup.isRunning())
+        m_baseBackup.cancel();
     else if (m_tool.isRunning())
         m_tool.cancel();
     else
@@ -103,16 +103,16 @@ void CopyRepair::rewind(const Source &source, quint64 divergence)
 void CopyRepair::fetch(const Source &source, CopyFetch::ExistingData existingData)
 {
     begin(source);
-    m_fetch.start(source, existingData);
+    m_baseBackup.start(source, existingData);
 }
 
 void CopyRepair::setSource(const Source &source)
 {
     m_source = source;
-    m_fetch.setSource(source);
+    m_baseBackup.setSource(source);
     // Cancel a rewind that has not changed the data yet. Its divergence point applied to the
     // previous master, and must be determined again.
-    if (!m_fetch.isRunning() && !m_memory.isBroken())
+    if (!m_baseBackup.isRunning() && !m_persistentState.isBroken())
         cancel();
 }
 
@@ -144,7 +144,7 @@ void CopyRepair::dryRunRewind(quint64 divergence)
     // Remove standby.signal, because that file would prevent the crash recovery that pg_rewind
     // runs.
     (void)m_dataDirectory.setStandby(false);
-    m_tool.start(m_toolSpec(argv + QStringList{u"--dry-run"_s}), u"pg_rewind"_s, kRewindTimeout,
+    m_tool.start(m_makeToolSpec(argv + QStringList{u"--dry-run"_s}), u"pg_rewind"_s, kRewindTimeout,
         [=, this](const Result<QStringList> &lines) {
             const quint64 from = lines ? parseDivergence(*lines).value_or(0) : 0;
             const QString reason = lines ? lines->value(lines->size() - 1) : lines.error().text();
@@ -155,7 +155,7 @@ void CopyRepair::dryRunRewind(quint64 divergence)
                 const quint64 size = m_dataDirectory.walFileSize();
                 const WalFile next{0, size > 0 ? from / size * size : 0, size};
                 const auto rewind = [=, this] { runRewind(argv, from); };
-                if (size == 0 || hasArchive())
+                if (size == 0 || hasRestoreCommand())
                     rewind();
                 else
                     requireWalOnMaster(next.name().right(16), rewind);
@@ -172,9 +172,9 @@ void CopyRepair::dryRunRewind(quint64 divergence)
 
 void CopyRepair::runRewind(const QStringList &argv, quint64 divergence)
 {
-    m_memory.setBroken(true);
+    m_persistentState.setBroken(true);
     m_savedWal.emplace(m_dataDirectory.path(), m_settings.owner);
-    m_tool.start(m_toolSpec(argv), u"pg_rewind"_s, kRewindTimeout,
+    m_tool.start(m_makeToolSpec(argv), u"pg_rewind"_s, kRewindTimeout,
         [this, divergence](const Result<QStringList> &lines) {
             if (lines)
                 m_savedWal->restore(divergence, m_dataDirectory.walFileSize());
@@ -194,18 +194,18 @@ void CopyRepair::runRewind(const QStringList &argv, quint64 divergence)
 void CopyRepair::checkWalForRecovery()
 {
     const auto start = [this] {
-        m_memory.setBroken(false);
+        m_persistentState.setBroken(false);
         end(true);
     };
     const QString first = m_dataDirectory.firstWalFile();
-    if (first.isEmpty() || hasArchive()
+    if (first.isEmpty() || hasRestoreCommand()
         || QFileInfo::exists(m_dataDirectory.path() + u"/pg_wal/"_s + first))
         start();
     else
         requireWalOnMaster(first, start);
 }
 
-bool CopyRepair::hasArchive() const
+bool CopyRepair::hasRestoreCommand() const
 {
     return !ServerConfig(m_settings.fileOfServer()).value(u"restore_command"_s).isEmpty();
 }
@@ -229,7 +229,7 @@ void CopyRepair::fallBackToBaseBackup(const QString &reason)
     qCWarning(lcDrivers).noquote()
         << u"%1: pg_rewind cannot bring it back (%2) -> fetch the data anew"_s.arg(
                m_driverName, reason);
-    m_fetch.start(m_source, CopyFetch::ExistingData::Diverged);
+    m_baseBackup.start(m_source, CopyFetch::ExistingData::Diverged);
 }
 
 } // namespace clustd::drivers

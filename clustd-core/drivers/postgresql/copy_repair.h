@@ -36,11 +36,11 @@ public:
     /// The progress of the running base backup; empty if no backup is running.
     [[nodiscard]] const std::optional<control::CopyRow> &progress() const
     {
-        return m_fetch.progress();
+        return m_baseBackup.progress();
     }
-    void markStreaming() { m_fetch.markStreaming(); }
-    void removeLeftovers() { m_fetch.removeLeftovers(); }
-    void cancelCleanup() { m_fetch.cancelCleanup(); }
+    void markStreaming() { m_baseBackup.markStreaming(); }
+    void removeLeftovers() { m_baseBackup.removeLeftovers(); }
+    void cancelCleanup() { m_baseBackup.cancelCleanup(); }
 
 Q_SIGNALS:
     /// Emitted when the repair has finished or was cancelled.
@@ -55,7 +55,7 @@ private:
     void dryRunRewind(quint64 divergence);
     void runRewind(const QStringList &argv, quint64 divergence);
     void checkWalForRecovery();
-    [[nodiscard]] bool hasArchive() const;
+    [[nodiscard]] bool hasRestoreCommand() const;
     /// Calls @p then if the master still has a given WAL file, and takes a base backup otherwise.
     /// @param nameEnd the whole WAL file name, or its last 16 digits to accept any timeline
     void requireWalOnMaster(const QString &nameEnd, const std::function<void()> &then);
@@ -65,9 +65,9 @@ private:
 
     const PostgresqlSettings m_settings;
     const DataFolder &m_dataDirectory;
-    CopyMemory &m_memory;
+    CopyMemory &m_persistentState;
     PsqlSession &m_masterSession;
-    const CopyFetch::ToolSpec m_toolSpec;
+    const CopyFetch::ToolSpec m_makeToolSpec;
     const QString m_driverName;
     Source m_source;
     /// Keeps pg_rewind from destroying WAL files that the replica needs. Set only while pg_rewind
@@ -77,7 +77,7 @@ private:
     bool m_isCancelled = false;
     ToolRun m_tool;
     QTimer m_retryTimer;
-    CopyFetch m_fetch;
+    CopyFetch m_baseBackup;
 };
 
 } // namespace clustd::drivers

@@ -94,15 +94,16 @@ void DiskProbe::begin(Duration hangTimeout)
 
 Duration DiskProbe::pendingWriteAge() const
 {
-    return m_round && !m_round->isFinished ? clusterNow() - m_roundStartedAt : Duration::zero();
+    return m_writeRound && !m_writeRound->isFinished ? clusterNow() - m_writeRoundStartedAt
+                                                     : Duration::zero();
 }
 
 QString DiskProbe::hangDescription() const
 {
-    if (!m_round)
+    if (!m_writeRound)
         return {};
-    const std::lock_guard lock(m_round->mutex);
-    return u"the disk of %1 takes no writes"_s.arg(m_round->folder);
+    const std::lock_guard lock(m_writeRound->mutex);
+    return u"the disk of %1 takes no writes"_s.arg(m_writeRound->folder);
 }
 
 void DiskProbe::poll()
@@ -113,20 +114,20 @@ void DiskProbe::poll()
                     + u". This machine cannot be the primary until the disk responds. To fix: "
                       u"check the storage, and whether a backup has frozen it"_s
                       : QString());
-    if (m_round && !m_round->isFinished)
+    if (m_writeRound && !m_writeRound->isFinished)
         return;
     if (!m_isEnabled && !m_isAlarmRaised)
         m_timer.stop();
-    if (!m_isEnabled || clusterNow() - m_roundStartedAt < kDiskWriteInterval)
+    if (!m_isEnabled || clusterNow() - m_writeRoundStartedAt < kDiskWriteInterval)
         return;
-    m_roundStartedAt = clusterNow();
-    m_round = std::make_shared<WriteRound>();
-    m_round->folder = m_dataFolder;
+    m_writeRoundStartedAt = clusterNow();
+    m_writeRound = std::make_shared<WriteRound>();
+    m_writeRound->folder = m_dataFolder;
     try {
-        std::thread(&WriteRound::run, m_round, m_dataFolder).detach();
+        std::thread(&WriteRound::run, m_writeRound, m_dataFolder).detach();
     } catch (
         const std::system_error &) { // Failing to start a thread does not indicate a disk fault.
-        m_round.reset();
+        m_writeRound.reset();
     }
 }
 

@@ -51,8 +51,8 @@ private:
     bool m_isAlarmRaised = false;
     /// The state of the latest round of test writes. It is shared with the writing thread, which
     /// may outlive this object.
-    std::shared_ptr<WriteRound> m_round;
-    Instant m_roundStartedAt{};
+    std::shared_ptr<WriteRound> m_writeRound;
+    Instant m_writeRoundStartedAt{};
     QTimer m_timer;
 };
 

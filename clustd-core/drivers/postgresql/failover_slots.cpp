@@ -15,7 +15,7 @@ constexpr std::chrono::milliseconds kStandbySlotsPollInterval = 500ms;
 
 FailoverSlots::FailoverSlots(PsqlSession &server, QObject *parent)
     : QObject(parent)
-    , m_server(server)
+    , m_localSession(server)
     , m_timer(this)
 {
     connect(&m_timer, &QTimer::timeout, this, &FailoverSlots::updateStandbySlots);
@@ -28,12 +28,12 @@ void FailoverSlots::begin()
 
 void FailoverSlots::updateStandbySlots()
 {
-    m_server.ask(queries::standbySlotsChange(), 5s,
+    m_localSession.ask(queries::standbySlotsChange(), 5s,
         [this](const Result<queries::StandbySlotsChange> &change) {
             if (!change || !change->isNeeded || !m_timer.isActive())
                 return;
             const QString &names = change->names;
-            m_server.ask(names.isEmpty()
+            m_localSession.ask(names.isEmpty()
                     ? u"ALTER SYSTEM RESET synchronized_standby_slots; SELECT pg_reload_conf();"_s
                     : u"ALTER SYSTEM SET synchronized_standby_slots = %1; SELECT pg_reload_conf();"_s
                           .arg(names),

@@ -27,7 +27,7 @@ public:
 private:
     void updateStandbySlots();
 
-    PsqlSession &m_server;
+    PsqlSession &m_localSession;
     QTimer m_timer;
 };
 

@@ -27,7 +27,7 @@ LocalDatabase::LocalDatabase(const DriverConfig &driver, ProcessScope scope)
     const QList<ExclusiveResource> resources = driver.type->owned(driver.own);
     for (const ExclusiveResource &resource : resources) {
         if (resource.kind == ExclusiveResource::Kind::Unit)
-            m_unit = resource.name;
+            m_systemdUnit = resource.name;
     }
 }
 
@@ -85,15 +85,16 @@ Result<void> LocalDatabase::handBack() const
     const QString startFile = QFileInfo(m_settings.configFile).path() + u"/start.conf"_s;
     if (isDebianCluster && QFileInfo::exists(startFile))
         commands += asOwner + QStringList{u"sed"_s, u"-i"_s, u"s/^manual/auto/"_s, startFile};
-    if (!m_unit.isEmpty()) {
-        commands += isDebianCluster ? QStringList{u"systemctl"_s, u"start"_s, m_unit}
-                                    : QStringList{u"systemctl"_s, u"enable"_s, u"--now"_s, m_unit};
+    if (!m_systemdUnit.isEmpty()) {
+        commands += isDebianCluster
+            ? QStringList{u"systemctl"_s, u"start"_s, m_systemdUnit}
+            : QStringList{u"systemctl"_s, u"enable"_s, u"--now"_s, m_systemdUnit};
     }
     for (const QStringList &command : std::as_const(commands)) {
         if (const Result<QString> done = runProgram(command); !done)
             return fail(done.error());
     }
-    if (m_unit.isEmpty() && !folder.isServed())
+    if (m_systemdUnit.isEmpty() && !folder.isServed())
         return fail(ErrorCode::System, name(), u"no unit of the system starts it"_s,
             u"start it yourself; it is a primary"_s);
     return {};
@@ -112,14 +113,15 @@ Result<void> LocalDatabase::awaitConnections(const QString &host) const
 
 void LocalDatabase::resetSystemUnit() const
 {
-    if (m_unit.isEmpty())
+    if (m_systemdUnit.isEmpty())
         return;
     const auto hasEnded = [this] {
-        const Result<QString> state = systemctl({u"show"_s, u"-P"_s, u"ActiveState"_s, m_unit});
+        const Result<QString> state
+            = systemctl({u"show"_s, u"-P"_s, u"ActiveState"_s, m_systemdUnit});
         return !state || *state == u"inactive" || *state == u"failed";
     };
     static_cast<void>(waitUntil(hasEnded, 15s));
-    static_cast<void>(systemctl({u"reset-failed"_s, m_unit}));
+    static_cast<void>(systemctl({u"reset-failed"_s, m_systemdUnit}));
 }
 
 void LocalDatabase::setReplacementRequested(bool isRequested) const
@@ -149,10 +151,10 @@ std::optional<QString> LocalDatabase::readAccessFile() const
 
 QStringList LocalDatabase::accessRules() const
 {
-    const QStringList rules = portableRules(readAccessFile().value_or(QString()));
+    const QStringList rules = portableHbaRules(readAccessFile().value_or(QString()));
     // Skip the two rules that clustd adds at the top of pg_hba.conf. They are recognized by the
     // second rule, because the first contains the name of the database's user, which varies.
-    const QStringList clustdRules = portableRules(accessLines(u"postgres"_s));
+    const QStringList clustdRules = portableHbaRules(accessLines(u"postgres"_s));
     return rules.value(clustdRules.size() - 1) == clustdRules.last() ? rules.mid(clustdRules.size())
                                                                      : rules;
 }
@@ -162,7 +164,7 @@ QStringList LocalDatabase::missingAccessRules(const QStringList &rules) const
     const std::optional<QString> text = readAccessFile();
     if (!text || m_settings.hbaFile.startsWith(m_settings.dataFolder + u'/'))
         return {};
-    return mergeRules(*text, rules).added;
+    return mergeHbaRules(*text, rules).added;
 }
 
 Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
@@ -170,7 +172,7 @@ Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
     const std::optional<QString> before = readAccessFile();
     if (!before || missingAccessRules(rules).isEmpty())
         return {};
-    const QByteArray text = mergeRules(*before, rules).text.toLatin1();
+    const QByteArray text = mergeHbaRules(*before, rules).text.toLatin1();
     const std::optional<Account> account = accessFileAccount();
     const FileRights rights(account);
     const QFileInfo present(QFileInfo(m_settings.hbaFile).canonicalFilePath());

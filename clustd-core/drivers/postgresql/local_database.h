@@ -52,7 +52,7 @@ private:
     QString m_driverName;
     PostgresqlSettings m_settings;
     /// The distribution's systemd unit for this PostgreSQL server; empty if there is none.
-    QString m_unit;
+    QString m_systemdUnit;
 };
 
 } // namespace clustd::drivers

@@ -80,9 +80,9 @@ Query<PrimaryHealth> primaryHealth()
         result.failingArchiver = rows.value(0);
         RowReader failures(rows.value(1));
         result.checksumFailures = failures.integer();
-        result.weakCommitScopes = rows.mid(2);
+        result.weakSynchronousCommitScopes = rows.mid(2);
         if (rows.size() > 2 && rows.constLast().startsWith(u'/'))
-            result.weakCommitFile = result.weakCommitScopes.takeLast();
+            result.weakSynchronousCommitFile = result.weakSynchronousCommitScopes.takeLast();
         return failures.ifComplete(result);
     };
     return {sql, parse};
@@ -116,7 +116,7 @@ Query<QByteArray> autoConf()
     return {u"SELECT encode(pg_read_binary_file('postgresql.auto.conf'), 'hex');"_s, parse};
 }
 
-Query<ComparedSettings> comparedSettings()
+Query<FailoverRelevantSettings> failoverRelevantSettings()
 {
     const QString sql
         = u"SELECT 'set', name, CASE WHEN pending_restart THEN '?' WHEN name = 'archive_mode' THEN "
@@ -126,10 +126,10 @@ Query<ComparedSettings> comparedSettings()
           u"'port', 'shared_preload_libraries', 'ssl', 'wal_level'); SELECT 'rule', concat_ws(' ', "
           u"type, array_to_string(database, ','), array_to_string(user_name, ','), address, "
           u"netmask, auth_method) FROM pg_hba_file_rules() WHERE error IS NULL;"_s;
-    const auto parse = [](const QStringList &rows) -> std::optional<ComparedSettings> {
+    const auto parse = [](const QStringList &rows) -> std::optional<FailoverRelevantSettings> {
         if (rows.isEmpty())
             return std::nullopt;
-        ComparedSettings result;
+        FailoverRelevantSettings result;
         for (const QString &line : rows) {
             RowReader row(line);
             const QString kind = row.text();

@@ -31,10 +31,10 @@ struct PrimaryHealth
     /// The scopes ("all roles" or "database NAME") in which synchronous_commit is set so that
     /// commits do not wait for a replica's disk. Values set for a single role or session are not
     /// listed.
-    QStringList weakCommitScopes;
+    QStringList weakSynchronousCommitScopes;
     /// The configuration file that sets synchronous_commit to a level weaker than `on`; empty if no
     /// file does.
-    QString weakCommitFile;
+    QString weakSynchronousCommitFile;
 };
 [[nodiscard]] Query<PrimaryHealth> primaryHealth();
 
@@ -47,7 +47,7 @@ struct PrimaryHealth
 
 /// The settings and access rules that are compared between a replica and its primary. Clients and
 /// WAL archiving rely on them being the same after a failover.
-struct ComparedSettings
+struct FailoverRelevantSettings
 {
     /// The setting values by name. Settings that are disabled or wait for a restart are omitted.
     QMap<QString, QString> values;
@@ -55,7 +55,7 @@ struct ComparedSettings
     /// contain passwords.
     QStringList accessRules;
 };
-[[nodiscard]] Query<ComparedSettings> comparedSettings();
+[[nodiscard]] Query<FailoverRelevantSettings> failoverRelevantSettings();
 
 struct Slot
 {

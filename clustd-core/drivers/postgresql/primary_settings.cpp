@@ -17,8 +17,8 @@ constexpr qsizetype kRulesListedMax = 3;
 
 /// Returns the pg_hba.conf rules that are in @p settings but not in @p others. Each rule is quoted
 /// for use in a message.
-QStringList rulesMissingFrom(
-    const queries::ComparedSettings &settings, const queries::ComparedSettings &others)
+QStringList rulesMissingFrom(const queries::FailoverRelevantSettings &settings,
+    const queries::FailoverRelevantSettings &others)
 {
     QStringList rules;
     for (const QString &rule : settings.accessRules) {
@@ -69,16 +69,16 @@ DataFolder::Own autoConfChangesToApply(
 PrimarySettings::PrimarySettings(PsqlSession &server, const DataFolder &folder,
     const ProcessScope &scope, QString driver, QObject *parent)
     : QObject(parent)
-    , m_server(server)
-    , m_folder(folder)
-    , m_driver(std::move(driver))
-    , m_lastSeenAutoConf(scope, m_driver, u"settings"_s)
+    , m_localSession(server)
+    , m_dataDirectory(folder)
+    , m_driverName(std::move(driver))
+    , m_lastSeenAutoConfFile(scope, m_driverName, u"settings"_s)
 {
 }
 
 void PrimarySettings::recordCopiedFrom(const QString &master)
 {
-    m_lastSeenAutoConf.write(master.toUtf8() + '\n' + m_folder.autoConfText());
+    m_lastSeenAutoConfFile.write(master.toUtf8() + '\n' + m_dataDirectory.autoConfText());
 }
 
 void PrimarySettings::end()
@@ -92,14 +92,15 @@ void PrimarySettings::syncFromPrimary(const QString &master, PsqlSession &primar
         if (file)
             applyAutoConfChanges(master, *file);
     });
-    using Compared = Result<queries::ComparedSettings>;
-    primary.ask(queries::comparedSettings(), 5s, [this](const Compared &theirs) {
+    using Compared = Result<queries::FailoverRelevantSettings>;
+    primary.ask(queries::failoverRelevantSettings(), 5s, [this](const Compared &theirs) {
         if (!theirs)
             return;
-        m_server.ask(queries::comparedSettings(), 5s, [this, theirs](const Compared &own) {
-            if (own)
-                compare(*theirs, *own);
-        });
+        m_localSession.ask(
+            queries::failoverRelevantSettings(), 5s, [this, theirs](const Compared &own) {
+                if (own)
+                    compare(*theirs, *own);
+            });
     });
 }
 
@@ -109,33 +110,33 @@ void PrimarySettings::syncFromPrimary(const QString &master, PsqlSession &primar
 void PrimarySettings::applyAutoConfChanges(const QString &master, const QByteArray &file)
 {
     const QByteArray head = master.toUtf8() + '\n';
-    const QByteArray seen = m_lastSeenAutoConf.text();
+    const QByteArray seen = m_lastSeenAutoConfFile.text();
     if (seen == head + file)
         return;
     const DataFolder::Own changes = seen.startsWith(head)
         ? autoConfChangesToApply(ServerConfig::fromText(seen.mid(head.size())),
-            ServerConfig::fromText(file), ServerConfig::fromText(m_folder.autoConfText()))
+            ServerConfig::fromText(file), ServerConfig::fromText(m_dataDirectory.autoConfText()))
         : DataFolder::Own();
     if (!changes.isEmpty()) {
-        if (const Result<void> written = m_folder.setOwn(changes); !written) {
-            qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(m_driver, written.error().text());
+        if (const Result<void> written = m_dataDirectory.setOwn(changes); !written) {
+            qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(m_driverName, written.error().text());
             return;
         }
         qCInfo(lcDrivers).noquote() << u"%1: ALTER SYSTEM on %2 has changed %3 -> here too"_s.arg(
-            m_driver, master, changes.keys().join(u", "_s));
-        m_server.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
+            m_driverName, master, changes.keys().join(u", "_s));
+        m_localSession.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     }
-    m_lastSeenAutoConf.write(head + file);
+    m_lastSeenAutoConfFile.write(head + file);
 }
 
 void PrimarySettings::compare(
-    const queries::ComparedSettings &theirs, const queries::ComparedSettings &own)
+    const queries::FailoverRelevantSettings &theirs, const queries::FailoverRelevantSettings &own)
 {
     // Reload the local server when its pg_hba.conf has changed, because no systemd unit does that.
     // The query reports the rules in the file, which are not active until a reload.
     if (const QStringList rules = rulesMissingFrom(own, {});
         std::exchange(m_loadedAccessRules, rules) != rules)
-        m_server.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
+        m_localSession.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     QStringList texts;
     if (const QStringList lacking = rulesMissingFrom(theirs, own); !lacking.isEmpty())
         texts += u"pg_hba.conf here lacks the primary's %1, so clients may be refused after a "

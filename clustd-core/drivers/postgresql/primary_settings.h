@@ -48,15 +48,16 @@ Q_SIGNALS:
 
 private:
     void applyAutoConfChanges(const QString &master, const QByteArray &file);
-    void compare(const queries::ComparedSettings &theirs, const queries::ComparedSettings &own);
+    void compare(const queries::FailoverRelevantSettings &theirs,
+        const queries::FailoverRelevantSettings &own);
     void reportDifferences(const QString &what);
 
-    PsqlSession &m_server;
-    const DataFolder &m_folder;
-    const QString m_driver;
+    PsqlSession &m_localSession;
+    const DataFolder &m_dataDirectory;
+    const QString m_driverName;
     /// A state file with the master's name on the first line, followed by the master's
     /// postgresql.auto.conf as it was last read.
-    const DriverNote m_lastSeenAutoConf;
+    const DriverNote m_lastSeenAutoConfFile;
     QStringList m_loadedAccessRules; ///< The rules in the local pg_hba.conf at the last reload.
     QString m_reportedDifferences;
 };

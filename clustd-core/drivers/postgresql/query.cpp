@@ -5,12 +5,12 @@ namespace clustd::drivers {
 Query<bool> booleanQuery(const QString &sql)
 {
     return {sql, [](const QStringList &rows) {
-                RowReader row = RowReader::ofOnlyRow(rows);
+                RowReader row = RowReader::fromSingleRow(rows);
                 return row.ifComplete(row.boolean());
             }};
 }
 
-RowReader RowReader::ofOnlyRow(const QStringList &rows)
+RowReader RowReader::fromSingleRow(const QStringList &rows)
 {
     RowReader reader(rows.value(0));
     reader.m_isValid = rows.size() == 1;

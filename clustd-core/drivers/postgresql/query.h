@@ -42,7 +42,7 @@ public:
     }
     /// Returns a reader for a result that must have exactly one row. If @p rows has any other size,
     /// the reader's isComplete() always returns false.
-    [[nodiscard]] static RowReader ofOnlyRow(const QStringList &rows);
+    [[nodiscard]] static RowReader fromSingleRow(const QStringList &rows);
 
     [[nodiscard]] QString text();
     /// The rest of the row, for a last column that may contain '|'.

@@ -18,7 +18,7 @@ constexpr Duration kReplayWatchDurationMin = 2s;
 
 ReplayWatch::ReplayWatch(PsqlSession &server, QObject *parent)
     : QObject(parent)
-    , m_server(server)
+    , m_localSession(server)
     , m_timer(this)
 {
     connect(&m_timer, &QTimer::timeout, this, &ReplayWatch::pollReplay);
@@ -36,11 +36,12 @@ void ReplayWatch::pollReplay()
 {
     if (std::exchange(m_isQueryPending, true))
         return;
-    m_server.ask(queries::unblockReplay(m_masterHost), 5s, [this](const Result<bool> &isBlocked) {
-        m_isQueryPending = false;
-        if (!isBlocked || (!*isBlocked && clusterNow() >= m_pollUntil))
-            end();
-    });
+    m_localSession.ask(
+        queries::unblockReplay(m_masterHost), 5s, [this](const Result<bool> &isBlocked) {
+            m_isQueryPending = false;
+            if (!isBlocked || (!*isBlocked && clusterNow() >= m_pollUntil))
+                end();
+        });
 }
 
 } // namespace clustd::drivers

@@ -30,7 +30,7 @@ public:
 private:
     void pollReplay();
 
-    PsqlSession &m_server;
+    PsqlSession &m_localSession;
     QString m_masterHost;
     Instant m_pollUntil{};
     bool m_isQueryPending = false;

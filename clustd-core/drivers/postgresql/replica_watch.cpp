@@ -21,10 +21,10 @@ constexpr qint64 kMiB = 1 << 20;
 ReplicaWatch::ReplicaWatch(
     const ProcessScope &scope, const QString &driver, quint64 maxLag, QObject *parent)
     : QObject(parent)
-    , m_lateMarker(scope, driver, u"late"_s)
+    , m_maxLagExceededMarker(scope, driver, u"late"_s)
     , m_localMachine(scope.node)
     , m_maxLag(qint64(maxLag))
-    , m_isLate(m_lateMarker.isThere())
+    , m_isMaxLagExceeded(m_maxLagExceededMarker.isThere())
 {
 }
 
@@ -51,18 +51,19 @@ void ReplicaWatch::updateLag(const Progress &progress)
         = progress.isReplica ? std::nullopt : std::optional(wholeMiB(progress.received));
     const bool isLate = progress.isReplica && end - m_walEnd > m_maxLag;
     const bool hasDelayChanged
-        = std::exchange(m_isDelayed, progress.isDelayed) != progress.isDelayed;
-    if (lag == m_lag && written == m_written && isLate == m_isLate && !hasDelayChanged)
+        = std::exchange(m_isReplayDelayed, progress.isDelayed) != progress.isDelayed;
+    if (lag == m_lag && written == m_primaryWalPosition && isLate == m_isMaxLagExceeded
+        && !hasDelayChanged)
         return;
     // Store on disk whether the replica lags too far to be a candidate in elections (rule D6).
     // After a restart the master may be gone, and the lag could not be measured again.
-    if (isLate && !m_isLate)
-        m_lateMarker.write();
-    else if (!isLate && m_isLate)
-        m_lateMarker.remove();
+    if (isLate && !m_isMaxLagExceeded)
+        m_maxLagExceededMarker.write();
+    else if (!isLate && m_isMaxLagExceeded)
+        m_maxLagExceededMarker.remove();
     m_lag = lag;
-    m_written = written;
-    m_isLate = isLate;
+    m_primaryWalPosition = written;
+    m_isMaxLagExceeded = isLate;
     Q_EMIT lagChanged();
 }
 
@@ -71,9 +72,9 @@ void ReplicaWatch::pause()
     m_notStreamingReason.clear();
     recordStreaming(true);
     updateReplayAlarm({});
-    const bool wasKnown = m_lag || m_written;
+    const bool wasKnown = m_lag || m_primaryWalPosition;
     m_lag.reset();
-    m_written.reset();
+    m_primaryWalPosition.reset();
     if (wasKnown)
         Q_EMIT lagChanged();
 }
@@ -83,11 +84,11 @@ void ReplicaWatch::recordStreaming(bool isReceiving)
 {
     const Instant now = clusterNow();
     if (isReceiving || m_topology.master.isEmpty() || m_topology.master == m_localMachine)
-        m_receivedAt = now;
+        m_lastReceiveProgressAt = now;
     if (isReceiving)
         m_notStreamingReason.clear();
-    const QString text = now - m_receivedAt < kNotStreamingAlarmDelay ? QString()
-        : m_isDelayed
+    const QString text = now - m_lastReceiveProgressAt < kNotStreamingAlarmDelay ? QString()
+        : m_isReplayDelayed
         ? u"the replica here first replays what it has, with the delay that its settings ask for; until then it receives nothing from "_s
             + m_topology.master
         : m_notStreamingReason.isEmpty()
@@ -95,7 +96,7 @@ void ReplicaWatch::recordStreaming(bool isReceiving)
           u"server's log"_s.arg(m_topology.master)
         : u"the replica here receives nothing from %1: %2"_s.arg(
             m_topology.master, m_notStreamingReason);
-    if (std::exchange(m_reportedNotStreaming, text) != text)
+    if (std::exchange(m_notStreamingAlarmText, text) != text)
         Q_EMIT alarmed(u"replica-not-streaming"_s, text);
 }
 
@@ -105,11 +106,12 @@ void ReplicaWatch::updateReplayAlarm(const Progress &progress)
 {
     const Instant now = clusterNow();
     const bool isHeld = !progress.replayBlocker.isEmpty() && progress.replayed < progress.received;
-    if (!isHeld || std::exchange(m_replayed, progress.replayed) != progress.replayed)
-        m_replayedAt = now;
-    const QString text
-        = now - m_replayedAt < kReplayBlockedAlarmDelay ? QString() : progress.replayBlocker;
-    if (std::exchange(m_reportedReplayBlocker, text) != text)
+    if (!isHeld || std::exchange(m_replayedPosition, progress.replayed) != progress.replayed)
+        m_lastReplayProgressAt = now;
+    const QString text = now - m_lastReplayProgressAt < kReplayBlockedAlarmDelay
+        ? QString()
+        : progress.replayBlocker;
+    if (std::exchange(m_replayBlockedAlarmText, text) != text)
         Q_EMIT alarmed(u"replay-held-up"_s, text);
 }
 

@@ -46,14 +46,17 @@ public:
     /// The replay lag in bytes; nothing if the server is not a replica or the lag is unknown.
     [[nodiscard]] std::optional<qint64> lag() const { return m_lag; }
     /// The WAL position that the server has written, if it is a primary.
-    [[nodiscard]] std::optional<qint64> written() const { return m_written; }
+    [[nodiscard]] std::optional<qint64> written() const { return m_primaryWalPosition; }
     /// Whether the replica was last known to lag behind the master by more than the configured
     /// max_lag. The value is kept when the master becomes unreachable.
-    [[nodiscard]] bool isLate() const { return m_isLate; }
+    [[nodiscard]] bool isLate() const { return m_isMaxLagExceeded; }
     /// Whether the replica is configured to delay its replay.
-    [[nodiscard]] bool isDelayed() const { return m_isDelayed; }
+    [[nodiscard]] bool isDelayed() const { return m_isReplayDelayed; }
     /// How long the replica has failed to receive WAL although it should be streaming.
-    [[nodiscard]] Duration timeWithoutProgress() const { return clusterNow() - m_receivedAt; }
+    [[nodiscard]] Duration timeWithoutProgress() const
+    {
+        return clusterNow() - m_lastReceiveProgressAt;
+    }
 
 Q_SIGNALS:
     void lagChanged();
@@ -64,21 +67,21 @@ private:
     void updateLag(const Progress &progress);
     void updateReplayAlarm(const Progress &progress);
 
-    const DriverNote m_lateMarker;
+    const DriverNote m_maxLagExceededMarker;
     const QString m_localMachine;
     const qint64 m_maxLag;
     Topology m_topology;
     std::optional<qint64> m_lag;
-    std::optional<qint64> m_written;
-    bool m_isLate = false;
-    bool m_isDelayed = false;
+    std::optional<qint64> m_primaryWalPosition;
+    bool m_isMaxLagExceeded = false;
+    bool m_isReplayDelayed = false;
     qint64 m_walEnd = 0; ///< The greater of the received and replayed positions at the last poll.
-    qint64 m_replayed = 0;
-    Instant m_receivedAt = clusterNow();
-    Instant m_replayedAt = clusterNow();
+    qint64 m_replayedPosition = 0;
+    Instant m_lastReceiveProgressAt = clusterNow();
+    Instant m_lastReplayProgressAt = clusterNow();
     QString m_notStreamingReason;
-    QString m_reportedNotStreaming;
-    QString m_reportedReplayBlocker;
+    QString m_notStreamingAlarmText;
+    QString m_replayBlockedAlarmText;
 };
 
 } // namespace clustd::drivers

@@ -23,7 +23,7 @@ Query<Progress> progress()
           u"current_setting('recovery_min_apply_delay') <> '0' FROM (SELECT pg_is_in_recovery() "
           u"AS r) s LEFT JOIN pg_stat_wal_receiver ON true;"_s.arg(kIsReplayBlocked, kIsStreaming);
     const auto parse = [](const QStringList &rows) {
-        RowReader row = RowReader::ofOnlyRow(rows);
+        RowReader row = RowReader::fromSingleRow(rows);
         return row.ifComplete(Progress{.isReplica = row.boolean(),
             .isStreaming = row.boolean(),
             .received = row.integer(),
@@ -42,9 +42,9 @@ Query<LocalPosition> localPosition()
         = u"SELECT r, coalesce(CASE WHEN r THEN pg_last_wal_receive_lsn() END - '0/0', 0), "
           u"coalesce(CASE WHEN r THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() "
           u"END - '0/0', 0), %1, CASE WHEN r THEN pg_is_wal_replay_paused() ELSE false END FROM "
-          u"(SELECT pg_is_in_recovery() AS r) s;"_s.arg(kHistoryInTables);
+          u"(SELECT pg_is_in_recovery() AS r) s;"_s.arg(kStoredWriteHistorySql);
     const auto parse = [](const QStringList &rows) {
-        RowReader row = RowReader::ofOnlyRow(rows);
+        RowReader row = RowReader::fromSingleRow(rows);
         return row.ifComplete(LocalPosition{.isReplica = row.boolean(),
             .received = row.position(),
             .replayed = row.position(),
@@ -59,9 +59,9 @@ Query<MasterState> masterState()
     const QString sql
         = u"SELECT %1, NOT pg_is_in_recovery(), system_identifier, coalesce(CASE WHEN NOT "
           u"pg_is_in_recovery() THEN pg_current_wal_flush_lsn() END - '0/0', 0) FROM "
-          u"pg_control_system();"_s.arg(kHistoryInTables);
+          u"pg_control_system();"_s.arg(kStoredWriteHistorySql);
     const auto parse = [](const QStringList &rows) {
-        RowReader row = RowReader::ofOnlyRow(rows);
+        RowReader row = RowReader::fromSingleRow(rows);
         return row.ifComplete(MasterState{.history = WriteHistory::fromText(row.text()),
             .isPromoted = row.boolean(),
             .systemIdentifier = QString::number(row.integer()),
@@ -74,9 +74,9 @@ Query<TenureStart> tenureStart()
 {
     const QString sql
         = u"SELECT coalesce(pg_last_wal_replay_lsn(), pg_current_wal_lsn()) - '0/0', %1;"_s.arg(
-            kHistoryInTables);
+            kStoredWriteHistorySql);
     const auto parse = [](const QStringList &rows) {
-        RowReader row = RowReader::ofOnlyRow(rows);
+        RowReader row = RowReader::fromSingleRow(rows);
         return row.ifComplete(TenureStart{
             .position = row.position(), .history = WriteHistory::fromText(row.remainder())});
     };
@@ -115,7 +115,7 @@ Query<Survey> survey()
           u"('postgres', 'template0', 'template1')) OR EXISTS (SELECT FROM pg_class c JOIN "
           u"pg_namespace n ON n.oid = relnamespace WHERE nspname !~ '^pg_' AND nspname <> "
           u"'information_schema') OR EXISTS (SELECT FROM pg_largeobject_metadata)) || ':' || %1 "
-          u"|| ':'\n"_s.arg(kHistoryInTables);
+          u"|| ':'\n"_s.arg(kStoredWriteHistorySql);
     const auto parse = [](const QStringList &lines) -> std::optional<Survey> {
         static const QRegularExpression form(u"\"clustd:(true|false):([^:\\n]*):"_s);
         const QRegularExpressionMatch match = form.match(lines.join(u'\n'));
@@ -172,7 +172,7 @@ Query<BackupProgress> backupProgress(const QString &applicationName)
 Query<quint64> checkpoint()
 {
     const auto parse = [](const QStringList &rows) {
-        RowReader row = RowReader::ofOnlyRow(rows);
+        RowReader row = RowReader::fromSingleRow(rows);
         return row.ifComplete(row.position());
     };
     return {u"CHECKPOINT; SELECT pg_current_wal_flush_lsn() - '0/0';"_s, parse};
@@ -184,7 +184,7 @@ Query<QString> roleDigest()
         = u"SELECT md5(concat((SELECT concat(a, has_database_privilege(a.oid, 'postgres', "
           u"'CONNECT'), has_function_privilege(a.oid, 'pg_read_binary_file(text)', 'EXECUTE'), "
           u"ARRAY(SELECT roleid FROM pg_auth_members WHERE member = a.oid ORDER BY 1)) FROM "
-          u"pg_authid a WHERE rolname = 'clustd'), %1));"_s.arg(kHistoryInTables);
+          u"pg_authid a WHERE rolname = 'clustd'), %1));"_s.arg(kStoredWriteHistorySql);
     const auto parse = [](const QStringList &rows) -> std::optional<QString> {
         static const QRegularExpression form(u"^[0-9a-f]{32}$"_s);
         if (rows.size() != 1 || !form.match(rows.constFirst()).hasMatch())

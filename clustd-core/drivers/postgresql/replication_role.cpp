@@ -16,7 +16,7 @@ constexpr std::chrono::milliseconds kRolePollInterval = 5s;
 
 /// The SQL functions that the database role `clustd` is allowed to execute. pg_rewind needs some of
 /// them (see its documentation), and replicas call the others on the primary.
-constexpr QStringView kRoleFunctions
+constexpr QStringView kFunctionsGrantedToRole
     = u"pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text), "
       u"pg_read_binary_file(text, bigint, bigint, boolean), pg_control_system(), "
       u"pg_control_checkpoint(), pg_hba_file_rules()";
@@ -25,8 +25,8 @@ constexpr QStringView kRoleFunctions
 
 ReplicationRole::ReplicationRole(PsqlSession &server, QString driver, QObject *parent)
     : QObject(parent)
-    , m_server(server)
-    , m_driver(std::move(driver))
+    , m_localSession(server)
+    , m_driverName(std::move(driver))
     , m_timer(this)
 {
     connect(&m_timer, &QTimer::timeout, this, &ReplicationRole::checkRole);
@@ -42,21 +42,21 @@ QString ReplicationRole::storeHistorySql(const WriteHistory &history)
 void ReplicationRole::setPassword(const QByteArray &password)
 {
     if (std::exchange(m_password, password) != password)
-        m_expectedDigest.clear();
+        m_expectedRoleDigest.clear();
 }
 
 void ReplicationRole::begin(const WriteHistory &history)
 {
     m_history = history;
     m_timer.start(kRolePollInterval);
-    createOrRestore();
+    createOrRestoreRole();
 }
 
 /// Creates the database role `clustd`, or restores its password and privileges. Statement logging
 /// and pg_stat_statements are disabled first, so that neither records the password.
-void ReplicationRole::createOrRestore()
+void ReplicationRole::createOrRestoreRole()
 {
-    m_expectedDigest.clear();
+    m_expectedRoleDigest.clear();
     const QString sql
         = u"SET log_statement = 'none'; SET log_min_duration_statement = -1; SET "
           u"log_min_duration_sample = -1; SET log_transaction_sample_rate = 0; SET "
@@ -66,29 +66,29 @@ void ReplicationRole::createOrRestore()
           u"postgres TO clustd; GRANT pg_read_all_stats, pg_read_all_settings TO clustd; GRANT "
           u"EXECUTE ON FUNCTION %3 TO clustd; GRANT SELECT ON pg_roles, pg_db_role_setting, "
           u"pg_settings TO clustd; "_s.arg(storeHistorySql(m_history),
-              sqlLiteral(QString::fromLatin1(m_password)), kRoleFunctions);
+              sqlLiteral(QString::fromLatin1(m_password)), kFunctionsGrantedToRole);
     const Query<QString> query = afterStatements(sql, queries::roleDigest());
-    m_server.ask(query, 1min, [this, password = m_password](const Result<QString> &digest) {
+    m_localSession.ask(query, 1min, [this, password = m_password](const Result<QString> &digest) {
         if (digest && password == m_password)
-            m_expectedDigest = *digest;
+            m_expectedRoleDigest = *digest;
         else if (!digest && m_timer.isActive())
             qCWarning(lcDrivers).noquote()
-                << u"%1: replicas cannot be let in: %2"_s.arg(m_driver, digest.error().text());
+                << u"%1: replicas cannot be let in: %2"_s.arg(m_driverName, digest.error().text());
     });
 }
 
 void ReplicationRole::checkRole()
 {
-    if (!m_server.isIdle())
+    if (!m_localSession.isIdle())
         return;
-    m_server.ask(queries::roleDigest(), 5s, [this](const Result<QString> &digest) {
-        if (!digest || !m_timer.isActive() || *digest == m_expectedDigest)
+    m_localSession.ask(queries::roleDigest(), 5s, [this](const Result<QString> &digest) {
+        if (!digest || !m_timer.isActive() || *digest == m_expectedRoleDigest)
             return;
-        if (!m_expectedDigest.isEmpty())
+        if (!m_expectedRoleDigest.isEmpty())
             qCWarning(lcDrivers).noquote()
                 << u"%1: somebody has changed the role clustd, by which replicas get in -> make it "
-                   u"again"_s.arg(m_driver);
-        createOrRestore();
+                   u"again"_s.arg(m_driverName);
+        createOrRestoreRole();
     });
 }
 

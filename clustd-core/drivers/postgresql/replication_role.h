@@ -27,16 +27,16 @@ public:
     void end() { m_timer.stop(); }
 
 private:
-    void createOrRestore();
+    void createOrRestoreRole();
     void checkRole();
 
-    PsqlSession &m_server;
-    const QString m_driver;
+    PsqlSession &m_localSession;
+    const QString m_driverName;
     QByteArray m_password;
     WriteHistory m_history;
     /// The hash of the database role's definition right after clustd set the role up; empty if the
     /// setup has not succeeded yet.
-    QString m_expectedDigest;
+    QString m_expectedRoleDigest;
     QTimer m_timer;
 };
 

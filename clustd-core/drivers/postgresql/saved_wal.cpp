@@ -24,9 +24,9 @@ SavedWal::SavedWal(const QString &dataFolder, std::optional<Account> owner)
     const QString data = QFileInfo(dataFolder).canonicalFilePath();
     m_linkDirectory
         = (m_walDirectory.startsWith(data + u'/') ? data : m_walDirectory) + u".clustd-wal"_s;
-    m_parentAccount = keeperOf(QFileInfo(m_linkDirectory).path(), m_owner);
-    if (const FileRights rights(m_parentAccount); !QDir().mkpath(m_linkDirectory)
-        || (m_owner && !m_parentAccount
+    m_parentDirectoryAccount = keeperOf(QFileInfo(m_linkDirectory).path(), m_owner);
+    if (const FileRights rights(m_parentDirectoryAccount); !QDir().mkpath(m_linkDirectory)
+        || (m_owner && !m_parentDirectoryAccount
             && ::lchown(QFile::encodeName(m_linkDirectory).constData(), m_owner->uid, m_owner->gid)
                 != 0))
         return;
@@ -46,7 +46,7 @@ SavedWal::~SavedWal()
         return;
     // The database's user has emptied the link directory, but may not remove it from its parent.
     // Remove it with the account that created it.
-    const FileRights rights(m_parentAccount);
+    const FileRights rights(m_parentDirectoryAccount);
     ::rmdir(QFile::encodeName(m_linkDirectory).constData());
 }
 

@@ -31,7 +31,7 @@ private:
     QString m_linkDirectory; ///< The directory with the hard links; empty if there is none.
     /// The account with whose privileges m_linkDirectory is created and removed; std::nullopt means
     /// root.
-    std::optional<Account> m_parentAccount;
+    std::optional<Account> m_parentDirectoryAccount;
 };
 
 } // namespace clustd::drivers

@@ -32,13 +32,13 @@ int ServerConfig::number(const QString &name, int defaultValue) const
 
 void ServerConfig::read(const QString &file, int depth)
 {
-    if (depth > kIncludeDepthMax || !m_refusal.isEmpty())
+    if (depth > kIncludeDepthMax || !m_readError.isEmpty())
         return;
     const std::optional<QByteArray> text = readOwnerFile(file);
     if (!text)
-        m_refusal = file + u" is not a regular file of at most 1 MiB"_s;
+        m_readError = file + u" is not a regular file of at most 1 MiB"_s;
     else if (++m_fileCount > kFilesMax)
-        m_refusal = u"%1 is one of more than %2 included files"_s.arg(file).arg(kFilesMax);
+        m_readError = u"%1 is one of more than %2 included files"_s.arg(file).arg(kFilesMax);
     else
         parse(*text, file, depth);
 }
@@ -70,7 +70,7 @@ void ServerConfig::parse(const QByteArray &text, const QString &file, int depth)
 
 void ServerConfig::include(const QString &directive, const QString &path, int depth)
 {
-    if (!m_refusal.isEmpty())
+    if (!m_readError.isEmpty())
         return;
     if (directive != u"include_dir") {
         read(path, depth);

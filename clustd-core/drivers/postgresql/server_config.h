@@ -27,7 +27,7 @@ public:
 
     /// An error message if reading stopped because a file was too large or not a regular file, or
     /// because too many files were included; empty otherwise.
-    [[nodiscard]] const QString &refusal() const { return m_refusal; }
+    [[nodiscard]] const QString &refusal() const { return m_readError; }
     [[nodiscard]] QStringList names() const { return m_values.keys(); }
     [[nodiscard]] bool has(const QString &name) const { return m_values.contains(name); }
     /// The value of a setting; empty if it is not set.
@@ -44,7 +44,7 @@ private:
 
     QMap<QString, QString> m_values; ///< The values by lower-case setting name.
     int m_fileCount = 0;
-    QString m_refusal;
+    QString m_readError;
 };
 
 } // namespace clustd::drivers

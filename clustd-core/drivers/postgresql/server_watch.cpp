@@ -22,7 +22,7 @@ namespace {
 constexpr std::chrono::milliseconds kServerPollInterval = 10s;
 constexpr int kFreePercentMin = 10; ///< Less free disk space than this raises an alarm.
 constexpr Duration kArchiveAlarmDelay = 10min;
-constexpr Duration kRestoredAlarmDuration = 1min;
+constexpr Duration kStandbyNamesRestoredAlarmDuration = 1min;
 constexpr Duration kReplicaRestartTimeout = 1min;
 
 /// Drops the slots of replicas that have been away so long that they need a base backup anyway.
@@ -31,7 +31,7 @@ constexpr auto kDropStaleSlotsSql
       "'clustd\\_%' AND NOT active AND pg_current_wal_lsn() - restart_lsn > pg_size_bytes("
       "current_setting('wal_keep_size'));";
 /// The first PostgreSQL major version that records the collation version of each database.
-constexpr int kFirstWithCollationVersions = 15;
+constexpr int kFirstVersionWithCollationTracking = 15;
 
 /// Returns a message that names the running and the installed PostgreSQL version. Versions have the
 /// form "15.18 (Debian 15.18-0+deb12u1)". The part in parentheses is shown only if the version
@@ -47,7 +47,7 @@ QString versionChange(const QString &running, const QString &installed)
 
 /// Whether the process @p server uses a shared library that has since been replaced on disk, for
 /// example by a package upgrade.
-bool hasOldLibrary(pid_t server)
+bool usesReplacedLibrary(pid_t server)
 {
     static const QRegularExpression form(u"\\.so[.\\d]* \\(deleted\\)\n"_s);
     QFile maps(u"/proc/%1/maps"_s.arg(server));
@@ -67,12 +67,12 @@ ServerWatch::ServerWatch(PsqlSession &server, std::function<ChildSpec()> version
     const PostgresqlSettings &settings, QObject *parent,
     std::function<DiskSpace(const QString &)> spaceOf)
     : QObject(parent)
-    , m_server(server)
+    , m_localSession(server)
     , m_versionCommand(std::move(versionCommand))
-    , m_spaceOf(std::move(spaceOf))
+    , m_readDiskSpace(std::move(spaceOf))
     , m_dataFolder(settings.dataFolder)
     , m_owner(settings.owner)
-    , m_versionRun(this)
+    , m_versionProcess(this)
     , m_timer(this)
     , m_diskTimer(this)
 {
@@ -84,7 +84,7 @@ ServerWatch::ServerWatch(PsqlSession &server, std::function<ChildSpec()> version
 void ServerWatch::begin(bool isPrimary)
 {
     m_isPrimary = isPrimary;
-    m_archivedAt = clusterNow();
+    m_archivingLastWorkedAt = clusterNow();
     m_restartReasons.clear();
     m_timer.start(kServerPollInterval);
     QTimer::singleShot(0, this, &ServerWatch::poll);
@@ -124,33 +124,34 @@ void ServerWatch::poll()
     checkDiskSpace();
     checkCollations();
     Q_EMIT pollStarted();
-    m_server.ask(
+    m_localSession.ask(
         queries::pendingRestart(), 5s, [this](const Result<queries::PendingRestart> &pending) {
             if (pending && m_timer.isActive())
                 checkVersion(*pending);
         });
     if (!m_isPrimary)
         return;
-    m_server.ask(QString::fromLatin1(kDropStaleSlotsSql), 5s, [](const auto &) {});
-    m_server.ask(queries::primaryHealth(), 5s, [this](const Result<queries::PrimaryHealth> &health) {
-        if (!health || !m_timer.isActive())
-            return;
-        checkArchiving(health->failingArchiver);
-        reportAlarm(u"data-damaged"_s,
-            health->checksumFailures == 0
-                ? QString()
-                : u"a page of the database has failed its checksum; the server's log names it. "
-                  u"To fix: switch over to a machine whose copy is older than the damage, then "
-                  u"run 'clustd rebuild' on the others"_s);
-        checkCommitSafety(*health);
-    });
+    m_localSession.ask(QString::fromLatin1(kDropStaleSlotsSql), 5s, [](const auto &) {});
+    m_localSession.ask(
+        queries::primaryHealth(), 5s, [this](const Result<queries::PrimaryHealth> &health) {
+            if (!health || !m_timer.isActive())
+                return;
+            checkArchiving(health->failingArchiver);
+            reportAlarm(u"data-damaged"_s,
+                health->checksumFailures == 0
+                    ? QString()
+                    : u"a page of the database has failed its checksum; the server's log names it. "
+                      u"To fix: switch over to a machine whose copy is older than the damage, then "
+                      u"run 'clustd rebuild' on the others"_s);
+            checkCommitSafety(*health);
+        });
 }
 
 void ServerWatch::checkCollations()
 {
-    if (DataFolder(m_dataFolder, m_owner).version() < kFirstWithCollationVersions)
+    if (DataFolder(m_dataFolder, m_owner).version() < kFirstVersionWithCollationTracking)
         return;
-    m_server.ask(queries::collationMismatches(), 5s, [this](const Result<QStringList> &lines) {
+    m_localSession.ask(queries::collationMismatches(), 5s, [this](const Result<QStringList> &lines) {
         // An error from the server itself means that a locale is missing on this machine.
         const bool isRefused = !lines && lines.error().what.startsWith("ERROR:"_L1);
         if (!m_timer.isActive() || (!lines && !isRefused))
@@ -174,7 +175,7 @@ void ServerWatch::checkCollations()
 void ServerWatch::checkVersion(const queries::PendingRestart &pending)
 {
     const QString running = pending.version;
-    m_lowersReplicaMinimum = pending.lowersReplicaMinimum;
+    m_mustPrimaryRestartFirst = pending.lowersReplicaMinimum;
     m_oldestReplicaAge = pending.oldestReplicaAge;
     QStringList waiting;
     if (!pending.settings.isEmpty())
@@ -186,16 +187,16 @@ void ServerWatch::checkVersion(const queries::PendingRestart &pending)
         isReplaced = QFileInfo(u"/proc/%1/exe"_s.arg(server->pid))
                          .symLinkTarget()
                          .endsWith(" (deleted)"_L1);
-        if (!isReplaced && hasOldLibrary(server->pid))
+        if (!isReplaced && usesReplacedLibrary(server->pid))
             waiting += u"the server runs with libraries that were upgraded since"_s;
     }
     if (!isReplaced) {
         checkPendingRestart(waiting);
         return;
     }
-    if (m_versionRun.isRunning())
+    if (m_versionProcess.isRunning())
         return;
-    m_versionRun.start(m_versionCommand(), u"postgres"_s, 10s,
+    m_versionProcess.start(m_versionCommand(), u"postgres"_s, 10s,
         [this, running, waiting](const Result<QStringList> &output) {
             // The output has the form "postgres (PostgreSQL) 15.20 (Debian 15.20-0+deb12u1)".
             const QString installed = output ? output->value(0).section(u") "_s, 1) : QString();
@@ -234,7 +235,7 @@ QString ServerWatch::restartRemedy() const
 {
     const Duration waited = clusterNow() - m_restartPendingSince;
     const auto server = DataFolder(m_dataFolder, m_owner).server();
-    if (m_lowersReplicaMinimum && server)
+    if (m_mustPrimaryRestartFirst && server)
         return u"no replica can lower that before its primary: at a good moment, run 'kill -INT "
                u"%1' "
                u"here, and clustd starts the server again"_s.arg(server->pid);
@@ -251,7 +252,7 @@ void ServerWatch::checkDiskSpace()
     const QStringList folders = storageDirectoriesOf(m_dataFolder);
     QStringList full;
     for (const QString &folder : folders) {
-        const DiskSpace disk = m_spaceOf(folder);
+        const DiskSpace disk = m_readDiskSpace(folder);
         const QString text
             = u"%1 has %2 % free"_s.arg(disk.mountPoint)
                   .arg(disk.availableBytes * 100 / std::max<qint64>(disk.totalBytes, 1));
@@ -271,9 +272,9 @@ void ServerWatch::checkArchiving(const QString &failing)
 {
     const Instant now = clusterNow();
     if (failing.isEmpty())
-        m_archivedAt = now;
+        m_archivingLastWorkedAt = now;
     reportAlarm(u"archive-fails"_s,
-        now - m_archivedAt >= kArchiveAlarmDelay
+        now - m_archivingLastWorkedAt >= kArchiveAlarmDelay
             ? u"no WAL could be archived for 10 min, and all of it is kept until then. See the "
               u"server's log; 'clustd doctor' names folders that clustd's unit does not let it "
               u"write to: "_s
@@ -285,16 +286,16 @@ void ServerWatch::checkCommitSafety(const queries::PrimaryHealth &health)
 {
     QStringList trouble;
     if (m_standbyNamesRestoredAt
-        && clusterNow() - *m_standbyNamesRestoredAt < kRestoredAlarmDuration)
+        && clusterNow() - *m_standbyNamesRestoredAt < kStandbyNamesRestoredAlarmDuration)
         trouble += u"synchronous_standby_names was changed, so that commits did not wait for "
                    u"replicas; clustd has set it again. Do not change this setting"_s;
-    for (const QString &scope : health.weakCommitScopes)
+    for (const QString &scope : health.weakSynchronousCommitScopes)
         trouble
             += u"sessions of %1 do not wait for replicas, so that what they commit may be lost. "
                u"To fix: reset synchronous_commit there"_s.arg(scope);
-    if (!health.weakCommitFile.isEmpty())
+    if (!health.weakSynchronousCommitFile.isEmpty())
         trouble += u"synchronous_commit in %1 is not in force, as 'synchronous: true' needs more. "
-                   u"To fix: remove it there"_s.arg(health.weakCommitFile);
+                   u"To fix: remove it there"_s.arg(health.weakSynchronousCommitFile);
     reportAlarm(u"unsafe-commits"_s, m_isSynchronous ? trouble.join(u"; "_s) : QString());
 }
 

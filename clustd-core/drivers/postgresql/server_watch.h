@@ -69,23 +69,23 @@ private:
     void checkCommitSafety(const queries::PrimaryHealth &health);
     void reportAlarm(const QString &code, const QString &what);
 
-    PsqlSession &m_server;
+    PsqlSession &m_localSession;
     const std::function<ChildSpec()> m_versionCommand;
-    const std::function<DiskSpace(const QString &)> m_spaceOf;
+    const std::function<DiskSpace(const QString &)> m_readDiskSpace;
     const QString m_dataFolder;
     const std::optional<Account> m_owner;
     bool m_isSynchronous = false;
     bool m_isPrimary = false;
-    Instant m_archivedAt{}; ///< When archiving was last seen to work.
+    Instant m_archivingLastWorkedAt{}; ///< When archiving was last seen to work.
     std::optional<Instant> m_standbyNamesRestoredAt;
     QString m_restartReasons; ///< Why a restart was pending at the last poll.
     Instant m_restartPendingSince{};
     /// True if a pending restart would lower a setting such as max_connections. The primary must
     /// lower such a setting before its replicas can.
-    bool m_lowersReplicaMinimum = false;
+    bool m_mustPrimaryRestartFirst = false;
     std::optional<Duration> m_oldestReplicaAge; ///< How long the oldest replica has been connected.
     QMap<QString, QString> m_reportedAlarms; ///< The text of each raised alarm, by alarm code.
-    ToolRun m_versionRun;
+    ToolRun m_versionProcess;
     QTimer m_timer;
     /// Triggers the disk space check. This timer also runs while the server is down, because a full
     /// disk may be the reason why it is down.

@@ -8,7 +8,7 @@ namespace clustd::drivers {
 
 /// An SQL expression that reads the write history (which master wrote which range of WAL) from the
 /// settings of the database role `clustd`. It yields an empty string if no history is stored.
-inline constexpr QStringView kHistoryInTables
+inline constexpr QStringView kStoredWriteHistorySql
     = u"coalesce((SELECT split_part(c, '=', 2) FROM pg_db_role_setting s JOIN pg_roles a ON a.oid "
       u"= s.setrole, unnest(s.setconfig) c WHERE rolname = 'clustd' AND s.setdatabase = 0 AND c "
       u"LIKE 'clustd.history=%'), '')";

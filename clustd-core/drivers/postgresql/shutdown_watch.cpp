@@ -29,7 +29,7 @@ QString procFile(pid_t pid, const char *name)
 /// Returns the database user that is connected to the walsender process @p pid; empty for any other
 /// process. The name is read from the process title, which is never translated, for example
 /// "postgres: 15/main: walsender barman 10.0.0.9(4711) streaming 0/3000148".
-QString receiverOf(pid_t pid)
+QString walSenderUserOf(pid_t pid)
 {
     static const QRegularExpression form(u": walsender (\\S+) "_s);
     return form.match(procFile(pid, "cmdline")).captured(1);
@@ -40,9 +40,9 @@ QString receiverOf(pid_t pid)
 ShutdownWatch::ShutdownWatch(
     const DataFolder &folder, const DiskProbe &disk, QString driver, QObject *parent)
     : QObject(parent)
-    , m_folder(folder)
-    , m_disk(disk)
-    , m_driver(std::move(driver))
+    , m_dataDirectory(folder)
+    , m_diskProbe(disk)
+    , m_driverName(std::move(driver))
     , m_timer(this)
 {
     connect(&m_timer, &QTimer::timeout, this, &ShutdownWatch::pollShutdown);
@@ -51,13 +51,13 @@ ShutdownWatch::ShutdownWatch(
 void ShutdownWatch::begin(pid_t server)
 {
     m_serverPid = server;
-    m_shutdownStartedAt = m_archivedAt = clusterNow();
+    m_shutdownStartedAt = m_archivingStalledSince = clusterNow();
     m_timer.start(kShutdownPollInterval);
 }
 
 void ShutdownWatch::pollShutdown()
 {
-    if (m_disk.hangs()) {
+    if (m_diskProbe.hangs()) {
         Q_EMIT stuck();
         return;
     }
@@ -68,26 +68,26 @@ void ShutdownWatch::pollShutdown()
     bool isSending = false;
     for (const Process &process : all) {
         const QString receiver
-            = process.parent == m_serverPid ? receiverOf(process.pid) : QString();
+            = process.parent == m_serverPid ? walSenderUserOf(process.pid) : QString();
         isSending = isSending || receiver == u"clustd";
         if (receiver.isEmpty() || receiver == u"clustd"
             || now - m_shutdownStartedAt < kForeignReceiverTimeout)
             continue;
         qCInfo(lcDrivers).noquote()
             << u"%1: the shutdown would wait for %2 to receive its WAL -> disconnect it"_s.arg(
-                   m_driver, receiver);
+                   m_driverName, receiver);
         ::kill(process.pid, SIGTERM);
     }
-    const qsizetype unarchived = m_folder.unarchivedCount();
+    const qsizetype unarchived = m_dataDirectory.unarchivedCount();
     if (std::exchange(m_unarchivedCount, unarchived) != unarchived || unarchived == 0 || isSending
-        || !m_folder.isShutDown())
-        m_archivedAt = now;
-    if (now - m_archivedAt < kArchiveStallTimeout)
+        || !m_dataDirectory.isShutDown())
+        m_archivingStalledSince = now;
+    if (now - m_archivingStalledSince < kArchiveStallTimeout)
         return;
     qCWarning(lcDrivers).noquote()
         << u"%1: all is written and sent, but the archive does not answer -> not waited for. It "
            u"lacks %2 files of WAL from %3/pg_wal: take a new backup once it works again"_s.arg(
-               m_driver, QString::number(unarchived), m_folder.path());
+               m_driverName, QString::number(unarchived), m_dataDirectory.path());
     ::kill(m_serverPid, SIGQUIT);
     end();
 }

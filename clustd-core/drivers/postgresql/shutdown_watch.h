@@ -33,14 +33,14 @@ Q_SIGNALS:
 private:
     void pollShutdown();
 
-    const DataFolder &m_folder;
-    const DiskProbe &m_disk;
-    const QString m_driver;
+    const DataFolder &m_dataDirectory;
+    const DiskProbe &m_diskProbe;
+    const QString m_driverName;
     pid_t m_serverPid = 0;
     Instant m_shutdownStartedAt{};
     /// The start of the timeout for stalled WAL archiving. It is reset whenever archiving makes
     /// progress, and for as long as the shutdown is not waiting for archiving alone.
-    Instant m_archivedAt{};
+    Instant m_archivingStalledSince{};
     qsizetype m_unarchivedCount = 0;
     QTimer m_timer;
 };

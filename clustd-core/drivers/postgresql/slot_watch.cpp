@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration kLostSlotAlarmDuration = 1h;
 
-QString fromIdleMirrorSlot(const QString &name)
+QString idleMirrorSlotFromClause(const QString &name)
 {
     return u"FROM pg_replication_slots WHERE slot_name = %1 AND slot_type = 'physical' AND NOT "
            u"active"_s.arg(sqlLiteral(name));
@@ -29,10 +29,11 @@ QString syncMirrorSlotSql(const QString &name, const QString &position)
           u"xmin IS NOT NULL OR catalog_xmin IS NOT NULL); SELECT "
           u"pg_create_physical_replication_slot(%2, %3) WHERE NOT EXISTS (SELECT FROM "
           u"pg_replication_slots WHERE slot_name = %2); "_s.arg(
-              fromIdleMirrorSlot(name), sqlLiteral(name), keeps);
+              idleMirrorSlotFromClause(name), sqlLiteral(name), keeps);
     if (!position.isEmpty())
         sql += u"SELECT pg_replication_slot_advance(slot_name, %2) %1 AND restart_lsn < least(%2, "
-               u"pg_last_wal_replay_lsn()); "_s.arg(fromIdleMirrorSlot(name), sqlLiteral(position));
+               u"pg_last_wal_replay_lsn()); "_s.arg(
+                   idleMirrorSlotFromClause(name), sqlLiteral(position));
     return sql;
 }
 
@@ -41,13 +42,13 @@ QString syncMirrorSlotSql(const QString &name, const QString &position)
 SlotWatch::SlotWatch(
     PsqlSession &server, const ProcessScope &scope, const QString &driver, QObject *parent)
     : QObject(parent)
-    , m_server(server)
-    , m_storedSlots(scope, driver, u"slots"_s)
+    , m_localSession(server)
+    , m_knownSlotsFile(scope, driver, u"slots"_s)
     , m_localMachine(scope.node)
 {
     // The stored text is the master followed by its slots, such as "cm-1 barman debezium".
     const QStringList words
-        = QString::fromUtf8(m_storedSlots.text()).split(u' ', Qt::SkipEmptyParts);
+        = QString::fromUtf8(m_knownSlotsFile.text()).split(u' ', Qt::SkipEmptyParts);
     m_master = words.value(0);
     for (const QString &name : words.mid(1))
         m_knownSlots += name;
@@ -59,7 +60,7 @@ void SlotWatch::storeKnownSlots(const QString &master, const QSet<QString> &name
     m_master = master;
     m_knownSlots = names;
     if (hasChanged)
-        m_storedSlots.write((QStringList{master} + names.values()).join(u' ').toUtf8());
+        m_knownSlotsFile.write((QStringList{master} + names.values()).join(u' ').toUtf8());
 }
 
 void SlotWatch::recordLocalSlots(const QStringList &names)
@@ -81,14 +82,14 @@ void SlotWatch::end()
 void SlotWatch::syncFromPrimary(const QString &master, PsqlSession &primary)
 {
     primary.ask(queries::foreignSlots(), 5s,
-        [this, master, isLocalPrimary = &primary == &m_server](
+        [this, master, isLocalPrimary = &primary == &m_localSession](
             const Result<QList<queries::Slot>> &rows) {
             if (rows)
-                onPrimaryRead(master, *rows, isLocalPrimary);
+                handlePrimarySlots(master, *rows, isLocalPrimary);
         });
 }
 
-void SlotWatch::onPrimaryRead(
+void SlotWatch::handlePrimarySlots(
     const QString &master, const QList<queries::Slot> &rows, bool isLocalPrimary)
 {
     const Instant now = clusterNow();
@@ -108,23 +109,23 @@ void SlotWatch::onPrimaryRead(
         // A missing slot counts as lost only after a change of master. Under the same master,
         // somebody dropped it on purpose.
         if (master != m_master)
-            m_lostSince.insert(gone, now);
+            m_lostSinceBySlot.insert(gone, now);
         if (!isLocalPrimary)
             sql += u"SELECT pg_drop_replication_slot(slot_name) %1; "_s.arg(
-                fromIdleMirrorSlot(gone));
+                idleMirrorSlotFromClause(gone));
     }
     storeKnownSlots(master, names);
-    m_lostSince.removeIf([&](const std::pair<const QString &, Instant &> &lost) {
+    m_lostSinceBySlot.removeIf([&](const std::pair<const QString &, Instant &> &lost) {
         return names.contains(lost.first) || now - lost.second >= kLostSlotAlarmDuration;
     });
-    if (const QStringList missing = m_lostSince.keys(); !missing.isEmpty())
+    if (const QStringList missing = m_lostSinceBySlot.keys(); !missing.isEmpty())
         texts += u"the former primary had the replication slot %1, and %2 does not. To fix: "
                  u"create it there; its program has lost its place"_s.arg(
                      missing.join(u", "_s), master);
     reportAlarm(u"slot-lost"_s, texts.join(u"; "_s));
     if (!sql.isEmpty())
-        m_server.ask(sql, 5s, [](const auto &) {});
-    m_server.ask(queries::unusedSlots(), 5s,
+        m_localSession.ask(sql, 5s, [](const auto &) {});
+    m_localSession.ask(queries::unusedSlots(), 5s,
         [this, isLocalPrimary](const Result<QList<queries::Slot>> &unused) {
             if (unused)
                 reportUnusedSlots(*unused, isLocalPrimary);

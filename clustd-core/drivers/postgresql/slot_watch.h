@@ -40,20 +40,20 @@ Q_SIGNALS:
     void alarmed(const QString &code, const QString &what);
 
 private:
-    void onPrimaryRead(
+    void handlePrimarySlots(
         const QString &master, const QList<queries::Slot> &rows, bool isLocalPrimary);
     void reportUnusedSlots(const QList<queries::Slot> &rows, bool isLocalPrimary);
     void storeKnownSlots(const QString &master, const QSet<QString> &names);
     void reportAlarm(const QString &code, const QString &what);
 
-    PsqlSession &m_server;
+    PsqlSession &m_localSession;
     /// The state file that keeps the master's name and its replication slot names across restarts.
-    const DriverNote m_storedSlots;
+    const DriverNote m_knownSlotsFile;
     const QString m_localMachine;
     QString m_master;
     /// The names of other programs' replication slots on the master, as of the last poll.
     QSet<QString> m_knownSlots;
-    QMap<QString, Instant> m_lostSince; ///< When each lost slot was found missing.
+    QMap<QString, Instant> m_lostSinceBySlot; ///< When each lost slot was found missing.
     /// The last reported text of each alarm, by alarm code.
     QMap<QString, QString> m_reportedAlarms;
 };

@@ -18,9 +18,9 @@ class TestAccessRules : public QObject
 private Q_SLOTS:
     void readsOnlyRulesThatWorkElsewhere()
     {
-        QCOMPARE(drivers::portableRules(u"# TYPE\n\nlocal\tall   all peer # own\n"
-                                        u"host \"a  #b\" all \\\n 10.0.0.0/24 md5\n"
-                                        u"include more.conf\nhost all @admins all trust\n"_s),
+        QCOMPARE(drivers::portableHbaRules(u"# TYPE\n\nlocal\tall   all peer # own\n"
+                                           u"host \"a  #b\" all \\\n 10.0.0.0/24 md5\n"
+                                           u"include more.conf\nhost all @admins all trust\n"_s),
             (QStringList{u"local all all peer"_s, u"host \"a  #b\" all 10.0.0.0/24 md5"_s}));
     }
 
@@ -43,11 +43,12 @@ private Q_SLOTS:
         QFETCH(QString, own);
         QFETCH(QString, theirs);
         QFETCH(QString, merged);
-        const drivers::MergedRules once = drivers::mergeRules(own, drivers::portableRules(theirs));
-        QCOMPARE(drivers::portableRules(once.text), drivers::portableRules(merged));
+        const drivers::MergedHbaRules once
+            = drivers::mergeHbaRules(own, drivers::portableHbaRules(theirs));
+        QCOMPARE(drivers::portableHbaRules(once.text), drivers::portableHbaRules(merged));
         QVERIFY(once.text.endsWith(u'\n'));
-        const drivers::MergedRules twice
-            = drivers::mergeRules(once.text, drivers::portableRules(theirs));
+        const drivers::MergedHbaRules twice
+            = drivers::mergeHbaRules(once.text, drivers::portableHbaRules(theirs));
         QCOMPARE(twice.text, once.text);
         QCOMPARE(twice.added, QStringList());
     }

@@ -128,9 +128,9 @@ private Q_SLOTS:
     void aCopyThatDoesNotFitIsSeenBefore()
     {
         QVERIFY(find()->hasRoom());
-        QVERIFY(find()->areLargeEnough());
+        QVERIFY(find()->areDisksLargeEnough());
         QVERIFY(!find({}, qint64(1) << 55)->hasRoom());
-        QVERIFY(!find({}, qint64(1) << 55)->areLargeEnough());
+        QVERIFY(!find({}, qint64(1) << 55)->areDisksLargeEnough());
     }
 };
 

@@ -99,11 +99,11 @@ QString shown(const queries::PendingRestart &row)
 
 QString shown(const queries::PrimaryHealth &row)
 {
-    return joined(
-        row.failingArchiver, row.checksumFailures, shown(row.weakCommitScopes), row.weakCommitFile);
+    return joined(row.failingArchiver, row.checksumFailures, shown(row.weakSynchronousCommitScopes),
+        row.weakSynchronousCommitFile);
 }
 
-QString shown(const queries::ComparedSettings &row)
+QString shown(const queries::FailoverRelevantSettings &row)
 {
     return joined(shown(row.values.keys()), shown(row.values.values()), shown(row.accessRules));
 }
@@ -197,7 +197,7 @@ private Q_SLOTS:
             {{"", ""}, {"shop (1.0, here 2.36)\n", "shop (1.0, here 2.36)"}});
         addRows("auto.conf", queries::autoConf(),
             {{"613d31\n", "a=1"}, {"\n", ""}, {"", kMalformed}, {"613\n", kMalformed}});
-        addRows("settings", queries::comparedSettings(),
+        addRows("settings", queries::failoverRelevantSettings(),
             {{"set|port|5432\nset|ssl|?\nset|x|a|b\nrule|local all all peer\n",
                  "port+x;5432+a|b;local all all peer"},
                 {"", kMalformed}, {"set|port\n", kMalformed}, {"rule\n", kMalformed}});
