@@ -21,7 +21,7 @@ void ServiceProbe::start(
         m_address.start(check.address, timeout, std::move(done));
         return;
     }
-    // An aborted command may still be running. Its result is no longer needed.
+    // Discard the previous check command, which may still be running after it was aborted.
     delete m_command;
     m_command = new CommandRun(this);
     spec.argv = check.command.argv;

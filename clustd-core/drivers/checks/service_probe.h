@@ -19,8 +19,9 @@ class ServiceProbe : public QObject
 public:
     explicit ServiceProbe(QObject *parent = nullptr);
 
-    /// Starts the check. A check that is still running is dropped, and its callback is not called.
-    /// @param spec how to run a check command; its arguments are taken from @p check
+    /// Starts the check. If an earlier check is still running, it is dropped without calling its
+    /// callback.
+    /// @param spec the process settings for a check command. The command line comes from the check.
     void start(const ServiceCheck &check, ChildSpec spec, Duration timeout, Driver::Done done);
 
     /// Aborts the running check, if any. Its callback receives a failure.

@@ -19,8 +19,8 @@ namespace {
 
 using Keys = QMap<QString, QString>;
 
-/// Returns the entries of one top-level section, with their keys. Compose always indents an entry
-/// by two spaces and its keys by four.
+/// Returns the entries of one top-level section of the `docker compose config` output, each with
+/// its keys. Compose always indents an entry by two spaces and its keys by four.
 QMap<QString, Keys> entriesOf(const QString &section, const QStringList &lines)
 {
     static const QRegularExpression form(u"^( *)[\"']?([\\w.-]+)[\"']?:(?: [\"']?(.*?)[\"']?)?$"_s);
@@ -80,8 +80,8 @@ ProjectLock::ProjectLock(const ContainerSettings &own, const ProcessScope &scope
         m_path = QFile::encodeName(scope.place) + "/compose-" + hash.toHex().left(16) + ".lock";
 }
 
-/// The lock file is in the state directory, where no other user can lock it. If that directory does
-/// not exist, no daemon is running, so locking counts as successful.
+/// The lock file is in clustd's state directory, where no other user can lock it. If that directory
+/// does not exist, no daemon is running, and this function returns true without a lock.
 bool ProjectLock::tryLock()
 {
     if (m_file.isOpen())

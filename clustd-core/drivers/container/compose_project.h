@@ -15,11 +15,15 @@ struct ComposeProject
     struct Service
     {
         QString name;
-        QString image; ///< Empty if Compose builds the image and chooses its name.
+        /// The service's image name. Empty if Compose builds the image and chooses its name.
+        QString image;
         bool isBuilt = false;
-        /// True if the service has `profiles`. Compose 2 prints only services of active profiles.
+        /// True if the service has a `profiles` key in the Compose file.
+        /// Compose 2 prints such a service only if one of its profiles is active.
         bool hasProfiles = false;
-        QString networkOf = {}; ///< The service X in `network_mode: service:X`.
+        /// The name of the service whose network this service shares (`network_mode:
+        /// service:NAME`).
+        QString networkOf = {};
     };
     /// A network or volume that Compose expects to exist and does not create.
     struct External
@@ -30,10 +34,12 @@ struct ComposeProject
 
     QList<Service> services;
     QList<External> externals;
-    /// True if one of the volumes may be a disk that the master is using. This matters because
-    /// Docker mounts the volumes when it creates a container.
+    /// True if one of the project's volumes may be a shared disk that the master is using. Creating
+    /// a container on another machine is then unsafe, because Docker mounts the volumes at
+    /// creation.
     bool mayShareVolumes = false;
 
+    /// Parses the configuration of a Compose project.
     /// @param lines the output of `docker compose config`, which may include warnings
     [[nodiscard]] static ComposeProject read(const QStringList &lines);
 };

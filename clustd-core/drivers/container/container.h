@@ -22,12 +22,16 @@ struct Container
     QString name; ///< For example "web-db-1".
     pid_t pid = 0; ///< PID of the container's init process; 0 if it is not running.
     int exitCode = 0;
-    QDateTime startedAt; ///< Time of the last start; far in the past if it was never started.
-    QString health; ///< "starting", "healthy" or "unhealthy"; empty if unknown.
+    /// When the container was last started. The time is far in the past if it was never started.
+    QDateTime startedAt;
+    /// The result of Docker's health check: "starting", "healthy" or "unhealthy". Empty if unknown.
+    QString health;
     QString healthOutput; ///< The last line that the health check printed.
-    QString restartPolicy; ///< "no", "always", "unless-stopped", "on-failure"
+    /// Docker's restart policy for the container: "no", "always", "unless-stopped" or "on-failure".
+    QString restartPolicy;
     bool isAutoRemoved = false; ///< True if the container was created with `--rm`.
-    /// True for a container of `docker compose run` or of a `pre_start` hook.
+    /// True if the container was created for a single task, by `docker compose run` or by a
+    /// `pre_start` hook.
     bool isOneOff = false;
     QDateTime created;
     QString project = {}; ///< Name of the Compose project, if Compose created the container.
@@ -35,9 +39,10 @@ struct Container
     QString files = {}; ///< The project's Compose files, separated by commas.
     QString environmentFiles = {}; ///< The values of `--env-file`, separated by commas.
     QString service = {}; ///< Name of the Compose service.
-    /// True if the Compose files still declare the service, in any profile.
+    /// True if the Compose files still declare this container's service, in any profile.
     bool isDeclared = true;
-    std::optional<Duration> stopGracePeriod = {}; ///< `stop_grace_period`, if it is set.
+    /// The time that the container gets to stop before it is killed (`stop_grace_period`), if set.
+    std::optional<Duration> stopGracePeriod = {};
     int stopSignal = SIGTERM;
     /// IDs of the containers whose network, IPC or PID namespace this container shares.
     QStringList namespaceOwners = {};
@@ -51,8 +56,8 @@ using Containers = QList<Container>;
 [[nodiscard]] Containers runningOf(Containers containers);
 /// Returns @p containers without the one-off containers, such as those of `docker compose run`.
 [[nodiscard]] Containers servicesOf(Containers containers);
-/// Returns the running containers that share a namespace with a container that has restarted since
-/// they started. They still use the namespace of its previous run.
+/// Returns the running containers that are attached to an outdated namespace. This happens when a
+/// container shares another container's namespace, and that other container restarts.
 [[nodiscard]] Containers withStaleNamespaces(const Containers &containers);
 
 } // namespace clustd::drivers

@@ -12,7 +12,8 @@
 #include <csignal>
 #include <utility>
 
-// The start of ContainerDriver, and the code that all its actions share.
+// This file implements how ContainerDriver starts containers, and the code that all its actions
+// share.
 
 namespace clustd::drivers {
 
@@ -23,12 +24,13 @@ namespace {
 
 /// How long to wait for a Docker engine that is being restarted.
 constexpr Duration kEngineRestartTimeout = 5s;
-/// How long to wait for a preflight check that is creating missing containers.
+/// How long a start waits for the project's lock, which a preflight check holds while it creates
+/// containers.
 constexpr Duration kProjectLockTimeout = 20s;
 constexpr std::chrono::milliseconds kStartPollInterval = 50ms;
 constexpr std::chrono::milliseconds kProcessPollInterval = 1s;
-/// The time allowed from a manual `docker stop` until `docker compose up` has replaced the stopped
-/// container.
+/// How long the driver waits for a container to return after an operator has stopped it. `docker
+/// compose up` stops a container in order to replace it.
 constexpr Duration kManualChangeTimeout = 10s;
 
 } // namespace
@@ -151,8 +153,8 @@ void ContainerDriver::start(const Activation &activation, Done done)
     // INVOCATION_ID is set if clustd runs as a systemd service.
     if (qEnvironmentVariableIsSet("INVOCATION_ID"))
         m_bus.open();
-    // A preflight check has usually read the Compose version already. If Compose does not work, the
-    // start reports that.
+    // Read the Compose version unless a preflight check has already done so. An error is ignored
+    // here, because the start itself reports a broken Compose.
     if (m_docker.needsComposeVersion())
         m_docker.askComposeVersion(
             m_pendingReplies.whileOn([this](const Result<void> &) { prepareStart(); }));
@@ -160,8 +162,8 @@ void ContainerDriver::start(const Activation &activation, Done done)
         prepareStart();
 }
 
-/// Makes systemd stop Docker only after clustd at shutdown. After= in clustd's unit would do that
-/// too, but then an engine that hangs at boot would keep this machine from voting.
+/// Makes systemd stop Docker only after clustd at shutdown. After=docker.service in clustd's unit
+/// would do the same, but a Docker engine that hangs at boot would then keep clustd from starting.
 void ContainerDriver::orderDockerShutdown()
 {
     findShutdownOrder(m_bus, orderingSlice(u"%1-%2"_s.arg(scope().cluster, config().name)),
@@ -230,7 +232,9 @@ void ContainerDriver::prepareStart()
             m_step = Step::AwaitingGuard;
             m_lock.release();
             const bool isPlanned = std::exchange(m_plannedIds, {}) == idsOf(m_containers);
-            // A driver under `clustd driver test` has no guard to wait for.
+            // Notify the guard (the fencing process) of the containers, unless it knows them
+            // already. Under `clustd driver test` there is no guard, and the signal is not
+            // connected.
             if (!isPlanned && isSignalConnected(QMetaMethod::fromSignal(&Driver::runningChanged)))
                 Q_EMIT runningChanged();
             else
@@ -300,7 +304,8 @@ void ContainerDriver::startAll()
                         u"start: Compose refuses %1"_s.arg(own().folder), changed.error().text()));
                 if (!*changed)
                     return startAll();
-                // The guard must learn of the new containers before they start.
+                // Prepare the start again, so that the guard (the fencing process) learns the IDs
+                // of the new containers before they run.
                 m_step = Step::Preparing;
                 prepareStart();
             }));
@@ -324,7 +329,8 @@ void ContainerDriver::startRemainingContainers(const Result<void> &started, cons
     });
     Containers others = left;
     others.removeIf([this](const Container &one) { return !m_policies.wouldRestart(one); });
-    // If all services belong to profiles, start the containers that exist.
+    // If Compose started nothing because every service belongs to a profile, start all existing
+    // containers.
     if (others.isEmpty() && std::none_of(found.begin(), found.end(), [this](const Container &one) {
             return hasBeenStarted(one);
         }))
@@ -333,8 +339,8 @@ void ContainerDriver::startRemainingContainers(const Result<void> &started, cons
         onStarted(started, found);
         return;
     }
-    // Compose 1 reports a failure if it has nothing to start, so its result is ignored in that
-    // case.
+    // Compose 1 reports a failure if it has nothing to start. Its result is therefore ignored if
+    // all the containers are started explicitly here.
     const bool areAllSelected = others.size() == left.size();
     m_docker.startExplicitly(others, m_startDeadline - clusterNow(),
         m_pendingReplies.whileOn([this, started, areAllSelected](
@@ -356,7 +362,8 @@ void ContainerDriver::onStarted(const Result<void> &started, const Containers &f
             probe();
     } else if (!std::exchange(m_hasTriedCreate, true)) {
         m_step = Step::Preparing;
-        create(); // The project's network may have been pruned.
+        // Create the missing parts of the project, because its network may have been pruned.
+        create();
     } else {
         finish(Outcome::failed(u"start: Docker cannot start it"_s, started.error().text()));
     }
@@ -438,10 +445,11 @@ bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*acti
 {
     if (!m_processes.addFence(plan))
         return false;
-    // A call before the driver is queued to start builds the first fence plan of the tenure.
+    // If the driver is stopped and not yet queued to start, this machine has just become master.
+    // Remember which containers the guard (the fencing process) is told about at this point.
     m_plannedIds = m_step == Step::Down && !isAwaited() ? idsOf(m_containers) : QStringList();
-    // Docker completes an accepted start even if clustd dies, so the plan also needs `docker stop`
-    // while a start is possible.
+    // Add `docker stop` to the fence plan only while a start is possible. The command is needed
+    // then, because Docker completes an accepted start even if clustd dies.
     if (m_plannedIds.isEmpty() && m_step != Step::AwaitingGuard && !isStartUnderWay())
         return true;
     std::vector<std::string> argv{"docker", "stop", "-t", "0"};

@@ -18,21 +18,24 @@ namespace clustd::drivers {
 
 /// Runs a Compose project, or a single container, on the master only.
 ///
-/// Docker starts and stops the containers. The driver asks the kernel whether they are alive, and
-/// kills them directly if Docker does not respond. Before a start it disables their restart
-/// policies, so that no kill, reboot or engine restart brings a container back. The driver applies
-/// those policies itself, on the master only. The guard learns the container IDs before Docker
-/// starts them, usually with its first fence plan, and their processes once they run.
+/// Docker starts and stops the containers. The driver asks the kernel whether the containers are
+/// alive, and kills them directly if Docker does not respond. Before a start, the driver disables
+/// their restart policies in Docker, so that no kill, reboot or engine restart brings a container
+/// back. The driver applies those policies itself, on the master only.
 ///
-/// The start is complete when every container runs or has finished its work, and the check, if
-/// there is one, has succeeded once. A container that is started where it must not run is stopped,
-/// which intruderStopped() reports. A container that an operator stops with a Docker command on the
-/// master gets a moment to come back, because `docker compose up` replaces containers that way.
+/// The guard is the separate process that kills the containers if clustd cannot. The guard receives
+/// the container IDs before Docker starts the containers, and their process IDs once they run.
+///
+/// A start is complete when every container runs or has finished its work, and the configured check
+/// has succeeded once. If someone starts a container on a machine where it must not run, the driver
+/// stops it and emits intruderStopped(). If an operator stops a container on the master with a
+/// Docker command, the driver waits a moment for it to return, because `docker compose up` replaces
+/// containers that way.
 class ContainerDriver final : public Driver
 {
     Q_OBJECT
 public:
-    /// @param config its `own` member must hold ContainerSettings
+    /// Creates the driver. The member `config.own` must hold a ContainerSettings value.
     ContainerDriver(DriverConfig config, ProcessScope scope, QObject *parent = nullptr);
     /// Kills the remaining container processes, unless leaveRunning() was called.
     ~ContainerDriver() override;
@@ -58,12 +61,18 @@ private:
 
     enum class Step {
         Unknown, ///< No action has been requested yet, or the last one failed.
-        Preparing, ///< The containers are being listed and created for a start.
-        AwaitingGuard, ///< The guard has yet to confirm the fence plan.
+        /// The driver lists the containers and creates missing ones before it starts them.
+        Preparing,
+        /// The driver waits until the guard (the fencing process) confirms that it knows the
+        /// containers.
+        AwaitingGuard,
         Starting,
-        Probing, ///< The containers run, but the check has not succeeded yet.
+        /// The containers run, but the configured health check has not succeeded yet.
+        Probing,
         Up,
-        Ended, ///< ended() was emitted. An operator may start the containers again.
+        /// The driver has reported that the service ended. An operator may start the containers
+        /// again.
+        Ended,
         Stopping,
         Down
     };
@@ -78,7 +87,8 @@ private:
     void setActionTimeout(Duration within);
     void onTimeout();
 
-    /// Lists the driver's containers. @p then is not called if another action has begun meanwhile.
+    /// Lists the driver's containers and passes them to the callback. The callback is dropped if
+    /// another start or stop begins before Docker replies.
     void list(const Docker::ListCallback &then);
     void prepareStart();
     void create();
@@ -122,61 +132,75 @@ private:
     Docker m_docker;
     DockerEvents m_events;
     RestartPolicies m_policies;
-    /// Held before a start and during a pause, so that no preflight check creates containers then.
+    /// The lock that keeps a preflight check from creating containers. The driver holds the lock
+    /// before a start and while the cluster is paused.
     ProjectLock m_lock;
     ContainerProcesses m_processes;
     Containers m_containers; ///< The containers as Docker last described them.
-    /// IDs of the containers in the first fence plan of the tenure.
+    /// IDs of the containers that were sent to the guard (the fencing process) when this machine
+    /// became master.
     mutable QStringList m_plannedIds;
 
     Step m_step = Step::Unknown;
     PendingAction m_action; ///< The start or stop in progress.
-    /// Guards callbacks from Docker and timers, which the next action drops. The callbacks of a
-    /// successful start remain valid after it.
+    /// Tracks the pending callbacks from Docker and from timers, so that the next start or stop can
+    /// drop them. The callbacks remain valid after a start has succeeded.
     PendingAction m_pendingReplies;
     Activation m_activation;
     bool m_isStartUnderWay = false; ///< True while Docker may still carry out a start command.
-    /// When the start began. A container that last started before then, for example in another
-    /// profile, is not supervised.
+    /// When the driver began its last start. The driver does not supervise containers that were
+    /// last started before this time, such as those of another Compose profile.
     QDateTime m_startedAt;
-    /// IDs of the containers that already ran at the start. They are supervised too.
+    /// IDs of the containers that were already running when the driver started. The driver
+    /// supervises them like the containers that it started itself.
     QStringList m_adoptedIds;
-    /// Until this time restarts do not count towards the limit, because containers may wait for
-    /// each other by failing.
+    /// The time at which the start times out. Container restarts before this time do not count
+    /// towards the restart limit, because a container may keep failing until its dependencies are
+    /// ready.
     Instant m_startDeadline{};
-    bool m_hasTriedCreate = false; ///< True once this start has tried to create missing containers.
-    /// True once this start has considered Docker::joinServiceNetworks().
+    /// True once the current start has tried to create the missing containers.
+    bool m_hasTriedCreate = false;
+    /// True once the current start has checked whether containers with `network_mode: service:NAME`
+    /// must be recreated. See Docker::joinServiceNetworks().
     bool m_areNetworksChecked = false;
-    QString m_checkFailure; ///< Why the last check during the start failed.
+    /// The reason why the most recent health check failed while the containers were starting.
+    QString m_checkFailure;
     QString m_checkOutput;
-    Duration m_killTimeout{}; ///< Time from SIGKILL until the stop counts as failed.
+    /// How long the containers may take to exit after SIGKILL before the stop counts as failed.
+    Duration m_killTimeout{};
     bool m_isKilling = false;
-    bool m_isForced = false; ///< True if fence() or sweep() began the current stop.
-    /// True while the stop waits for Docker to list or stop further containers.
+    /// True if the current stop is a forced one, begun by fence() or sweep().
+    bool m_isForced = false;
+    /// True while the current stop waits for Docker to list or stop further containers.
     bool m_isStopListPending = false;
     bool m_hasNewContainer = false; ///< True if a container was created or started during the stop.
-    /// True while stopping containers that clustd did not start.
+    /// True while the driver is stopping containers that someone started without clustd.
     bool m_isStoppingUnauthorized = false;
-    /// True if a stop of unauthorized containers was still in progress when the start began.
+    /// True if, when the start began, the driver was still stopping containers that someone had
+    /// started without clustd. That stop must finish first.
     bool m_mustStopBeforeStart = false;
     bool m_isLeftRunning = false;
-    /// The pause state at the last poll. Containers started during a pause are dealt with when it
-    /// ends.
+    /// True if the cluster was paused at the last poll. The driver uses this to detect the end of a
+    /// pause, and then handles the containers that were started during the pause.
     bool m_wasPaused = false;
 
-    /// Until this time, an operator is assumed to be changing containers with Docker commands.
+    /// Until this time, the driver assumes that an operator is replacing containers with Docker
+    /// commands, and does not treat a stopped container as a failure.
     Instant m_manualChangeUntil{};
-    QList<Instant> m_restartTimes; ///< Times of the restarts within the window `restarts.within`.
+    /// Times of the recent container restarts, within the period that `restarts.within` configures.
+    QList<Instant> m_restartTimes;
     /// Number of restarts by container ID, for the exponential back-off.
     QHash<QString, int> m_restartCounts;
-    /// IDs of the containers being restarted, until Docker has listed them again.
+    /// IDs of the containers that are being restarted. An ID is removed when Docker has listed the
+    /// container again.
     QSet<QString> m_restartingIds;
     bool m_isRefreshing = false;
     bool m_needsAnotherRefresh = false;
 
     PendingAction m_check;
     ServiceProbe m_probe;
-    SystemdBus m_bus; ///< Used to order Docker's shutdown after clustd's.
+    /// The connection to systemd, used to make Docker stop after clustd at shutdown.
+    SystemdBus m_bus;
     QTimer m_pollTimer; ///< Triggers pollProcesses().
 };
 

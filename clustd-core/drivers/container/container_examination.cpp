@@ -28,7 +28,8 @@ namespace {
 
 constexpr Duration kProjectCommandTimeout = 20s;
 
-/// Calls @p ask with a callback, and runs an event loop until that callback delivers the reply.
+/// Runs an asynchronous request synchronously. Calls the given function with a callback, and runs
+/// an event loop until the callback receives the reply.
 template <typename Answer, typename Ask> Answer waitForReply(const Ask &ask)
 {
     Answer answer;
@@ -53,8 +54,8 @@ bool isInstalled(const QString &program)
     return !QStandardPaths::findExecutable(program).isEmpty();
 }
 
-/// True if @p path certainly does not exist. clustd's unit has private temporary directories and
-/// may lack access to others, so such paths never count as missing.
+/// Returns true only if the path certainly does not exist. Paths that clustd cannot see never count
+/// as missing: its systemd unit has private temporary directories and may lack access to others.
 bool isMissing(const QString &path)
 {
     return !path.startsWith("/var/tmp/"_L1)
@@ -84,8 +85,8 @@ public:
         if (!checkEngine() || (m_settings.isProject() && !checkFolder()) || !list()
             || !(m_settings.isProject() ? readProject() : checkContainer()))
             return m_findings;
-        // Running containers already have what they need, including their ports, and must not be
-        // disturbed.
+        // Check the requirements only if no container is running. Running containers already have
+        // their ports and other resources, and must not be disturbed.
         if (runningOf(m_containers).isEmpty()
             && (!m_settings.isProject() || (createMissingContainers() && areContainersUpToDate())))
             checkRequirements();
@@ -118,8 +119,8 @@ private:
         return (compose + m_settings.options + QStringList{command}).join(u' ');
     }
 
-    /// Compose's output is kept out of the fault text, because Compose quotes input that it cannot
-    /// parse, such as a password that contains a $.
+    /// Records that a Compose command failed. The fault text omits Compose's output, because
+    /// Compose quotes input that it cannot parse, such as a password that contains a $.
     bool recordComposeFailure(
         const QString &what, const QString &command, const Error &error, Instant since)
     {
@@ -146,7 +147,8 @@ private:
             m_docker.timeout());
         if (!versionOutput)
             return recordNoResponse(versionOutput.error());
-        // Some releases of `docker info` succeed without an engine. list() detects that case.
+        // Some releases of `docker info` succeed even if no engine runs. The later call of
+        // Docker::list() detects a missing engine.
         const QString text = versionOutput->join(u'\n');
         m_isInSwarm = text.contains(u"] active"_s);
         if (text.contains(u"podman"_s, Qt::CaseInsensitive))
@@ -175,7 +177,7 @@ private:
 
     bool list()
     {
-        // If Compose does not work, readProject() reports that.
+        // Errors are ignored here, because readProject() reports a broken Compose.
         if (m_docker.needsComposeVersion())
             std::ignore = waitForReply<Result<void>>(
                 [this](const auto &then) { m_docker.askComposeVersion(then); });
@@ -206,7 +208,8 @@ private:
             return recordComposeFailure(
                 u"Compose refuses %1"_s.arg(m_settings.folder), u"config"_s, config.error(), since);
         m_project = ComposeProject::read(*config);
-        // Compose 1 prints the services of all profiles, whether active or not.
+        // Drop the services that have profiles if Compose 1 is used, because it also prints the
+        // services of inactive profiles.
         m_hasProfiles = !hasCompose2()
             && m_project.services.removeIf([](const auto &one) { return one.hasProfiles; }) > 0;
         return true;
@@ -249,9 +252,10 @@ private:
         return m_findings.isEmpty();
     }
 
-    /// Compose keeps a hash of each service's configuration in a label. The hash can also differ
-    /// because of a variable that was set only in an operator's shell, so the files must be newer
-    /// too.
+    /// Checks whether the containers match the current Compose files. A container counts as
+    /// outdated only if its configuration hash differs and the files are newer than the container.
+    /// The hash alone is not enough, because it also depends on variables that were set in the
+    /// operator's shell.
     bool areContainersUpToDate()
     {
         if (m_containers.isEmpty() || !areProjectFilesNewer(m_settings.folder, m_containers))
@@ -308,7 +312,8 @@ private:
         return true;
     }
 
-    /// Compose names a built image project_service or project-service.
+    /// Checks that the images that Compose builds exist locally. Compose names such an image
+    /// PROJECT_SERVICE or PROJECT-SERVICE.
     bool checkBuiltImages()
     {
         for (const ComposeProject::Service &one : std::as_const(m_project.services)) {
@@ -337,14 +342,16 @@ private:
 
     void recordMissing(const QString &kind, const QString &name)
     {
-        // A swarm node learns of a network only when it needs it, so the fault is uncertain there.
+        // On a Docker Swarm node the network may exist after all, because a node learns of a
+        // network only when a container needs it. The fault is marked as uncertain there.
         addFault(u"%1 %2 is missing"_s.arg(kind, name),
             u"make it as on the other machines: 'docker %1 create %2 ...'"_s.arg(kind, name))
             .isGuess
             = m_isInSwarm && kind == u"network";
     }
 
-    /// The containers that a start would start; see ContainerDriver::startRemainingContainers().
+    /// Returns the containers that the driver would start on becoming master. The selection matches
+    /// ContainerDriver::startRemainingContainers().
     [[nodiscard]] Containers containersToStart() const
     {
         Containers declared = m_containers;
@@ -430,8 +437,10 @@ private:
     const quint16 m_clustdPort;
     const bool m_isReadOnly;
     bool m_isInSwarm = false;
-    ComposeProject m_project; ///< The project, without the services that may be inactive.
-    /// True if services were omitted from m_project whose profile may be active.
+    /// The Compose project, without the services whose profile may be inactive.
+    ComposeProject m_project;
+    /// True if services with profiles were removed from m_project, because Compose 1 does not say
+    /// which profiles are active.
     bool m_hasProfiles = false;
     Containers m_containers;
     QList<Finding> m_findings;

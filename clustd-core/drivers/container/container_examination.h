@@ -8,14 +8,14 @@
 
 namespace clustd::drivers {
 
-/// Checks whether Docker could start the containers of @p driver now, without pulling or building
-/// an image. Creates missing containers and networks, since only that shows whether they can be
-/// created. Blocks, for several seconds with Compose 1.
+/// Checks whether Docker could start the driver's containers now, without pulling or building an
+/// image. The check creates missing containers and networks, because there is no other way to test
+/// their creation. The call blocks, for several seconds with Compose 1.
 [[nodiscard]] QList<Finding> examineContainers(
     const DriverConfig &driver, const ProcessScope &scope);
 
-/// Returns the Compose `options` with which the project in @p folder was brought up, as far as the
-/// labels of its containers show them. Blocks.
+/// Returns the Compose command-line options that were used to start the project in a directory. The
+/// options are derived from the labels of the project's containers. The call blocks.
 [[nodiscard]] QStringList composeOptionsIn(const QString &folder);
 
 } // namespace clustd::drivers

@@ -50,6 +50,7 @@ QStringList connectOptionsOf(const QJsonValue &endpoint)
     return options;
 }
 
+/// Returns the networks of a container that have been removed or recreated.
 /// @param existing the IDs of the existing networks, by name
 QList<ContainerRequirements::LostNetwork> lostNetworksOf(
     const QJsonObject &networks, const QHash<QString, QString> &existing)
@@ -58,7 +59,7 @@ QList<ContainerRequirements::LostNetwork> lostNetworksOf(
     for (auto one = networks.begin(); one != networks.end(); ++one) {
         const QString name = one.key();
         const QJsonValue endpoint = one.value();
-        // Empty until the container first starts.
+        // The network ID is empty until the container has been started once.
         const QString id = endpoint[u"NetworkID"].toString();
         const bool isBuiltIn = name == u"bridge" || name == u"host" || name == u"none";
         const bool exists
@@ -112,8 +113,8 @@ void readHostPaths(const QJsonValue &host, ContainerRequirements &needs)
 
 } // namespace
 
-/// Reads /proc/net instead of binding the port. Binding may need privileges, and could make a
-/// concurrent start fail.
+/// Looks for a listener in /proc/net instead of trying to bind the port. Binding may need
+/// privileges, and could make a container fail that starts at the same moment.
 bool ContainerRequirements::Port::isInUse() const
 {
     const QByteArray listening = protocol == u"tcp" ? "0A" : "07";

@@ -5,17 +5,19 @@
 
 namespace clustd::drivers {
 
-/// The host resources that a container needs and that Docker checks only when it starts the
-/// container.
+/// The host resources that a container needs, such as ports, networks and files. Docker itself
+/// checks them only when it starts the container.
 struct ContainerRequirements
 {
     /// A network that was removed after the container was created or last ran.
     struct LostNetwork
     {
         QString name;
-        /// True if the network exists again, with an ID that the container does not know.
+        /// True if a network of the same name was created again. The container still refers to the
+        /// ID of the removed network.
         bool isRecreated = false;
-        /// Options for `docker network connect` that restore the previous settings.
+        /// Options for `docker network connect` that restore the container's settings on this
+        /// network.
         QStringList options;
     };
     struct Port
@@ -37,6 +39,8 @@ struct ContainerRequirements
     QStringList folders;
     bool needsNvidia = false;
 
+    /// Parses Docker's description of networks and containers, and returns each container's
+    /// requirements.
     /// @param lines one line "network NAME ID" per network, then one line of JSON per container
     [[nodiscard]] static QList<ContainerRequirements> read(const QStringList &lines);
 };

@@ -14,7 +14,8 @@ void ContainerProcesses::add(const QString &id, pid_t pid, int stopSignal)
     if (!process || process->isDead())
         return;
     const QByteArray group = controlGroupOf(pid);
-    // If the PID has been reused, its cgroup is not the container's and must not be killed.
+    // Use the cgroup only if its path contains the container ID. If another process has reused the
+    // PID, the cgroup belongs to that process and must not be killed.
     const bool isOurs = group.contains(id.toLatin1());
     m_initProcesses += InitProcess{id, pid, process->startTicks,
         isOurs ? controlGroupDirectory(QString::fromUtf8(group)) : QByteArray(), stopSignal};

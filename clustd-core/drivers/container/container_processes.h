@@ -9,16 +9,17 @@
 
 namespace clustd::drivers {
 
-/// Tracks the processes of containers through the kernel, so it works even if Docker does not
-/// respond. When a container's init process exits, the kernel kills its other processes, unless the
-/// container shares the host's PID namespace. In that case they are found through its cgroup.
+/// Tracks the processes of containers by asking the kernel, which works even if Docker does not
+/// respond. Tracking a container's init process is usually enough, because the kernel kills the
+/// other processes when init exits. If a container shares the host's PID namespace, its processes
+/// are found through its cgroup.
 class ContainerProcesses
 {
 public:
-    /// Tracks the running containers among @p containers, and no others.
+    /// Replaces the tracked processes with those of the given containers that are running.
     /// @return true if the set of processes has changed
     bool update(const Containers &containers);
-    /// Searches /proc for the processes of the containers @p ids, and tracks those.
+    /// Searches /proc for the processes of the containers with the given IDs, and tracks them.
     void findInProc(const QStringList &ids);
 
     [[nodiscard]] bool isAnyAlive() const;
@@ -29,7 +30,8 @@ public:
     void kill() const;
     /// The cgroups of the running containers. An entry is empty if the cgroup is unknown.
     [[nodiscard]] QList<QByteArray> cgroups() const;
-    /// Adds steps that kill the containers to @p plan. Returns false if the plan is full.
+    /// Adds steps that kill the containers to the fence plan, the list of actions that the guard
+    /// process runs to fence this machine. Returns false if the plan is full.
     [[nodiscard]] bool addFence(guard::FencePlan &plan) const;
 
 private:

@@ -10,13 +10,14 @@ namespace clustd::drivers {
 struct ContainerSettings
 {
     QString folder; ///< Absolute path of the Compose project's directory.
-    /// Options for every Compose command. If empty, they are taken from the newest container's
-    /// labels.
+    /// Command-line options for every Compose command. If the list is empty, the options are
+    /// derived from the labels of the project's newest container.
     QStringList options;
-    QString container; ///< The name of a single container.
+    /// The name of the container, if the driver runs a single container and not a Compose project.
+    QString container;
     ServiceCheck check;
-    /// True if `timeouts.stop` is configured. Otherwise the containers' own grace periods are added
-    /// to the default.
+    /// True if the configuration sets `timeouts.stop`. If it does not, the stop timeout is the
+    /// default plus the containers' own grace periods.
     bool isStopTimeGiven = false;
 
     [[nodiscard]] bool isProject() const { return !folder.isEmpty(); }

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-// The orderly and the forced stop of ContainerDriver.
+// This file implements how ContainerDriver stops containers, gracefully or by force.
 
 namespace clustd::drivers {
 
@@ -31,8 +31,9 @@ void ContainerDriver::stop(const Activation &activation, Done done)
         stopContainers(runningOf(m_containers));
 }
 
-/// Unless `timeouts.stop` is configured, each running container's `stop_grace_period` is added to
-/// the default. An unhealthy container may hang, so it gets no extra time.
+/// Returns how long a graceful stop may take. Unless `timeouts.stop` is configured, this is the
+/// default plus each running container's `stop_grace_period`. An unhealthy container may hang, so
+/// it gets no extra time.
 Duration ContainerDriver::stopTimeout() const
 {
     Duration within = config().timeouts.stop;
@@ -78,7 +79,8 @@ void ContainerDriver::beginStop(Duration killAfter, Duration killWithin, Done do
     m_pollTimer.start(kStopPollInterval);
 }
 
-/// Used by a stop that may not know all running containers.
+/// Asks Docker for the current containers and stops the running ones. A stop uses this when the
+/// driver's own list may be incomplete.
 void ContainerDriver::listAndStopRunning()
 {
     m_isStopListPending = true;
@@ -103,8 +105,8 @@ void ContainerDriver::listAndStopRunning()
             QTimer::singleShot(kDockerRetryInterval, this,
                 m_pendingReplies.whileOn([this] { listAndStopRunning(); }));
         } else {
-            // Nothing can start without an engine, and the recorded IDs identify the containers
-            // that still run.
+            // Docker did not answer, so find the running containers in /proc by their stored IDs.
+            // No new container can start without the engine.
             m_processes.findInProc(m_policies.ids());
             m_processes.sendStopSignal();
             m_isStopListPending = false;

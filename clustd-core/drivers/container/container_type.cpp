@@ -61,7 +61,8 @@ public:
         return Settings(own);
     }
 
-    /// The start timeout is long because Compose may wait for containers to become healthy.
+    /// Returns the defaults for this driver type. The start timeout is long, because Compose may
+    /// wait for containers to become healthy.
     [[nodiscard]] Advice advice(const Settings & /*own*/) const override
     {
         Advice advice;
@@ -112,8 +113,8 @@ public:
         return std::make_unique<ContainerDriver>(driver, scope);
     }
 
-    /// Adds nothing. Only the running driver knows the containers, and it adds them to the plan
-    /// before Docker starts any.
+    /// Adds no step to the fence plan, because the configuration does not name the container IDs.
+    /// The running driver adds the containers before Docker starts any of them.
     [[nodiscard]] bool addFence(guard::FencePlan & /*plan*/, const DriverConfig & /*driver*/,
         const ProcessScope & /*scope*/, const Activation & /*activation*/) const override
     {

@@ -8,7 +8,8 @@
 #include <algorithm>
 #include <utility>
 
-// The supervision of containers by ContainerDriver: exits, restarts and checks.
+// This file implements how ContainerDriver supervises running containers: exits, restarts and
+// checks.
 
 namespace clustd::drivers {
 
@@ -17,9 +18,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kFirstRestartDelay = 100ms; ///< The same delay as Docker's.
+/// The delay before the first restart of a container. Docker uses the same value.
+constexpr std::chrono::milliseconds kFirstRestartDelay = 100ms;
 constexpr int kRestartDoublingsMax = 7;
-/// A container that ran this long restarts with the shortest delay again.
+/// If a container has run for this many seconds, its restart back-off is reset to the shortest
+/// delay.
 constexpr qint64 kBackOffResetSeconds = 10;
 
 } // namespace
@@ -52,7 +55,8 @@ void ContainerDriver::handleContainerList(const Containers &containers)
     if (isServing()) {
         if (haveProcessesChanged)
             Q_EMIT runningChanged();
-        // A replaced container has its restart policy again.
+        // Disable the restart policies again, because a container that an operator has replaced has
+        // its original policy.
         disableRestartPolicies(containers, [this] { applyRestartPolicies(); });
     } else if (m_step == Step::Ended && !running.isEmpty() && !hasUnexpectedExit()) {
         m_step = Step::Up;
@@ -76,8 +80,8 @@ Containers ContainerDriver::exitedContainers() const
     return ended;
 }
 
-/// True if a container has exited with an error, or has exited although its restart policy wants it
-/// running.
+/// Returns true if a container has exited with an error, or has exited although its restart policy
+/// says that it should keep running.
 bool ContainerDriver::hasUnexpectedExit() const
 {
     const Containers ended = exitedContainers();
@@ -116,8 +120,9 @@ void ContainerDriver::applyRestartPolicies()
             ended.isEmpty() ? u"its containers are gone"_s : u"%1 ended"_s.arg(namesOf(ended)));
 }
 
-/// Restarts @p container after a back-off delay. Restarts within the start timeout do not count
-/// towards the limit, because containers may wait for each other by failing.
+/// Restarts a container after a back-off delay. Restarts within the start timeout do not count
+/// towards the restart limit, because a container may keep failing until its dependencies are
+/// ready.
 /// @return false if the restart limit is exceeded
 bool ContainerDriver::restart(const Container &container, const QString &what)
 {
@@ -144,10 +149,11 @@ bool ContainerDriver::restart(const Container &container, const QString &what)
     const std::chrono::milliseconds pause
         = kFirstRestartDelay * (1 << std::min(tries++, kRestartDoublingsMax));
     m_restartingIds += container.id;
-    Q_EMIT runningChanged(); // The guard learns of the start before the delay ends.
+    // Tell the guard (the fencing process) about the coming start before the delay ends.
+    Q_EMIT runningChanged();
     QTimer::singleShot(pause, this, m_pendingReplies.whileOn([this, container] {
-        // After a suspension the lease may be gone and the container killed before its stop begins.
-        // It must not be restarted then.
+        // Do not restart the container if the master's lease has expired. If this process was
+        // suspended, the container may have exited because it was fenced.
         if (!m_activation.isLeaseHeld(clusterNow()))
             return onRestarted({container.id});
         m_docker.startExited(container, config().timeouts.start,

@@ -19,8 +19,8 @@ namespace {
 constexpr Duration kComposeListTimeout = 20s;
 constexpr std::chrono::milliseconds kListRetryDelay = 10s;
 
-/// The `docker inspect` template for the fields that readContainer() parses. `with` and `range`
-/// tolerate missing values.
+/// The Go template that makes `docker inspect` print the fields that readContainer() parses. The
+/// template uses `with` and `range` so that missing values cause no error.
 const QString kInspectFormat
     = QStringList{u"{{.ID}}"_s, u"{{.Name}}"_s, u"{{.State.Pid}}"_s, u"{{.State.ExitCode}}"_s,
         u"{{.State.StartedAt}}"_s, u"{{with .State.Health}}{{.Status}}{{end}}"_s,
@@ -116,8 +116,8 @@ Containers readContainers(const QStringList &lines)
     return all;
 }
 
-/// The command tolerates a container that is removed while it runs, but fails if the engine does
-/// not respond.
+/// Builds the command that lists and inspects all containers. The command tolerates a container
+/// that is removed in the meantime, but fails if the Docker engine does not respond.
 ChildSpec listCommand()
 {
     return dockerScript(u"ids=$(docker ps -aq --no-trunc) || exit\n"
@@ -125,8 +125,8 @@ ChildSpec listCommand()
         {kInspectFormat});
 }
 
-/// Splits a label of @p one into file names. They are made relative to the project's directory,
-/// which may have been moved since.
+/// Splits the value of a container's label into file names. The names are made relative to the
+/// project's directory, because the directory may have moved since the container was created.
 QStringList filesOf(const Container &one, const QString &named)
 {
     QStringList files = named.split(u',', Qt::SkipEmptyParts);
@@ -137,8 +137,8 @@ QStringList filesOf(const Container &one, const QString &named)
     return files;
 }
 
-/// Returns the options that make Compose use the project name and files with which @p one was
-/// created.
+/// Returns the Compose options that select the project name and the files with which the given
+/// container was created.
 QStringList composeOptionsOf(const Container &one)
 {
     QStringList options{u"-p"_s, one.project};
@@ -149,8 +149,8 @@ QStringList composeOptionsOf(const Container &one)
     return options;
 }
 
-/// True if @p one was created with files that Compose does not find by default, and those files
-/// still exist.
+/// Returns true if the container was created from Compose files with non-default names, and those
+/// files still exist.
 bool usesNonDefaultFiles(const Container &one, const QString &folder)
 {
     static const QRegularExpression usual(
@@ -199,8 +199,9 @@ void Docker::runWithoutOutput(ChildSpec spec, Duration timeout, const ResultCall
     });
 }
 
-/// Compose 2 may add files, secrets and hooks even to a single container. For a single container,
-/// Compose 1 is only slower than Docker.
+/// Returns true if the containers should be started and stopped with Compose instead of plain
+/// Docker. For a single container, Compose 1 is only slower, but Compose 2 may add files, secrets
+/// and hooks.
 bool Docker::shouldUseCompose(const Containers &containers) const
 {
     return m_settings.isProject() && (containers.size() > 1 || hasCompose2());
@@ -214,15 +215,16 @@ bool Docker::belongsToDriver(const Container &one, const QStringList &known) con
                 : one.name == m_settings.container);
 }
 
-/// True if @p one belongs to the project, but the default Compose files do not declare its service.
+/// Returns true if the container belongs to the Compose project, but the default Compose files do
+/// not declare its service.
 bool Docker::isUndeclared(const Container &one) const
 {
     return !m_project.isEmpty() && one.project == m_project && !m_declaredIds.contains(one.id)
         && isSameFolder(one.folder, m_settings.folder);
 }
 
-/// Compose 5.3 runs each `pre_start` hook as a container that `compose ps` omits. It has the labels
-/// of its project and service, but none for the directory.
+/// Returns true if the container runs a `pre_start` hook. Compose 5.3 omits such containers from
+/// `compose ps`. They have project and service labels, but no directory label.
 bool Docker::isHook(const Container &one) const
 {
     return !m_project.isEmpty() && one.project == m_project && !m_declaredIds.contains(one.id)
@@ -273,7 +275,8 @@ void Docker::list(const QStringList &known, const ListCallback &then)
             for (Container &one : ours) {
                 one.isOneOff = one.isOneOff || isHook(one);
                 one.isDeclared = !m_settings.isProject() || m_declaredIds.contains(one.id);
-                // The newest container decides.
+                // Derive the Compose options from the newest regular container. The list is in
+                // order of creation, so the last assignment wins.
                 if (m_declaredIds.contains(one.id) && !one.isOneOff)
                     m_options = usesNonDefaultFiles(one, m_settings.folder) ? composeOptionsOf(one)
                                                                             : QStringList();
@@ -317,9 +320,9 @@ void Docker::queryProjectContainers(const Containers &all, const std::function<v
         });
 }
 
-/// The project may have been brought up with additional Compose files, so this asks again with
-/// those. A container that they do not declare either still belongs to the project, but must not be
-/// started.
+/// Asks Compose again for the project's containers, this time with the additional Compose files
+/// that the containers' labels name. A container that none of the files declare still belongs to
+/// the project, but must not be started.
 void Docker::queryExtraFileContainers(const Containers &all, const std::function<void()> &then)
 {
     const auto last = std::find_if(
@@ -344,7 +347,8 @@ ChildSpec Docker::compose(const QStringList &arguments) const
 
 void Docker::start(const Containers &containers, Duration timeout, const ResultCallback &then)
 {
-    // Compose waits for the health of dependencies, and skips the services of inactive profiles.
+    // Prefer Compose for the start, because it waits until dependencies are healthy and skips the
+    // services of inactive profiles.
     runWithoutOutput(shouldUseCompose(containers)
             ? compose({u"start"_s})
             : dockerCommand(QStringList(u"start"_s) + idsOf(containers)),

@@ -36,22 +36,26 @@ public:
 
     explicit Docker(const ContainerSettings &settings, QObject *parent = nullptr);
 
-    /// Sets how long the engine may take to answer a query: `timeouts.check`, but at least 5 s.
+    /// Sets how long the Docker engine may take to answer a query. Values below 5 s are raised to 5
+    /// s.
+    /// @param check the driver's `timeouts.check` setting
     void setTimeout(Duration check) { m_replyTimeout = std::max(check, kReplyTimeoutMin); }
     [[nodiscard]] Duration timeout() const { return m_replyTimeout; }
 
-    /// Whether askComposeVersion() should be called before containers are created or started.
+    /// Returns true if the Compose version is needed but still unknown. The caller should then call
+    /// askComposeVersion() before it creates or starts containers.
     [[nodiscard]] bool needsComposeVersion() const;
-    /// Asks a stand-alone `docker-compose` for its version; see hasCompose2().
+    /// Runs the stand-alone `docker-compose` program to read its version, and records the version
+    /// for hasCompose2().
     void askComposeVersion(const ResultCallback &then);
 
-    /// Lists the driver's containers, running or not, in order of creation, which follows
-    /// `depends_on`.
-    /// @param known IDs from an earlier list. Such a container belongs to the driver while it runs,
-    /// even if it or its project was renamed.
+    /// Lists the driver's containers, running or not, in order of creation. Compose creates a
+    /// container after those in its `depends_on`.
+    /// @param known container IDs from an earlier call. These containers are listed for as long as
+    /// they run, even if they or their project were renamed.
     void list(const QStringList &known, const ListCallback &then);
     /// Finds the Compose options with which the project's existing containers were created. The
-    /// result is empty if the default files suffice.
+    /// result is empty if Compose finds the project's files without any option.
     void findOptions(const std::function<void(const QStringList &)> &then);
     /// Creates the project's missing containers, and leaves existing ones unchanged.
     void create(ImagePolicy images, Duration timeout, const ResultCallback &then);
@@ -60,15 +64,16 @@ public:
     /// where possible.
     void reconnectNetworks(
         const Containers &containers, Duration timeout, const std::function<void()> &then);
-    /// Compose 1 creates a container with `network_mode: service:X` on the default network unless X
-    /// runs. This function starts X and recreates such containers. @p then receives whether there
-    /// were any.
+    /// Recreates the containers that should share another service's network but do not. Compose 1
+    /// puts a container with `network_mode: service:X` on the default network if X is not running,
+    /// so this function starts X first. The callback receives true if any container was affected.
     void joinServiceNetworks(const Containers &containers, Duration timeout,
         const std::function<void(const Result<bool> &)> &then);
     /// Starts the stopped containers in dependency order. For a project, starts only the services
     /// that `docker compose start` selects.
     void start(const Containers &containers, Duration timeout, const ResultCallback &then);
-    /// Starts containers of a project that `docker compose start` would skip.
+    /// Starts the given containers of a Compose project, including those that `docker compose
+    /// start` would skip, such as the containers of an inactive profile.
     void startExplicitly(
         const Containers &containers, Duration timeout, const ResultCallback &then);
     /// Starts one container that has exited.
@@ -80,15 +85,18 @@ public:
     /// Sets the restart policy to "no", so that Docker never starts these containers by itself.
     void disableRestartPolicy(const Containers &containers, const ResultCallback &then);
 
-    /// Builds a Compose command with the configured `options`, or else with the options that the
-    /// last list() derived from the containers.
+    /// Builds a Compose command for this project. The command uses the configured `options`. If
+    /// none are configured, it uses the options that list() last derived from the containers'
+    /// labels.
     [[nodiscard]] ChildSpec compose(const QStringList &arguments) const;
 
-    /// Drops all calls in progress. Docker still completes the requests that it has accepted.
+    /// Drops the callbacks of all pending calls. The Docker engine still completes the requests
+    /// that it has already accepted.
     void cancel();
 
 Q_SIGNALS:
-    /// Emitted a while after Compose failed to list the project's containers. Call list() again.
+    /// Emitted some time after Compose failed to list the project's containers. The receiver should
+    /// call list() again.
     void listRetryDue();
 
 private:
@@ -109,23 +117,28 @@ private:
 
     const ContainerSettings m_settings;
     Duration m_replyTimeout = kReplyTimeoutMin;
-    /// IDs of the containers for which Compose has said whether they belong to the project.
+    /// IDs of the containers whose project membership has already been checked with Compose.
     QSet<QString> m_classifiedIds;
     /// IDs of the containers whose services the Compose files declare.
     QSet<QString> m_declaredIds;
-    QSet<QString> m_services; ///< Names of the declared services that have containers.
+    /// Names of the services that the Compose files declare and that have a container.
+    QSet<QString> m_services;
     /// The project's name; empty if it is unknown or the project has no container.
     QString m_project;
-    QStringList m_options; ///< Options for compose(); empty if the default files suffice.
+    /// Compose options derived from the containers' labels. Empty if Compose needs no option to
+    /// find the project's files.
+    QStringList m_options;
     QTimer m_listRetryTimer;
-    PendingAction m_calls; ///< Guards the callbacks of the calls made since the last cancel().
+    /// Tracks the callbacks of pending Docker commands, so that cancel() can drop them.
+    PendingAction m_calls;
 };
 
-/// Whether Docker::joinServiceNetworks() may have work to do; far quicker than asking Compose.
+/// Returns true if the Compose files in the directory may use `network_mode: service:NAME`. This
+/// quick test avoids a slow call of Docker::joinServiceNetworks() where none is needed.
 [[nodiscard]] bool mayHaveServiceNetworks(const QString &folder);
 
-/// Whether the project's files in @p folder have changed since the last of @p containers was
-/// created.
+/// Returns true if the Compose files in the directory were modified after the newest of the given
+/// containers was created.
 [[nodiscard]] bool areProjectFilesNewer(const QString &folder, const Containers &containers);
 
 } // namespace clustd::drivers

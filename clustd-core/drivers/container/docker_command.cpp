@@ -21,8 +21,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// systemd does not set HOME for its services, but Docker needs it for plugins, credentials and `~`
-/// in Compose files.
+/// Returns the home directory for Docker commands. systemd does not set HOME for its services, but
+/// Docker needs it for plugins, credentials and `~` in Compose files.
 QString homeFolder()
 {
     if (const QString home = qEnvironmentVariable("HOME"); !home.isEmpty())
@@ -31,8 +31,9 @@ QString homeFolder()
     return user ? QFile::decodeName(user->pw_dir) : u"/"_s;
 }
 
-/// True if systemd manages the engine at @p host and the engine has run since boot. An engine that
-/// has not run yet may be meant to start by socket activation.
+/// Returns true if an operator may have stopped the Docker engine on purpose. This is possible if
+/// systemd manages the engine and it has run since boot. An engine that has not run yet may be
+/// waiting for socket activation.
 bool mayEngineBeStopped(const QByteArray &host)
 {
     return (host == "unix:///var/run/docker.sock" || host == "unix:///run/docker.sock")
@@ -62,7 +63,8 @@ ChildSpec localEngineCommand(const QStringList &argv)
 struct ComposeVersion
 {
     QMutex mutex;
-    QString program; ///< The result of standaloneCompose() when the version was recorded.
+    /// The path and change time of the `docker-compose` file whose version was recorded.
+    QString program;
     std::optional<int> major;
 };
 
@@ -140,8 +142,8 @@ ChildSpec composeCommand(const QString &folder, const QStringList &arguments)
     return spec;
 }
 
-/// Compose 1 lists exactly these containers by default. Compose 2 needs options that exist since
-/// 2.21, so the script falls back to a plain `ps`.
+/// Compose 1 lists the containers of all profiles by default. Compose 2 needs options that were
+/// added in 2.21, so the script falls back to a plain `ps` on older versions.
 ChildSpec composeListCommand(const QString &folder, const QStringList &options)
 {
     if (!hasCompose2())

@@ -8,12 +8,13 @@ namespace clustd::drivers {
 /// containers could not be killed from here. If an operator has stopped the engine, the command
 /// fails instead of starting it again by socket activation.
 [[nodiscard]] ChildSpec dockerCommand(const QStringList &arguments);
-/// Like dockerCommand(), for a shell script that runs several Docker commands.
+/// Builds a command that runs a shell script with several Docker commands. The script gets the same
+/// environment as dockerCommand().
 [[nodiscard]] ChildSpec dockerScript(const QString &script, const QStringList &arguments);
 /// Builds a command for the Compose plugin, or for `docker-compose` if there is no plugin.
 [[nodiscard]] ChildSpec composeCommand(const QString &folder, const QStringList &arguments);
-/// Builds a command that lists the IDs of a project's containers in all profiles, but only for
-/// services that the Compose files declare.
+/// Builds a command that lists the container IDs of a Compose project. The list covers all
+/// profiles, but omits services that the Compose files do not declare.
 [[nodiscard]] ChildSpec composeListCommand(const QString &folder, const QStringList &options);
 /// Whether Compose 2 or later is installed as a Docker plugin.
 [[nodiscard]] bool hasComposePlugin();
@@ -21,8 +22,10 @@ namespace clustd::drivers {
 // The version of a stand-alone `docker-compose` is remembered for the whole process, until its
 // file changes. Thread: any.
 
-/// False if Compose is a stand-alone program whose version has not been recorded yet.
+/// Returns false if Compose is the stand-alone `docker-compose` program and recordComposeVersion()
+/// has not recorded its version yet.
 [[nodiscard]] bool isComposeVersionKnown();
+/// Records the version of the stand-alone `docker-compose` program for this process.
 /// @param lines the output of `docker-compose version --short`
 void recordComposeVersion(const QStringList &lines);
 /// Whether Compose has version 2 or later. An unknown version counts as 1.

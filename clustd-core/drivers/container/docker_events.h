@@ -24,18 +24,18 @@ public:
 
 Q_SIGNALS:
     void changed();
-    /// Emitted before changed() if a container was created or started.
+    /// Emitted when Docker has created or started a container. The signal changed() follows.
     void createdOrStarted();
     /// Emitted when the event stream ends. The engine may have stopped, and its containers with it.
     void disconnected();
-    /// Emitted when a Docker command sends @p signal to the container @p id, possibly to stop it.
+    /// Emitted when a Docker command sends a Unix signal to a container, possibly to stop it.
     void signalled(const QString &id, int signal);
 
 private:
     void listen();
 
     QPointer<CommandRun> m_command;
-    /// Unix time from which events are requested.
+    /// The Unix time passed to `docker events --since`, so that a reconnection misses no event.
     qint64 m_since = QDateTime::currentSecsSinceEpoch();
     QTimer m_reconnectTimer;
 };

@@ -24,7 +24,8 @@ ChildSpec Docker::createCommand(ImagePolicy images, const QStringList &services)
 
 void Docker::create(ImagePolicy images, Duration timeout, const ResultCallback &then)
 {
-    m_classifiedIds.clear(); // The project's name may have changed.
+    // Check again which containers belong to the project, because its name may have changed.
+    m_classifiedIds.clear();
     runWithoutOutput(
         createCommand(images, {}), timeout, [this, timeout, then](const Result<void> &created) {
             if (created) {
@@ -54,9 +55,9 @@ void Docker::describe(const Containers &containers, Duration timeout, const Desc
         });
 }
 
-/// Compose recreates a missing network, but the containers keep the old network's ID. They are
-/// reconnected instead of recreated, which would lose variables that were set only in the
-/// operator's shell.
+/// Connects the containers to the new network after Compose has recreated a missing one, because
+/// they still refer to the old network's ID. Recreating the containers instead would lose variables
+/// that were set only in the operator's shell.
 void Docker::reconnectNetworks(
     const Containers &containers, Duration timeout, const std::function<void()> &then)
 {

@@ -18,7 +18,8 @@ void RestartPolicies::record(const Containers &containers)
     QHash<QString, QString> fresh;
     QByteArray text;
     for (const Container &one : containers) {
-        // clustd itself sets the policy to "no", so that value does not replace a recorded policy.
+        // If Docker reports the policy "no", keep the stored policy, because clustd itself sets
+        // "no".
         QString &policy = fresh[one.id];
         policy = one.restartPolicy == u"no" ? m_policies.value(one.id, u"no"_s) : one.restartPolicy;
         text += one.id.toUtf8() + ' ' + policy.toUtf8() + '\n';

@@ -7,23 +7,24 @@
 
 namespace clustd::drivers {
 
-/// Remembers each container's `restart:` policy from before clustd disabled it in Docker. The
-/// record survives a reboot.
+/// Stores each container's original `restart:` policy, because clustd sets the policy in Docker to
+/// "no". The policies are kept in a file and survive a reboot.
 class RestartPolicies
 {
 public:
     RestartPolicies(const ProcessScope &scope, const QString &driver);
 
-    /// Records the policies of @p containers and forgets all other containers. The record is on
-    /// disk when this returns.
+    /// Stores the restart policies of the given containers and forgets all other containers. The
+    /// file is written to disk before this function returns.
     void record(const Containers &containers);
-    /// Whether the original policy would make Docker restart @p container after it has exited.
+    /// Returns true if the container's original restart policy asks for a restart after its exit.
     [[nodiscard]] bool wouldRestart(const Container &container) const;
     [[nodiscard]] QStringList ids() const { return m_policies.keys(); }
 
 private:
     DriverNote m_file;
-    QHash<QString, QString> m_policies; ///< The original policy by container ID.
+    /// Each container's original restart policy, by container ID.
+    QHash<QString, QString> m_policies;
 };
 
 } // namespace clustd::drivers

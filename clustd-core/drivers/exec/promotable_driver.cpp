@@ -8,7 +8,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-// OCF resource agent API 1.1, 'Return codes'
+// Exit codes from the section "Return codes" of the OCF resource agent API 1.1.
 constexpr int kRunning = 0;
 constexpr int kNotRunning = 7;
 constexpr int kRunningPromoted = 8;
@@ -33,7 +33,8 @@ Levels PromotableDriver::unknownLevels() const
 void PromotableDriver::start(const Activation &activation, Done done)
 {
     if (!isPromotable())
-        // Always run `start`: only its success shows that the service runs.
+        // Assume that the service may be stopped, so that the `start` command always runs. Only its
+        // success shows that the service is running.
         m_levels.least = Level::Stopped;
     const bool isMaster = isPromotable() && activation.isOfMaster();
     begin({{.goal = isMaster ? RoleGoal::Promoted : RoleGoal::Started,
@@ -100,7 +101,8 @@ void PromotableDriver::runNextStep()
     if (isStarting && step != RoleStep::QueryLevel)
         m_isStarted = true;
     if (step == RoleStep::Done) {
-        // Reply from the event loop, because no asynchronous step may have run.
+        // Report success through the event loop. If no command had to run, a direct call would
+        // invoke the callback before the caller has returned.
         QMetaObject::invokeMethod(
             this, [this] { end(Outcome::ok()); }, Qt::QueuedConnection);
         return;
@@ -203,7 +205,8 @@ void PromotableDriver::demoteOutsideAction(const Activation &activation, const D
         });
 }
 
-/// Begins the action that was waiting for a check or demotion to end, if there is one.
+/// Begins the start, stop or fence that was waiting for a check or demotion to end, if there is
+/// one.
 void PromotableDriver::startWaitingAction()
 {
     if (std::exchange(m_isActionWaiting, false))
@@ -213,7 +216,8 @@ void PromotableDriver::startWaitingAction()
 void PromotableDriver::updateLevels(int monitorCode)
 {
     if (monitorCode < 0)
-        return; // The check was aborted or timed out, so the level is unchanged.
+        // The check was aborted or timed out, so it says nothing about the service's state.
+        return;
     if (monitorCode == kRunning)
         m_levels = {Level::Started, Level::Started};
     else if (monitorCode == kRunningPromoted)

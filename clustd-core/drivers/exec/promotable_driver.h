@@ -7,11 +7,11 @@ namespace clustd::drivers {
 
 /// Drives a service that runs on every machine and is promoted on the master (RunOn::Promotable).
 ///
-/// On the master (Activation::isOfMaster()), start() starts the service if necessary and promotes
-/// it. When the tenure ends, stop() and fence() demote the service and leave it running for the
-/// next start(). If fence() cannot demote the service, it stops it and kills any remaining
-/// processes. On other machines, start() demotes the service if it may be promoted. Any other
-/// stop() stops the service. nextStep() decides which command runs next.
+/// On the master, start() starts the service if necessary and promotes it. When the machine stops
+/// being master, stop() and fence() demote the service and leave it running. If fence() cannot
+/// demote the service, it stops the service and kills any remaining processes. On other machines,
+/// start() demotes the service if it might still be promoted, and stop() stops it. nextStep()
+/// decides which command runs next.
 ///
 /// With any other `run_on`, this class behaves like ExecDriver. It never runs two commands at once,
 /// because some services cannot handle that: a running check is aborted before an action begins.
@@ -32,16 +32,19 @@ public:
 
 protected:
     [[nodiscard]] bool isPromotable() const { return config().runOn == RunOn::Promotable; }
-    /// True if the check reports through OCF exit codes whether the service is promoted. The check
-    /// then fails if the service has the wrong role.
+    /// Returns true if the check command reports the service's role (promoted or not) through OCF
+    /// exit codes. Such a check fails if the service has the wrong role.
     [[nodiscard]] virtual bool saysLevel() const { return false; }
+    /// Returns the command that changes the service's role.
     /// @param action "promote" or "demote"
     [[nodiscard]] virtual Command roleCommand(const QString &action) const;
-    /// Runs `demote` outside a start or stop. Like a check, it is aborted when an action begins.
+    /// Runs the `demote` command while no start or stop is in progress. The command is aborted if a
+    /// start, stop or fence begins.
     void demoteOutsideAction(const Activation &activation, const Done &done);
     /// True while a check or demoteOutsideAction() is running.
     [[nodiscard]] bool isBusy() const { return m_isBusyOutsideAction; }
-    /// True from the start of the service until its stop. Checks run periodically during that time.
+    /// Returns true between the start of the service and its stop. Health checks run during that
+    /// time.
     [[nodiscard]] bool isStarted() const { return m_isStarted; }
 
 private:
@@ -51,7 +54,8 @@ private:
         Activation activation;
         CommandLimits limits;
         Done done;
-        Outcome failure; ///< Why the demotion failed.
+        /// The failed result of the `demote` command, if that command failed.
+        Outcome failure;
     };
 
     void begin(Action action);
@@ -63,12 +67,16 @@ private:
     void updateLevels(int monitorCode);
     [[nodiscard]] Levels unknownLevels() const;
 
-    /// The levels that the service may be at. Initially all, since a previous daemon may have left
-    /// it in any state.
+    /// The range of states (stopped, started, promoted) that the service may be in. Initially every
+    /// state is possible, because a previous clustd process may have left the service in any of
+    /// them.
     Levels m_levels;
-    Action m_action; ///< The current or most recent action.
-    bool m_isAborted = false; ///< True if the current action was aborted.
-    bool m_isActionWaiting = false; ///< True if m_action waits for a check or demotion to end.
+    /// The current or most recent start, stop or fence.
+    Action m_action;
+    /// True if the current start, stop or fence was aborted.
+    bool m_isAborted = false;
+    /// True if a start, stop or fence is waiting for a running check or demotion to end.
+    bool m_isActionWaiting = false;
     bool m_isBusyOutsideAction = false;
     bool m_isStarted = false;
 };

@@ -74,11 +74,13 @@ void ReplicatedDriver::follow()
     if (!isReplica || m_isActionRunning)
         return;
     if (m_followedHost == m_topology.host) {
-        recordToken(m_topology.token); // The same master may have begun a new term.
+        // Store the master's current term, because the same master may have been elected again.
+        recordToken(m_topology.token);
         return;
     }
     if (isBusy()) {
-        m_retryTimer.start(50ms); // A check is running.
+        // Try again shortly, because a check is running and commands must not overlap.
+        m_retryTimer.start(50ms);
         return;
     }
     demoteOutsideAction(m_activation, [this, to = m_topology](const Outcome &outcome) {
@@ -124,12 +126,12 @@ void ReplicatedDriver::readData(const DataRead &then)
             }
             qCWarning(lcDrivers).noquote() << u"%1: position: %2"_s.arg(config().name,
                 outcome.isOk ? u"'%1' is not a number"_s.arg(m_positionOutput) : outcome.why);
-            // Before the first successful read, it is unknown whether this machine has data, so
-            // report nothing (rule D8, first start).
+            // Report nothing if the position has never been read and no term is stored. It is then
+            // unknown whether this machine has any data (rule D8, first start).
             if (!m_lastRead && m_token == Term{})
                 return;
-            // Report the last known position as inconsistent. This machine then votes with it, but
-            // does not become a candidate.
+            // Report the last known position, and mark the replica as inconsistent. This machine
+            // then uses the position when it votes, but does not become a candidate.
             DataCopy last = m_lastRead.value_or(DataCopy{});
             last.isWhole = false;
             then(last);

@@ -7,10 +7,10 @@
 
 namespace clustd::drivers {
 
-/// `type: exec` with `promote` and `demote`: a service that replicates its own data. `demote` makes
-/// it a replica of the master, and runs again for each new master. The optional `position` command
-/// tells the election how far the local data reach. Its output is paired with the term of the
-/// master that this machine last was or followed.
+/// Drives a service that replicates its own data (`type: exec` with `promote` and `demote`). The
+/// `demote` command makes the service a replica of the master, and runs again for each new master.
+/// The optional `position` command prints the local replication position. The election compares
+/// that position together with the term of the master that wrote the data.
 class ReplicatedDriver final : public PromotableDriver
 {
     Q_OBJECT
@@ -32,13 +32,15 @@ private:
     void follow();
     void recordToken(Term token);
 
-    Activation m_activation; ///< The activation passed to the last start().
+    /// The fencing token and lease that were passed to the last start().
+    Activation m_activation;
     Topology m_topology;
     QString m_followedHost; ///< The host that the service was last told to replicate from.
     bool m_isActionRunning = false;
     QTimer m_retryTimer;
     const DriverNote m_tokenFile;
-    Term m_token; ///< Term of the master whose writes this machine holds.
+    /// The election term of the most recent master that this machine was or replicated from.
+    Term m_token;
     std::optional<DataCopy> m_lastRead;
     QString m_positionOutput; ///< The last line that the `position` command printed.
     CommandRun *m_positionCommand = nullptr;

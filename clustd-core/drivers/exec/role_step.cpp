@@ -8,7 +8,8 @@ RoleStep nextStep(const RoleTransition &transition, const Levels &possible)
 {
     const bool mayBePromoted = possible.most == Level::Promoted;
     if (transition.goal == RoleGoal::Promoted || transition.goal == RoleGoal::Started) {
-        // Starting a running service may do harm, so query first.
+        // If the service may already be running, ask for its state first. Starting it twice may do
+        // harm.
         if (possible.least == Level::Stopped)
             return transition.canQueryLevel && possible.most != Level::Stopped
                 ? RoleStep::QueryLevel
@@ -30,8 +31,8 @@ RoleStep nextStep(const RoleTransition &transition, const Levels &possible)
         if (!transition.isForced)
             return RoleStep::GiveUp;
     }
-    // Run `stop` even if the service is known to be stopped: only that ensures that no process is
-    // left.
+    // Run the `stop` command even if the service is known to be stopped. Only that command ensures
+    // that no process is left.
     return transition.hasStopped ? RoleStep::Done : RoleStep::Stop;
 }
 

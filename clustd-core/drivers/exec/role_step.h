@@ -8,7 +8,8 @@ namespace clustd::drivers {
 
 enum class Level : std::uint8_t { Stopped, Started, Promoted };
 
-/// The range of levels, from `least` to `most`, that the service may currently be at.
+/// The range of states (stopped, started, promoted) that a service may be in when its exact state
+/// is unknown. `least` is the lowest possible state, and `most` the highest.
 struct Levels
 {
     Level least = Level::Stopped;
@@ -20,12 +21,14 @@ struct Levels
 enum class RoleGoal : std::uint8_t {
     Promoted, ///< Running and promoted, as on the master.
     Started, ///< Running as a replica, and not promoted.
-    Demoted, ///< Not promoted, and left running if it runs. Used when a tenure ends.
+    /// The service is not promoted, and keeps running if it runs. Used when a master steps down.
+    Demoted,
     Stopped
 };
 
 enum class RoleStep : std::uint8_t {
-    QueryLevel, ///< Ask the service for its current level.
+    /// Ask the service whether it is stopped, started or promoted.
+    QueryLevel,
     Start,
     Promote,
     Demote,
@@ -34,14 +37,14 @@ enum class RoleStep : std::uint8_t {
     GiveUp ///< The service could not be demoted.
 };
 
-/// The goal of a start, stop or fence, and the progress made towards it.
+/// The state that a start, stop or fence must bring the service to, and the progress made so far.
 struct RoleTransition
 {
     RoleGoal goal = RoleGoal::Stopped;
-    /// True when fencing: the level is not queried, and a service that cannot be demoted is
-    /// stopped.
+    /// True if the transition fences the service. The service is then not asked for its state, and
+    /// it is stopped if it cannot be demoted.
     bool isForced = false;
-    /// True if the service can report its level and has not been asked yet.
+    /// True if the service can report whether it is promoted, and has not been asked yet.
     bool canQueryLevel = false;
     bool hasDemoteFailed = false;
     bool hasStopped = false;
@@ -49,9 +52,9 @@ struct RoleTransition
 
 [[nodiscard]] RoleStep nextStep(const RoleTransition &transition, const Levels &possible);
 
-/// Returns the possible levels while @p step runs, or after it has failed.
+/// Returns the range of states that the service may be in while a step runs or after it has failed.
 [[nodiscard]] Levels levelsDuring(RoleStep step, Levels before);
-/// Returns the possible levels after @p step has succeeded.
+/// Returns the range of states that the service may be in after a step has succeeded.
 [[nodiscard]] Levels levelsAfter(RoleStep step, Levels before);
 
 } // namespace clustd::drivers

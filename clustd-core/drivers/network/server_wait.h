@@ -6,15 +6,16 @@
 
 namespace clustd::drivers {
 
-/// A server's request to send nothing until a given time. A client that ignores it may be blocked
-/// for longer.
+/// A server's demand that the client send no request until a given time (rate limiting). The server
+/// may block a client for longer if the client ignores the demand.
 struct ServerWait
 {
     Instant until{};
-    QString why; ///< The server's reply.
+    /// The server's reply that asked the client to wait.
+    QString why;
 
     [[nodiscard]] bool isOver() const { return clusterNow() >= until; }
-    /// A message that explains why no request is sent now.
+    /// Returns a message for the user that explains why requests to the server are being held back.
     [[nodiscard]] QString text() const;
 };
 

@@ -13,7 +13,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Longer than PgBouncer's default limit on how long clients wait.
+/// The timeout for a PAUSE or RESUME command. It is chosen to outlast the time for which PgBouncer
+/// lets clients wait by default.
 constexpr Duration kPoolerCommandTimeout = 2min;
 constexpr std::chrono::milliseconds kSettingsPollInterval = 10s;
 
@@ -33,7 +34,7 @@ PgbouncerDriver::PgbouncerDriver(DriverConfig config, ProcessScope scope, QObjec
     connect(&m_settingsTimer, &QTimer::timeout, this, &PgbouncerDriver::readSettings);
 }
 
-/// The master's stop does not wait any longer for transactions that are still open.
+/// Lets the switchover proceed when PAUSE has timed out, although some transactions are still open.
 void PgbouncerDriver::onPauseTimeout()
 {
     for (const auto &pooler : m_poolers) {
@@ -59,7 +60,8 @@ ChildSpec PgbouncerDriver::psqlSpecFor(const QString &address, const QString &co
     return spec;
 }
 
-/// The settings are polled, because a restart or reload resets a pooler to its configuration file.
+/// Reads each PgBouncer's settings. They are read repeatedly, because a restart or reload resets
+/// them to the values in PgBouncer's configuration file.
 void PgbouncerDriver::readSettings()
 {
     for (const QString &address : ownSettings().poolers) {
@@ -111,13 +113,16 @@ void PgbouncerDriver::sendCommand(Pooler &pooler, const QString &command)
 {
     const ChildSpec spec = psqlSpecFor(pooler.address,
         pooler.database.isEmpty() ? command : u"%1 \"%2\""_s.arg(command, pooler.database));
-    pooler.mayBePaused = true; // Assume that it is paused until the answer arrives.
-    pooler.psql = std::make_unique<ToolRun>(); // The new command replaces any pending one.
+    // Assume that the database is paused until PgBouncer replies.
+    pooler.mayBePaused = true;
+    // Replacing the psql runner ends any command that is still pending.
+    pooler.psql = std::make_unique<ToolRun>();
     const bool isResume = command == u"RESUME"_s;
     pooler.psql->start(spec, u"psql"_s, kPoolerCommandTimeout,
         [this, &pooler, isResume](const Result<QStringList> &answer) {
-            // RESUME fails harmlessly if the pooler was not paused. It also fails for a database
-            // that is covered by '*' and that no client has used yet.
+            // Two errors count as success. RESUME fails if the database was not paused. It also
+            // fails for a database that matches PgBouncer's '*' entry and that no client has used
+            // yet.
             const bool isReached = answer || answer.error().text().contains(u"paused"_s)
                 || (isResume && answer.error().text().contains(u"no such database"_s));
             pooler.mayBePaused = !isResume || !isReached;
@@ -181,7 +186,8 @@ void PgbouncerDriver::stop(const Activation &activation, Done done)
     m_action.limit(config().timeouts.stop / 10 * 9, // Finish before the stop timeout expires.
         [this] { onPauseTimeout(); });
     for (const auto &pooler : m_poolers) {
-        // On a shared port, the process that receives PAUSE might never receive RESUME.
+        // Skip PAUSE if several PgBouncer processes share the port. The later RESUME might reach a
+        // different process, and the first would stay paused.
         if (!m_consoles[pooler->address].config.sharesPortWithOtherProcesses())
             sendCommand(*pooler, u"PAUSE"_s);
     }
@@ -189,7 +195,8 @@ void PgbouncerDriver::stop(const Activation &activation, Done done)
     finishIfAllAnswered();
 }
 
-/// Fencing leaves no time to pause the poolers. The next master sends RESUME in any case.
+/// Fencing sends no PAUSE, because there is no time for it. The next master sends RESUME in any
+/// case.
 void PgbouncerDriver::fence(
     const Activation & /*activation*/, Duration /*within*/, Duration /*killWithin*/, Done done)
 {
@@ -209,7 +216,8 @@ void PgbouncerDriver::check(const Activation & /*activation*/, Done done)
 {
     m_isChecking = true;
     m_action.begin(std::move(done));
-    // A slow pooler may have received the previous master's PAUSE after this machine's RESUME.
+    // Send RESUME once more after becoming master. A slow PgBouncer may have received the previous
+    // master's PAUSE after this machine's first RESUME.
     if (std::exchange(m_mustRepeatResume, false)) {
         for (const auto &pooler : m_poolers)
             pooler->mayBePaused = true;

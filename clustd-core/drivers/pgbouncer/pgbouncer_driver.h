@@ -16,7 +16,8 @@ namespace clustd::drivers {
 /// The configuration of a driver with `type: pgbouncer`.
 struct PgbouncerSettings
 {
-    QStringList poolers; ///< libpq connection strings without a database name.
+    /// One libpq connection string per PgBouncer instance, without a database name.
+    QStringList poolers;
     QStringList databases; ///< The databases to pause; empty means all.
     QString psql;
     std::optional<Account> account;
@@ -24,9 +25,9 @@ struct PgbouncerSettings
     friend bool operator==(const PgbouncerSettings &, const PgbouncerSettings &) = default;
 };
 
-/// Pauses the clients of a database in PgBouncer during a switchover. It sends PAUSE before the
-/// master's other drivers stop, and RESUME after they have all started, so it must be the last
-/// driver.
+/// Pauses the clients of a database in PgBouncer during a switchover. The driver sends PAUSE before
+/// the old master's other drivers stop, and RESUME after the new master's other drivers have
+/// started. It must therefore be the last driver in the configuration.
 ///
 /// Open transactions have until timeouts.stop to finish; then the switchover proceeds. A RESUME
 /// that failed is repeated at each check. The master also polls each pooler's settings, and raises
@@ -35,7 +36,7 @@ class PgbouncerDriver final : public Driver
 {
     Q_OBJECT
 public:
-    /// @param config the driver's configuration, whose member `own` holds PgbouncerSettings
+    /// Creates the driver. The member `config.own` must hold a PgbouncerSettings value.
     PgbouncerDriver(DriverConfig config, ProcessScope scope, QObject *parent = nullptr);
 
     void start(const Activation &activation, Done done) override;
@@ -53,16 +54,19 @@ private:
     struct Console
     {
         std::unique_ptr<ToolRun> psql = std::make_unique<ToolRun>();
-        PoolerConfig config; ///< The pooler's settings at the last poll.
+        /// The PgBouncer settings that the last poll read.
+        PoolerConfig config;
     };
-    /// One database of one pooler. Each needs its own connection, because PAUSE returns only when
-    /// the database's transactions have ended.
+    /// The connection that pauses and resumes one database in one PgBouncer. Each database needs
+    /// its own connection, because PAUSE blocks until that database's transactions have ended.
     struct Pooler
     {
         QString address;
-        QString database; ///< Empty means all databases.
+        /// The name of the database to pause. An empty name means all databases.
+        QString database;
         std::unique_ptr<ToolRun> psql;
-        bool mayBePaused = false; ///< True until a RESUME is confirmed.
+        /// True if the database may be paused, because PgBouncer has not confirmed a RESUME yet.
+        bool mayBePaused = false;
         QString error;
     };
     [[nodiscard]] const PgbouncerSettings &ownSettings() const
@@ -80,18 +84,21 @@ private:
     void onPauseTimeout();
 
     std::vector<std::unique_ptr<Pooler>> m_poolers;
-    /// The admin consoles by pooler address, while this machine is master.
+    /// The connections to PgBouncer's admin console, by address. They exist while this machine is
+    /// master.
     std::map<QString, Console> m_consoles;
     QTimer m_settingsTimer;
     QString m_reportedAdvice;
-    bool m_isActive = false; ///< Only a driver that was started sends PAUSE when it stops.
+    /// True if the driver was started. Only then does a stop send PAUSE.
+    bool m_isActive = false;
     PendingAction m_action; ///< The driver action that has not completed yet.
     bool m_isChecking = false;
-    /// RESUME is sent again at the first check after becoming master.
+    /// True if the next check must send RESUME again. This is the first check after becoming
+    /// master.
     bool m_mustRepeatResume = false;
 };
 
-/// The host and port of a connection string, without the rest, which may hold a password.
+/// Returns only the host and port of a connection string. The rest may contain a password.
 [[nodiscard]] QString poolerHostAndPort(const QString &connection);
 
 } // namespace clustd::drivers

@@ -66,7 +66,8 @@ public:
                 || QFileInfo::exists(QDir::homePath() + u"/.pgpass"_s);
             if (const Result<Account> usual = findAccount(u"postgres"_s, {}))
                 own.account = *usual;
-            // If root has a password file, psql stays root so that it can read the file.
+            // Run psql as an unprivileged user, unless root has a password file that psql must
+            // read.
             else if (!hasPasswords)
                 own.account = helperAccount();
         }
@@ -74,7 +75,8 @@ public:
         return Settings(own);
     }
 
-    /// A pooler that is down is no reason to move the database.
+    /// Returns the defaults for this driver type. A PgBouncer that is down must not cause a
+    /// failover of the database.
     [[nodiscard]] Advice advice(const Settings & /*own*/) const override
     {
         Advice advice;
@@ -134,7 +136,8 @@ private:
         return names;
     }
 
-    /// Bypasses Debian's psql wrapper, which spends a tenth of a second looking for a cluster.
+    /// Returns the path of the newest installed psql. Calling it directly avoids Debian's wrapper
+    /// script, which takes a tenth of a second to start.
     static QString newestPsql()
     {
         int newest = 0;

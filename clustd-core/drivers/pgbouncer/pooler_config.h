@@ -10,15 +10,16 @@ class PoolerConfig
 {
 public:
     PoolerConfig() = default;
+    /// Parses the settings of one PgBouncer.
     /// @param lines the output of SHOW CONFIG, as "name|value|..."
-    /// @param connection the libpq connection string that was used to read them
+    /// @param connection the libpq connection string that was used to run SHOW CONFIG
     PoolerConfig(const QStringList &lines, const QString &connection);
 
-    /// Whether several PgBouncer processes share the port, so that a command reaches only one of
-    /// them.
+    /// Returns true if several PgBouncer processes listen on the same port. An admin command then
+    /// reaches only one of them.
     [[nodiscard]] bool sharesPortWithOtherProcesses() const;
-    /// Whether server_login_retry has its default value, with which clients get errors for 15 s
-    /// after one refused server connection.
+    /// Returns true if server_login_retry has its default value. With the default, clients get
+    /// errors for 15 s after the database has refused one connection.
     [[nodiscard]] bool hasDefaultLoginRetry() const;
     /// The settings that the operator should change, each with its reason; empty if there are none.
     [[nodiscard]] QStringList advice() const;

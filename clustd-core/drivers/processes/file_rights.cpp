@@ -20,10 +20,11 @@ FileRights::FileRights(const std::optional<Account> &user)
     m_previousGroups.groups.resize(std::size_t(std::max(0, ::getgroups(0, nullptr))));
     if (::getgroups(int(m_previousGroups.groups.size()), m_previousGroups.groups.data()) < 0)
         m_previousGroups.groups.clear();
-    // Changing the file system UID clears the dumpable flag, which denies clustd access to its own
-    // entries in /proc. The flag is restored below.
+    // Save the process's dumpable flag, so that it can be restored below. Changing the file system
+    // UID clears the flag, and clustd could then not read its own entries in /proc.
     static const int isDumpable = ::prctl(PR_GET_DUMPABLE);
-    (void)takeGroups(*user); // Affects only this thread, as do the next two calls.
+    // This call, setfsgid() and setfsuid() change the credentials of the current thread only.
+    (void)takeGroups(*user);
     m_previousGid = gid_t(::setfsgid(user->gid));
     m_previousUid = uid_t(::setfsuid(user->uid));
     ::prctl(PR_SET_DUMPABLE, isDumpable);

@@ -12,14 +12,13 @@
 namespace clustd::drivers {
 
 /// While this object exists, the current thread accesses files with the privileges of the given
-/// user. The kernel then allows only what that user could do, so symbolic links that the user
-/// plants cannot misdirect root.
+/// user. This keeps that user from using a symbolic link to trick root into changing other files.
 ///
 /// Thread: the creating thread, which must not start a process while the object exists.
 class FileRights
 {
 public:
-    /// @param user the account to use; if empty, the privileges of this process are kept
+    /// Switches the thread's file access to the given user. If no user is given, nothing changes.
     explicit FileRights(const std::optional<Account> &user);
     ~FileRights();
     Q_DISABLE_COPY_MOVE(FileRights)
@@ -31,9 +30,11 @@ private:
     Account m_previousGroups; ///< Holds the supplementary groups to restore.
 };
 
-/// Returns the account with which to change entries in @p folder, the parent of a directory that
-/// belongs to @p owner. Returns nothing, meaning root, if no other user could have planted a
-/// symbolic link in its path. Otherwise returns @p owner.
+/// Chooses the user as whom to create, rename or remove a directory inside its parent directory.
+/// Returns no account (act as root) if no other user can have put a symbolic link into the parent's
+/// path. Otherwise returns the owner.
+/// @param folder the parent directory
+/// @param owner the owner of the directory inside it
 [[nodiscard]] std::optional<Account> keeperOf(
     const QString &folder, const std::optional<Account> &owner);
 

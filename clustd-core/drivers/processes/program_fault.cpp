@@ -22,10 +22,11 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr qint64 kHeaderBytes = 4096;
-constexpr int kInterpretersMax = 4; ///< An interpreter may be a script, too (execve(2)).
+/// The longest chain of interpreters to follow. An interpreter may itself be a script (execve(2)).
+constexpr int kInterpretersMax = 4;
 
-/// Returns the dynamic loader of the ELF program that begins with @p bytes, or an empty string if
-/// it needs none.
+/// Returns the path of an ELF program's dynamic loader, or an empty string if it needs none.
+/// @param bytes the beginning of the program file
 template <typename Header, typename Segment> QString loaderOf(const QByteArray &bytes)
 {
     Header header{};
@@ -50,7 +51,9 @@ QString faultOf(const QString &path, int depth)
     const QFileInfo info(path);
     if (!info.isFile())
         return {};
-    if (!info.isExecutable()) // Tests the daemon's user; another user may run the program.
+    // isExecutable() tests only the daemon's user. The program may run as another user, so any
+    // execute permission is accepted.
+    if (!info.isExecutable())
         return (info.permissions() & (QFile::ExeOwner | QFile::ExeGroup | QFile::ExeOther))
             ? QString()
             : u"is not executable (chmod +x)"_s;

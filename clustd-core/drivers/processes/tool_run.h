@@ -12,9 +12,9 @@
 
 namespace clustd::drivers {
 
-/// Returns the line of a tool's output that explains its failure: the first error line, since later
-/// lines describe the clean-up, or else the last line.
-/// @param otherwise the result if the tool printed nothing but warnings
+/// Returns the line of a tool's output that best explains its failure. This is the first error
+/// line, because later lines describe the clean-up. If there is no error line, it is the last line.
+/// @param otherwise the text to return if the tool printed nothing but warnings
 [[nodiscard]] QString reasonIn(const QStringList &printed, const QString &otherwise);
 
 /// Runs one short command at a time, supplies its standard input and collects its output.
@@ -29,6 +29,7 @@ public:
     ~ToolRun() override { delete m_run; }
 
     using Then = std::function<void(const Result<QStringList> &lines)>;
+    /// Starts the command, and passes its output or its error to the callback.
     /// @param what the command's name in error messages
     /// @param input the command's standard input; may be empty
     void start(ChildSpec spec, const QString &what, Duration timeout, Then then,

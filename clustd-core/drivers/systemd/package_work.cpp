@@ -10,8 +10,8 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-/// apt holds dpkg's frontend lock for its whole run. When dpkg(1) is run directly, it holds the
-/// lock itself.
+/// Detects package changes by testing dpkg's frontend lock. Both apt and a directly run dpkg(1)
+/// hold that lock while they work.
 bool arePackagesChanging()
 {
     const QString folder = qEnvironmentVariable("DPKG_ADMINDIR", u"/var/lib/dpkg"_s);

@@ -2,8 +2,9 @@
 
 namespace clustd::drivers {
 
-/// Whether dpkg is currently installing, upgrading or removing packages. A package may stop a unit
-/// before replacing its files, and does not start it again if the unit is disabled. Does not block.
+/// Returns true if dpkg is installing, upgrading or removing packages. This can explain a stopped
+/// unit: a package may stop its unit for an upgrade, and does not restart a disabled unit. The call
+/// does not block.
 [[nodiscard]] bool arePackagesChanging();
 
 } // namespace clustd::drivers

@@ -13,7 +13,8 @@
 #include <memory>
 #include <utility>
 
-// The supervision of the unit by SystemdDriver, and the commands that the driver runs.
+// This file implements how SystemdDriver supervises its unit, and the commands that the driver
+// runs.
 
 namespace clustd::drivers {
 
@@ -32,7 +33,8 @@ void SystemdDriver::look()
         return;
     m_isLooking = true;
     m_lookedAt = clusterNow();
-    // The reply is discarded if the driver has moved to another step since the query.
+    // Query the state of the units. The reply is discarded if the driver's own state changes first,
+    // for example because a stop begins.
     askUnits(m_bus, m_units.units, true, kAnswerWithin,
         [this, step = m_inStep.life()](const std::optional<QList<UnitState>> &units) {
             m_isLooking = false;
@@ -156,17 +158,17 @@ void SystemdDriver::onNotUp(const UnitState &unit)
         }));
 }
 
-/// Detects a restart by the unit's Restart= setting, which can be too quick for the unit to be seen
-/// as down.
+/// Returns true if systemd has restarted the unit because of its Restart= setting. Such a restart
+/// can be so quick that the driver never sees the unit as stopped.
 bool SystemdDriver::isRestartedBySystemd(const UnitState &unit)
 {
     const qulonglong count = unit.properties().value(u"NRestarts"_s).toULongLong();
     return count > std::exchange(m_restarts, count);
 }
 
-/// Tolerates restarts by systemd up to the driver's own restart limit, and then reports the unit as
-/// ended.
-/// @param before the unit's state in the run that has ended
+/// Handles a restart of the unit by systemd. Restarts are tolerated up to the driver's restart
+/// limit. Beyond the limit, the driver reports that the service has ended.
+/// @param before the unit's state before the restart
 void SystemdDriver::onRestartedBySystemd(const UnitState &before)
 {
     const QString what = own().unit + u" ended by itself, and systemd restarted it (Restart=)"_s;
@@ -185,8 +187,8 @@ void SystemdDriver::onRestartedBySystemd(const UnitState &before)
                  .arg(spanText(limit.within)));
 }
 
-/// Reports that the unit is not running, with systemd's reason if available and otherwise with
-/// @p inShort.
+/// Reports that the unit is not running, with the reason that systemd gives.
+/// @param inShort the reason to report if systemd gives none
 void SystemdDriver::explain(const QString &inShort)
 {
     m_trouble = inShort;

@@ -18,11 +18,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Allows for the drivers that stop after the timer on the previous master and start before it
-/// here.
+/// Extra time for which the timer is assumed to be stopped during a change of master. It covers the
+/// stop of other drivers on the previous master and their start on this machine.
 constexpr Duration kMoveMargin = 10s;
 constexpr Duration kCalendarTimeout = 10s;
-/// Long enough for a notification to be sent.
+/// How long the alarm `job-skipped` stays raised. This leaves enough time to send a notification.
 constexpr std::chrono::milliseconds kSkippedAlarmDuration = 5min;
 
 qulonglong timestampOf(const UnitState &unit, const QString &transition)
@@ -30,8 +30,8 @@ qulonglong timestampOf(const UnitState &unit, const QString &transition)
     return unit.properties().value(transition + u"TimestampMonotonic"_s).toULongLong();
 }
 
-/// The OnCalendar= expressions of @p timer. The property has the form a(sst): key, expression and
-/// next elapse.
+/// Returns the timer's OnCalendar= expressions. The D-Bus property has the type a(sst): each entry
+/// holds a key, an expression and the next trigger time.
 QStringList calendarsOf(const UnitState &timer)
 {
     const QVariant property = timer.properties().value(u"TimersCalendar"_s);
@@ -55,8 +55,9 @@ QStringList calendarsOf(const UnitState &timer)
     return expressions;
 }
 
-/// The latest time up to @p limit that `systemd-analyze calendar` has printed; invalid if there is
-/// none. Where the local zone is not UTC, each "Next elapse" is followed by a line "(in UTC)".
+/// Returns the latest trigger time in the output of `systemd-analyze calendar` that is not after
+/// the limit. The result is invalid if there is none. If the local time zone is not UTC, the output
+/// has a line "(in UTC)" after each "Next elapse".
 QDateTime elapseUpTo(const QStringList &lines, const QDateTime &limit)
 {
     static const QRegularExpression form(uR"((?:Next elapse|\(in UTC\)): \w+ (\S+) (\S+) UTC$)"_s);
@@ -106,7 +107,8 @@ void TimerWatch::update(const QList<UnitState> &units)
     }
     if (m_isRefused)
         return;
-    // A failure from before the timer's start belongs to a previous tenure.
+    // Report a failed run only if it ended after the timer was started. An older failure dates from
+    // an earlier period as master.
     const QString state = job.text(u"ActiveState"_s);
     if (state == u"failed"
         && timestampOf(job, u"InactiveEnter"_s) >= timestampOf(timer, u"ActiveEnter"_s))
@@ -134,9 +136,9 @@ void TimerWatch::stop()
     clearSkippedRun();
 }
 
-/// This machine does not know when the timer stopped on the previous master, so it assumes an
-/// ordinary move. A run that was due earlier may still have been waiting there for its accuracy
-/// window or its random delay.
+/// Raises an alarm if a run of the job was due while the timer was active on no machine. The time
+/// at which the previous master stopped the timer is unknown, so a typical failover duration is
+/// assumed. The timer's accuracy and random delay are added, because they can postpone a run.
 void TimerWatch::checkForSkippedRun(const UnitState &timer, const Activation &activation)
 {
     const QStringList calendars = calendarsOf(timer);

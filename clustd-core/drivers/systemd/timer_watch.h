@@ -12,30 +12,33 @@ namespace clustd::drivers {
 
 class ToolRun;
 
-/// Reports the runs of a timer's job that failed, or that were due during a change of master. Both
-/// are alarms: the timer itself works, so the driver has not failed.
+/// Watches the job that a systemd timer triggers. Raises an alarm if a run of the job fails, or if
+/// a run was skipped because it was due during a change of master. Neither case is a failure of the
+/// driver, because the timer itself works.
 ///
-/// Thread: the chain's. Owner: SystemdDriver, as plain member.
-/// Errors: a calendar that cannot be evaluated is a warning in the log.
+/// Thread: the driver chain's thread. Owner: SystemdDriver, as a plain member.
+/// Errors: if a calendar expression cannot be evaluated, a warning is logged.
 class TimerWatch : public QObject
 {
     Q_OBJECT
 public:
     explicit TimerWatch(QObject *parent);
 
-    /// clustd is about to start the stopped timer. The first such start of a tenure that follows
-    /// another tenure makes the next update() check for a skipped run.
+    /// Call this before starting the stopped timer. If this machine has just taken over from a
+    /// previous master, the next update() checks whether a run was skipped in between.
     void expectStart(const Activation &activation);
-    /// @param units the current state of the driver's unit and of what it triggers. They are
-    /// ignored unless the first one is an active timer.
+    /// Raises or clears the alarms according to the current state of the timer and its job.
+    /// @param units the timer, followed by the unit that it triggers. The call does nothing unless
+    /// the first unit is an active timer.
     void update(const QList<UnitState> &units);
-    /// systemd has finished a job of @p unit, which the timer triggers.
+    /// Handles systemd's report that a job for a unit has ended. Raises the alarm if the timer's
+    /// unit could not start because of a failed dependency or assertion.
     void handleJobEnd(const QString &unit, const QString &result);
-    /// The timer stops. Clears the alarms.
+    /// Stops watching the timer and clears the alarms.
     void stop();
 
 Q_SIGNALS:
-    /// See Driver::alarmed().
+    /// Emitted when an alarm about the timer's job is raised or cleared. See Driver::alarmed().
     void alarmed(const QString &code, const QString &what);
 
 private:
@@ -45,14 +48,19 @@ private:
 
     QString m_job; ///< The unit that the timer triggers; empty while no timer is active
     qulonglong m_jobStartedAt = 0; ///< Monotonic timestamp of the job's most recent start
-    QString m_failure; ///< Why the most recent run failed; empty if it did not
-    /// True if the most recent run could not start. The unit's state is then not "failed".
+    /// Why the most recent run of the job failed. Empty if the run did not fail.
+    QString m_failure;
+    /// True if systemd could not start the most recent run of the job. systemd does not mark the
+    /// unit as "failed" in that case.
     bool m_isRefused = false;
-    std::optional<Activation> m_move; ///< The tenure that is still to be checked for a skipped run
+    /// Set when this machine has become master and has not yet checked whether the timer skipped a
+    /// run.
+    std::optional<Activation> m_move;
     Term m_checkedTenure;
     /// The running systemd-analyze command, or null. A QObject child.
     ToolRun *m_calendar = nullptr;
-    QTimer m_skippedAlarm; ///< Active while the alarm `job-skipped` is raised
+    /// Runs while the alarm `job-skipped` is raised, and clears the alarm when it expires.
+    QTimer m_skippedAlarm;
 };
 
 } // namespace clustd::drivers
