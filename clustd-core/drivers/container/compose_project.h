@@ -23,7 +23,7 @@ struct ComposeProject
         bool hasProfiles = false;
         /// The name of the service whose network this service shares (`network_mode:
         /// service:NAME`).
-        QString networkOf = {};
+        QString networkOwnerService = {};
     };
     /// A network or volume that Compose expects to exist and does not create.
     struct External

@@ -20,21 +20,21 @@ QString namesOf(const Containers &containers)
     return names.join(QStringLiteral(", "));
 }
 
-Containers runningOf(Containers containers)
+Containers runningContainersOf(Containers containers)
 {
     containers.removeIf([](const Container &one) { return !one.isRunning(); });
     return containers;
 }
 
-Containers servicesOf(Containers containers)
+Containers withoutOneOffContainers(Containers containers)
 {
     containers.removeIf([](const Container &one) { return one.isOneOff; });
     return containers;
 }
 
-Containers withStaleNamespaces(const Containers &containers)
+Containers containersWithStaleNamespaces(const Containers &containers)
 {
-    Containers stranded = runningOf(containers);
+    Containers stranded = runningContainersOf(containers);
     stranded.removeIf([&containers](const Container &one) {
         return std::none_of(containers.begin(), containers.end(), [&one](const Container &host) {
             return host.isRunning() && one.namespaceOwners.contains(host.id)

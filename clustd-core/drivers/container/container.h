@@ -40,7 +40,7 @@ struct Container
     QString environmentFiles = {}; ///< The values of `--env-file`, separated by commas.
     QString service = {}; ///< Name of the Compose service.
     /// True if the Compose files still declare this container's service, in any profile.
-    bool isDeclared = true;
+    bool isDeclaredInComposeFiles = true;
     /// The time that the container gets to stop before it is killed (`stop_grace_period`), if set.
     std::optional<Duration> stopGracePeriod = {};
     int stopSignal = SIGTERM;
@@ -53,11 +53,11 @@ using Containers = QList<Container>;
 
 [[nodiscard]] QStringList idsOf(const Containers &containers);
 [[nodiscard]] QString namesOf(const Containers &containers);
-[[nodiscard]] Containers runningOf(Containers containers);
+[[nodiscard]] Containers runningContainersOf(Containers containers);
 /// Returns @p containers without the one-off containers, such as those of `docker compose run`.
-[[nodiscard]] Containers servicesOf(Containers containers);
+[[nodiscard]] Containers withoutOneOffContainers(Containers containers);
 /// Returns the running containers that are attached to an outdated namespace. This happens when a
 /// container shares another container's namespace, and that other container restarts.
-[[nodiscard]] Containers withStaleNamespaces(const Containers &containers);
+[[nodiscard]] Containers containersWithStaleNamespaces(const Containers &containers);
 
 } // namespace clustd::drivers

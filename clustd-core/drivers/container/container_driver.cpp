@@ -54,7 +54,7 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
     connect(&m_events, &DockerEvents::changed, this, &ContainerDriver::refreshContainers);
     connect(&m_events, &DockerEvents::createdOrStarted, this, [this] { m_hasNewContainer = true; });
     connect(&m_events, &DockerEvents::disconnected, this, [this] {
-        m_manualChangeUntil = {}; // The engine, not an operator, stopped the containers.
+        m_manualChangeDeadline = {}; // The engine, not an operator, stopped the containers.
         refreshContainers();
     });
     connect(&m_events, &DockerEvents::signalled, this, [this](const QString &id, int signal) {
@@ -63,14 +63,14 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
                 return one.id == id && (signal == SIGKILL || signal == one.stopSignal);
             });
         if (isStopSignal && isServing() && !m_restartingIds.contains(id))
-            m_manualChangeUntil = clusterNow() + kManualChangeTimeout;
+            m_manualChangeDeadline = clusterNow() + kManualChangeTimeout;
     });
-    connect(&m_bus, &SystemdBus::ready, this, &ContainerDriver::orderDockerShutdown);
+    connect(&m_bus, &SystemdBus::ready, this, &ContainerDriver::makeDockerStopAfterClustd);
 }
 
 ContainerDriver::~ContainerDriver()
 {
-    if (!m_isLeftRunning)
+    if (!m_shouldLeaveContainersRunning)
         m_processes.kill();
 }
 
@@ -123,7 +123,8 @@ void ContainerDriver::onTimeout()
     }
     if (!std::exchange(m_isKilling, true)) {
         if (m_processes.isAnyAlive())
-            Q_EMIT output(u"%1 not stopped yet -> SIGKILL"_s.arg(namesOf(runningOf(m_containers))));
+            Q_EMIT output(
+                u"%1 not stopped yet -> SIGKILL"_s.arg(namesOf(runningContainersOf(m_containers))));
         m_processes.kill();
         setActionTimeout(m_killTimeout);
         return;
@@ -140,10 +141,10 @@ void ContainerDriver::start(const Activation &activation, Done done)
     m_mustStopBeforeStart = std::exchange(m_isStoppingUnauthorized, false);
     begin(Step::Preparing, std::move(done));
     m_activation = activation;
-    m_hasTriedCreate = m_areNetworksChecked = false;
+    m_hasTriedCreatingContainers = m_areNetworksChecked = false;
     m_restartCounts.clear();
-    m_adoptedIds.clear();
-    m_manualChangeUntil = {};
+    m_alreadyRunningIds.clear();
+    m_manualChangeDeadline = {};
     m_checkFailure.clear();
     m_checkOutput.clear();
     m_startedAt = QDateTime::currentDateTimeUtc();
@@ -164,7 +165,7 @@ void ContainerDriver::start(const Activation &activation, Done done)
 
 /// Makes systemd stop Docker only after clustd at shutdown. After=docker.service in clustd's unit
 /// would do the same, but a Docker engine that hangs at boot would then keep clustd from starting.
-void ContainerDriver::orderDockerShutdown()
+void ContainerDriver::makeDockerStopAfterClustd()
 {
     findShutdownOrder(m_bus, orderingSlice(u"%1-%2"_s.arg(scope().cluster, config().name)),
         {u"docker.service"_s}, [this](const QStringList &command) {
@@ -204,22 +205,22 @@ void ContainerDriver::prepareStart()
             return;
         }
         m_containers = *found;
-        if (std::exchange(m_mustStopBeforeStart, false) && !runningOf(*found).isEmpty()) {
+        if (std::exchange(m_mustStopBeforeStart, false) && !runningContainersOf(*found).isEmpty()) {
             // Docker is still stopping containers that were started without clustd. Wait for that
             // stop before starting them again.
-            m_docker.stop(runningOf(*found), m_startDeadline - clusterNow(),
+            m_docker.stop(runningContainersOf(*found), m_startDeadline - clusterNow(),
                 m_pendingReplies.whileOn([this](const Result<void> &) { prepareStart(); }));
             return;
         }
         const bool isProject = own().isProject();
-        m_adoptedIds += idsOf(runningOf(*found));
-        const bool needsCreate = isProject && m_adoptedIds.isEmpty()
+        m_alreadyRunningIds += idsOf(runningContainersOf(*found));
+        const bool needsCreate = isProject && m_alreadyRunningIds.isEmpty()
             && (found->isEmpty() || areProjectFilesNewer(own().folder, *found));
-        if (needsCreate && !std::exchange(m_hasTriedCreate, true)) {
+        if (needsCreate && !std::exchange(m_hasTriedCreatingContainers, true)) {
             create();
             return;
         }
-        const Containers services = servicesOf(m_containers);
+        const Containers services = withoutOneOffContainers(m_containers);
         if (services.isEmpty() || (!isProject && services.first().isAutoRemoved)) {
             finish(Outcome::failed(isProject
                     ? u"start: the project in %1 has no service; remedy: if they belong to "
@@ -231,7 +232,7 @@ void ContainerDriver::prepareStart()
         disableRestartPolicies(m_containers, [this] {
             m_step = Step::AwaitingGuard;
             m_lock.release();
-            const bool isPlanned = std::exchange(m_plannedIds, {}) == idsOf(m_containers);
+            const bool isPlanned = std::exchange(m_idsInFirstFencePlan, {}) == idsOf(m_containers);
             // Notify the guard (the fencing process) of the containers, unless it knows them
             // already. Under `clustd driver test` there is no guard, and the signal is not
             // connected.
@@ -249,7 +250,7 @@ void ContainerDriver::create()
     const auto reconnectNetworks
         = m_pendingReplies.whileOn([this, within](const Result<void> &created) {
               if (created)
-                  m_docker.reconnectNetworks(servicesOf(m_containers), within,
+                  m_docker.reconnectNetworks(withoutOneOffContainers(m_containers), within,
                       m_pendingReplies.whileOn([this] { prepareStart(); }));
               else
                   finish(Outcome::failed(
@@ -297,7 +298,7 @@ void ContainerDriver::startAll()
     const Duration left = m_startDeadline - clusterNow();
     if (own().isProject() && !std::exchange(m_areNetworksChecked, true)
         && mayHaveServiceNetworks(own().folder)) {
-        m_docker.joinServiceNetworks(servicesOf(m_containers), left,
+        m_docker.joinServiceNetworks(withoutOneOffContainers(m_containers), left,
             m_pendingReplies.whileOn([this](const Result<bool> &changed) {
                 if (!changed)
                     return finish(Outcome::failed(
@@ -311,7 +312,7 @@ void ContainerDriver::startAll()
             }));
         return;
     }
-    m_docker.start(servicesOf(m_containers), left,
+    m_docker.start(withoutOneOffContainers(m_containers), left,
         m_pendingReplies.whileOn([this](const Result<void> &started) {
             list([this, started](const Result<Containers> &found) {
                 startRemainingContainers(started, found ? *found : m_containers);
@@ -323,9 +324,9 @@ void ContainerDriver::startAll()
 /// would start them itself if clustd had not disabled their restart policies.
 void ContainerDriver::startRemainingContainers(const Result<void> &started, const Containers &found)
 {
-    Containers left = servicesOf(found);
+    Containers left = withoutOneOffContainers(found);
     left.removeIf([this](const Container &one) {
-        return one.isRunning() || !one.isDeclared || hasBeenStarted(one);
+        return one.isRunning() || !one.isDeclaredInComposeFiles || hasBeenStarted(one);
     });
     Containers others = left;
     others.removeIf([this](const Container &one) { return !m_policies.wouldRestart(one); });
@@ -360,7 +361,7 @@ void ContainerDriver::onStarted(const Result<void> &started, const Containers &f
         handleContainerList(found);
         if (m_step == Step::Probing)
             probe();
-    } else if (!std::exchange(m_hasTriedCreate, true)) {
+    } else if (!std::exchange(m_hasTriedCreatingContainers, true)) {
         m_step = Step::Preparing;
         // Create the missing parts of the project, because its network may have been pruned.
         create();
@@ -397,7 +398,7 @@ void ContainerDriver::pollProcesses()
         if (m_isStartUnderWay || m_isStopListPending || m_isRefreshing || m_processes.isAnyAlive())
             return;
         if (std::exchange(m_hasNewContainer, false))
-            stopNewlyStarted();
+            stopNewlyStartedContainers();
         else
             finish(Outcome::ok());
         return;
@@ -433,7 +434,7 @@ void ContainerDriver::cutShort()
 
 Result<QList<QByteArray>> ContainerDriver::cgroupsToFreeze() const
 {
-    if (m_step != Step::Up || isStartUnderWay() || clusterNow() < m_manualChangeUntil)
+    if (m_step != Step::Up || isStartUnderWay() || clusterNow() < m_manualChangeDeadline)
         return fail(ErrorCode::System, {}, u"a container is starting or stopping"_s);
     const QList<QByteArray> groups = m_processes.cgroups();
     if (groups.contains(QByteArray()))
@@ -447,10 +448,11 @@ bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*acti
         return false;
     // If the driver is stopped and not yet queued to start, this machine has just become master.
     // Remember which containers the guard (the fencing process) is told about at this point.
-    m_plannedIds = m_step == Step::Down && !isAwaited() ? idsOf(m_containers) : QStringList();
+    m_idsInFirstFencePlan
+        = m_step == Step::Down && !isAwaited() ? idsOf(m_containers) : QStringList();
     // Add `docker stop` to the fence plan only while a start is possible. The command is needed
     // then, because Docker completes an accepted start even if clustd dies.
-    if (m_plannedIds.isEmpty() && m_step != Step::AwaitingGuard && !isStartUnderWay())
+    if (m_idsInFirstFencePlan.isEmpty() && m_step != Step::AwaitingGuard && !isStartUnderWay())
         return true;
     std::vector<std::string> argv{"docker", "stop", "-t", "0"};
     for (const Container &one : m_containers)

@@ -51,7 +51,7 @@ public:
     void cutShort() override;
     void killNow() override { m_processes.kill(); }
     [[nodiscard]] Result<QList<QByteArray>> cgroupsToFreeze() const override;
-    void leaveRunning() override { m_isLeftRunning = true; }
+    void leaveRunning() override { m_shouldLeaveContainersRunning = true; }
     [[nodiscard]] bool addFence(
         guard::FencePlan &plan, const Activation &activation) const override;
     void onPlanHeld() override;
@@ -96,7 +96,7 @@ private:
     void startAll();
     [[nodiscard]] bool hasBeenStarted(const Container &one) const
     {
-        return one.startedAt >= m_startedAt || m_adoptedIds.contains(one.id);
+        return one.startedAt >= m_startedAt || m_alreadyRunningIds.contains(one.id);
     }
     void startRemainingContainers(const Result<void> &started, const Containers &found);
     void onStarted(const Result<void> &started, const Containers &found);
@@ -106,8 +106,8 @@ private:
 
     void beginStop(Duration killAfter, Duration killWithin, Done done);
     void stopContainers(const Containers &containers);
-    void listAndStopRunning();
-    void stopNewlyStarted();
+    void listAndStopRunningContainers();
+    void stopNewlyStartedContainers();
     void pollProcesses();
 
     void refreshContainers();
@@ -119,13 +119,13 @@ private:
     void restartWithStaleNamespaces(const Containers &stale);
     void onRestarted(const QStringList &ids);
     void reportEnded(const QString &why);
-    void stopUnauthorized(const Containers &running);
+    void stopUnauthorizedContainers(const Containers &running);
     [[nodiscard]] bool isStartUnderWay() const
     {
         return m_isStartUnderWay || !m_restartingIds.isEmpty();
     }
     [[nodiscard]] bool isServing() const { return m_step == Step::Probing || m_step == Step::Up; }
-    void orderDockerShutdown();
+    void makeDockerStopAfterClustd();
     [[nodiscard]] ChildSpec checkSpec() const;
     void abortCheck();
 
@@ -139,7 +139,7 @@ private:
     Containers m_containers; ///< The containers as Docker last described them.
     /// IDs of the containers that were sent to the guard (the fencing process) when this machine
     /// became master.
-    mutable QStringList m_plannedIds;
+    mutable QStringList m_idsInFirstFencePlan;
 
     Step m_step = Step::Unknown;
     PendingAction m_action; ///< The start or stop in progress.
@@ -153,13 +153,13 @@ private:
     QDateTime m_startedAt;
     /// IDs of the containers that were already running when the driver started. The driver
     /// supervises them like the containers that it started itself.
-    QStringList m_adoptedIds;
+    QStringList m_alreadyRunningIds;
     /// The time at which the start times out. Container restarts before this time do not count
     /// towards the restart limit, because a container may keep failing until its dependencies are
     /// ready.
     Instant m_startDeadline{};
     /// True once the current start has tried to create the missing containers.
-    bool m_hasTriedCreate = false;
+    bool m_hasTriedCreatingContainers = false;
     /// True once the current start has checked whether containers with `network_mode: service:NAME`
     /// must be recreated. See Docker::joinServiceNetworks().
     bool m_areNetworksChecked = false;
@@ -170,7 +170,7 @@ private:
     Duration m_killTimeout{};
     bool m_isKilling = false;
     /// True if the current stop is a forced one, begun by fence() or sweep().
-    bool m_isForced = false;
+    bool m_isStopForced = false;
     /// True while the current stop waits for Docker to list or stop further containers.
     bool m_isStopListPending = false;
     bool m_hasNewContainer = false; ///< True if a container was created or started during the stop.
@@ -179,14 +179,14 @@ private:
     /// True if, when the start began, the driver was still stopping containers that someone had
     /// started without clustd. That stop must finish first.
     bool m_mustStopBeforeStart = false;
-    bool m_isLeftRunning = false;
+    bool m_shouldLeaveContainersRunning = false;
     /// True if the cluster was paused at the last poll. The driver uses this to detect the end of a
     /// pause, and then handles the containers that were started during the pause.
     bool m_wasPaused = false;
 
     /// Until this time, the driver assumes that an operator is replacing containers with Docker
     /// commands, and does not treat a stopped container as a failure.
-    Instant m_manualChangeUntil{};
+    Instant m_manualChangeDeadline{};
     /// Times of the recent container restarts, within the period that `restarts.within` configures.
     QList<Instant> m_restartTimes;
     /// Number of restarts by container ID, for the exponential back-off.

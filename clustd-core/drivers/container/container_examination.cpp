@@ -87,7 +87,7 @@ public:
             return m_findings;
         // Check the requirements only if no container is running. Running containers already have
         // their ports and other resources, and must not be disturbed.
-        if (runningOf(m_containers).isEmpty()
+        if (runningContainersOf(m_containers).isEmpty()
             && (!m_settings.isProject() || (createMissingContainers() && areContainersUpToDate())))
             checkRequirements();
         if (std::none_of(m_findings.cbegin(), m_findings.cend(),
@@ -185,7 +185,7 @@ private:
             [this](const auto &then) { m_docker.list({}, then); });
         if (!found)
             return recordNoResponse(found.error());
-        m_containers = servicesOf(*found);
+        m_containers = withoutOneOffContainers(*found);
         return true;
     }
 
@@ -265,9 +265,10 @@ private:
         const QString format = u"{{index .Config.Labels \"com.docker.compose.service\"}} "
                                u"{{index .Config.Labels \"com.docker.compose.config-hash\"}}"_s;
         const QStringList inspect{u"container"_s, u"inspect"_s, u"--format"_s, format};
-        const QStringList present = runAndWait(
-            dockerCommand(inspect + idsOf(servicesOf(m_containers))), m_docker.timeout())
-                                        .value_or(QStringList());
+        const QStringList present
+            = runAndWait(dockerCommand(inspect + idsOf(withoutOneOffContainers(m_containers))),
+                m_docker.timeout())
+                  .value_or(QStringList());
         QStringList outdated;
         for (const QString &line : wanted.value_or(QStringList())) {
             const QString service = line.section(u' ', 0, 0);
@@ -355,7 +356,7 @@ private:
     [[nodiscard]] Containers containersToStart() const
     {
         Containers declared = m_containers;
-        declared.removeIf([](const Container &one) { return !one.isDeclared; });
+        declared.removeIf([](const Container &one) { return !one.isDeclaredInComposeFiles; });
         Containers selected = declared;
         selected.removeIf([this](const Container &one) {
             return !m_policies.wouldRestart(one)

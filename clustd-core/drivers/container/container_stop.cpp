@@ -23,12 +23,12 @@ void ContainerDriver::stop(const Activation &activation, Done done)
     m_activation = activation;
     m_isStoppingUnauthorized = false;
     const bool isKnown = m_step != Step::Unknown && !isStartUnderWay() && !m_isRefreshing
-        && clusterNow() >= m_manualChangeUntil;
+        && clusterNow() >= m_manualChangeDeadline;
     beginStop(stopTimeout(), kKillWithin, std::move(done));
     if (!isKnown)
-        listAndStopRunning();
+        listAndStopRunningContainers();
     else if (m_processes.isAnyAlive())
-        stopContainers(runningOf(m_containers));
+        stopContainers(runningContainersOf(m_containers));
 }
 
 /// Returns how long a graceful stop may take. Unless `timeouts.stop` is configured, this is the
@@ -49,13 +49,13 @@ void ContainerDriver::fence(
 {
     m_activation = activation;
     m_isStoppingUnauthorized = false;
-    const bool isManualChange = clusterNow() < m_manualChangeUntil;
+    const bool isManualChange = clusterNow() < m_manualChangeDeadline;
     const Duration killAfter = std::min(within / 2, kStopSignalGraceMax);
     beginStop(killAfter, within - killAfter + killWithin, std::move(done));
-    m_isForced = true;
+    m_isStopForced = true;
     m_processes.sendStopSignal();
     if (m_isStartUnderWay || isManualChange)
-        listAndStopRunning();
+        listAndStopRunningContainers();
 }
 
 void ContainerDriver::sweep(Duration killWithin, Done done)
@@ -63,8 +63,8 @@ void ContainerDriver::sweep(Duration killWithin, Done done)
     m_isStoppingUnauthorized = false;
     m_events.open();
     beginStop(std::min(killWithin / 2, kStopSignalGraceMax), killWithin, std::move(done));
-    m_isForced = true;
-    listAndStopRunning();
+    m_isStopForced = true;
+    listAndStopRunningContainers();
 }
 
 void ContainerDriver::beginStop(Duration killAfter, Duration killWithin, Done done)
@@ -72,7 +72,7 @@ void ContainerDriver::beginStop(Duration killAfter, Duration killWithin, Done do
     begin(Step::Stopping, std::move(done));
     m_killTimeout = killWithin;
     m_isKilling = false;
-    m_isForced = false;
+    m_isStopForced = false;
     m_isStopListPending = false;
     m_hasNewContainer = false;
     setActionTimeout(killAfter);
@@ -81,14 +81,14 @@ void ContainerDriver::beginStop(Duration killAfter, Duration killWithin, Done do
 
 /// Asks Docker for the current containers and stops the running ones. A stop uses this when the
 /// driver's own list may be incomplete.
-void ContainerDriver::listAndStopRunning()
+void ContainerDriver::listAndStopRunningContainers()
 {
     m_isStopListPending = true;
     list([this](const Result<Containers> &found) {
         if (found) {
             m_containers = *found;
             m_processes.update(*found);
-            if (!m_isForced && !m_isKilling)
+            if (!m_isStopForced && !m_isKilling)
                 setActionTimeout(stopTimeout());
             disableRestartPolicies(*found, [this] {
                 if (m_isKilling)
@@ -96,14 +96,14 @@ void ContainerDriver::listAndStopRunning()
                 // Also stop containers that are still starting. Docker answers that stop only after
                 // the start has finished.
                 const Containers affected
-                    = m_isStartUnderWay ? m_containers : runningOf(m_containers);
+                    = m_isStartUnderWay ? m_containers : runningContainersOf(m_containers);
                 m_isStopListPending = !affected.isEmpty();
                 if (m_isStopListPending)
                     stopContainers(affected);
             });
         } else if (m_isStartUnderWay) {
             QTimer::singleShot(kDockerRetryInterval, this,
-                m_pendingReplies.whileOn([this] { listAndStopRunning(); }));
+                m_pendingReplies.whileOn([this] { listAndStopRunningContainers(); }));
         } else {
             // Docker did not answer, so find the running containers in /proc by their stored IDs.
             // No new container can start without the engine.
@@ -122,13 +122,13 @@ void ContainerDriver::stopContainers(const Containers &containers)
                 m_isStartUnderWay = m_isStopListPending = false;
             else
                 QTimer::singleShot(kDockerRetryInterval, this,
-                    m_pendingReplies.whileOn([this] { listAndStopRunning(); }));
+                    m_pendingReplies.whileOn([this] { listAndStopRunningContainers(); }));
         }));
 }
 
 /// Stops containers that appeared during the stop, for example because an operator is replacing
 /// one.
-void ContainerDriver::stopNewlyStarted()
+void ContainerDriver::stopNewlyStartedContainers()
 {
     m_isRefreshing = true;
     list([this](const Result<Containers> &found) {
@@ -137,7 +137,7 @@ void ContainerDriver::stopNewlyStarted()
             return;
         m_containers = *found;
         m_processes.update(*found);
-        if (const Containers running = runningOf(*found); !running.isEmpty())
+        if (const Containers running = runningContainersOf(*found); !running.isEmpty())
             disableRestartPolicies(*found, [this, running] { stopContainers(running); });
     });
 }

@@ -51,7 +51,7 @@ void ContainerDriver::handleContainerList(const Containers &containers)
 {
     m_containers = containers;
     const bool haveProcessesChanged = m_processes.update(containers);
-    const Containers running = runningOf(containers);
+    const Containers running = runningContainersOf(containers);
     if (isServing()) {
         if (haveProcessesChanged)
             Q_EMIT runningChanged();
@@ -66,14 +66,14 @@ void ContainerDriver::handleContainerList(const Containers &containers)
     } else if (m_step == Step::Down && !isPaused()) {
         disableRestartPolicies(containers, [this, running] {
             if (!running.isEmpty())
-                stopUnauthorized(running);
+                stopUnauthorizedContainers(running);
         });
     }
 }
 
 Containers ContainerDriver::exitedContainers() const
 {
-    Containers ended = servicesOf(m_containers);
+    Containers ended = withoutOneOffContainers(m_containers);
     ended.removeIf([this](const Container &one) {
         return one.isRunning() || !hasBeenStarted(one) || m_restartingIds.contains(one.id);
     });
@@ -94,8 +94,8 @@ bool ContainerDriver::hasUnexpectedExit() const
 void ContainerDriver::applyRestartPolicies()
 {
     const Containers ended = exitedContainers();
-    const bool isAnyRunning = !runningOf(m_containers).isEmpty();
-    const Duration manualChangeLeft = m_manualChangeUntil - clusterNow();
+    const bool isAnyRunning = !runningContainersOf(m_containers).isEmpty();
+    const Duration manualChangeLeft = m_manualChangeDeadline - clusterNow();
     if (manualChangeLeft > Duration::zero() && (!ended.isEmpty() || !isAnyRunning)) {
         QTimer::singleShot(timerSpan(manualChangeLeft), this,
             m_pendingReplies.whileOn([this] { refreshContainers(); }));
@@ -111,7 +111,7 @@ void ContainerDriver::applyRestartPolicies()
             return;
         }
     }
-    Containers stale = withStaleNamespaces(m_containers);
+    Containers stale = containersWithStaleNamespaces(m_containers);
     stale.removeIf([this](const Container &one) { return m_restartingIds.contains(one.id); });
     if (!stale.isEmpty() && !isPaused())
         restartWithStaleNamespaces(stale);
@@ -156,7 +156,7 @@ bool ContainerDriver::restart(const Container &container, const QString &what)
         // suspended, the container may have exited because it was fenced.
         if (!m_activation.isLeaseHeld(clusterNow()))
             return onRestarted({container.id});
-        m_docker.startExited(container, config().timeouts.start,
+        m_docker.startExitedContainer(container, config().timeouts.start,
             m_pendingReplies.whileOn(
                 [this, id = container.id](const Result<void> &) { onRestarted({id}); }));
     }));
@@ -201,7 +201,7 @@ void ContainerDriver::reportEnded(const QString &why)
     Q_EMIT ended(why);
 }
 
-void ContainerDriver::stopUnauthorized(const Containers &running)
+void ContainerDriver::stopUnauthorizedContainers(const Containers &running)
 {
     const QString what
         = u"%1 was started here by somebody else, although it must not run"_s.arg(namesOf(running));

@@ -167,16 +167,16 @@ Docker::Docker(const ContainerSettings &settings, QObject *parent)
     : QObject(parent)
     , m_settings(settings)
     , m_listRetryTimer(this)
-    , m_calls(this)
+    , m_pendingCalls(this)
 {
-    m_calls.forget();
+    m_pendingCalls.forget();
     m_listRetryTimer.setSingleShot(true);
     connect(&m_listRetryTimer, &QTimer::timeout, this, &Docker::listRetryDue);
 }
 
 void Docker::cancel()
 {
-    m_calls.forget();
+    m_pendingCalls.forget();
     for (ToolRun *tool : findChildren<ToolRun *>(Qt::FindDirectChildrenOnly))
         tool->cancel();
 }
@@ -186,7 +186,7 @@ void Docker::run(
 {
     auto *tool = new ToolRun(this);
     tool->start(std::move(spec), u"docker"_s, timeout,
-        [tool, then = m_calls.whileOn(then)](const Result<QStringList> &lines) {
+        [tool, then = m_pendingCalls.whileOn(then)](const Result<QStringList> &lines) {
             tool->deleteLater();
             then(lines);
         });
@@ -210,25 +210,26 @@ bool Docker::shouldUseCompose(const Containers &containers) const
 bool Docker::belongsToDriver(const Container &one, const QStringList &known) const
 {
     return (one.isRunning() && known.contains(one.id))
-        || (m_settings.isProject()
-                ? m_declaredIds.contains(one.id) || isUndeclared(one) || isHook(one)
-                : one.name == m_settings.container);
+        || (m_settings.isProject() ? m_declaredContainerIds.contains(one.id)
+                    || hasUndeclaredService(one) || isHookContainer(one)
+                                   : one.name == m_settings.container);
 }
 
 /// Returns true if the container belongs to the Compose project, but the default Compose files do
 /// not declare its service.
-bool Docker::isUndeclared(const Container &one) const
+bool Docker::hasUndeclaredService(const Container &one) const
 {
-    return !m_project.isEmpty() && one.project == m_project && !m_declaredIds.contains(one.id)
-        && isSameFolder(one.folder, m_settings.folder);
+    return !m_project.isEmpty() && one.project == m_project
+        && !m_declaredContainerIds.contains(one.id) && isSameFolder(one.folder, m_settings.folder);
 }
 
 /// Returns true if the container runs a `pre_start` hook. Compose 5.3 omits such containers from
 /// `compose ps`. They have project and service labels, but no directory label.
-bool Docker::isHook(const Container &one) const
+bool Docker::isHookContainer(const Container &one) const
 {
-    return !m_project.isEmpty() && one.project == m_project && !m_declaredIds.contains(one.id)
-        && one.folder.isEmpty() && m_services.contains(one.service);
+    return !m_project.isEmpty() && one.project == m_project
+        && !m_declaredContainerIds.contains(one.id) && one.folder.isEmpty()
+        && m_services.contains(one.service);
 }
 
 bool Docker::needsComposeVersion() const
@@ -249,10 +250,10 @@ void Docker::askComposeVersion(const ResultCallback &then)
 void Docker::findOptions(const std::function<void(const QStringList &)> &then)
 {
     run(listCommand(), m_replyTimeout, [this, then](const Result<QStringList> &lines) {
-        Containers here = servicesOf(readContainers(lines.value_or(QStringList())));
+        Containers here = withoutOneOffContainers(readContainers(lines.value_or(QStringList())));
         here.removeIf(
             [this](const Container &one) { return !isSameFolder(one.folder, m_settings.folder); });
-        if (const Containers running = runningOf(here); !running.isEmpty())
+        if (const Containers running = runningContainersOf(here); !running.isEmpty())
             here = running;
         const bool hasAny
             = !here.isEmpty() && usesNonDefaultFiles(here.constLast(), m_settings.folder);
@@ -273,18 +274,19 @@ void Docker::list(const QStringList &known, const ListCallback &then)
             ours.removeIf([&](const Container &one) { return !belongsToDriver(one, known); });
             m_options.clear();
             for (Container &one : ours) {
-                one.isOneOff = one.isOneOff || isHook(one);
-                one.isDeclared = !m_settings.isProject() || m_declaredIds.contains(one.id);
+                one.isOneOff = one.isOneOff || isHookContainer(one);
+                one.isDeclaredInComposeFiles
+                    = !m_settings.isProject() || m_declaredContainerIds.contains(one.id);
                 // Derive the Compose options from the newest regular container. The list is in
                 // order of creation, so the last assignment wins.
-                if (m_declaredIds.contains(one.id) && !one.isOneOff)
+                if (m_declaredContainerIds.contains(one.id) && !one.isOneOff)
                     m_options = usesNonDefaultFiles(one, m_settings.folder) ? composeOptionsOf(one)
                                                                             : QStringList();
             }
             then(ours);
         };
         const bool isAnyNew = std::any_of(all.begin(), all.end(), [this](const Container &one) {
-            return !one.project.isEmpty() && !m_classifiedIds.contains(one.id);
+            return !one.project.isEmpty() && !m_membershipCheckedIds.contains(one.id);
         });
         if (m_settings.isProject() && isAnyNew)
             queryProjectContainers(all, answer);
@@ -305,13 +307,13 @@ void Docker::queryProjectContainers(const Containers &all, const std::function<v
                 then();
                 return;
             }
-            m_declaredIds = QSet<QString>(ids->begin(), ids->end());
-            m_classifiedIds.clear();
+            m_declaredContainerIds = QSet<QString>(ids->begin(), ids->end());
+            m_membershipCheckedIds.clear();
             m_project.clear();
             m_services.clear();
             for (const Container &one : all) {
-                m_classifiedIds += one.id;
-                if (m_declaredIds.contains(one.id)) {
+                m_membershipCheckedIds += one.id;
+                if (m_declaredContainerIds.contains(one.id)) {
                     m_project = one.project;
                     m_services += one.service;
                 }
@@ -325,8 +327,8 @@ void Docker::queryProjectContainers(const Containers &all, const std::function<v
 /// the project, but must not be started.
 void Docker::queryExtraFileContainers(const Containers &all, const std::function<void()> &then)
 {
-    const auto last = std::find_if(
-        all.rbegin(), all.rend(), [this](const Container &one) { return isUndeclared(one); });
+    const auto last = std::find_if(all.rbegin(), all.rend(),
+        [this](const Container &one) { return hasUndeclaredService(one); });
     if (last == all.rend()) {
         then();
         return;
@@ -334,7 +336,7 @@ void Docker::queryExtraFileContainers(const Containers &all, const std::function
     run(composeListCommand(m_settings.folder, composeOptionsOf(*last)), kComposeListTimeout,
         [this, then](const Result<QStringList> &ids) {
             if (ids)
-                m_declaredIds += QSet<QString>(ids->begin(), ids->end());
+                m_declaredContainerIds += QSet<QString>(ids->begin(), ids->end());
             then();
         });
 }
@@ -371,7 +373,8 @@ void Docker::startExplicitly(
     runWithoutOutput(compose(QStringList(u"start"_s) + services), timeout, startThem);
 }
 
-void Docker::startExited(const Container &container, Duration timeout, const ResultCallback &then)
+void Docker::startExitedContainer(
+    const Container &container, Duration timeout, const ResultCallback &then)
 {
     runWithoutOutput(dockerCommand({u"start"_s, container.id}), timeout, then);
 }

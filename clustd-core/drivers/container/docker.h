@@ -77,7 +77,8 @@ public:
     void startExplicitly(
         const Containers &containers, Duration timeout, const ResultCallback &then);
     /// Starts one container that has exited.
-    void startExited(const Container &container, Duration timeout, const ResultCallback &then);
+    void startExitedContainer(
+        const Container &container, Duration timeout, const ResultCallback &then);
     /// Restarts running containers.
     void restart(const Containers &containers, Duration timeout, const ResultCallback &then);
     /// Stops @p containers in reverse dependency order, giving each its own grace period.
@@ -109,8 +110,8 @@ private:
     void queryProjectContainers(const Containers &all, const std::function<void()> &then);
     void queryExtraFileContainers(const Containers &all, const std::function<void()> &then);
     [[nodiscard]] bool shouldUseCompose(const Containers &containers) const;
-    [[nodiscard]] bool isUndeclared(const Container &one) const;
-    [[nodiscard]] bool isHook(const Container &one) const;
+    [[nodiscard]] bool hasUndeclaredService(const Container &one) const;
+    [[nodiscard]] bool isHookContainer(const Container &one) const;
     [[nodiscard]] bool belongsToDriver(const Container &one, const QStringList &known) const;
 
     static constexpr Duration kReplyTimeoutMin = std::chrono::seconds(5);
@@ -118,9 +119,9 @@ private:
     const ContainerSettings m_settings;
     Duration m_replyTimeout = kReplyTimeoutMin;
     /// IDs of the containers whose project membership has already been checked with Compose.
-    QSet<QString> m_classifiedIds;
+    QSet<QString> m_membershipCheckedIds;
     /// IDs of the containers whose services the Compose files declare.
-    QSet<QString> m_declaredIds;
+    QSet<QString> m_declaredContainerIds;
     /// Names of the services that the Compose files declare and that have a container.
     QSet<QString> m_services;
     /// The project's name; empty if it is unknown or the project has no container.
@@ -130,7 +131,7 @@ private:
     QStringList m_options;
     QTimer m_listRetryTimer;
     /// Tracks the callbacks of pending Docker commands, so that cancel() can drop them.
-    PendingAction m_calls;
+    PendingAction m_pendingCalls;
 };
 
 /// Returns true if the Compose files in the directory may use `network_mode: service:NAME`. This

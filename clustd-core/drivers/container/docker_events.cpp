@@ -30,8 +30,8 @@ void DockerEvents::open()
 
 void DockerEvents::listen()
 {
-    QStringList arguments{u"events"_s, u"--since"_s, QString::number(m_since), u"--format"_s,
-        u"{{.Action}} {{.Actor.ID}} {{.Actor.Attributes.signal}}"_s};
+    QStringList arguments{u"events"_s, u"--since"_s, QString::number(m_eventsSinceUnixTime),
+        u"--format"_s, u"{{.Action}} {{.Actor.ID}} {{.Actor.Attributes.signal}}"_s};
     for (const QString &one :
         {u"type=container"_s, u"event=create"_s, u"event=start"_s, u"event=kill"_s, u"event=die"_s})
         arguments += {u"--filter"_s, one};
@@ -40,7 +40,7 @@ void DockerEvents::listen()
         {kEventStreamTimeout, Duration::zero(), kKillWithin}, [this](const Outcome &) {
             m_command->deleteLater();
             m_command = nullptr;
-            m_since = QDateTime::currentSecsSinceEpoch();
+            m_eventsSinceUnixTime = QDateTime::currentSecsSinceEpoch();
             m_reconnectTimer.start(kReconnectInterval);
             Q_EMIT disconnected();
         });

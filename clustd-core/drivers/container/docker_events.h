@@ -36,7 +36,7 @@ private:
 
     QPointer<CommandRun> m_command;
     /// The Unix time passed to `docker events --since`, so that a reconnection misses no event.
-    qint64 m_since = QDateTime::currentSecsSinceEpoch();
+    qint64 m_eventsSinceUnixTime = QDateTime::currentSecsSinceEpoch();
     QTimer m_reconnectTimer;
 };
 

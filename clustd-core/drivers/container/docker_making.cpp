@@ -25,7 +25,7 @@ ChildSpec Docker::createCommand(ImagePolicy images, const QStringList &services)
 void Docker::create(ImagePolicy images, Duration timeout, const ResultCallback &then)
 {
     // Check again which containers belong to the project, because its name may have changed.
-    m_classifiedIds.clear();
+    m_membershipCheckedIds.clear();
     runWithoutOutput(
         createCommand(images, {}), timeout, [this, timeout, then](const Result<void> &created) {
             if (created) {
@@ -91,10 +91,11 @@ void Docker::joinServiceNetworks(const Containers &containers, Duration timeout,
                 return one.service == service.name && !one.isRunning()
                     && one.namespaceOwners.isEmpty();
             };
-            if (service.networkOf.isEmpty() || std::ranges::none_of(containers, isMisplaced))
+            if (service.networkOwnerService.isEmpty()
+                || std::ranges::none_of(containers, isMisplaced))
                 continue;
             misplaced += service.name;
-            providers += service.networkOf;
+            providers += service.networkOwnerService;
         }
         if (misplaced.isEmpty())
             return then(false);

@@ -17,10 +17,12 @@ constexpr int kRunningPromoted = 8;
 
 PromotableDriver::PromotableDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : ExecDriver(std::move(config), std::move(scope), parent)
-    , m_levels(unknownLevels())
+    , m_possibleLevels(unknownLevels())
 {
-    connect(this, &Driver::inDoubt, this, [this] { m_levels.least = Level::Stopped; });
-    connect(this, &Driver::ended, this, [this] { m_levels = {Level::Stopped, Level::Stopped}; });
+    connect(this, &Driver::inDoubt, this, [this] { m_possibleLevels.least = Level::Stopped; });
+    connect(this, &Driver::ended, this, [this] {
+        m_possibleLevels = {Level::Stopped, Level::Stopped};
+    });
 }
 
 Levels PromotableDriver::unknownLevels() const
@@ -35,7 +37,7 @@ void PromotableDriver::start(const Activation &activation, Done done)
     if (!isPromotable())
         // Assume that the service may be stopped, so that the `start` command always runs. Only its
         // success shows that the service is running.
-        m_levels.least = Level::Stopped;
+        m_possibleLevels.least = Level::Stopped;
     const bool isMaster = isPromotable() && activation.isOfMaster();
     begin({{.goal = isMaster ? RoleGoal::Promoted : RoleGoal::Started,
                .canQueryLevel = saysLevel()},
@@ -60,13 +62,13 @@ void PromotableDriver::fence(
 
 void PromotableDriver::sweep(Duration killWithin, Done done)
 {
-    m_levels.least = Level::Stopped;
+    m_possibleLevels.least = Level::Stopped;
     ExecDriver::sweep(killWithin, std::move(done));
 }
 
 void PromotableDriver::killNow()
 {
-    m_levels.least = Level::Stopped;
+    m_possibleLevels.least = Level::Stopped;
     ExecDriver::killNow();
 }
 
@@ -82,7 +84,7 @@ void PromotableDriver::begin(Action action)
 {
     m_action = std::move(action);
     m_isAborted = false;
-    m_isActionWaiting = m_isBusyOutsideAction;
+    m_isActionWaiting = m_isCheckOrDemotionRunning;
     if (m_isActionWaiting)
         ExecDriver::cutShort();
     else
@@ -93,7 +95,7 @@ void PromotableDriver::runNextStep()
 {
     if (m_isAborted)
         return end(Outcome::failed(u"was cut short"_s));
-    const RoleStep step = nextStep(m_action.transition, m_levels);
+    const RoleStep step = nextStep(m_action.transition, m_possibleLevels);
     if (step == RoleStep::GiveUp)
         return end(m_action.failure);
     const bool isStarting = m_action.transition.goal == RoleGoal::Promoted
@@ -107,7 +109,7 @@ void PromotableDriver::runNextStep()
             this, [this] { end(Outcome::ok()); }, Qt::QueuedConnection);
         return;
     }
-    m_levels = levelsDuring(step, m_levels);
+    m_possibleLevels = possibleLevelsDuringStep(step, m_possibleLevels);
     runStep(step);
 }
 
@@ -151,7 +153,7 @@ void PromotableDriver::onStepEnded(RoleStep step, const Outcome &outcome)
         transition.canQueryLevel = false;
         updateLevels(checkCode());
     } else if (outcome.isOk) {
-        m_levels = levelsAfter(step, m_levels);
+        m_possibleLevels = possibleLevelsAfterStep(step, m_possibleLevels);
         transition.hasStopped = step == RoleStep::Stop;
     } else if (step == RoleStep::Demote) {
         transition.hasDemoteFailed = true;
@@ -172,11 +174,11 @@ void PromotableDriver::end(const Outcome &outcome)
 
 void PromotableDriver::check(const Activation &activation, Done done)
 {
-    m_isBusyOutsideAction = true;
+    m_isCheckOrDemotionRunning = true;
     ExecDriver::check(activation,
         [this, isOfMaster = activation.isOfMaster(), done = std::move(done)](
             const Outcome &outcome) {
-            m_isBusyOutsideAction = false;
+            m_isCheckOrDemotionRunning = false;
             const int code = checkCode();
             if (saysLevel())
                 updateLevels(code);
@@ -192,14 +194,14 @@ void PromotableDriver::check(const Activation &activation, Done done)
 
 void PromotableDriver::demoteOutsideAction(const Activation &activation, const Done &done)
 {
-    m_isBusyOutsideAction = true;
-    m_levels = levelsDuring(RoleStep::Demote, m_levels);
+    m_isCheckOrDemotionRunning = true;
+    m_possibleLevels = possibleLevelsDuringStep(RoleStep::Demote, m_possibleLevels);
     runCommand(roleCommand(u"demote"_s), "demote", activation,
         {config().timeouts.start, kTerminateGrace, kKillWithin},
         [this, done](const Outcome &outcome) {
             if (outcome.isOk)
-                m_levels = levelsAfter(RoleStep::Demote, m_levels);
-            m_isBusyOutsideAction = false;
+                m_possibleLevels = possibleLevelsAfterStep(RoleStep::Demote, m_possibleLevels);
+            m_isCheckOrDemotionRunning = false;
             done(outcome);
             startWaitingAction();
         });
@@ -219,13 +221,13 @@ void PromotableDriver::updateLevels(int monitorCode)
         // The check was aborted or timed out, so it says nothing about the service's state.
         return;
     if (monitorCode == kRunning)
-        m_levels = {Level::Started, Level::Started};
+        m_possibleLevels = {Level::Started, Level::Started};
     else if (monitorCode == kRunningPromoted)
-        m_levels = {Level::Promoted, Level::Promoted};
+        m_possibleLevels = {Level::Promoted, Level::Promoted};
     else if (monitorCode == kNotRunning)
-        m_levels = {Level::Stopped, Level::Stopped};
+        m_possibleLevels = {Level::Stopped, Level::Stopped};
     else
-        m_levels = unknownLevels();
+        m_possibleLevels = unknownLevels();
 }
 
 Command PromotableDriver::roleCommand(const QString &action) const

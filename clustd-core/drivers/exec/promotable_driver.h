@@ -42,7 +42,7 @@ protected:
     /// start, stop or fence begins.
     void demoteOutsideAction(const Activation &activation, const Done &done);
     /// True while a check or demoteOutsideAction() is running.
-    [[nodiscard]] bool isBusy() const { return m_isBusyOutsideAction; }
+    [[nodiscard]] bool isBusy() const { return m_isCheckOrDemotionRunning; }
     /// Returns true between the start of the service and its stop. Health checks run during that
     /// time.
     [[nodiscard]] bool isStarted() const { return m_isStarted; }
@@ -70,14 +70,14 @@ private:
     /// The range of states (stopped, started, promoted) that the service may be in. Initially every
     /// state is possible, because a previous clustd process may have left the service in any of
     /// them.
-    Levels m_levels;
+    Levels m_possibleLevels;
     /// The current or most recent start, stop or fence.
     Action m_action;
     /// True if the current start, stop or fence was aborted.
     bool m_isAborted = false;
     /// True if a start, stop or fence is waiting for a running check or demotion to end.
     bool m_isActionWaiting = false;
-    bool m_isBusyOutsideAction = false;
+    bool m_isCheckOrDemotionRunning = false;
     bool m_isStarted = false;
 };
 

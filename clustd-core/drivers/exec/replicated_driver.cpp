@@ -13,11 +13,11 @@ using namespace std::chrono_literals;
 ReplicatedDriver::ReplicatedDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : PromotableDriver(std::move(config), std::move(scope), parent)
     , m_retryTimer(this)
-    , m_tokenFile(this->scope(), this->config().name, u"followed"_s)
-    , m_token(m_tokenFile.text().toULongLong())
+    , m_dataTermFile(this->scope(), this->config().name, u"followed"_s)
+    , m_dataTerm(m_dataTermFile.text().toULongLong())
 {
     m_retryTimer.setSingleShot(true);
-    connect(&m_retryTimer, &QTimer::timeout, this, &ReplicatedDriver::follow);
+    connect(&m_retryTimer, &QTimer::timeout, this, &ReplicatedDriver::followCurrentMaster);
 }
 
 void ReplicatedDriver::start(const Activation &activation, Done done)
@@ -28,9 +28,9 @@ void ReplicatedDriver::start(const Activation &activation, Done done)
     PromotableDriver::start(activation, [this, activation, done](const Outcome &outcome) {
         m_isActionRunning = false;
         if (outcome.isOk && activation.isOfMaster())
-            recordToken(activation.token);
+            recordDataTerm(activation.token);
         done(outcome);
-        follow();
+        followCurrentMaster();
     });
 }
 
@@ -62,12 +62,12 @@ void ReplicatedDriver::take(const DriverOrder &order)
 void ReplicatedDriver::setTopology(const Topology &topology)
 {
     m_topology = topology;
-    follow();
+    followCurrentMaster();
 }
 
 /// Makes the service a replica of the current master. Does nothing if this machine is master, the
 /// service is not up, or it already follows that master.
-void ReplicatedDriver::follow()
+void ReplicatedDriver::followCurrentMaster()
 {
     const bool isReplica = isStarted() && !m_activation.isOfMaster()
         && m_topology.master != scope().node && !m_topology.host.isEmpty();
@@ -75,7 +75,7 @@ void ReplicatedDriver::follow()
         return;
     if (m_followedHost == m_topology.host) {
         // Store the master's current term, because the same master may have been elected again.
-        recordToken(m_topology.token);
+        recordDataTerm(m_topology.token);
         return;
     }
     if (isBusy()) {
@@ -86,7 +86,7 @@ void ReplicatedDriver::follow()
     demoteOutsideAction(m_activation, [this, to = m_topology](const Outcome &outcome) {
         if (outcome.isOk) {
             m_followedHost = to.host;
-            recordToken(to.token);
+            recordDataTerm(to.token);
             qCInfo(lcDrivers).noquote()
                 << u"%1: replicates from %2"_s.arg(config().name, to.master);
         } else {
@@ -97,12 +97,12 @@ void ReplicatedDriver::follow()
     });
 }
 
-void ReplicatedDriver::recordToken(Term token)
+void ReplicatedDriver::recordDataTerm(Term token)
 {
-    if (token == Term{} || token == m_token)
+    if (token == Term{} || token == m_dataTerm)
         return;
-    m_token = token;
-    m_tokenFile.write(QByteArray::number(token.value()));
+    m_dataTerm = token;
+    m_dataTermFile.write(QByteArray::number(token.value()));
 }
 
 void ReplicatedDriver::readData(const DataRead &then)
@@ -119,20 +119,21 @@ void ReplicatedDriver::readData(const DataRead &then)
             bool isNumber = false;
             const quint64 offset = m_positionOutput.trimmed().toULongLong(&isNumber);
             if (outcome.isOk && isNumber) {
-                m_lastRead = DataCopy{m_token, offset, true};
-                m_lastRead->isReplicating = m_activation.isOfMaster() || !m_followedHost.isEmpty();
-                then(*m_lastRead);
+                m_lastReplicaState = DataCopy{m_dataTerm, offset, true};
+                m_lastReplicaState->isReplicating
+                    = m_activation.isOfMaster() || !m_followedHost.isEmpty();
+                then(*m_lastReplicaState);
                 return;
             }
             qCWarning(lcDrivers).noquote() << u"%1: position: %2"_s.arg(config().name,
                 outcome.isOk ? u"'%1' is not a number"_s.arg(m_positionOutput) : outcome.why);
             // Report nothing if the position has never been read and no term is stored. It is then
             // unknown whether this machine has any data (rule D8, first start).
-            if (!m_lastRead && m_token == Term{})
+            if (!m_lastReplicaState && m_dataTerm == Term{})
                 return;
             // Report the last known position, and mark the replica as inconsistent. This machine
             // then uses the position when it votes, but does not become a candidate.
-            DataCopy last = m_lastRead.value_or(DataCopy{});
+            DataCopy last = m_lastReplicaState.value_or(DataCopy{});
             last.isWhole = false;
             then(last);
         });

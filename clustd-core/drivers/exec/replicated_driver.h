@@ -29,8 +29,8 @@ protected:
     void complete(ChildSpec &spec, const char *action, Duration within) const override;
 
 private:
-    void follow();
-    void recordToken(Term token);
+    void followCurrentMaster();
+    void recordDataTerm(Term token);
 
     /// The fencing token and lease that were passed to the last start().
     Activation m_activation;
@@ -38,10 +38,10 @@ private:
     QString m_followedHost; ///< The host that the service was last told to replicate from.
     bool m_isActionRunning = false;
     QTimer m_retryTimer;
-    const DriverNote m_tokenFile;
+    const DriverNote m_dataTermFile;
     /// The election term of the most recent master that this machine was or replicated from.
-    Term m_token;
-    std::optional<DataCopy> m_lastRead;
+    Term m_dataTerm;
+    std::optional<DataCopy> m_lastReplicaState;
     QString m_positionOutput; ///< The last line that the `position` command printed.
     CommandRun *m_positionCommand = nullptr;
 };

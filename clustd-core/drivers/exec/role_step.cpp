@@ -36,7 +36,7 @@ RoleStep nextStep(const RoleTransition &transition, const Levels &possible)
     return transition.hasStopped ? RoleStep::Done : RoleStep::Stop;
 }
 
-Levels levelsDuring(RoleStep step, Levels before)
+Levels possibleLevelsDuringStep(RoleStep step, Levels before)
 {
     switch (step) {
     case RoleStep::Start:
@@ -54,7 +54,7 @@ Levels levelsDuring(RoleStep step, Levels before)
     return before;
 }
 
-Levels levelsAfter(RoleStep step, Levels before)
+Levels possibleLevelsAfterStep(RoleStep step, Levels before)
 {
     switch (step) {
     case RoleStep::Start:

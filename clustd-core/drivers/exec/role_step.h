@@ -53,8 +53,8 @@ struct RoleTransition
 [[nodiscard]] RoleStep nextStep(const RoleTransition &transition, const Levels &possible);
 
 /// Returns the range of states that the service may be in while a step runs or after it has failed.
-[[nodiscard]] Levels levelsDuring(RoleStep step, Levels before);
+[[nodiscard]] Levels possibleLevelsDuringStep(RoleStep step, Levels before);
 /// Returns the range of states that the service may be in after a step has succeeded.
-[[nodiscard]] Levels levelsAfter(RoleStep step, Levels before);
+[[nodiscard]] Levels possibleLevelsAfterStep(RoleStep step, Levels before);
 
 } // namespace clustd::drivers

@@ -109,7 +109,7 @@ Result<CopyPlaces> CopyPlaces::find(const QString &dataFolder, const std::option
     places.m_versionDirectoryName = wanted.versionDirectoryName;
     places.m_owner = owner;
     if (!QFileInfo::exists(dataFolder)) {
-        const auto keeper = keeperOf(nearestExistingPath(dataFolder), owner);
+        const auto keeper = accountForChangesIn(nearestExistingPath(dataFolder), owner);
         if (const Result<void> made = places.createDirectory(dataFolder, keeper); !made)
             return fail(made.error());
     }
@@ -210,7 +210,7 @@ bool CopyPlaces::canKeepOldData() const
         return false;
     // Test for write access by creating a directory. access(2) is unsuitable, because it checks the
     // real user and ignores the privileges that were just switched.
-    const FileRights rights(keeperOf(parentDirectory(), m_owner));
+    const FileRights rights(accountForChangesIn(parentDirectory(), m_owner));
     const QByteArray trial = QFile::encodeName(m_dataDirectory + u".clustd-trial"_s);
     // Remove the test directory that a killed process may have left behind.
     (void)::rmdir(trial.constData());
@@ -284,7 +284,7 @@ Result<void> CopyPlaces::moveOldDataToTrash() const
 Result<QString> CopyPlaces::keepOldData() const
 {
     const QFileInfo data(m_dataDirectory);
-    const std::optional<Account> keeper = keeperOf(parentDirectory(), m_owner);
+    const std::optional<Account> keeper = accountForChangesIn(parentDirectory(), m_owner);
     const FileRights rights(keeper);
     if (databaseEntriesIn(m_dataDirectory).isEmpty())
         return QString();

@@ -224,7 +224,7 @@ std::optional<Account> keeperOfFile(
 {
     const QFileInfo info(file);
     const bool isBeside = !configFile.isEmpty() && info.path() == QFileInfo(configFile).path();
-    return isBeside && !info.isSymLink() ? keeperOf(info.path(), owner) : owner;
+    return isBeside && !info.isSymLink() ? accountForChangesIn(info.path(), owner) : owner;
 }
 
 Result<bool> disableAutoStart(const QString &startFile, const std::optional<Account> &keeper)

@@ -24,7 +24,7 @@ SavedWal::SavedWal(const QString &dataFolder, std::optional<Account> owner)
     const QString data = QFileInfo(dataFolder).canonicalFilePath();
     m_linkDirectory
         = (m_walDirectory.startsWith(data + u'/') ? data : m_walDirectory) + u".clustd-wal"_s;
-    m_parentDirectoryAccount = keeperOf(QFileInfo(m_linkDirectory).path(), m_owner);
+    m_parentDirectoryAccount = accountForChangesIn(QFileInfo(m_linkDirectory).path(), m_owner);
     if (const FileRights rights(m_parentDirectoryAccount); !QDir().mkpath(m_linkDirectory)
         || (m_owner && !m_parentDirectoryAccount
             && ::lchown(QFile::encodeName(m_linkDirectory).constData(), m_owner->uid, m_owner->gid)

@@ -41,7 +41,8 @@ FileRights::~FileRights()
     ::prctl(PR_SET_DUMPABLE, isDumpable);
 }
 
-std::optional<Account> keeperOf(const QString &folder, const std::optional<Account> &owner)
+std::optional<Account> accountForChangesIn(
+    const QString &folder, const std::optional<Account> &owner)
 {
     const bool isTrusted = owner && TrustedFolder::open(QFile::encodeName(folder).toStdString());
     return isTrusted ? std::nullopt : owner;

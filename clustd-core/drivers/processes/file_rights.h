@@ -35,7 +35,7 @@ private:
 /// path. Otherwise returns the owner.
 /// @param folder the parent directory
 /// @param owner the owner of the directory inside it
-[[nodiscard]] std::optional<Account> keeperOf(
+[[nodiscard]] std::optional<Account> accountForChangesIn(
     const QString &folder, const std::optional<Account> &owner);
 
 } // namespace clustd::drivers

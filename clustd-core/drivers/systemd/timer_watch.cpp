@@ -20,7 +20,7 @@ namespace {
 
 /// Extra time for which the timer is assumed to be stopped during a change of master. It covers the
 /// stop of other drivers on the previous master and their start on this machine.
-constexpr Duration kMoveMargin = 10s;
+constexpr Duration kMasterChangeMargin = 10s;
 constexpr Duration kCalendarTimeout = 10s;
 /// How long the alarm `job-skipped` stays raised. This leaves enough time to send a notification.
 constexpr std::chrono::milliseconds kSkippedAlarmDuration = 5min;
@@ -58,7 +58,7 @@ QStringList calendarsOf(const UnitState &timer)
 /// Returns the latest trigger time in the output of `systemd-analyze calendar` that is not after
 /// the limit. The result is invalid if there is none. If the local time zone is not UTC, the output
 /// has a line "(in UTC)" after each "Next elapse".
-QDateTime elapseUpTo(const QStringList &lines, const QDateTime &limit)
+QDateTime latestTriggerTimeUpTo(const QStringList &lines, const QDateTime &limit)
 {
     static const QRegularExpression form(uR"((?:Next elapse|\(in UTC\)): \w+ (\S+) (\S+) UTC$)"_s);
     QDateTime latest;
@@ -76,17 +76,17 @@ QDateTime elapseUpTo(const QStringList &lines, const QDateTime &limit)
 
 TimerWatch::TimerWatch(QObject *parent)
     : QObject(parent)
-    , m_skippedAlarm(this)
+    , m_skippedRunAlarmTimer(this)
 {
-    m_skippedAlarm.setSingleShot(true);
-    connect(
-        &m_skippedAlarm, &QTimer::timeout, this, [this] { Q_EMIT alarmed(u"job-skipped"_s, {}); });
+    m_skippedRunAlarmTimer.setSingleShot(true);
+    connect(&m_skippedRunAlarmTimer, &QTimer::timeout, this,
+        [this] { Q_EMIT alarmed(u"job-skipped"_s, {}); });
 }
 
 void TimerWatch::expectStart(const Activation &activation)
 {
-    if (!activation.previousMaster.isEmpty() && activation.token != m_checkedTenure)
-        m_move = activation;
+    if (!activation.previousMaster.isEmpty() && activation.token != m_lastCheckedTerm)
+        m_tenureToCheckForSkippedRun = activation;
 }
 
 void TimerWatch::update(const QList<UnitState> &units)
@@ -95,17 +95,18 @@ void TimerWatch::update(const QList<UnitState> &units)
     if (units.size() < 2 || !timer.unit().endsWith(u".timer") || !timer.isUp())
         return;
     const UnitState &job = units.at(1);
-    m_job = job.unit();
+    m_triggeredUnit = job.unit();
     const qulonglong startedAt = timestampOf(job, u"InactiveExit"_s);
     if (std::exchange(m_jobStartedAt, startedAt) < startedAt) {
-        m_isRefused = false;
+        m_hasJobFailedToStart = false;
         clearSkippedRun();
     }
-    if (const std::optional<Activation> move = std::exchange(m_move, std::nullopt)) {
-        m_checkedTenure = move->token;
+    if (const std::optional<Activation> move
+        = std::exchange(m_tenureToCheckForSkippedRun, std::nullopt)) {
+        m_lastCheckedTerm = move->token;
         checkForSkippedRun(timer, *move);
     }
-    if (m_isRefused)
+    if (m_hasJobFailedToStart)
         return;
     // Report a failed run only if it ended after the timer was started. An older failure dates from
     // an earlier period as master.
@@ -119,18 +120,18 @@ void TimerWatch::update(const QList<UnitState> &units)
 
 void TimerWatch::handleJobEnd(const QString &unit, const QString &result)
 {
-    if (unit != m_job || (result != u"dependency" && result != u"assert"))
+    if (unit != m_triggeredUnit || (result != u"dependency" && result != u"assert"))
         return;
-    m_isRefused = true;
+    m_hasJobFailedToStart = true;
     setFailure(u"%1 was not started (result: %2)"_s.arg(unit, result));
 }
 
 void TimerWatch::stop()
 {
-    m_job.clear();
-    m_move.reset();
-    m_isRefused = false;
-    if (ToolRun *calendar = std::exchange(m_calendar, nullptr))
+    m_triggeredUnit.clear();
+    m_tenureToCheckForSkippedRun.reset();
+    m_hasJobFailedToStart = false;
+    if (ToolRun *calendar = std::exchange(m_calendarCommand, nullptr))
         calendar->cancel();
     setFailure({});
     clearSkippedRun();
@@ -144,7 +145,7 @@ void TimerWatch::checkForSkippedRun(const UnitState &timer, const Activation &ac
     const QStringList calendars = calendarsOf(timer);
     if (calendars.isEmpty())
         return;
-    const Duration lookBack = kMoveMargin + 2 * activation.outageTolerance
+    const Duration lookBack = kMasterChangeMargin + 2 * activation.outageTolerance
         + timer.limit(u"AccuracyUSec"_s).value_or(Duration::zero())
         + timer.limit(u"RandomizedDelayUSec"_s).value_or(Duration::zero());
     const QDateTime started = QDateTime::fromMSecsSinceEpoch(
@@ -158,29 +159,29 @@ void TimerWatch::checkForSkippedRun(const UnitState &timer, const Activation &ac
         + calendars;
     spec.environment = withEnvironment(inheritedEnvironment(), {"SYSTEMD_COLORS=0"});
     auto *tool = new ToolRun(this);
-    m_calendar = tool;
+    m_calendarCommand = tool;
     tool->start(std::move(spec), u"systemd-analyze"_s, kCalendarTimeout,
         [this, tool, started, previous = activation.previousMaster](
             const Result<QStringList> &lines) {
             tool->deleteLater();
-            if (m_calendar != tool)
+            if (m_calendarCommand != tool)
                 return;
-            m_calendar = nullptr;
+            m_calendarCommand = nullptr;
             if (!lines) {
                 qCWarning(lcDrivers).noquote()
                     << u"cannot tell whether a run of %1 was skipped: %2"_s.arg(
-                           m_job, lines.error().text());
+                           m_triggeredUnit, lines.error().text());
                 return;
             }
-            const QDateTime due = elapseUpTo(*lines, started);
+            const QDateTime due = latestTriggerTimeUpTo(*lines, started);
             if (!due.isValid())
                 return;
-            m_skippedAlarm.start(kSkippedAlarmDuration);
+            m_skippedRunAlarmTimer.start(kSkippedAlarmDuration);
             Q_EMIT alarmed(u"job-skipped"_s,
                 u"%1 was due at %2, around the change of master, so that run may have been skipped "
                 u"or interrupted; remedy: see 'journalctl -u %1' on %3, and if the run is missing, "
                 u"run 'systemctl start %1' on the master"_s.arg(
-                    m_job, due.toString(Qt::ISODate), previous));
+                    m_triggeredUnit, due.toString(Qt::ISODate), previous));
         });
 }
 
@@ -189,14 +190,14 @@ void TimerWatch::setFailure(const QString &why)
     if (std::exchange(m_failure, why) == why)
         return;
     Q_EMIT alarmed(u"job-failed"_s,
-        why.isEmpty() ? why : u"%1; remedy: see 'journalctl -u %2'"_s.arg(why, m_job));
+        why.isEmpty() ? why : u"%1; remedy: see 'journalctl -u %2'"_s.arg(why, m_triggeredUnit));
 }
 
 void TimerWatch::clearSkippedRun()
 {
-    if (!m_skippedAlarm.isActive())
+    if (!m_skippedRunAlarmTimer.isActive())
         return;
-    m_skippedAlarm.stop();
+    m_skippedRunAlarmTimer.stop();
     Q_EMIT alarmed(u"job-skipped"_s, {});
 }
 

@@ -46,21 +46,21 @@ private:
     void setFailure(const QString &why);
     void clearSkippedRun();
 
-    QString m_job; ///< The unit that the timer triggers; empty while no timer is active
+    QString m_triggeredUnit; ///< The unit that the timer triggers; empty while no timer is active
     qulonglong m_jobStartedAt = 0; ///< Monotonic timestamp of the job's most recent start
     /// Why the most recent run of the job failed. Empty if the run did not fail.
     QString m_failure;
     /// True if systemd could not start the most recent run of the job. systemd does not mark the
     /// unit as "failed" in that case.
-    bool m_isRefused = false;
+    bool m_hasJobFailedToStart = false;
     /// Set when this machine has become master and has not yet checked whether the timer skipped a
     /// run.
-    std::optional<Activation> m_move;
-    Term m_checkedTenure;
+    std::optional<Activation> m_tenureToCheckForSkippedRun;
+    Term m_lastCheckedTerm;
     /// The running systemd-analyze command, or null. A QObject child.
-    ToolRun *m_calendar = nullptr;
+    ToolRun *m_calendarCommand = nullptr;
     /// Runs while the alarm `job-skipped` is raised, and clears the alarm when it expires.
-    QTimer m_skippedAlarm;
+    QTimer m_skippedRunAlarmTimer;
 };
 
 } // namespace clustd::drivers

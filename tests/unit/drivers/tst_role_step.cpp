@@ -137,7 +137,8 @@ private:
                 continue;
             }
             const bool isOk = carryOut(step, real);
-            known = isOk ? levelsAfter(step, known) : levelsDuring(step, known);
+            known = isOk ? possibleLevelsAfterStep(step, known)
+                         : possibleLevelsDuringStep(step, known);
             QVERIFY(known.least <= real && real <= known.most);
             transition.hasStopped = transition.hasStopped || step == RoleStep::Stop;
             transition.hasDemoteFailed = !isOk;
