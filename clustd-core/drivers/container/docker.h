@@ -134,8 +134,8 @@ private:
     PendingAction m_pendingCalls;
 };
 
-/// Returns true if the Compose files in the directory may use `network_mode: service:NAME`. This
-/// quick test avoids a slow call of Docker::joinServiceNetworks() where none is needed.
+/// Returns true if Compose 1 is used and a YAML file in the directory has `network_mode: service:`.
+/// This quick test avoids a slow call of Docker::joinServiceNetworks() where none is needed.
 [[nodiscard]] bool mayHaveServiceNetworks(const QString &folder);
 
 /// Returns true if the Compose files in the directory were modified after the newest of the given
