@@ -173,6 +173,7 @@ class TestCopies(TestDebian):
 
         third.cut_power()
         third.run("mv", data, f"{data}.damaged")
+        until("the primary has dropped its connection", lambda: first.follower_count() == 1)
         third.start()
         self.await_replicas()
         self.assertEqual(first.command("rebuild").returncode, 1)
