@@ -18,7 +18,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr int kProbersMax = 3;
-/// Attempts overlap, so that a round trip may be longer than the interval between them.
+/// The maximum number of simultaneous connection attempts. Attempts overlap, because a round trip
+/// may take longer than the interval between two attempts.
 constexpr std::size_t kOpenProbesMax = 4;
 constexpr auto kInterfacesPollInterval = 60s;
 
@@ -101,7 +102,8 @@ void AddressProbe::updateTargets()
     updateMaster();
 }
 
-/// Only the first few machines probe, so that a large fleet does not flood its master.
+/// Whether this machine is one of the few that probe the virtual IPs. The number is limited so that
+/// a large cluster does not flood its master.
 bool AddressProbe::isAmongTheProbers() const
 {
     const auto isBefore = [this](const auto &peer) {
@@ -139,7 +141,8 @@ void AddressProbe::updateMaster()
         m_timer.stop();
         m_schedule.interrupt();
     }
-    // The signals lead to a step of the election, and this function may be called from within one.
+    // Defer the update to the event loop. The emitted signals trigger a step of the election, and
+    // this function may itself be running inside such a step.
     QMetaObject::invokeMethod(
         this,
         [this, hasToggled] {
@@ -189,8 +192,9 @@ void AddressProbe::closeAttempts(std::size_t keepCount)
     }
 }
 
-/// Returns true if only the path to the virtual IP can explain the silence: the master is alive,
-/// has the same addresses in its configuration, and reports that its driver works.
+/// Returns true if a network problem is the only explanation for a virtual IP that does not answer.
+/// That is the case if the master is alive, is configured with the same addresses, and reports that
+/// its driver works.
 bool AddressProbe::isAddressAtFault(const Target &target, Instant silentSince) const
 {
     const HeardPeer *master = m_peers.find(m_master);

@@ -28,12 +28,15 @@ public:
     AddressProbe(const OwnMachine &self, const Peers &peers,
         const mastership::ElectionLoop &election, Alarms &alarms);
 
-    /// Reads the addresses from the configuration and the interfaces. Call it every second or so.
+    /// Reads the virtual IPs from the configuration, and selects those that this machine's network
+    /// interfaces should reach. Call it about once a second.
     void updateTargets();
-    /// Starts or stops probing. Call it whenever the master or its state may have changed.
+    /// Starts or stops probing the virtual IPs. Call it whenever the master or the master's state
+    /// may have changed.
     void updateMaster();
 
-    /// Returns what the probe saw, or nothing if this machine does not probe.
+    /// Returns the latest probe result for the virtual IPs, or nothing if this machine does not
+    /// probe them.
     [[nodiscard]] std::optional<control::ProbeRow> result() const;
 
 Q_SIGNALS:
@@ -44,8 +47,11 @@ private:
     {
         QHostAddress address;
         QString driver;
-        QString key; ///< The key of the driver's entry that names the address.
-        QString checksum; ///< Identifies the value of that key, to compare it with the master's.
+        /// The configuration key that holds the virtual IP in the driver's entry.
+        QString key;
+        /// A checksum of the configured virtual IP. It shows whether the master has the same value
+        /// in its configuration.
+        QString checksum;
 
         friend bool operator==(const Target &, const Target &) = default;
     };
@@ -63,13 +69,16 @@ private:
     const mastership::ElectionLoop &m_election;
     Alarms &m_alarms;
     std::vector<Target> m_configuredTargets;
-    std::vector<Target> m_targets; ///< The configured addresses that this machine should reach.
+    /// The configured virtual IPs that this machine should be able to reach.
+    std::vector<Target> m_targets;
     Instant m_targetsUpdatedAt{};
     ProbeSchedule m_schedule;
     NodeId m_master;
-    quint16 m_port = 0; ///< The port of the latest master's daemon.
+    /// The TCP port on which the daemon of the most recent master listens.
+    quint16 m_port = 0;
     bool m_isProbing = false;
-    std::deque<QTcpSocket *> m_attempts; ///< Children of this object, oldest first.
+    /// The open connection attempts, oldest first. The sockets are QObject children of the probe.
+    std::deque<QTcpSocket *> m_attempts;
     QTimer m_timer;
 };
 

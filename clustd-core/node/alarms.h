@@ -18,10 +18,12 @@ class Alarms : public QObject
 public:
     /// Raises or clears an alarm. Raising it again only updates its text and emits no signal.
     void set(bool isRaised, const QString &code, const QString &machine, const QString &what);
-    /// Raises the alarms that the drivers of @p machine report in @p rows, and clears those that
-    /// they no longer report. Reports of several drivers with the same code become one alarm.
+    /// Raises the alarms that the drivers of a machine report in their status rows, and clears the
+    /// alarms that the drivers no longer report. If several drivers report the same code, their
+    /// reports become one alarm.
     void setOfDrivers(const std::vector<control::DriverRow> &rows, const QString &machine);
-    /// Clears each alarm with @p code for whose machine @p isOver returns true.
+    /// Clears each alarm that has the given code, if the predicate returns true for the alarm's
+    /// machine.
     template <typename Predicate> void clearWhere(const QString &code, Predicate isOver)
     {
         for (const control::AlarmRow &alarm : rows()) {
@@ -43,9 +45,10 @@ Q_SIGNALS:
     void cleared(const clustd::control::AlarmRow &alarm);
 
 private:
-    /// The key is the alarm code and the machine.
+    /// The raised alarms, by alarm code and machine id.
     std::map<std::pair<QString, QString>, control::AlarmRow> m_alarms;
-    std::map<QString, QStringList> m_driverAlarmTexts; ///< The key is the alarm code.
+    /// The texts of the alarms that drivers have raised, by alarm code.
+    std::map<QString, QStringList> m_driverAlarmTexts;
 };
 
 } // namespace clustd::node

@@ -15,7 +15,8 @@ using serving::ApprovalRequest;
 
 namespace {
 
-/// This is shorter than the time for which a client or a forwarding machine waits.
+/// How long to keep asking the master for approval. It is shorter than the request timeout of a
+/// client or of a machine that forwards the request.
 constexpr Duration kApprovalTimeout = 3500ms;
 constexpr std::chrono::milliseconds kApprovalRetryInterval = 50ms;
 
@@ -50,7 +51,9 @@ void Approvals::obtainUntil(
     });
 }
 
-/// A daemon that has just started may not have heard the master yet.
+/// Whether a master is likely to appear soon. That is the case if this machine can be elected and
+/// the cluster is not paused, or if the daemon has just started and may not have heard the master
+/// yet.
 bool Approvals::expectsMaster() const
 {
     const election::View view = m_election.view();
@@ -152,8 +155,9 @@ void Approvals::decideJoin(const ApprovalRequest &request, const serving::Reply 
     reply(QCborMap());
 }
 
-/// A joining host checks the configuration that it was given, which lacks the hosts that are
-/// joining at the same time.
+/// Returns an error message if a host that joins with this role would make synchronous replication
+/// impossible, or else an empty string. The joining host cannot check this itself, because it does
+/// not know which other hosts are joining at the same time.
 QString Approvals::roleRefusal(const QString &name, election::MachineRole role) const
 {
     const drivers::DriverConfig *driver = dataDriverOf(m_rollout.wanted());

@@ -12,9 +12,9 @@
 
 namespace clustd::node {
 
-/// Obtains the master's approval for a membership command (J4: one command at a time). While this
-/// machine is master, it also makes those decisions.
-///
+/// Obtains the master's approval for a command that changes the membership, such as a join or a
+/// departure. The master allows one such command at a time (rule J4). While this machine is master,
+/// this class also approves or refuses the requests.
 /// Thread: the cluster thread.
 /// Errors: `refused` is final. `busy` and `no-master` mean that no decision came in time.
 /// `unsupported` means that there is no quorum election, or that the master runs an earlier
@@ -26,15 +26,16 @@ public:
     Approvals(const OwnMachine &self, const DriverRollout &rollout,
         mastership::ElectionLoop &election, serving::ControlServer &control);
 
-    /// Asks the master, and asks again while it cannot decide or an election is likely under way.
+    /// Asks the master to approve the request. Retries for a few seconds if the master cannot
+    /// decide yet, or if an election is probably in progress.
     void obtain(const serving::ApprovalRequest &request, const serving::Reply &reply);
-    /// Asks the master once.
+    /// Asks the master to approve the request, without retrying.
     void askOnce(const serving::ApprovalRequest &request, const serving::Reply &reply);
     /// Approves or refuses @p request. Fails with `no-master` unless this machine is master.
     void decide(const serving::ApprovalRequest &request, const serving::Reply &reply);
 
-    /// Returns why this machine's configuration forbids a host with @p addresses to take @p name,
-    /// or an empty string (J3: a replacement is a new machine).
+    /// Returns an error message if the configuration assigns the name to a machine at another
+    /// address, or else an empty string. A replacement host must join as a new machine (rule J3).
     [[nodiscard]] QString nameRefusal(const QString &name, const QStringList &addresses) const;
     /// Whether this machine's configuration has an entry for @p name.
     [[nodiscard]] bool isListed(const QString &name) const { return !hostOf(name).isEmpty(); }
@@ -53,9 +54,12 @@ private:
     mastership::ElectionLoop &m_election;
     serving::ControlServer &m_control;
     election::NameClaims m_nameClaims;
-    /// The election decides the requests in this order.
+    /// The replies to the requests that the election has not decided yet, in the order in which it
+    /// will decide them.
     std::deque<serving::Reply> m_pendingReplies;
-    QObject m_context; ///< Limits timers and connections to the lifetime of this object.
+    /// The context object for timers and signal connections, so that they end when this object is
+    /// destroyed.
+    QObject m_context;
 };
 
 } // namespace clustd::node

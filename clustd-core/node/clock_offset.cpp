@@ -7,7 +7,8 @@ namespace clustd::node {
 
 namespace {
 
-/// The window is longer than any backlog of messages that a stalled receiver finds.
+/// The number of clock samples to keep. It exceeds the number of messages that can queue up while
+/// the receiver is stalled, so that at least one sample is not delayed.
 constexpr std::size_t kClockSamplesMax = 12;
 constexpr std::int64_t kClockToleranceMs = 1000;
 constexpr std::int64_t kWallMsMax = 253'402'300'799'000; ///< The end of the year 9999.

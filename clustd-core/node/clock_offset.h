@@ -15,12 +15,15 @@ public:
     /// Records a message that the peer sent at @p sentMs by its wall clock.
     void record(std::int64_t sentMs, Instant receivedAt);
 
-    /// Returns the milliseconds to add to a time of the peer, or 0 if the clocks agree to a second.
-    /// @p wallMs and @p now are the current time on this machine's two clocks.
+    /// Returns the milliseconds to add to a peer's timestamp to convert it to this machine's wall
+    /// clock. Returns 0 if the clocks agree within a second.
+    /// @param wallMs the current time on this machine's wall clock
+    /// @param now the current time on this machine's monotonic clock
     [[nodiscard]] std::int64_t offsetMs(std::int64_t wallMs, Instant now) const;
 
 private:
-    /// The peer's wall clock minus this machine's boot clock, for the latest messages.
+    /// One sample for each recent message: the peer's wall clock minus this machine's monotonic
+    /// clock.
     std::deque<std::int64_t> m_samplesMs;
 };
 

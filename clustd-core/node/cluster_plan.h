@@ -8,7 +8,7 @@
 namespace clustd::node {
 
 [[nodiscard]] mesh::MeshConfig meshConfig(const OwnMachine &self);
-/// Returns the membership that the configuration asks for.
+/// Returns the cluster members that the configuration lists, as an input event for the election.
 /// @param roster the configured machines, with the ids that the mesh has learned so far
 [[nodiscard]] election::WantedChanged wantedMachines(
     const OwnMachine &self, const mesh::Mesh::Roster &roster);

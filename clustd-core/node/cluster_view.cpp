@@ -59,8 +59,8 @@ control::SetRow setRow(const election::VoterSet &set)
     return row;
 }
 
-/// Returns the output of all unhealthy drivers. It omits their names, because it is attached to an
-/// alarm that already lists them.
+/// Returns the program output of all unhealthy drivers. The result omits the drivers' names,
+/// because the alarm that carries this output already lists them.
 QString outputOfFailedDrivers(const std::vector<control::DriverRow> &drivers)
 {
     QStringList outputs;
@@ -227,8 +227,8 @@ control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
     if (!heard.detail.role.isEmpty())
         row.role = heard.detail.role;
     if (row.state == u"unreachable") {
-        // The services that the peer last reported may have stopped or moved since, so the row
-        // shows none of them.
+        // Show no drivers for this peer, because the services that it last reported may have
+        // stopped or moved since then.
         row.healthy = false;
         row.drivers.clear();
         row.delays.reset();
@@ -237,8 +237,8 @@ control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
     return row;
 }
 
-/// Fills in which machine is master, since when, and whether it is active. The rows of the machines
-/// are adjusted to agree with that.
+/// Fills in which machine is master, since when, and whether it is active. Also corrects the state
+/// of any machine whose row contradicts that information.
 void ClusterView::fillMaster(control::ClusterStatus &status, const election::View &view) const
 {
     const std::optional<NodeId> master = m_sources.peers.master(view);
@@ -265,13 +265,15 @@ void ClusterView::fillMaster(control::ClusterStatus &status, const election::Vie
     for (control::NodeRow &node : status.nodes) {
         if (node.id == status.master)
             status.active = node.state == u"active";
-        // A master is elected only after the previous one has stopped, so this row is stale.
+        // Another machine that still appears as active must be out of date, because a master is
+        // elected only after the previous master has stopped.
         else if (node.state == u"active" && status.election != u"naive")
             node.state = u"follower"_s;
     }
 }
 
-/// Returns true if the link to @p id is down. The election still counts such a machine briefly.
+/// Returns true if the connection to the machine is down. The election may still treat the machine
+/// as reachable for a short time.
 bool ClusterView::isDisconnected(const NodeId &id) const
 {
     return m_sources.lookout.isOfQuorum() && id != m_sources.self.nodeId()
@@ -284,14 +286,16 @@ void ClusterView::fillOutage(control::ClusterStatus &status) const
     if (!status.master)
         status.hearsay = m_sources.lookout.hearsay();
     status.outage = m_sources.lookout.outage();
-    // The master's active state arrives shortly before its report that the outage is over.
+    // Treat the outage as over once the master is active, because the master's report of the end of
+    // the outage arrives slightly later.
     const bool isOver = status.outage && status.active && status.outage->failedOn.isEmpty();
     if (isOver || control::isCutOff(status))
         status.outage.reset();
 }
 
-/// Returns how many more replicas of @p driver's data may fail before commits block (D3: a commit
-/// needs a majority). With two data machines, the remaining one commits alone (D4).
+/// Returns how many more replicas of the driver's data may fail before commits block. A commit
+/// normally needs a majority (rule D3). If only two machines hold data, the survivor may commit
+/// without a replica (rule D4).
 static std::ptrdiff_t spareReplicaCount(
     const control::ClusterStatus &status, const election::VoterSet &set, const QString &driver)
 {
@@ -323,7 +327,8 @@ void ClusterView::fillFailureTolerance(
     const std::vector<election::Successor> succession = m_sources.election.succession();
     QStringList eligibleIds;
     for (const election::Successor &one : succession) {
-        // A replica whose replay is blocked could become master, but only after an unknown delay.
+        // Check whether this machine's replica has stopped replaying its log. Such a replica could
+        // become master, but only after an unknown delay.
         const bool isReplayBlocked = std::any_of(
             status.alarms.begin(), status.alarms.end(), [&one](const control::AlarmRow &alarm) {
                 return alarm.code == u"replay-held-up" && alarm.node == text(one.id);
@@ -332,8 +337,8 @@ void ClusterView::fillFailureTolerance(
             eligibleIds.append(text(one.id));
     }
     const std::ptrdiff_t eligibleCount = eligibleIds.size();
-    // A machine that has just started does not vote yet (V3: quiet start), and a learner cannot
-    // replace a voter that fails (J3).
+    // Count the machines that can vote now. This excludes a machine that has just started (rule
+    // V3), and a learner, which is a new member that is still catching up (rule J3).
     const auto voting
         = std::count_if(view.heardVoters.begin(), view.heardVoters.end(), [&](const NodeId &id) {
               return !isDisconnected(id)
@@ -380,7 +385,8 @@ control::ClusterStatus ClusterView::status() const
     status.term = view.term.value();
     status.token = view.token.value();
     status.election = config::toText(m_sources.self.config.cluster.election);
-    // A witness's configuration need not list the drivers, so the peers' reports count too.
+    // The cluster keeps data if this machine or any peer has a driver that replicates data. The
+    // peers are checked because a witness's configuration need not list the drivers.
     status.keepsData = m_sources.self.dataDriver() != nullptr
         || std::ranges::any_of(
             m_sources.peers.all(), [](const auto &peer) { return peer.second.detail.keepsData; });
@@ -404,12 +410,14 @@ control::ClusterStatus ClusterView::status() const
     if (view.set) {
         status.quorum.voters = int(view.set->size());
         status.quorum.needed = int(view.set->majority());
-        // During a membership change, the old voter set still counts (S3: joint majorities). The
-        // new set is shown as the target.
+        // During a membership change, show the old voter set as the current one and the new set as
+        // the target. Decisions still need a majority of the old set too (joint consensus, rule
+        // S3).
         status.set = setRow(view.oldSet ? *view.oldSet : *view.set);
         if (view.oldSet)
             status.newSet = setRow(*view.set);
-        // A voter whose replica was lost is temporarily a witness in the voter set (D4).
+        // Update each machine's row from the voter set. A voter whose replica was lost is
+        // temporarily a witness (a voter without data) in that set (rule D4).
         for (control::NodeRow &node : status.nodes) {
             const election::Member *member = view.set->find(NodeId{node.id.toStdString()});
             if (node.detail.isEmpty() && node.role == u"voter" && member && member->isWitness)
@@ -458,7 +466,8 @@ control::ClusterStatus ClusterView::status() const
             if (isKnown)
                 continue;
             status.alarms.push_back(alarm);
-            // Name the sender, because "our" and "this machine" in the text refer to it.
+            // Prefix the alarm with the name of the peer that raised it, because "our" and "this
+            // machine" in the alarm text refer to that peer.
             if (alarm.node != text(id))
                 status.alarms.back().text = u"%1 says: %2"_s.arg(text(id), alarm.text);
         }

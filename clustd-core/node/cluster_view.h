@@ -7,8 +7,9 @@
 
 namespace clustd::node {
 
-/// Builds the cluster status that users see on this machine, and the PeerDetail that this machine
-/// sends to its peers. It keeps no state: each result is computed from the other components.
+/// Builds the cluster status that users see on this machine. Also builds the PeerDetail, which is
+/// the status information that this machine sends to its peers. The class keeps no state: it
+/// computes each result from the other components.
 /// Thread: the cluster thread.
 class ClusterView
 {
@@ -24,7 +25,8 @@ public:
     /// Returns a one-line summary, such as "master cm-1, term 7; ...", for the service manager and
     /// `clustd status`.
     [[nodiscard]] QString line() const;
-    /// Returns the links of this machine and the links that its peers report.
+    /// Returns the network connections between machines: this machine's own, and the ones that its
+    /// peers report.
     [[nodiscard]] std::vector<control::LinkRow> links() const;
     [[nodiscard]] quint64 clusterNumber() const;
     [[nodiscard]] PeerDetail ownDetail() const;

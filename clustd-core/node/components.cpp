@@ -113,8 +113,9 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , http(facts, clusterView, control, alarms, std::move(setup.httpPorts))
 {
     events.follow(election);
-    // Update the policy immediately. If the master learned late of a failure on this machine, it
-    // would fail back too early.
+    // Update the mastership policy as soon as the stored settings change. If the master learned too
+    // late that the service had failed on this machine, it would hand the master role back to this
+    // machine too early.
     QObject::connect(
         &settings, &KeptSettings::changed, &policy, [this] { policy.tell(suitability.now()); });
 }

@@ -15,11 +15,13 @@
 
 namespace clustd::node {
 
-/// The components of one daemon, in order of construction. Each may refer to earlier ones.
+/// The components of one daemon, in order of construction. A component may refer to the components
+/// that are declared before it.
 /// Owner: Node, which connects their signals.
 struct Components
 {
-    /// Moves the resources that it needs out of @p setup.
+    /// Constructs all components.
+    /// @param setup the configuration and resources; the constructor moves resources out of it
     /// @param stored the election state that was read from the state directory
     Components(Setup &setup, std::optional<election::DurableState> stored, const Clock &clock,
         FileOrders::ApplyConfig applyConfig);
@@ -30,8 +32,8 @@ struct Components
     EventLog events;
     KeptSettings settings;
     mesh::Mesh mesh;
-    /// Limits how often refused connections are reported, so that a non-member that keeps retrying
-    /// cannot push important events out of the journal.
+    /// Limits how often refused connections are logged. Otherwise a non-member that keeps retrying
+    /// could push important events out of the journal.
     link::RefusalReports refusals{
         {std::chrono::minutes(1), std::chrono::minutes(10), std::chrono::hours(1)}};
     std::unique_ptr<mastership::Services> services;
@@ -46,7 +48,8 @@ struct Components
     AddressProbe probe;
     FailureMemory failures;
     notify::Notifications notifications;
-    std::unique_ptr<EtcdFleet> fleet; ///< Null unless etcd elects the master.
+    /// Exchanges status with the other machines through etcd. Null unless etcd elects the master.
+    std::unique_ptr<EtcdFleet> fleet;
 
     const ViewSources facts;
     Explanations explanations;
@@ -63,7 +66,8 @@ struct Components
     MembershipRequests membership;
     Joining joining;
     Requests requests;
-    /// Null if there is no Unix socket. Local clients then connect over the network.
+    /// Serves local clients on the Unix socket. Null if there is no Unix socket; local clients then
+    /// connect over the network.
     std::unique_ptr<serving::LocalClients> localClients;
     serving::ControlServer control;
     HttpFront http;

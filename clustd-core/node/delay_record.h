@@ -23,13 +23,14 @@ public:
         Instant at;
     };
 
-    /// Records a heartbeat or an acknowledgement.
-    /// @param pace the master's timing. An interval longer than its promise is ignored, because it
-    /// is an outage with any value of `failover_within`.
+    /// Records the arrival of a heartbeat or of a heartbeat acknowledgement.
+    /// @param pace the master's timing. A gap between two messages is ignored if it exceeds
+    /// `pace.promise`, the time for which followers promise not to vote for another machine. Such a
+    /// gap is an outage with any value of `failover_within`.
     void recordBeat(const NodeId &from, const Beat &beat, const election::Pace &pace);
     void recordWrite(Duration took) { m_lastWriteDuration = took; }
 
-    /// Returns the statistics for the status.
+    /// Returns the heartbeat delay statistics that the cluster status shows.
     /// @param rtt the longest round-trip time of this machine's links
     [[nodiscard]] control::DelayRow row(Duration rtt) const;
 

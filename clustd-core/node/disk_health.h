@@ -9,21 +9,24 @@
 namespace clustd::node {
 
 /// Checks that the disk of the state directory is reliable. A machine that cannot store its vote
-/// can neither renew its tenure as master nor be elected again. Thread: the cluster thread.
+/// can neither continue as master in a new term nor be elected again. Thread: the cluster thread.
 class DiskHealth : public QObject
 {
     Q_OBJECT
 public:
-    /// @p store, @p alarms and @p clock must outlive this object. @p machine is this machine's id.
+    /// The store, the alarms and the clock must outlive this object.
+    /// @param machine this machine's id
     DiskHealth(storage::StateStore &store, Alarms &alarms, const QString &machine,
         const election::Timing &timing, const Clock &clock);
 
-    /// Probes the disk when that is due, and emits changed() if the verdict has changed. Call it
-    /// about once a second.
+    /// Tests the disk if a test is due, and emits changed() if the disk has failed or recovered.
+    /// Call it about once a second.
     void look();
 
 Q_SIGNALS:
-    /// @param trouble why the disk keeps this machine from being master; empty if the disk works
+    /// Emitted when the disk has failed or recovered.
+    /// @param trouble the disk problem that prevents this machine from being master; empty if the
+    /// disk works
     void changed(const QString &trouble);
 
 private:
@@ -35,7 +38,8 @@ private:
     Duration m_writeDurationMax;
     const Clock &m_clock;
     storage::DiskWatch m_watch;
-    QString m_reportedTrouble; ///< The last argument of changed().
+    /// The disk problem that changed() last reported; empty if the disk worked.
+    QString m_reportedTrouble;
 };
 
 } // namespace clustd::node

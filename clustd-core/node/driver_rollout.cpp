@@ -54,12 +54,14 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
     if (!introducesNewData() && runOnConflict().isEmpty()) {
         if (!isRestartDue() || m_election.situation().mayRestart)
             return take();
-        // Waiting for the turn to restart is normal. Raise the alarm only if the wait is long.
+        // It is normal for a database server to wait for its turn in a rolling restart. Raise the
+        // alarm `reload-waits` only if the wait is long.
         if (m_self.clock.now() < m_waitingSince + kRestartTurnAlarmDelay)
             return std::nullopt;
     }
     if (introducesNewData()) {
-        // The master was already elected with the new data, so this machine can simply follow it.
+        // If the master was already elected with the newly configured database, this machine can
+        // apply the new drivers immediately and follow that master.
         if (masterPeer != nullptr && !masterPeer->detail.hasNewData
             && runsNewData(masterPeer->detail))
             return take();
@@ -81,8 +83,9 @@ bool DriverRollout::isDataDue() const
 {
     if (m_newDataAgreedAt == kNever)
         return false;
-    // The master steps down last. Otherwise a machine that has not yet heard from all peers would
-    // campaign with the previous data.
+    // The master waits a few heartbeats longer than the other machines before it steps down.
+    // Otherwise a machine that has not yet heard from all peers would become a candidate with the
+    // previous database.
     const bool isMaster = m_election.situation().phase == election::Phase::Active;
     return !isMaster
         || m_self.clock.now() >= m_newDataAgreedAt + 3 * m_self.config.timing.heartbeat;
@@ -129,8 +132,8 @@ bool DriverRollout::introducesNewData() const
         && (present == nullptr || dataPlaceOf(*present) != dataPlaceOf(*fresh));
 }
 
-/// Returns true if the peer already runs the new data driver, as it does after a restart with the
-/// new configuration.
+/// Returns true if the peer already runs the newly configured database driver. A peer does so after
+/// it has restarted with the new configuration.
 bool DriverRollout::runsNewData(const PeerDetail &detail) const
 {
     const drivers::DriverConfig &fresh = *dataDriverOf(*m_waitingDrivers);
@@ -156,8 +159,9 @@ QStringList DriverRollout::machinesWithoutNewData() const
     return missing;
 }
 
-/// Returns why a changed `run_on` must wait, or an empty string. A driver that either configuration
-/// restricts to the master must stop on the other machines before it starts here.
+/// Returns the reason why a change of a driver's `run_on` setting cannot take effect yet, or an
+/// empty string. If the old or the new configuration restricts a driver to the master, the driver
+/// must stop on the other machines before it starts on this one.
 QString DriverRollout::runOnConflict() const
 {
     const std::optional<NodeId> master = m_election.situation().master;

@@ -27,26 +27,32 @@ public:
     DriverRollout(const OwnMachine &self, const Peers &peers,
         const mastership::ElectionLoop &election, Alarms &alarms);
 
-    /// Records @p fresh as the configured drivers. They replace any drivers that were waiting.
+    /// Records the drivers of a reloaded configuration, which take effect as soon as that is safe.
+    /// They replace any drivers that are still waiting from an earlier reload.
     void want(const Drivers &fresh);
-    /// Returns the drivers of the last accepted configuration, even if they are still waiting.
+    /// Returns the drivers of the last accepted configuration, even if they have not taken effect
+    /// yet.
     [[nodiscard]] const Drivers &wanted() const
     {
         return m_waitingDrivers ? *m_waitingDrivers : m_self.config.drivers;
     }
-    /// Returns a message that explains what the new drivers wait for; empty if none are waiting.
+    /// Returns a message that explains why the reloaded drivers have not taken effect yet. Returns
+    /// an empty string if no drivers are waiting.
     [[nodiscard]] QString waitText() const;
-    /// Returns the waiting drivers, once, as soon as they may take effect. Call it when a peer's
-    /// status arrives, and about once a second.
+    /// Checks whether the drivers of a reloaded configuration may take effect now. If so, returns
+    /// them and ends their wait. Call it when a peer's status arrives, and about once a second.
     [[nodiscard]] std::optional<Drivers> look();
-    /// Returns the waiting drivers and ends their wait unconditionally.
+    /// Returns the reloaded drivers that have not taken effect yet, and ends their wait without
+    /// checking any condition.
     [[nodiscard]] std::optional<Drivers> take();
 
-    /// See mastership::RoleSettings::isDataDue.
+    /// Whether all machines are now configured with a different database or data directory, so that
+    /// a new election is due (rule D9).
     [[nodiscard]] bool isDataDue() const;
-    /// Whether the waiting drivers would restart the database server.
+    /// Whether applying the reloaded drivers would restart the database server.
     [[nodiscard]] bool isRestartDue() const;
-    /// See PeerDetail::hasNewData.
+    /// Whether a reload has configured a different database or data directory, for which no master
+    /// has been elected yet (rule D9).
     [[nodiscard]] bool hasNewData() const { return m_hasNewData; }
 
 private:
@@ -61,7 +67,8 @@ private:
     const mastership::ElectionLoop &m_election;
     Alarms &m_alarms;
     std::optional<Drivers> m_waitingDrivers;
-    /// Since when all machines have had the new data in their configurations.
+    /// The time since which all machines have been configured with the new database or data
+    /// directory; kNever until they are.
     Instant m_newDataAgreedAt = kNever;
     Instant m_waitingSince{};
     bool m_hasNewData = false;

@@ -28,14 +28,14 @@ public:
 
     /// Sets up the connection to etcd. Errors: Config, System.
     /// @param port the port at which clients reach this machine
-    /// @param detail returns the PeerDetail that this machine publishes
+    /// @param detail a function that returns the status information that this machine publishes
     [[nodiscard]] Result<void> connectTo(
         const config::Etcd &etcd, quint16 port, std::function<PeerDetail()> detail);
     void begin() { m_register->begin(); }
     /// Applies changed etcd credentials, and returns true if it did. A change of the endpoints or
     /// the prefix needs a restart.
     bool renew(const config::Etcd &fresh);
-    /// Schedules the publication of this machine's status, because it has changed.
+    /// Schedules a write of this machine's status to etcd. Call it when the status has changed.
     void publishSoon();
     /// Marks this machine as leaving on purpose, so that its peers do not report it as missing.
     void leave() { m_isLeaving = true; }
@@ -48,7 +48,8 @@ public:
     /// Returns the address at which the other machines reach this one.
     [[nodiscard]] QUrl address() const { return m_address; }
     [[nodiscard]] control::LinkRow link() const;
-    /// Forwards a request to @p machine. See ControlBackend::askElsewhere().
+    /// Forwards a client's request to another machine through that machine's client port. See
+    /// ControlBackend::askElsewhere().
     [[nodiscard]] bool ask(const QString &machine, const wire::Request &request,
         const serving::Asker &asker, std::chrono::milliseconds timeout,
         const serving::Reply &reply);
@@ -70,7 +71,8 @@ private:
     QTimer m_publish; ///< Combines simultaneous changes into one write to etcd.
     QUrl m_address;
     std::optional<crypto::ClusterKeys> m_keys; ///< The keys that authenticate forwarded requests.
-    Instant m_lookAt = Instant::min(); ///< When the master next checks the etcd servers.
+    /// The time at which this machine, if it is master, next checks the state of the etcd servers.
+    Instant m_lookAt = Instant::min();
     bool m_isLeaving = false;
     bool m_hasLeft = false;
 };

@@ -20,14 +20,15 @@ class EventLog : public QObject
 public:
     /// @p alarms must outlive this object.
     EventLog(std::unique_ptr<storage::Journal> journal, Alarms &alarms);
-    /// Makes events without an explicit term use the current term of @p election, which must
-    /// outlive this object.
+    /// Sets the election whose current term is recorded with each event that has no explicit term.
+    /// The election must outlive this object.
     void follow(const mastership::ElectionLoop &election) { m_election = &election; }
 
     [[nodiscard]] storage::Journal &journal() const { return *m_journal; }
 
     void record(EventKind kind, QCborMap detail = {}, std::optional<Term> term = {});
-    /// Records an event by its name, which is how drivers report events.
+    /// Records an event that is identified by a name instead of an EventKind. Drivers report their
+    /// events in this form.
     void record(const QString &event, const QCborMap &detail, std::optional<Term> term = {});
 
 Q_SIGNALS:
@@ -36,7 +37,8 @@ Q_SIGNALS:
 
 private:
     std::unique_ptr<storage::Journal> m_journal;
-    const mastership::ElectionLoop *m_election = nullptr; ///< Null until follow() is called.
+    /// Supplies the current term for events. Null until follow() is called.
+    const mastership::ElectionLoop *m_election = nullptr;
 };
 
 } // namespace clustd::node

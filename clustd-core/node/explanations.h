@@ -20,18 +20,21 @@ public:
     {
     }
 
-    /// Records a decision of the election for explain(). Only the most recent few are kept.
+    /// Records a decision of the election, so that explain() can describe it later. Only the most
+    /// recent few decisions are kept.
     void noteDecision(const election::Notice &notice);
 
     /// Returns one line that explains why the current master was elected, or why there is none.
     [[nodiscard]] QString why(
         const election::View &view, const control::ClusterStatus &status) const;
-    /// See ControlBackend for explain() and whatIf().
+    /// Explains why the journal event with the given sequence number happened. Without a number,
+    /// explains why this machine is or is not master.
     [[nodiscard]] QStringList explain(
         std::optional<quint64> seq, const control::ClusterStatus &status) const;
+    /// Predicts which machine would be master if the given machines were down.
     [[nodiscard]] WhatIf whatIf(const QStringList &down) const;
-    /// Returns the message for a refused switchover: the election's reason @p why, and what is
-    /// known about the machines.
+    /// Returns the error message for a refused switchover. The message combines the election's
+    /// reason with what is known about the machines.
     [[nodiscard]] QString noHandOver(
         const std::string &why, const std::optional<NodeId> &to = {}) const;
 
@@ -41,8 +44,9 @@ private:
         /// True if there would be no master because no remaining machine can run the service.
         bool isForWantOfMeans = false;
     };
-    /// Returns which machine would be master without the machines in @p down. A pause is ignored,
-    /// as it is when an operator requests the change.
+    /// Predicts which machine would be master if the given machines were down. The prediction
+    /// ignores a pause of the cluster, because a switchover that an operator requests ignores it
+    /// too.
     [[nodiscard]] Follower followerWithout(const QStringList &down) const;
     /// Returns why @p machine cannot be master, such as "cm-2 cannot run the service: there is no
     /// interface eth0 ...".
@@ -52,7 +56,9 @@ private:
     /// The cached result of causeOfChange().
     struct Cause
     {
-        quint64 upTo = 0; ///< Sequence number of the newest event when the result was computed.
+        /// The sequence number of the newest journal event at the time when this cache entry was
+        /// computed.
+        quint64 upTo = 0;
         QString master;
         QString text;
     };

@@ -29,8 +29,9 @@ void FailureMemory::recall(const storage::Journal &journal)
             continue;
         const EventKind kind = control::kindOf(*it);
         const QDateTime time = QDateTime::fromString(it->time, Qt::ISODateWithMs);
-        // A daemon whose guard dies starts fencing, and may be killed before it has stored the
-        // failure. Skip a fencing event whose failure was not stored.
+        // Skip a fencing event if no failure was stored for it, so that the failure is recorded
+        // now. This happens when the guard process dies: the daemon starts fencing and may be
+        // killed before it stores the failure.
         const QDateTime noted = m_settings.now().failures.until();
         if (kind == EventKind::Fencing && !(noted.isValid() && noted >= time))
             continue;

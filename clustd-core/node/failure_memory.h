@@ -7,8 +7,9 @@
 
 namespace clustd::node {
 
-/// Records failures of the service on this machine, which delay failback. The record survives
-/// restarts. Thread: the cluster thread.
+/// Records failures of the service on this machine. Recent failures delay failback, which is the
+/// return of the master role to this machine. The record survives restarts. Thread: the cluster
+/// thread.
 class FailureMemory
 {
 public:
@@ -20,19 +21,21 @@ public:
     {
     }
 
-    /// Records that the service failed here and that restarting it did not help.
+    /// Records that the service failed on this machine and that restarting the service did not
+    /// help.
     void noteUnhealthy();
     /// Records that the lease expired while this machine was the active master.
     void noteLoss() { noteLoss(m_history.servedFor()); }
-    /// Records a failure if @p journal shows that the previous daemon was killed, or the machine
-    /// crashed, while it was the active master.
+    /// Searches the journal for a crash of the previous daemon or of this machine. Records a
+    /// failure if the crash happened while this machine was the active master.
     void recall(const storage::Journal &journal);
-    /// Forgets all failures. The end of maintenance implies that the operator has repaired the
-    /// machine.
+    /// Forgets all recorded failures. It is called when maintenance ends, because the operator has
+    /// then presumably repaired the machine.
     void clearFailures();
 
-    /// Updates the alarm `failback-waits`, which explains why this machine does not become master
-    /// again. Without it, `failback` would seem to have no effect.
+    /// Updates the alarm `failback-waits`, which tells users that recent failures keep this machine
+    /// from becoming master again. Without the alarm, the `failback` setting would seem to have no
+    /// effect.
     void tell(const Peers &peers, const std::optional<NodeId> &master, std::int64_t priority,
         Alarms &alarms) const;
 

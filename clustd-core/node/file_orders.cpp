@@ -12,7 +12,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Limits how long a reload waits for the preflight check, because an agent may hang.
+/// Limits how long a reload waits for the preflight check of the new drivers, because an external
+/// program that the check runs may hang.
 constexpr std::chrono::seconds kPreflightTimeout{3};
 
 } // namespace
@@ -67,7 +68,8 @@ void FileOrders::handleConfigRead(const Result<FreshConfig> &fresh)
     m_services.examineFresh(fresh->config.drivers);
 }
 
-/// @param problems empty if the check found none or has timed out
+/// Continues a reload after the preflight check of the new drivers.
+/// @param problems the problems that the check found; empty if it found none or timed out
 void FileOrders::handlePreflightResult(const QString &problems)
 {
     const std::optional<FreshConfig> fresh = std::exchange(m_configUnderPreflight, std::nullopt);
@@ -84,7 +86,8 @@ void FileOrders::finishReload(const Result<QStringList> &result)
 {
     if (!result && !m_pendingReloads.front().isDryRun)
         m_events.record(EventKind::ConfigRefused, {{u"text"_s, result.error().text()}});
-    // The request stays queued during the callback, so a reload from within it is only enqueued.
+    // Remove the request from the queue only after its callback has run. If the callback requests
+    // another reload, that reload is then queued instead of started recursively.
     m_pendingReloads.front().onFinished(result);
     m_pendingReloads.pop_front();
     if (!m_pendingReloads.empty())

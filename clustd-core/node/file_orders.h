@@ -21,22 +21,26 @@ class FileOrders : public QObject
     Q_OBJECT
 public:
     using Reread = decltype(Setup::reread);
-    /// Applies the settings that can change at run time, and may add messages to @p lines. Returns
-    /// true if another change needs a restart.
+    /// A function that applies the settings that can change at run time. It may append messages for
+    /// the user to `lines`. It returns true if some other changed setting needs a restart of the
+    /// daemon.
     using ApplyConfig = std::function<bool(const config::Config &fresh, QStringList &lines)>;
-    /// Receives one readable line for each change. Errors: Config, Refused.
+    /// A callback that receives the result of a reload: one line of text for each change. Errors:
+    /// Config, Refused.
     using ReloadHandler = std::function<void(const Result<QStringList> &)>;
 
     /// All references must outlive this object.
     FileOrders(const OwnMachine &self, const DriverRollout &rollout, mastership::Services &services,
         EventLog &events, Alarms &alarms, Reread reread, ApplyConfig apply);
 
-    /// Reloads run one at a time and never block. @p onFinished is called once, possibly before
-    /// this function returns.
+    /// Reloads the configuration without blocking. Reloads run one at a time.
+    /// @param onFinished is called once, possibly before this function returns
     void reload(bool isDryRun, ReloadHandler onFinished);
-    /// Returns the configuration keys that the reload changes. Valid while its handler runs.
+    /// Returns the configuration keys that the current reload changes. The list is valid only while
+    /// the reload's ReloadHandler runs.
     [[nodiscard]] const QStringList &changedKeys() const { return m_changedKeys; }
-    /// Ends a preflight check that has timed out. Call it about once a second.
+    /// Stops waiting for the preflight check of reloaded drivers if the check has timed out. Call
+    /// it about once a second.
     void look();
 
 private:
@@ -59,8 +63,10 @@ private:
     Alarms &m_alarms;
     const Reread m_reread;
     const ApplyConfig m_applyConfig;
-    std::deque<PendingReload> m_pendingReloads; ///< The first reload is in progress.
-    /// Set while the preflight check of the new drivers runs, at most until m_preflightDeadline.
+    /// The queue of reload requests. The first one is in progress.
+    std::deque<PendingReload> m_pendingReloads;
+    /// The reloaded configuration whose drivers are undergoing the preflight check. Empty if no
+    /// check is running.
     std::optional<FreshConfig> m_configUnderPreflight;
     Instant m_preflightDeadline{};
     QStringList m_changedKeys;

@@ -23,12 +23,13 @@ public:
 
     /// Starts or reconfigures the HTTP server according to the current configuration.
     void serve();
-    /// Passes the current role to the HTTP server. Call it after each step of the election.
+    /// Tells the HTTP server this machine's current role, such as master or replica. Call it after
+    /// each step of the election.
     void publish();
     /// Counts an event of this machine for the metrics.
     void count(const control::EventEntry &entry) { m_server.count(entry); }
     void countRefused(const QString &reason, int count) { m_server.countRefused(reason, count); }
-    /// Retries listening on a port that was in use. Call it about once a second.
+    /// Tries again to listen on an HTTP port that was already in use. Call it about once a second.
     void look();
 
     [[nodiscard]] control::ClusterStatus clusterStatus() const override;
@@ -46,7 +47,8 @@ private:
     Alarms &m_alarms;
     http::Server m_server;
     std::optional<Instant> m_dueAt; ///< When to retry listening on a port that was in use.
-    /// True until the election is first seen to have recovered its state.
+    /// True from the start of the daemon until the election first reports that it is not recovering
+    /// lost state.
     bool m_isRecovering = true;
 };
 

@@ -16,7 +16,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// This limit is far below the largest message that a client accepts.
+/// The largest configuration that is sent to a joining host. It is far below the largest message
+/// that a client accepts.
 constexpr qsizetype kConfigBytesMax = 256 * 1024;
 constexpr qsizetype kAdmissionLengthMax = 512;
 constexpr qsizetype kForwardedAdmissionsMax = 1024;
@@ -125,7 +126,8 @@ void Joining::decideJoin(const QString &invitation, const serving::Joiner &joine
         {u"has_master"_s, cluster.master.has_value()}, {u"reserves_role"_s, true}};
     if (!isOpen || m_approvals.isListed(id))
         return sendConfig(invitation, joiner, id, data, reply);
-    // J3: only the master knows which other hosts are joining, and under which names.
+    // Ask the master to approve the join, because only the master knows which other hosts are
+    // joining and under which names (rule J3).
     m_approvals.obtain(
         {serving::ApprovalRequest::Command::Join, id, false, addresses, joiner.isWitness},
         [=, this](const auto &answer) {
@@ -212,8 +214,9 @@ void Joining::hear(const QCborMap &detail)
 {
     const QCborArray lines
         = m_forwardAdmission ? detail.value(u"admissions"_s).toArray() : QCborArray();
-    // Admissions are not verified here. Empty a full set from time to time, so that forged
-    // admissions cannot block valid ones forever.
+    // Clear the set of already forwarded admissions (signed join and leave records) from time to
+    // time when it is full. This process does not verify admissions, so forged ones could otherwise
+    // fill the set and block valid ones forever.
     if (m_forwardedAdmissions.size() >= kForwardedAdmissionsMax
         && m_self.clock.now() >= m_forwardedResetAllowedAt) {
         m_forwardedAdmissions.clear();

@@ -16,8 +16,9 @@
 
 namespace clustd::node {
 
-/// Gives the configuration to joining machines, and spreads the admissions: signed records that a
-/// machine has joined or left. See docs/PROTOCOL.md, Joining. Thread: the cluster thread.
+/// Sends the configuration to machines that join the cluster. Also relays admissions, which are
+/// signed records that a machine has joined or left. See docs/PROTOCOL.md, Joining. Thread: the
+/// cluster thread.
 class Joining
 {
 public:
@@ -32,29 +33,35 @@ public:
     void join(const QString &invitation, const serving::Joiner &joiner,
         const control::ClusterStatus &cluster, const serving::Reply &reply);
 
-    /// Returns the admissions that this machine sends to its peers.
+    /// Returns the admissions (signed records that a machine has joined or left) that this machine
+    /// sends to its peers.
     [[nodiscard]] const QStringList &admissions() const { return m_admissions; }
-    /// Replaces this machine's admissions. Returns true if they have changed.
+    /// Replaces this machine's admissions (signed records that a machine has joined or left).
+    /// Returns true if the list has changed.
     bool setAdmissions(const QStringList &lines, bool hasKey);
-    /// Forwards the new admissions in a peer's status to the runner. The peer may be a non-member
-    /// that has the cluster secret, because the runner accepts only signed admissions.
+    /// Forwards new admissions (signed join and leave records) from a peer's status to the runner,
+    /// the privileged process that verifies them. The peer need not be a member, because the runner
+    /// rejects admissions without a valid signature.
     void hear(const QCborMap &detail);
-    /// Updates the alarm `single-voter`: a cluster that is meant to grow cannot fail over yet (S7).
+    /// Updates the alarm `single-voter`. The alarm warns that a cluster which is meant to grow
+    /// still has only one voter and cannot fail over (rule S7).
     void tell(const election::View &view, Alarms &alarms) const;
 
 private:
     void decideJoin(const QString &invitation, const serving::Joiner &joiner,
         const control::ClusterStatus &cluster, const Handout &handout, const serving::Reply &reply);
-    /// Sends the configuration, unless another machine has used the invitation meanwhile.
+    /// Sends the configuration to the joining machine, unless another machine has used the same
+    /// invitation in the meantime.
     void sendConfig(const QString &invitation, const serving::Joiner &joiner, const QString &id,
         const QCborMap &data, const serving::Reply &reply);
     [[nodiscard]] bool isInvitationUsable(
         const QString &invitation, const serving::Joiner &joiner) const;
     [[nodiscard]] QString joinerAddress(const QString &invitation) const;
-    /// Returns why the joining host cannot be given @p loaded, or an empty string if it can.
+    /// Returns the reason why the configuration cannot be sent to the joining host, or an empty
+    /// string if it can be sent.
     [[nodiscard]] QString configRefusal(const config::Loaded &loaded, bool mayBeUnlisted) const;
-    /// Replies with @p data plus the field `closed`, which lists the @p ports that accept no
-    /// connection.
+    /// Tries to connect to each of the host's given ports, then sends the reply. The reply consists
+    /// of `data` and a field `closed`, which lists the ports that accepted no connection.
     void probePortsAndReply(const QString &host, const QList<quint16> &ports, const QCborMap &data,
         const serving::Reply &reply);
 
@@ -67,7 +74,8 @@ private:
     serving::Invitations m_invitations;
     QStringList m_admissions;
     QSet<QString> m_forwardedAdmissions;
-    /// The earliest time at which a full m_forwardedAdmissions may be emptied.
+    /// The earliest time at which m_forwardedAdmissions may be cleared again after it has reached
+    /// its size limit.
     Instant m_forwardedResetAllowedAt = Instant::min();
     bool m_hasAdmissionKey = false;
     QObject m_probeParent; ///< The parent of the timers and sockets that probe ports.

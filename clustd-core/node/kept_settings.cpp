@@ -39,8 +39,9 @@ qint64 KeptSettings::wallClockOffsetMs() const
         - m_clock.now().time_since_epoch() / std::chrono::milliseconds(1);
 }
 
-/// A pause or maintenance lasts for a duration. Its expiry is stored as a wall-clock time only so
-/// that it survives a reboot.
+/// Shifts the expiry times of the pause and of maintenance if the wall clock has jumped. Both are
+/// meant to last for a fixed duration. Their expiry is stored as a wall-clock time only so that it
+/// survives a reboot.
 void KeptSettings::adjustForClockStep() const
 {
     constexpr qint64 kStepMinMs = 2000;

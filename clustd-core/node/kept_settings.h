@@ -13,13 +13,13 @@ class KeptSettings : public QObject
 {
     Q_OBJECT
 public:
-    /// Loads the settings. If they are unreadable, it raises an alarm for @p machine and uses the
-    /// defaults. @p store, @p alarms and @p clock must outlive this object.
+    /// Loads the stored settings. If they are unreadable, the constructor raises an alarm and uses
+    /// the defaults. The store, the alarms and the clock must outlive this object.
     KeptSettings(
         storage::StateStore &store, Alarms &alarms, const Clock &clock, const QString &machine);
 
-    /// Returns the current settings. If the wall clock has been stepped, it first shifts all expiry
-    /// times by the same amount.
+    /// Returns the current settings. If the wall clock has jumped, the function first shifts the
+    /// expiry times in the settings by the same amount.
     [[nodiscard]] const storage::Settings &now() const
     {
         adjustForClockStep();
@@ -54,8 +54,11 @@ private:
     storage::StateStore &m_store;
     const Clock &m_clock;
     mutable storage::Settings m_settings;
-    mutable qint64 m_wallClockOffsetMs; ///< Wall clock minus cluster clock, at the last adjustment.
-    bool m_isUnsaved = false; ///< True if the last write failed.
+    /// The wall clock minus the monotonic clock, as measured at the last check for a jump of the
+    /// wall clock.
+    mutable qint64 m_wallClockOffsetMs;
+    /// True if the last attempt to write the settings to disk failed.
+    bool m_isUnsaved = false;
 };
 
 } // namespace clustd::node

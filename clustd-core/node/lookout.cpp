@@ -16,7 +16,8 @@ namespace {
 /// After this many missed heartbeats a machine counts as silent, as it does in the election.
 constexpr int kMissedHeartbeatsMax = 3;
 
-/// Returns the instant @p ms milliseconds before @p peer sent its last PeerDetail.
+/// Converts an age in a peer's last status report to a time on this machine's clock.
+/// @param ms the age in milliseconds at the time of the report
 Instant instantBeforeDetail(const HeardPeer &peer, std::int64_t ms)
 {
     constexpr std::int64_t kAgoMsMax = 400LL * 24 * 3600 * 1000; // A larger value could overflow.
@@ -67,7 +68,8 @@ bool Lookout::look()
     m_hasPassedChecks = m_hasPassedChecks && m_phase != Phase::None;
     const HeardPeer *master = situation.master ? m_peers.find(*situation.master) : nullptr;
     const bool isOtherActive = master != nullptr && master->status.state == "active";
-    // This includes a master that this machine lost sight of for a while: it was active throughout.
+    // If another machine is the active master, there is no downtime to track. This also applies if
+    // this machine temporarily could not hear that master.
     if (isOtherActive)
         m_change.recordOtherMasterActive();
     updateOutageFromGap();
@@ -85,7 +87,8 @@ bool Lookout::look()
         adoptOutageFrom(peer, true);
     }
     const bool hasOutageChanged = std::exchange(m_reportedOutage, m_outage) != m_outage;
-    // With etcd, every status goes to all machines and only the master's outage report is used.
+    // Decide whether to report a changed outage to the peers. With etcd, only the master reports,
+    // because every status goes to all machines and they use only the master's report.
     const bool isWorthReporting = isOfQuorum() || m_phase != Phase::None;
     return updateSight() || (isWorthReporting && (hasOutageChanged || hasPhaseChanged));
 }
@@ -128,17 +131,19 @@ void Lookout::updateOutageAsMaster(Phase phase)
 {
     if (!m_outage)
         return;
-    // If the service has just failed on another machine, the outage lasts until it passes its
-    // health checks here.
+    // If the service has just failed on another machine, the outage does not end until the service
+    // has passed its health checks on this machine.
     const bool isTrusted = m_hasPassedChecks || m_outage->failedOn.isEmpty();
     if (phase == Phase::Active && isTrusted && !m_policy.policy().service().isFailing()) {
         m_outage.reset();
         return;
     }
-    // If the master changes again, this period counts as part of that downtime.
+    // Treat the service as failing until it passes its health checks. If the master changes again
+    // before then, this time counts as part of the downtime.
     if (phase == Phase::Active && !isTrusted)
         m_change.noteService(true);
-    // This machine may have become master before it learned which driver failed.
+    // If the failed driver is not known yet, take its name from the previous master's report. That
+    // report may arrive after this machine has become master.
     const HeardPeer *previousMaster = m_outage->driver.isEmpty()
         ? m_peers.find(NodeId{m_outage->failedOn.toStdString()})
         : nullptr;
@@ -148,7 +153,9 @@ void Lookout::updateOutageAsMaster(Phase phase)
 
 void Lookout::adoptOutageFrom(const HeardPeer &peer, bool isActive)
 {
-    constexpr Duration kSameOutageTolerance = 500ms; // Allows for the transit time of a report.
+    // Two outages are treated as the same if their start times differ by at most this much. The
+    // tolerance allows for the network delay of a peer's report.
+    constexpr Duration kSameOutageTolerance = 500ms;
     const std::optional<control::OutageRow> &reported = peer.detail.outage;
     if (!reported) {
         if (isActive)
@@ -210,8 +217,8 @@ bool Lookout::updateSight()
     const Sight before = std::exchange(m_reportedSight, sight(m_election.view()));
     if (before.unheard != m_reportedSight.unheard || before.master != m_reportedSight.master)
         return true;
-    // Keep reporting while a peer cannot hear the master. That peer learns from these reports until
-    // when the master was active.
+    // Keep sending status messages while a peer cannot hear the master. The messages tell that peer
+    // how recently the master was active.
     const auto missesMaster = [this](const auto &entry) {
         const std::optional<Sight> &sight = entry.second.detail.sight;
         return sight && sight->unheard.contains(m_reportedSight.master) && m_peers.isUp(entry.first)
@@ -229,13 +236,15 @@ std::optional<NodeId> Lookout::peerThatHearsMaster() const
     const Instant now = m_self.clock.now();
     for (const auto &[id, peer] : m_peers.all()) {
         const std::optional<Sight> &sight = peer.detail.sight;
-        // The peer repeats its report at each heartbeat interval; see updateSight().
+        // Use only a recent report. A peer that hears the master repeats its report at every
+        // heartbeat interval; see updateSight().
         const bool isFresh = peer.detailAt
             && now - *peer.detailAt <= kMissedHeartbeatsMax * paceOf(peer).heartbeat;
         if (!sight || !isFresh || !peer.status.master || text(*peer.status.master) != sight->master
             || peer.status.term < situation.term || sight->master == m_self.id())
             continue;
-        // If this machine has just heard that master itself, the peer's report adds nothing.
+        // Use the peer's report about the master only if this machine has not recently heard that
+        // master itself.
         const HeardPeer *master = m_peers.find(*peer.status.master);
         if (master == nullptr
             || now - master->heardAt > kMissedHeartbeatsMax * paceOf(*master).heartbeat)

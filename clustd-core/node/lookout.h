@@ -8,11 +8,10 @@
 
 namespace clustd::node {
 
-/// Observes the cluster as a whole: which machines hear each other, whether there is a master that
-/// only this machine cannot hear, and since when the service has been down. The results are only
-/// displayed; no decision depends on them. The master's report takes precedence, followed by that
-/// of a machine that hears the master.
-///
+/// Observes the cluster for the status display; no decision depends on the results. It tracks which
+/// machines hear each other, whether there is a master that this machine cannot hear, and since
+/// when the service has been down. If reports disagree, the master's report is preferred, and next
+/// the report of a machine that hears the master.
 /// Thread: the cluster thread.
 class Lookout
 {
@@ -21,8 +20,9 @@ public:
     Lookout(const OwnMachine &self, const Peers &peers, const mastership::ElectionLoop &election,
         const mastership::PolicyLoop &policy, RoleChange &change);
 
-    /// Updates the observations. Call it after each step of the election and after noteReport().
-    /// Returns true if the peers should be sent a new status.
+    /// Updates the current outage and the list of machines that this machine hears. Returns true if
+    /// the peers should be sent a new status. Call it after each step of the election and after
+    /// noteReport().
     [[nodiscard]] bool look();
     /// Records a passed health check or a driver failure on this machine.
     void noteReport(const mastership::ServiceReport &report);
@@ -31,14 +31,16 @@ public:
     /// Records how long it took to store the election state.
     void noteWrite(Duration took) { m_delays.recordWrite(took); }
 
-    /// Adds this machine's observations to @p detail, for the Lookout of each peer.
+    /// Adds this machine's observations of connectivity, heartbeat delays and outages to the status
+    /// that it sends to its peers.
     void addToDetail(PeerDetail &detail, const election::View &view) const;
     [[nodiscard]] std::optional<control::OutageRow> outage() const;
-    /// Returns the master that a peer hears although this machine does not, if there is one.
+    /// Returns the master if this machine cannot hear it but a peer can. Otherwise returns nothing.
     [[nodiscard]] std::optional<control::HearsayRow> hearsay() const;
     /// Returns the connectivity between the machines. Requires a quorum election with a voter set.
     [[nodiscard]] Reach reach(const election::View &view) const;
-    /// Whether the cluster uses the quorum election.
+    /// Whether the machines elect the master by majority vote among themselves (the quorum election
+    /// mode).
     [[nodiscard]] bool isOfQuorum() const;
 
 private:
@@ -59,7 +61,7 @@ private:
     [[nodiscard]] bool updateSight();
     [[nodiscard]] Sight sight(const election::View &view) const;
     [[nodiscard]] election::Pace paceOf(const HeardPeer &peer) const;
-    /// Returns a peer that hears a master which this machine does not hear, if there is one.
+    /// If this machine cannot hear the master, returns a peer that can. Otherwise returns nothing.
     [[nodiscard]] std::optional<NodeId> peerThatHearsMaster() const;
 
     const OwnMachine &m_self;
@@ -71,9 +73,10 @@ private:
     std::optional<Outage> m_outage;
     std::optional<Outage> m_reportedOutage;
     election::Phase m_phase = election::Phase::None;
-    /// True once the service has passed its health checks in the current tenure as master.
+    /// True once the service has passed its health checks since this machine last became master.
     bool m_hasPassedChecks = false;
-    /// The start of the last downtime whose cause was recorded in m_outage.
+    /// The start time of the last downtime whose cause was copied to m_outage. It prevents copying
+    /// the same cause twice.
     Instant m_handledGapSince{};
     Sight m_reportedSight;
     Instant m_sightUpdatedAt{};

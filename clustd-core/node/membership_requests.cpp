@@ -17,7 +17,9 @@ using serving::ApprovalRequest;
 namespace {
 
 constexpr Duration kReleaseServicesPeriod = 2min;
-/// `clustd apply` reaches one machine at a time, and the database servers restart in turn.
+/// How long the configured replication mode may differ from the mode in effect before an alarm is
+/// raised. A short difference is normal, because `clustd apply` updates one machine at a time and
+/// the database servers restart in turn.
 constexpr Duration kSynchronousAlarmDelay = 30s;
 
 } // namespace
@@ -27,8 +29,9 @@ void MembershipRequests::maintenance(
 {
     if (!request.on || m_parts.sources.settings.isInMaintenance())
         return m_parts.role.maintenance(request, reply);
-    // The command also works without a master. If this machine is a master that cannot hand over,
-    // RoleOrders refuses the command.
+    // Ask the master to approve the maintenance, but proceed on any error except `busy`, because
+    // maintenance must also work without a master. RoleOrders still refuses the request if this
+    // machine is a master that has no successor.
     m_parts.approvals.obtain({ApprovalRequest::Command::Maintenance, m_parts.sources.self.id()},
         [this, request, reply](const auto &answer) {
             if (!answer && answer.error().code == u"busy")
@@ -44,8 +47,8 @@ bool MembershipRequests::isDeparting() const
         && m_parts.sources.settings.now().maintenance.isDeparture;
 }
 
-/// Returns true if this is the cluster's last machine. The voter set decides (J1); the
-/// configuration can only turn the answer to false.
+/// Returns true if this is the cluster's last machine. The committed voter set must show that (rule
+/// J1). Even then, the result can be false if the configuration lists other machines.
 bool MembershipRequests::isLastMachine(bool isForced) const
 {
     const OwnMachine &self = m_parts.sources.self;
@@ -87,7 +90,8 @@ void MembershipRequests::leave(const serving::LeaveRequest &request, const servi
         return reply(departureReply({}, true));
     const ApprovalRequest asked{ApprovalRequest::Command::Leave, self.id(), request.isDryRun};
     if (isDeparting()) {
-        // The departure has begun, so it is no longer refused. The reply reports what it waits for.
+        // This machine has already begun to leave, so the request is not refused any more. Ask the
+        // master only to find out what the departure is waiting for.
         m_parts.approvals.askOnce(
             {asked.command, asked.id, true}, [this, reply](const auto &answer) {
                 reply(departureReply(

@@ -7,8 +7,8 @@
 
 namespace clustd::node {
 
-/// The requests that take this machine out of service: `maintenance`, `leave` and `let_go`. They
-/// change nothing before the master has approved them (J4). Thread: the cluster thread.
+/// Handles the requests that take this machine out of service: `maintenance`, `leave` and `let_go`.
+/// The master approves such commands one at a time (rule J4). Thread: the cluster thread.
 class MembershipRequests
 {
 public:
@@ -27,15 +27,17 @@ public:
     }
 
     void maintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
-    /// Begins the departure, or reports its progress. See docs/PROTOCOL.md, Joining.
+    /// Begins to remove this machine from the cluster. If the removal has already begun, reports
+    /// its progress. See docs/PROTOCOL.md, Joining.
     void leave(const serving::LeaveRequest &request, const serving::Reply &reply);
-    /// Arranges for the services to keep running if the daemon is stopped soon. Nothing changes
-    /// before that stop.
+    /// Makes the daemon leave the services running if it is stopped shortly after this request.
+    /// Only the last machine of a cluster accepts the request.
     void letGo(const serving::Asker &asker, const serving::Reply &reply);
     /// Whether the daemon should leave its services running if it stops now.
     [[nodiscard]] bool releasesServices() const;
 
-    /// Updates `leave-unfinished` and `synchronous-differs`. Call it about once a second.
+    /// Raises or clears the alarms `leave-unfinished` and `synchronous-differs`. Call it about once
+    /// a second.
     void updateAlarms();
 
 private:

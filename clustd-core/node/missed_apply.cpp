@@ -6,7 +6,8 @@ namespace clustd::node {
 
 Revision Revision::after(Duration span) const
 {
-    // The age may come from another machine, and the sum must not overflow.
+    // Limit the age so that the addition cannot overflow. The age may come from another machine and
+    // can have any value.
     constexpr std::int64_t kAgeMaxMs = std::int64_t{1} << 50;
     return {fingerprint,
         std::clamp<std::int64_t>(ageMs, 0, kAgeMaxMs) + span / std::chrono::milliseconds(1),

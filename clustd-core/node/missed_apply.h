@@ -10,12 +10,18 @@
 /// Decides whether a machine has missed a `clustd apply`. Thread: any.
 namespace clustd::node {
 
-/// The last change of a machine's configuration, apart from `cluster.machines`.
+/// Describes the last change of a machine's configuration. Changes of `cluster.machines` are not
+/// counted.
 struct Revision
 {
-    QString fingerprint; ///< Equal for equal configurations; reveals nothing about their content
-    std::int64_t ageMs = 0; ///< An age, because the wall clocks of two machines need not agree
-    bool isApplied = false; ///< The change was made by `clustd apply`
+    /// A fingerprint that is equal for equal configurations. It reveals nothing about their
+    /// content.
+    QString fingerprint;
+    /// The time since the configuration changed. It is an age instead of a timestamp, because the
+    /// wall clocks of two machines may differ.
+    std::int64_t ageMs = 0;
+    /// True if `clustd apply` made the configuration change.
+    bool isApplied = false;
 
     [[nodiscard]] static constexpr auto fields()
     {
@@ -30,11 +36,12 @@ struct Revision
     friend bool operator==(const Revision &, const Revision &) = default;
 };
 
-/// The time that an apply may take to get from one machine to the last.
+/// The time that `clustd apply` is allowed for delivering a configuration to all machines.
 inline constexpr std::chrono::milliseconds kApplyGrace{15'000};
 
-/// Returns true if another machine has a different configuration that it received from `clustd
-/// apply` after this machine's last change. Other differences may be intentional.
+/// Returns true if this machine has missed a `clustd apply`. That is the case if the other machine
+/// received a different configuration from `clustd apply` after this machine's configuration last
+/// changed. Other differences between the configurations may be intentional.
 [[nodiscard]] bool hasMissedApply(const Revision &own, const Revision &other);
 
 } // namespace clustd::node

@@ -7,12 +7,12 @@
 
 namespace clustd::node {
 
-/// Notices when the master's lease is renewed so late that a somewhat longer stall would have
-/// caused a failover. Thread: any one.
+/// Detects near misses: lease renewals of the master that came so late that a somewhat longer stall
+/// would have caused a failover. Thread: any single thread.
 class NearMiss
 {
 public:
-    /// How long the alarm stays raised after the last near miss.
+    /// How long the alarm `near-miss` stays raised after the last dangerously late lease renewal.
     static constexpr Duration kShownFor = std::chrono::hours(1);
 
     explicit NearMiss(const election::Timing &timing)
@@ -20,9 +20,12 @@ public:
     {
     }
 
-    /// Records that the lease with the fencing token @p token was renewed until @p deadline.
+    /// Records a renewal of the master's lease.
+    /// @param token the fencing token of the lease
+    /// @param deadline the time at which the renewed lease expires
     void recordRenewal(Term token, Instant deadline, bool isSuspendable, Instant now);
-    /// The text of the alarm `near-miss`; empty if there is none.
+    /// Returns the text of the alarm `near-miss`, or an empty string if no lease renewal was
+    /// dangerously late in the last hour.
     [[nodiscard]] QString alarmText(Instant now) const;
 
 private:

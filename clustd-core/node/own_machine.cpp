@@ -13,7 +13,7 @@ const drivers::DriverConfig *dataDriverOf(const std::vector<drivers::DriverConfi
     return found == drivers.end() ? nullptr : &*found;
 }
 
-/// If the driver type has no data directory, the driver's name identifies the data.
+/// If the driver type has no data directory, the hash uses the driver's name instead.
 std::uint64_t dataPlaceOf(const drivers::DriverConfig &driver)
 {
     QString place = driver.name;

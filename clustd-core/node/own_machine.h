@@ -12,10 +12,12 @@ namespace clustd::node {
 /// Returns the driver whose service replicates its own data, or null if there is none.
 [[nodiscard]] const drivers::DriverConfig *dataDriverOf(
     const std::vector<drivers::DriverConfig> &drivers);
-/// Returns a hash that identifies the driver's data. See election::DataRules::place.
+/// Returns a hash of the driver's type and data directory. The hash changes when a reload points
+/// the driver to a different database.
 [[nodiscard]] std::uint64_t dataPlaceOf(const drivers::DriverConfig &driver);
 
-/// The facts about this machine that all components share. Owner: Node, which alone changes them.
+/// The configuration and identity of this machine, which all components share. Owner: Node; no
+/// other class changes them.
 struct OwnMachine
 {
     /// The configuration in effect. A reload updates only the keys that need no restart.
@@ -23,13 +25,18 @@ struct OwnMachine
     Incarnation incarnation;
     const Clock &clock;
     QString version;
-    /// The start of the daemon, and of the period in which it does not vote (V3: quiet start).
+    /// The time at which the daemon started. The daemon does not vote for a short period after that
+    /// time (rule V3).
     Instant startedAt{};
     bool advise = false; ///< If true, the daemon runs no drivers and only logs what it would do.
-    /// True if a service manager runs `clustd fence` when both the guard and the fencer have died.
+    /// True if a service manager such as systemd runs `clustd fence` as a last resort. It does so
+    /// when both processes that normally stop the services (the guard and the fencer) have died.
     bool hasServiceManager = false;
-    QMap<QString, QString> instances; ///< See control::ClusterStatus::instances.
-    /// The configuration's revision as of `revisedAt`. Empty until it is known.
+    /// The other clustd instances on this machine, which manage other services. Maps each
+    /// instance's name to its address.
+    QMap<QString, QString> instances;
+    /// The fingerprint and age of the configuration, as measured at `revisedAt`. Empty until they
+    /// are known.
     std::optional<Revision> revision = {};
     Instant revisedAt{};
 

@@ -13,7 +13,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// This is shorter than the time for which a client waits for the reply.
+/// How long to wait for the peers to confirm a pause or resume. It is shorter than the client's
+/// request timeout.
 constexpr std::chrono::seconds kPauseConfirmationTimeout{3};
 
 } // namespace
@@ -69,8 +70,9 @@ void PauseOrders::resume(const serving::Asker &asker, serving::Reply reply)
     const bool isMaster = view.role == election::Role::Master;
     if (const std::optional<NodeId> master = m_peers.master(view); !isMaster && master)
         return refuse(reply, master, u"the master is %1"_s.arg(text(*master)));
-    // A paused cluster elects no master, so without one nobody could end the pause. In that case
-    // any machine may resume, using the next sequence number in the term of the pause.
+    // Normally only the master ends a pause. If there is no master, any machine may end it, because
+    // a paused cluster would never elect one. That machine keeps the pause's term and increments
+    // its sequence number.
     m_settings.change([&](storage::Settings &settings) {
         settings.pause = settings.pause.next(isMaster ? view.token : settings.pause.term);
     });
@@ -98,8 +100,8 @@ void PauseOrders::publishState()
 void PauseOrders::adoptPeerPause(const NodeId &machine)
 {
     const storage::Pause &pause = m_peers.find(machine)->detail.pause;
-    // A term or sequence number that no election could reach is corrupt. If it were accepted, it
-    // would override every later pause.
+    // Reject a peer's pause record if its term or sequence number is implausibly high. Such a
+    // record is corrupt, and it would override every later pause.
     const std::uint64_t term = m_election.situation().term.value();
     const bool isDamaged
         = pause.term.value() > term + election::kTermJumpMax || pause.n > election::kTermJumpMax;
@@ -134,8 +136,8 @@ void PauseOrders::answer()
     QCborMap answer{{u"paused"_s, m_isPaused}};
     if (!unconfirmed.isEmpty())
         answer[u"unconfirmed"_s] = unconfirmed;
-    // Wait for a restart in progress. An operator who sees 'paused' may stop services by hand, and
-    // they must then stay stopped.
+    // Delay the reply while a restart of the service is in progress. An operator who sees 'paused'
+    // may stop services by hand, and the restart must not start them again.
     const bool isBusy = m_isPaused && m_policy.policy().service().isRestarting();
     // Empty the list first, because a reply may close a link, which calls this function again.
     for (PendingReply &pending : std::exchange(m_pendingReplies, {})) {

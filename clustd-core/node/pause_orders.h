@@ -10,8 +10,9 @@
 
 namespace clustd::node {
 
-/// Manages the pause of the cluster (C4: no elections and no restarts). An operator requests it on
-/// the master, and the machines pass it on to each other. It lasts until it is resumed or expires.
+/// Manages the pause of the cluster, during which clustd holds no elections and restarts no
+/// services (rule C4). An operator requests the pause on the master, and the machines pass it on to
+/// each other. The pause lasts until an operator resumes the cluster or the pause expires.
 /// Thread: the cluster thread.
 class PauseOrders : public QObject
 {
@@ -27,10 +28,11 @@ public:
     void pause(const serving::PauseRequest &request, serving::Reply reply);
     void resume(const serving::Asker &asker, serving::Reply reply);
 
-    /// Ends an expired pause and sends the replies that are due. Call it about once a second.
+    /// Ends the pause if it has expired, and replies to pause and resume requests that need not
+    /// wait any longer. Call it about once a second.
     void look();
-    /// Replies to the pending requests once all reachable peers have confirmed the new state, or
-    /// after a timeout.
+    /// Replies to the pending pause and resume requests once all reachable peers have confirmed the
+    /// new state, or after a timeout.
     void answer();
 
 Q_SIGNALS:
@@ -44,8 +46,8 @@ private:
     void refuse(
         const serving::Reply &reply, const std::optional<NodeId> &master, const QString &why);
 
-    /// A reply that is held back until the peers know of the change, because an operator relies on
-    /// 'paused' immediately.
+    /// A reply to a pause or resume request. It is delayed until the peers have confirmed the
+    /// change, because an operator who sees 'paused' relies on it immediately.
     struct PendingReply
     {
         serving::Reply reply;

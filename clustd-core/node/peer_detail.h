@@ -13,17 +13,19 @@
 #include <optional>
 #include <vector>
 
-/// The `detail` map of NodeStatus. It carries the pause and the information that machines exchange
-/// for display. It never affects a vote.
+/// Defines the `detail` map of the NodeStatus message. The map carries the cluster's pause state
+/// and information for the status display. It never affects a vote.
 namespace clustd::node {
 
-/// Which machines the sender hears, by the election's timeouts. These are much shorter than the
-/// timeout of a link.
+/// Describes which machines the sender of a status message currently hears. It uses the election's
+/// timeouts, which are much shorter than the timeout of a network link.
 struct Sight
 {
-    QStringList unheard; ///< The voters that the sender does not hear.
+    /// The voters from which the sender of this status has not heard recently.
+    QStringList unheard;
     QString master; ///< The master whose heartbeats the sender hears; empty if there is none.
-    std::int64_t heartbeatMsAgo = 0; ///< The age of that master's last heartbeat.
+    /// The milliseconds since the sender of this status received the master's last heartbeat.
+    std::int64_t heartbeatMsAgo = 0;
 
     [[nodiscard]] static constexpr auto fields()
     {
@@ -41,37 +43,49 @@ struct PeerDetail
     QString role;
     bool isHealthy = true;
     bool isInMaintenance = false;
-    /// Who requested maintenance, why and until when. Its `on` may still be set after it has
-    /// expired.
+    /// Who requested maintenance, why, and until when. The member `on` may still be true after the
+    /// maintenance has expired.
     storage::Maintenance maintenance;
-    QStringList fencing; ///< See control::NodeRow
+    /// The mechanisms that stop the sender's services if its daemon fails to do so, in the order in
+    /// which they act.
+    QStringList fencing;
     QString version;
     std::int64_t uptimeSeconds = 0;
     std::vector<control::DriverRow> drivers;
-    std::vector<control::LinkRow> links; ///< The sender's own links; `from` is always the sender.
+    /// The sender's connections to other machines. In each row, `from` is the sender.
+    std::vector<control::LinkRow> links;
     std::vector<control::AlarmRow> alarms;
     /// True if the sender stops on purpose, so that its peers do not report it as missing.
     bool isLeaving = false;
     bool usesOldKey = false;
-    /// True if the sender's configuration names new data with which no master has been elected yet
-    /// (D9).
+    /// True if a reload on the sender has configured a different database or data directory, for
+    /// which no master has been elected yet (rule D9).
     bool hasNewData = false;
-    bool areCommitsProtected = false; ///< See election::Situation.
-    /// True if the service runs on the sender and can be suspended instead of fenced (U1).
+    /// True if the sender is master and synchronous replication is confirmed to be in effect.
+    bool areCommitsProtected = false;
+    /// True if the service runs on the sender and can be suspended, instead of stopped, when the
+    /// master's lease expires (rule U1).
     bool isSuspendable = false;
-    bool keepsData = false; ///< See control::ClusterStatus.
-    /// The sender's wall clock when it sent the message, in milliseconds since 1970; 0: not sent.
+    /// True if one of the sender's drivers replicates data, as a database does.
+    bool keepsData = false;
+    /// The sender's wall clock when it sent the message, in milliseconds since 1970. It is 0 if the
+    /// message did not contain the time.
     std::int64_t clockMs = 0;
     QStringList admissions; ///< Signed records of machines that joined or left. See Joining.
-    QByteArray accessHash; ///< First 8 bytes of SHA-256 over the sorted revoked list
-    /// The revision of the sender's configuration. Empty if the sender runs an earlier release.
+    /// The first 8 bytes of the SHA-256 hash of the sender's sorted `access.revoked` list. Peers
+    /// compare it with their own.
+    QByteArray accessHash;
+    /// The fingerprint and age of the sender's configuration. Empty if the sender runs an earlier
+    /// release.
     std::optional<Revision> revision;
     storage::Pause pause;
     notify::Readiness notify = notify::Readiness::None;
     QDateTime masterSince; ///< Since when the sender has been master; invalid if it is not master.
-    /// Empty if there is no quorum election or the sender runs an earlier release.
+    /// The machines that the sender hears. Empty if the cluster does not use the quorum election,
+    /// or if the sender runs an earlier release.
     std::optional<Sight> sight;
-    /// Heartbeat delays. Empty in the same cases as `sight`.
+    /// The sender's heartbeat delay statistics. Empty if the cluster does not use the quorum
+    /// election, or if the sender runs an earlier release.
     std::optional<control::DelayRow> delays;
     std::optional<control::OutageRow> outage;
     std::optional<control::ProbeRow> probe;
@@ -104,9 +118,9 @@ struct PeerDetail
 };
 
 [[nodiscard]] QCborMap toCbor(const PeerDetail &detail, const QDateTime &now);
-/// Parses a peer's detail map. A field of the wrong type keeps its default: the sender is
-/// authenticated but may run another release, and no decision depends on the result.
-/// @param sender becomes `from` in each link
+/// Parses the `detail` map of a peer's status message. A field of the wrong type keeps its default
+/// value, because the peer may run another release.
+/// @param sender the peer's id, which is stored as `from` in each parsed link
 [[nodiscard]] PeerDetail detailFromCbor(
     const QCborMap &map, const QString &sender, const QDateTime &now);
 
@@ -120,7 +134,8 @@ struct HeardPeer
     election::NodeStatus status;
     PeerDetail detail;
     Instant heardAt{};
-    Instant heartbeatAt{}; ///< When the peer's last heartbeat as master arrived.
+    /// The time at which the last heartbeat arrived that this peer sent as master.
+    Instant heartbeatAt{};
     std::optional<Instant> detailAt; ///< When `detail` was received; empty if none has arrived yet.
     Incarnation incarnation;
     std::optional<Instant> expiredAt; ///< When the peer's entry in etcd expired, if it has.

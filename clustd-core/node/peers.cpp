@@ -12,8 +12,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// How long a machine stays listed after its etcd entry has expired. Fleets change daily, so a
-/// longer absence is not treated as a problem.
+/// How long a machine stays in the status after its etcd entry has expired. Machines come and go
+/// often in clusters that use etcd, so a machine that is absent for longer is simply forgotten.
 constexpr auto kExpiredPeerRetention = 1h;
 /// The time after this daemon's start within which all machines should have registered in etcd.
 constexpr auto kEtcdDiscoveryPeriod = 1min;
@@ -82,8 +82,9 @@ std::vector<mesh::PeerView> Peers::machinesOnEtcd() const
     return machines;
 }
 
-/// A new master is recognized by its first status, before its first heartbeat arrives. The
-/// exception is a machine that is recovering lost state, which follows no master (V4).
+/// Recognizes a new master from its first status message, even before its first heartbeat arrives.
+/// This shortcut is not used while this machine is recovering lost election state, because it then
+/// follows no master (rule V4).
 std::optional<NodeId> Peers::master(const election::View &view) const
 {
     if (view.master)
@@ -150,15 +151,17 @@ void Peers::look()
     checkNonMembers();
     checkPreferredNames();
     checkMissedApply();
-    // Clear the alarm for a machine that is down or was removed. It accepts no clients, and it
-    // sends no status that could clear the alarm.
+    // Clear the alarm `access-mismatch` for a machine that is down or was removed. Such a machine
+    // accepts no clients, and it sends no status that could clear the alarm.
     m_alarms.clearWhere(u"access-mismatch"_s, [this](const QString &name) {
         const NodeId machine{name.toStdString()};
         return !(isUp(machine) && counts({machine, {}}));
     });
 }
 
-/// Peers that are down count too, because an apply that they reported was still missed.
+/// Raises the alarm `missed-apply` if a peer has received a newer configuration from `clustd
+/// apply`. The last reports of peers that are down are checked too, because this machine's
+/// configuration is still out of date.
 void Peers::checkMissedApply()
 {
     const std::optional<Revision> own = m_self.revisionNow();

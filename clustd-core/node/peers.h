@@ -25,18 +25,21 @@ public:
     /// Returns the latest status of @p machine, or null if it has sent none.
     [[nodiscard]] const HeardPeer *find(const NodeId &machine) const;
     [[nodiscard]] bool isUp(const NodeId &machine) const;
-    /// Whether the election treats @p machine as a member (S5: only members are listened to).
+    /// Whether the election treats the machine as a cluster member. The election ignores messages
+    /// from non-members (rule S5).
     [[nodiscard]] bool counts(const election::NodeIncarnation &machine) const
     {
         return m_election.counts(machine);
     }
     /// Returns the configured machines and the other members, with the state of the link to each.
     [[nodiscard]] std::vector<mesh::PeerView> machines() const;
-    /// Returns the master that is shown to users and to which their requests are directed.
+    /// Returns the machine that users are shown as master. Client requests for the master are
+    /// directed to that machine.
     [[nodiscard]] std::optional<NodeId> master(const election::View &view) const;
 
-    /// Records a status message from @p machine.
-    /// @param writtenAt when it was sent, by the sender's clock; invalid means now
+    /// Records a status message from another machine.
+    /// @param writtenAt the time at which the message was sent, by the sender's clock; if it is
+    /// invalid, the current time is used
     void take(const election::NodeIncarnation &machine, const wire::NodeStatusMessage &message,
         const QDateTime &writtenAt = {});
     void noteHeartbeat(const NodeId &machine);
@@ -45,13 +48,15 @@ public:
 
     /// Updates the alarms about peers. Call it about once a second.
     void look();
-    /// Compares `access.revoked` with each peer's list. Call it after a reload.
+    /// Compares this machine's `access.revoked` list with each peer's list, and raises an alarm if
+    /// they differ. Call it after a reload.
     void compareAccess();
 
 Q_SIGNALS:
     /// Emitted for each status message from a member.
     void heard(const clustd::NodeId &machine);
-    /// Emitted before heard() if the message contains a PeerDetail.
+    /// Emitted before heard() if a peer's status message includes the optional details (a
+    /// PeerDetail).
     void detailHeard(const clustd::NodeId &machine);
     /// Emitted when the state of @p machine changes, or when its etcd entry appears or expires.
     void changed(const clustd::NodeId &machine);
@@ -68,7 +73,8 @@ private:
     const mesh::Mesh &m_mesh;
     const mastership::ElectionLoop &m_election;
     Alarms &m_alarms;
-    const bool m_usesEtcd; ///< If true, the machines have no links to each other.
+    /// True if etcd elects the master. The machines then have no direct connections to each other.
+    const bool m_usesEtcd;
     std::map<NodeId, HeardPeer> m_peers;
     StrangerWatch m_nonMemberWatch;
 };

@@ -9,7 +9,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kProbeFastInterval = 20ms; ///< This is the resolution of the measured downtime.
+/// The interval between probes just after a change of master. It determines the resolution of the
+/// measured downtime.
+constexpr Duration kProbeFastInterval = 20ms;
 constexpr Duration kProbeFastPeriod = 2s;
 constexpr Duration kProbeRetryInterval = 500ms;
 constexpr Duration kProbeRoundInterval = 5s;
@@ -28,7 +30,9 @@ bool ProbeSchedule::setActiveTerm(std::uint64_t term, Instant now)
 {
     if (term == m_activeTerm)
         return false;
-    // If the master changes again before the address has answered, the same downtime continues.
+    // Start to measure downtime when the active master goes away. If a measurement is already
+    // running, because the virtual IP has not answered since an earlier change, continue that
+    // measurement.
     if (std::exchange(m_activeTerm, term) != 0 && !m_answeredAt) {
         m_answeredAt = now;
         m_longestGap = {};

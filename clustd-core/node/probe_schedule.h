@@ -8,28 +8,30 @@
 
 namespace clustd::node {
 
-/// Decides when a machine probes which virtual IP, and what the answers mean. It has no sockets and
-/// no timers; AddressProbe supplies both.
-///
-/// The addresses are probed in turn. The schedule stays at an address until that answers.
+/// Decides when to probe which virtual IP, and computes the downtime from the answers. This class
+/// has no sockets and no timers; AddressProbe supplies both.
+/// The addresses are probed in turn. An address is probed repeatedly until it answers.
 class ProbeSchedule
 {
 public:
-    /// Starts again at the first of @p count addresses.
+    /// Sets the number of virtual IPs to probe, and starts again with the first one.
     void setAddressCount(std::size_t count);
-    /// Records which term's master is active, or 0 if none is. Returns true if that has changed.
+    /// Records the term of the active master, or 0 if no master is active. Returns true if the term
+    /// has changed.
     bool setActiveTerm(std::uint64_t term, Instant now);
-    /// Stops measuring the current downtime, because this machine stops probing.
+    /// Abandons the current downtime measurement. Call it when this machine stops probing the
+    /// virtual IPs.
     void interrupt();
 
-    /// Records that an attempt was started, and returns the time until the next one.
+    /// Records that a connection attempt has started, and returns the delay until the next attempt.
     [[nodiscard]] Duration recordAttempt(Instant now);
     /// Records that the current address has answered, and returns the time until the next attempt.
     [[nodiscard]] Duration recordAnswer(Instant now);
 
     [[nodiscard]] std::size_t addressIndex() const { return m_addressIndex; }
-    /// Returns since when the current address of an active master has been silent, once that has
-    /// lasted too long to be a lost packet or a stall of this machine.
+    /// Returns the time since which the probed virtual IP has not answered although a master is
+    /// active. Returns nothing while a lost packet or a stall of this machine could still explain
+    /// the silence.
     [[nodiscard]] std::optional<Instant> silentSince() const;
     [[nodiscard]] const control::ProbeRow &result() const { return m_result; }
 
@@ -40,10 +42,13 @@ private:
     std::size_t m_addressIndex = 0;
     std::uint64_t m_activeTerm = 0;
     Instant m_termChangedAt{};
-    /// Set while downtime is measured: when the master changed, or the latest answer since then.
+    /// The start of the current interval without an answer: the time of the master change, or of
+    /// the latest answer after it. Empty unless downtime is being measured.
     std::optional<Instant> m_answeredAt;
     Duration m_longestGap{};
-    int m_slowAttempts = 0; ///< Unanswered attempts at the retry interval.
+    /// The number of consecutive unanswered probes, not counting the rapid probes just after a
+    /// change of master.
+    int m_slowAttempts = 0;
     Instant m_firstSlowAttemptAt{};
     control::ProbeRow m_result;
 };

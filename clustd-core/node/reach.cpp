@@ -8,9 +8,9 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Tries every combination of machine failures. It runs on the thread that renews the lease, so it
-/// gives up after a fixed number of combinations and then reports that the failures are not
-/// survived.
+/// Tests whether a master can be elected after every possible combination of machine failures. The
+/// search runs on the thread that renews the lease, so it stops after a fixed number of
+/// combinations. It then assumes that no master could be elected.
 struct FailureSearch
 {
     const Reach &reach;
@@ -18,8 +18,9 @@ struct FailureSearch
     QStringList down = {};
     int triesLeft = 2000;
 
-    /// Whether a master can still be elected if any @p more of the present machines, from index
-    /// @p first on, fail too.
+    /// Whether a master can still be elected after any combination of additional machine failures.
+    /// @param more the number of additional machines that fail
+    /// @param first the index in `reach.present` of the first machine that may be chosen to fail
     bool survivesFailures(int more, qsizetype first)
     {
         if (more == 0) {
@@ -28,7 +29,8 @@ struct FailureSearch
                     [this](const QString &one) { return reach.hasMajority(one, down); });
         }
         for (qsizetype i = first; i < reach.present.size(); ++i) {
-            // The failure of a non-voter matters only if it is one of the eligible machines.
+            // Skip a machine that neither votes nor can become master, because its failure changes
+            // nothing.
             const QString &machine = reach.present[i];
             if (!reach.voters.contains(machine) && !eligible.contains(machine))
                 continue;
@@ -78,7 +80,8 @@ bool Reach::hasMajority(const QString &machine, const QStringList &down) const
 
 int Reach::tolerance(const QStringList &eligible, int limit) const
 {
-    // Standbys are interchangeable, so it is enough to consider one more of them than may fail.
+    // Limit the number of standbys (non-voting machines) in the search. Standbys are
+    // interchangeable, so it is enough to include one more than the number of failures to test.
     QStringList counted;
     int standbys = 0;
     for (const QString &machine : eligible) {

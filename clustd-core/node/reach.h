@@ -9,27 +9,29 @@
 
 namespace clustd::node {
 
-/// The connectivity between the machines, which determines the machines that could win a majority.
-/// Counting the voters is enough only while all of them hear each other. Thread: any.
+/// Describes which machines can reach each other, and therefore which machines could win a
+/// majority. Simply counting the voters would be wrong when some links are broken. Thread: any.
 struct Reach
 {
-    QStringList present; ///< The machines that at least one machine hears.
+    /// The machines that are up, which means that at least one machine hears them.
+    QStringList present;
     QSet<QString> voters;
     int majority = 0;
-    /// The pairs of present machines whose link is broken. The smaller id is first.
+    /// The pairs of machines that are both up but cannot reach each other. In each pair, the
+    /// smaller id is first.
     std::set<std::pair<QString, QString>> broken;
 
-    /// Records that one of the two machines does not hear the other. Ignored unless both are
-    /// present.
+    /// Records that the link between two machines is broken. Does nothing unless both machines are
+    /// listed in `present`.
     void cut(const QString &one, const QString &other);
     [[nodiscard]] std::vector<control::LinkRow> brokenLinks() const;
 
-    /// Returns how many present voters remain without the machines in @p down.
+    /// Returns how many voters would still be up if the given machines were down.
     [[nodiscard]] int votersLeft(const QStringList &down) const;
     [[nodiscard]] bool hasMajority(const QString &machine, const QStringList &down) const;
-    /// Returns how many arbitrary machines may fail while one of @p eligible still reaches a
-    /// majority.
-    /// @param limit the largest result that is tested
+    /// Returns how many machines may fail, in any combination, while a master can still be elected.
+    /// @param eligible the machines that may become master
+    /// @param limit the largest number of failures to test
     [[nodiscard]] int tolerance(const QStringList &eligible, int limit) const;
 };
 

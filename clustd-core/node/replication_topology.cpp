@@ -39,7 +39,8 @@ void ReplicationTopology::sendCommitRule(const election::Situation &situation)
 
 void ReplicationTopology::tell()
 {
-    // Return early without a data driver, because building the topology copies a lot.
+    // Return early if this machine runs no driver that replicates data, because building the
+    // topology is expensive.
     if (m_self.isWitness() || m_self.dataDriver() == nullptr)
         return;
     const election::View view = m_election.view();
@@ -64,7 +65,8 @@ void ReplicationTopology::tell()
             topology.written = std::max(topology.written, driver.writtenBytes.value_or(0));
             hasData = hasData || driver.name == m_self.dataDriver()->name;
         }
-        // Do not start to follow a master that was elected with the previous data (D9).
+        // After a reload to a different database, do not start to follow a master that was elected
+        // with the previous database (rule D9).
         hasData = hasData && !(known->detail.hasNewData && m_sentTopology.master.isEmpty());
     }
     if (!hasData)
@@ -72,8 +74,9 @@ void ReplicationTopology::tell()
     const election::WantedMembers members = wantedMachines(m_self, m_mesh.roster()).wanted;
     if (!members)
         return;
-    // Use the configured roles, because the voter set may make a data machine a temporary witness
-    // (D4).
+    // List the machines that hold data according to their configured roles. The roles in the voter
+    // set are not used, because a machine that has lost its replica temporarily appears there as a
+    // witness (rule D4).
     for (const election::Member &member : *members) {
         if (!member.isWitness && view.set->contains(member.id))
             topology.machines += text(member.id);

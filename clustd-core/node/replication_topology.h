@@ -20,15 +20,17 @@ public:
     {
     }
 
-    /// Call it after each step of the election. Returns true if tell() has a change to send.
+    /// Checks the election state for changes that affect replication. Returns true if the caller
+    /// should call tell() to update the drivers. Call it after each step of the election.
     [[nodiscard]] bool note(const election::Situation &situation);
-    /// Sends the commit rule to the drivers if it has changed. They must have it before they start.
+    /// Sends the commit rule (which replicas must acknowledge a commit, and how many) to the
+    /// drivers if the rule has changed. The drivers need the rule before they start.
     void sendCommitRule(const election::Situation &situation);
-    /// Clears the topology, so that drivers with new data do not follow the master of the previous
-    /// data (D9).
+    /// Tells the drivers that there is no master to follow. After a reload to a different database,
+    /// they must not follow the master of the previous database (rule D9).
     void forget();
-    /// Sends the topology to the drivers if it has changed. Call it when note() returns true, and
-    /// about once a second.
+    /// Sends the replication topology (the master and the machines with replicas) to the drivers if
+    /// it has changed. Call it when note() returns true, and about once a second.
     void tell();
 
 private:
@@ -38,7 +40,9 @@ private:
     const mastership::ElectionLoop &m_election;
     mastership::Services &m_services;
     drivers::Topology m_sentTopology;
-    /// Empty until a rule has been sent. The drivers may still have one from an earlier daemon.
+    /// The last commit rule (which replicas must acknowledge a commit) that was sent to the
+    /// drivers. Empty until this daemon has sent one; the drivers may still have a rule from an
+    /// earlier daemon.
     std::optional<election::SharedCommitRule> m_sentRule;
     bool m_hasSeenRivals = false;
 };

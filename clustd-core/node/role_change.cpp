@@ -10,8 +10,8 @@ using election::Phase;
 
 namespace {
 
-/// How long the end of a tenure as master is reported. A later report would be attributed to an
-/// unrelated change.
+/// How long this machine keeps reporting why it stopped being master. A later report could be
+/// mistaken for the cause of an unrelated change of master.
 constexpr Duration kTenureEndReportPeriod = 10s;
 
 const char *causeOf(EventKind loss)
@@ -29,7 +29,8 @@ void RoleChange::note(const election::Situation &situation)
     if (before == m_phase)
         return;
     const Instant now = m_clock.now();
-    // Downtime starts only if this master was active. Otherwise the earlier downtime continues.
+    // A new period of downtime starts only if this machine was the active master. If it never
+    // became active, the earlier period of downtime continues.
     if (before == Phase::Active)
         m_gap = Gap{m_self, m_failingSince.value_or(now), {}};
     if (before == Phase::None) {

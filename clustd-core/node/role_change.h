@@ -11,10 +11,9 @@
 
 namespace clustd::node {
 
-/// Tracks why the master changes and since when the service has been down, for the event `active`.
-/// A master that steps down sends both to its successor in its final message. For a master that was
-/// lost, only the time of its last heartbeat is known.
-///
+/// Tracks why the master changes and since when the service has been down. The next master records
+/// both in its `active` event. A master that steps down sends both facts in its final message. If a
+/// master is lost, only the time of its last heartbeat is known.
 /// Thread: the cluster thread.
 class RoleChange
 {
@@ -30,28 +29,32 @@ public:
 
     /// Tracks this machine's phase as master. Call it after each step of the election.
     void note(const election::Situation &situation);
-    /// Records which operator requested the coming step-down, and why.
+    /// Records which operator has asked this master to step down, and the operator's reason.
     void noteOrder(const QString &by, const QString &reason);
-    /// Records the cause that @p command gives for stopping or fencing the service.
+    /// Records why the election stops or fences the service on this machine. The cause is taken
+    /// from the command.
     void noteStop(const election::ServiceCommand &command);
     /// Records that the service has failed on this machine, or works again.
     void noteService(bool isFailing);
-    /// Returns how this machine's tenure as master ended, or nothing unless it has just ended.
+    /// Returns why this machine stopped being master, if that happened within the last few seconds.
+    /// Otherwise returns nothing.
     [[nodiscard]] std::optional<election::MandateEnd> lastEnd() const;
 
     // ---- another machine as master
 
     /// Records the final message of @p master, which says why it has stepped down.
     void noteEnd(const NodeId &master, const election::MandateEnd &end);
-    /// Records that @p master was lost.
+    /// Records that the master on another machine was lost, which starts a period of downtime.
     /// @param kind MasterLost, MasterReleased or MasterDied
-    /// @param since when that master was last known to be active
+    /// @param since the last time at which that master was known to be active
     void noteLoss(const NodeId &master, EventKind kind, Instant since);
     void recordOtherMasterActive() { m_gap.reset(); }
-    /// Records that a peer heard @p master as active until @p at, although this machine did not.
+    /// Moves the start of the downtime forward to the given time. Call it when a peer reports that
+    /// the master was still active then, although this machine could not hear the master.
     void recordServedUntil(const NodeId &master, Instant at);
 
-    /// Returns the detail for an `active` event that is recorded now.
+    /// Returns the fields for the journal event `active`: the previous master, the cause of the
+    /// change and the length of the downtime.
     [[nodiscard]] QCborMap detail() const;
 
     /// A period of downtime, in which no master is active.
@@ -68,9 +71,10 @@ private:
     const Clock &m_clock;
     election::Phase m_phase = election::Phase::None;
     std::optional<Instant> m_failingSince;
-    /// Why the current tenure as master ends, as far as that is known.
+    /// The reason why this machine is ceasing to be master, as far as the reason is known.
     election::MandateEnd m_tenureEnd;
-    std::optional<Instant> m_tenureEndedAt; ///< When this machine's last tenure as master ended.
+    /// The time at which this machine last stopped being master.
+    std::optional<Instant> m_tenureEndedAt;
     std::optional<Gap> m_gap;
 };
 

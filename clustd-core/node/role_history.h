@@ -10,7 +10,8 @@
 
 namespace clustd::node {
 
-/// Tracks which machine this one sees as master, and since when. Thread: the cluster thread.
+/// Tracks which machine is master, as seen from this machine, and since when. Thread: the cluster
+/// thread.
 class RoleHistory
 {
 public:
@@ -20,12 +21,15 @@ public:
     {
     }
 
-    /// Call it after each step of the election. Returns true if the master has changed or was lost.
+    /// Records the current master. Returns true if the master has changed or was lost. Call it
+    /// after each step of the election.
     bool note(const election::Situation &situation);
-    /// Restores this machine as master, since its last election that @p journal records.
+    /// Records this machine as master, and reads the time of its last election from the journal.
+    /// Does nothing if the journal has no such election.
     void recall(const storage::Journal &journal);
 
-    /// Returns since when the current master has been master, or since when there has been none.
+    /// Returns the time at which the current master took over. If there is no master, returns the
+    /// time at which the last one was lost.
     [[nodiscard]] const QDateTime &since() const { return m_since; }
     /// Returns how long this machine has been master, or zero if it is not master.
     [[nodiscard]] std::chrono::seconds servedFor() const;

@@ -79,7 +79,8 @@ void RoleOrders::handOver(
     m_parts.policy.askHandOver(asked, [this, to, request](const election::Answer &answer) {
         if (!answer.accepted)
             return m_switchover.fail(u"refused"_s, m_parts.explanations.noHandOver(answer.why, to));
-        // Record the request before the events that it causes, but only if it was accepted.
+        // Record the switchover request only once it has been accepted, but before the events that
+        // the switchover causes.
         m_parts.change.noteOrder(request.asker, request.reason);
         m_parts.events.record(EventKind::SwitchoverRequested,
             {{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason}});
@@ -88,9 +89,10 @@ void RoleOrders::handOver(
     });
 }
 
-/// Refuses the request and returns true if the target or a majority is unreachable. The election
-/// still counts a machine briefly after its link has closed, although `status` already shows it as
-/// down. A request in that period must not stop a service that no other machine can start.
+/// Refuses the switchover and returns true if the target machine or a majority of the voters is
+/// unreachable. The election treats a machine as reachable for a short time after its connection
+/// has closed. Without this check, a switchover in that time could stop a service that no other
+/// machine can start.
 bool RoleOrders::refuseIfUnreachable(
     const std::optional<NodeId> &to, const serving::Reply &reply) const
 {
@@ -114,14 +116,14 @@ bool RoleOrders::refuseIfUnreachable(
     return false;
 }
 
-/// Handles a switchover that accepts data loss. No machine can be elected otherwise, because the
-/// newest data are gone (D6).
+/// Handles a switchover for which the operator has accepted data loss. This is needed when the
+/// newest data are lost, because no machine can be elected normally then (rule D6).
 void RoleOrders::campaignAcceptingLoss(
     const serving::SwitchoverRequest &request, serving::Reply reply)
 {
     if (request.to != m_parts.self.id()) {
-        // The target machine decides. This error makes the control server forward the request to
-        // it.
+        // Only the target machine can handle this request. The error `not-master` makes the control
+        // server forward the request to that machine.
         wire::ResponseError error{u"not-master"_s, u"there is no master"_s, {}};
         error.detail[u"master"_s] = request.to;
         reply(tl::unexpected(error));
@@ -133,7 +135,9 @@ void RoleOrders::campaignAcceptingLoss(
     }
     if (m_switchover.isUnderWay())
         return refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
-    constexpr int kFailoverPeriods = 10; // Long enough to hear from the voters again.
+    // How long this machine may be a candidate, in multiples of `failover_within`. The time is long
+    // enough to hear from the voters again.
+    constexpr int kFailoverPeriods = 10;
     const Instant now = m_parts.self.clock.now();
     const Instant until = now + kFailoverPeriods * m_parts.self.config.timing.failoverWithin;
     m_parts.suitability.acceptLoss(until);
@@ -155,8 +159,8 @@ void RoleOrders::note(const election::Situation &situation)
         m_switchover.noteActiveHere(situation.token, m_parts.self.clock.now());
 }
 
-/// Detects that the service has failed on the new master during a switchover. The journal is the
-/// first component on this machine to learn of that.
+/// Checks whether the service has failed on the new master during a switchover. The check reads the
+/// journal, because that is where this machine first learns of such a failure.
 void RoleOrders::checkSuccessorFailure()
 {
     if (!m_switchover.isUnderWay())

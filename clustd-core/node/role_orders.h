@@ -35,7 +35,7 @@ public:
     void maintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
     void adopt(const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply);
 
-    /// Notices when this machine becomes the active master. Call it after each step of the
+    /// Detects that this machine has become the active master. Call it after each step of the
     /// election.
     void note(const election::Situation &situation);
     /// Handles the expiry of maintenance and the timeout of a switchover. Call it about once a
@@ -52,8 +52,11 @@ private:
 
     Collaborators m_parts;
     mastership::SwitchoverOrder m_switchover;
-    bool m_isInMaintenance; ///< The value at the last check, to detect changes.
-    election::Phase m_phase = election::Phase::None; ///< The phase at the last election step.
+    /// Whether this machine was in maintenance at the last check. It is used to detect changes.
+    bool m_isInMaintenance;
+    /// This machine's phase as master (such as starting or active) after the last step of the
+    /// election.
+    election::Phase m_phase = election::Phase::None;
 };
 
 } // namespace clustd::node

@@ -16,12 +16,14 @@
 
 namespace clustd::node {
 
-/// The data that a joining machine receives.
+/// The configuration and membership records that are sent to a machine that joins the cluster.
 struct Handout
 {
     /// The most recently read configuration, as the joining host would interpret it.
     config::Loaded loaded;
-    QStringList admissions = {}; ///< See runner/admissions.h for the admissions and the seal.
+    /// Signed records of the machines that have joined or left. See runner/admissions.h, which also
+    /// describes `seal`.
+    QStringList admissions = {};
     QByteArray seal = {};
 };
 
@@ -31,8 +33,9 @@ struct FreshConfig
     using Handler = std::function<void(const Result<FreshConfig> &)>;
 
     config::Config config;
-    /// Call it just before the node applies this configuration, and before the next read. Do not
-    /// call it after a dry run.
+    /// A callback that marks this configuration as accepted. Call it just before the node applies
+    /// the configuration, and before the configuration is read again. Do not call it after a dry
+    /// run.
     std::function<void()> accept;
 };
 
@@ -41,38 +44,46 @@ struct Setup
 {
     config::Config config;
     Incarnation incarnation;
-    /// Previous incarnations of this machine whose services the guard has fenced (G3).
+    /// Earlier incarnations (runs) of this machine's daemon whose services are known to have
+    /// stopped, because the guard process has fenced them (rule G3).
     std::vector<Incarnation> deadIncarnations;
-    /// If set, this process continues that incarnation, whose daemon has died or hung.
-    /// Node::start() fails with a System error if that is not possible.
+    /// The saved state of a daemon that has died or hung. If it is set, this process takes over
+    /// from that daemon. Node::start() fails with a System error if the takeover is not possible.
     std::optional<election::IncarnationMemory> resumed;
-    QString lastEnd; ///< How the daemon of the resumed incarnation ended.
-    /// Synchronously stores the state that a replacement process would resume from. May be null.
+    /// Describes how the previous daemon process ended, if this process takes over from it.
+    QString lastEnd;
+    /// A callback that synchronously saves the election state, so that a replacement process can
+    /// take over if this daemon dies. May be null.
     std::function<void(const election::IncarnationMemory &)> remember;
     std::unique_ptr<mastership::Services> services;
     std::unique_ptr<storage::StateStore> store; ///< Holds the lock on the state directory.
     std::unique_ptr<storage::Journal> journal;
-    /// Creates the sender of notifications. It is called again whenever `notify:` changes.
+    /// A factory for the object that sends notifications. It is called again whenever the
+    /// configuration section `notify:` changes.
     std::function<std::unique_ptr<notify::Sender>()> makeSender;
-    /// The listening Unix socket for local clients. If it is not open, they connect over the
-    /// network.
+    /// The listening Unix socket for local clients. If the socket is not open, local clients
+    /// connect over the network.
     Descriptor localSocket;
     /// The listening sockets for `http:`, if another process keeps them open.
     http::OpenPorts httpPorts;
-    bool hasServiceManager = false; ///< See OwnMachine for this member and for `advise`.
+    /// True if a service manager such as systemd runs `clustd fence` as a last resort.
+    bool hasServiceManager = false;
+    /// If true, the daemon runs no drivers and only logs what it would do.
     bool advise = false;
-    /// Why an older configuration is in effect instead of the file's; empty if the file's is.
+    /// The reason why the daemon uses an older configuration instead of the configuration file.
+    /// Empty if the daemon uses the file.
     QString configTrouble;
     QString version;
-    /// Reads the configuration without blocking and calls @p then once. Only one read runs at a
-    /// time. Null if there is no configuration file.
+    /// A function that reads the configuration file without blocking, and calls `then` once with
+    /// the result. Only one read runs at a time. Null if there is no configuration file.
     std::function<void(bool isDryRun, FreshConfig::Handler then)> reread;
-    /// Prepares the Handout for a joining host without blocking, and calls @p then once. If it is
-    /// null, no machine can join.
+    /// A function that prepares the configuration for a joining host without blocking, and calls
+    /// `then` once with the result. If the function is null, no machine can join.
     std::function<void(
         const config::Host &, const QString &nonce, std::function<void(const Handout &)> then)>
         handout;
-    /// Forwards an admission from a peer for verification. Null if nothing can verify it.
+    /// A callback that passes on a peer's admission (a signed record that a machine has joined or
+    /// left) for verification. Null if no process can verify admissions.
     std::function<void(const QString &)> admit;
 };
 

@@ -25,7 +25,8 @@ void StatusSender::send(const election::NodeIncarnation &to, const election::Nod
     const auto sent = m_detailSentAt.find(to.machine);
     if (sent == m_detailSentAt.end() || now - sent->second >= kDetailInterval) {
         message.detail = detail(now);
-        // The cached map may be a heartbeat old, so the time is added here.
+        // Add the current time only now, because the cached status details may be up to one
+        // heartbeat interval old.
         message.detail->insert(QLatin1StringView("clock_ms"), QDateTime::currentMSecsSinceEpoch());
     }
     if (m_mesh.send(to, message) && message.detail)

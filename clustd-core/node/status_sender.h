@@ -9,16 +9,18 @@
 
 namespace clustd::node {
 
-/// Sends the election's status to the peers. It attaches this machine's PeerDetail every few
-/// seconds, and immediately after a change. Thread: the cluster thread.
+/// Sends this machine's election status to the peers. The detailed status (PeerDetail) is attached
+/// every few seconds, and immediately after a change. Thread: the cluster thread.
 class StatusSender
 {
 public:
-    /// @p self and @p mesh must outlive this object. @p detail builds this machine's PeerDetail.
+    /// The first two arguments must outlive this object.
+    /// @param detail a function that builds this machine's detailed status
     StatusSender(const OwnMachine &self, mesh::Mesh &mesh, std::function<PeerDetail()> detail);
 
     void send(const election::NodeIncarnation &to, const election::NodeStatus &status);
-    /// Makes the next status to each peer carry a newly built PeerDetail.
+    /// Discards the cached status details, so that the next status message to each peer carries
+    /// up-to-date ones.
     void renew();
 
 private:
@@ -27,7 +29,8 @@ private:
     const OwnMachine &m_self;
     mesh::Mesh &m_mesh;
     const std::function<PeerDetail()> m_makeDetail;
-    /// Cached for one heartbeat interval, so that it is built once for all peers.
+    /// This machine's encoded PeerDetail. It is cached for one heartbeat interval, so that it is
+    /// built only once for all peers.
     std::optional<QCborMap> m_detail;
     Instant m_detailMadeAt{};
     std::map<NodeId, Instant> m_detailSentAt;

@@ -21,21 +21,25 @@ public:
     {
     }
 
-    /// Returns the current settings. Pass them to the mastership policy whenever one may have
+    /// Returns the inputs that decide whether this machine should be master, such as its priority
+    /// and maintenance state. Pass them to the mastership policy whenever one of them may have
     /// changed.
     [[nodiscard]] mastership::RoleSettings now() const;
     [[nodiscard]] std::int64_t priority() const;
-    /// Gives this machine the lowest priority, overriding the configured one (`cluster.avoid`).
-    /// Returns true if the value has changed, as do the other setters.
+    /// Sets whether this machine has the lowest election priority instead of its configured
+    /// priority, as `cluster.avoid` requests. Like the other setters, it returns true if the value
+    /// has changed.
     bool setLast(bool isLastChoice);
-    /// Sets whether all machines are configured with new data that should now take effect (D9).
+    /// Sets whether all machines are now configured with a different database or data directory, so
+    /// that a new election is due (rule D9).
     bool setDataDue(bool isDue);
-    /// Sets whether the database server waits for its turn to restart (J6).
+    /// Sets whether the database server is waiting for its turn in a rolling restart (rule J6).
     bool setRestartDue(bool isDue);
-    /// Sets whether the voter set makes replication synchronous (J1: committed state decides).
+    /// Sets whether replication is synchronous. The value comes from the committed cluster
+    /// membership, not from the local configuration (rule J1).
     bool setSynchronous(bool isSynchronous);
-    /// Lets this machine campaign despite its replication lag until @p until, because an operator
-    /// has accepted the data loss (D6).
+    /// Allows this machine to be a candidate until the given time, even if its replica lags too far
+    /// behind. Call it when an operator has accepted the data loss (rule D6).
     void acceptLoss(Instant until) { m_lossAcceptedUntil = until; }
 
 private:

@@ -31,7 +31,8 @@ struct ViewSources
     const Alarms &alarms;
     const notify::Notifications &notifications;
     const storage::Journal &journal;
-    const std::unique_ptr<EtcdFleet> &fleet; ///< Null unless etcd elects the master.
+    /// Exchanges status with the other machines through etcd. Null unless etcd elects the master.
+    const std::unique_ptr<EtcdFleet> &fleet;
     const AddressProbe &probe;
 };
 
