@@ -104,7 +104,7 @@ void AddressProbe::updateTargets()
 
 /// Whether this machine is one of the few that probe the virtual IPs. The number is limited so that
 /// a large cluster does not flood its master.
-bool AddressProbe::isAmongTheProbers() const
+bool AddressProbe::isChosenToProbe() const
 {
     const auto isBefore = [this](const auto &peer) {
         return peer.first < m_self.nodeId() && peer.second.detail.probe && m_peers.isUp(peer.first);
@@ -129,7 +129,7 @@ void AddressProbe::updateMaster()
     if (m_port == 0)
         m_port = static_cast<quint16>(m_self.config.server.remoteAddress.port(3001));
 
-    const bool isProbing = !m_targets.empty() && !isServing && isAmongTheProbers();
+    const bool isProbing = !m_targets.empty() && !isServing && isChosenToProbe();
     const bool hasMoved = m_schedule.setActiveTerm(activeTerm, m_self.clock.now());
     const bool hasToggled = std::exchange(m_isProbing, isProbing) != isProbing;
     if (!hasMoved && !hasToggled)
@@ -195,7 +195,7 @@ void AddressProbe::closeAttempts(std::size_t keepCount)
 /// Returns true if a network problem is the only explanation for a virtual IP that does not answer.
 /// That is the case if the master is alive, is configured with the same addresses, and reports that
 /// its driver works.
-bool AddressProbe::isAddressAtFault(const Target &target, Instant silentSince) const
+bool AddressProbe::isNetworkPathAtFault(const Target &target, Instant silentSince) const
 {
     const HeardPeer *master = m_peers.find(m_master);
     if (master == nullptr || master->detail.pause.on)
@@ -214,7 +214,8 @@ void AddressProbe::updateAlarm()
 {
     const QString code = u"address-unreachable"_s;
     const std::optional<Instant> since = m_isProbing ? m_schedule.silentSince() : std::nullopt;
-    const bool isRaised = since && isAddressAtFault(m_targets[m_schedule.addressIndex()], *since);
+    const bool isRaised
+        = since && isNetworkPathAtFault(m_targets[m_schedule.addressIndex()], *since);
     const QString master = text(m_master);
     m_alarms.clearWhere(
         code, [&](const QString &machine) { return !isRaised || machine != master; });

@@ -56,8 +56,8 @@ private:
         friend bool operator==(const Target &, const Target &) = default;
     };
 
-    [[nodiscard]] bool isAmongTheProbers() const;
-    [[nodiscard]] bool isAddressAtFault(const Target &target, Instant silentSince) const;
+    [[nodiscard]] bool isChosenToProbe() const;
+    [[nodiscard]] bool isNetworkPathAtFault(const Target &target, Instant silentSince) const;
     void startAttempt();
     void handleAnswer();
     void closeAttempts(std::size_t keepCount);

@@ -35,26 +35,27 @@ Approvals::Approvals(const OwnMachine &self, const DriverRollout &rollout,
 
 void Approvals::obtain(const ApprovalRequest &request, const serving::Reply &reply)
 {
-    obtainUntil(request, reply, m_self.clock.now() + kApprovalTimeout);
+    requestApprovalUntil(request, reply, m_self.clock.now() + kApprovalTimeout);
 }
 
-void Approvals::obtainUntil(
+void Approvals::requestApprovalUntil(
     const ApprovalRequest &request, const serving::Reply &reply, Instant deadline)
 {
     askOnce(request, [this, request, reply, deadline](const auto &answer) {
         const QString code = answer ? QString() : answer.error().code;
-        const bool isWorthWaiting = code == u"busy" || (code == u"no-master" && expectsMaster());
+        const bool isWorthWaiting
+            = code == u"busy" || (code == u"no-master" && isMasterExpectedSoon());
         if (!isWorthWaiting || m_self.clock.now() >= deadline)
             return reply(answer);
         QTimer::singleShot(kApprovalRetryInterval, &m_context,
-            [this, request, reply, deadline] { obtainUntil(request, reply, deadline); });
+            [this, request, reply, deadline] { requestApprovalUntil(request, reply, deadline); });
     });
 }
 
 /// Whether a master is likely to appear soon. That is the case if this machine can be elected and
 /// the cluster is not paused, or if the daemon has just started and may not have heard the master
 /// yet.
-bool Approvals::expectsMaster() const
+bool Approvals::isMasterExpectedSoon() const
 {
     const election::View view = m_election.view();
     return (view.isEligible && !view.isPaused)
@@ -125,7 +126,7 @@ QString Approvals::hostOf(const QString &name) const
     return {};
 }
 
-QString Approvals::nameRefusal(const QString &name, const QStringList &addresses) const
+QString Approvals::nameConflictError(const QString &name, const QStringList &addresses) const
 {
     const QString host = hostOf(name);
     if (host.isEmpty() || addresses.contains(host))
@@ -137,7 +138,7 @@ QString Approvals::nameRefusal(const QString &name, const QStringList &addresses
 
 void Approvals::decideJoin(const ApprovalRequest &request, const serving::Reply &reply)
 {
-    if (const QString why = nameRefusal(request.id, request.addresses); !why.isEmpty())
+    if (const QString why = nameConflictError(request.id, request.addresses); !why.isEmpty())
         return refuse(reply, u"refused"_s, why);
     const std::optional<std::string> holder = m_nameClaims.claim(
         request.id.toStdString(), request.addresses.value(0).toStdString(), m_self.clock.now());
@@ -148,7 +149,7 @@ void Approvals::decideJoin(const ApprovalRequest &request, const serving::Reply 
     if (request.isWitness) {
         const auto role
             = *request.isWitness ? election::MachineRole::Witness : election::MachineRole::Voter;
-        if (const QString why = roleRefusal(request.id, role); !why.isEmpty())
+        if (const QString why = joiningRoleError(request.id, role); !why.isEmpty())
             return refuse(reply, u"refused"_s, why);
         m_nameClaims.commit(request.id.toStdString(), role);
     }
@@ -158,7 +159,7 @@ void Approvals::decideJoin(const ApprovalRequest &request, const serving::Reply 
 /// Returns an error message if a host that joins with this role would make synchronous replication
 /// impossible, or else an empty string. The joining host cannot check this itself, because it does
 /// not know which other hosts are joining at the same time.
-QString Approvals::roleRefusal(const QString &name, election::MachineRole role) const
+QString Approvals::joiningRoleError(const QString &name, election::MachineRole role) const
 {
     const drivers::DriverConfig *driver = dataDriverOf(m_rollout.wanted());
     if (driver == nullptr || !driver->type->data(driver->own)->isSynchronous || isListed(name))

@@ -36,15 +36,16 @@ public:
 
     /// Returns an error message if the configuration assigns the name to a machine at another
     /// address, or else an empty string. A replacement host must join as a new machine (rule J3).
-    [[nodiscard]] QString nameRefusal(const QString &name, const QStringList &addresses) const;
+    [[nodiscard]] QString nameConflictError(
+        const QString &name, const QStringList &addresses) const;
     /// Whether this machine's configuration has an entry for @p name.
     [[nodiscard]] bool isListed(const QString &name) const { return !hostOf(name).isEmpty(); }
 
 private:
-    void obtainUntil(
+    void requestApprovalUntil(
         const serving::ApprovalRequest &request, const serving::Reply &reply, Instant deadline);
-    [[nodiscard]] bool expectsMaster() const;
-    [[nodiscard]] QString roleRefusal(const QString &name, election::MachineRole role) const;
+    [[nodiscard]] bool isMasterExpectedSoon() const;
+    [[nodiscard]] QString joiningRoleError(const QString &name, election::MachineRole role) const;
     void decideJoin(const serving::ApprovalRequest &request, const serving::Reply &reply);
     void replyWithDecision(const election::Approval &approval);
     [[nodiscard]] QString hostOf(const QString &name) const;

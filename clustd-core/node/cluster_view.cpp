@@ -160,7 +160,7 @@ PeerDetail ClusterView::ownDetail() const
     detail.keepsData = self.dataDriver() != nullptr;
     detail.probe = m_sources.probe.result();
     detail.accessHash = accessHash(self.config.revoked);
-    detail.revision = self.revisionNow();
+    detail.revision = self.currentConfigRevision();
     detail.pause = m_sources.settings.now().pause;
     detail.notify = m_sources.notifications.readiness();
     if (view.role == Role::Master)
@@ -218,9 +218,9 @@ control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
     fillMaintenance(row, heard.detail);
     row.healthy = heard.detail.isHealthy;
     row.version = heard.detail.version;
-    if (heard.detailAt)
+    if (heard.detailReceivedAt)
         row.uptimeS = heard.detail.uptimeSeconds
-            + (m_sources.self.clock.now() - *heard.detailAt) / std::chrono::seconds(1);
+            + (m_sources.self.clock.now() - *heard.detailReceivedAt) / std::chrono::seconds(1);
     row.drivers = heard.detail.drivers;
     row.delays = heard.detail.delays;
     row.probe = heard.detail.probe;

@@ -7,10 +7,11 @@ namespace clustd::node {
 
 using namespace std::chrono_literals;
 
-void DelayRecord::recordBeat(const NodeId &from, const Beat &beat, const election::Pace &pace)
+void DelayRecord::recordHeartbeat(
+    const NodeId &from, const HeartbeatArrival &beat, const election::Pace &pace)
 {
     constexpr std::size_t kDaysKept = 7;
-    const Beat before = std::exchange(m_lastBeats[from], beat);
+    const HeartbeatArrival before = std::exchange(m_lastHeartbeats[from], beat);
     const Duration interval = beat.at - before.at;
     if (before.term != beat.term || beat.seq != before.seq + 1 || interval > pace.promise)
         return;
@@ -18,16 +19,17 @@ void DelayRecord::recordBeat(const NodeId &from, const Beat &beat, const electio
         m_days.emplace_back();
     if (m_days.size() > kDaysKept)
         m_days.pop_front();
-    Day &today = m_days.back();
+    DailyStatistics &today = m_days.back();
     today.worstDelay = std::max(today.worstDelay, interval - pace.heartbeat);
     // Acknowledgements from several peers cover the same period, which must be counted only once.
-    today.observedTime += beat.at - std::max(before.at, std::exchange(m_countedUntil, beat.at));
+    today.observedTime
+        += beat.at - std::max(before.at, std::exchange(m_observedTimeCountedUntil, beat.at));
 }
 
 control::DelayRow DelayRecord::row(Duration rtt) const
 {
-    Day all;
-    for (const Day &day : m_days) {
+    DailyStatistics all;
+    for (const DailyStatistics &day : m_days) {
         all.observedTime += day.observedTime;
         all.worstDelay = std::max(all.worstDelay, day.worstDelay);
     }

@@ -16,7 +16,7 @@ namespace clustd::node {
 class DelayRecord
 {
 public:
-    struct Beat
+    struct HeartbeatArrival
     {
         Term term;
         std::uint64_t seq = 0;
@@ -27,7 +27,8 @@ public:
     /// @param pace the master's timing. A gap between two messages is ignored if it exceeds
     /// `pace.promise`, the time for which followers promise not to vote for another machine. Such a
     /// gap is an outage with any value of `failover_within`.
-    void recordBeat(const NodeId &from, const Beat &beat, const election::Pace &pace);
+    void recordHeartbeat(
+        const NodeId &from, const HeartbeatArrival &beat, const election::Pace &pace);
     void recordWrite(Duration took) { m_lastWriteDuration = took; }
 
     /// Returns the heartbeat delay statistics that the cluster status shows.
@@ -36,15 +37,15 @@ public:
 
 private:
     /// The statistics for 24 hours of observed heartbeats.
-    struct Day
+    struct DailyStatistics
     {
         Duration observedTime{};
         Duration worstDelay{};
     };
 
-    std::map<NodeId, Beat> m_lastBeats;
-    Instant m_countedUntil{};
-    std::deque<Day> m_days; ///< The newest day is last.
+    std::map<NodeId, HeartbeatArrival> m_lastHeartbeats;
+    Instant m_observedTimeCountedUntil{};
+    std::deque<DailyStatistics> m_days; ///< The newest day is last.
     Duration m_lastWriteDuration{};
 };
 

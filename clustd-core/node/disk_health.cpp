@@ -38,7 +38,7 @@ void DiskHealth::look()
     if (!trouble.isEmpty())
         trouble = u"%1 is not reliable: %2; until then this machine cannot be master"_s.arg(
             m_store.directory(), trouble);
-    if (std::exchange(m_reportedTrouble, trouble) != trouble)
+    if (std::exchange(m_reportedDiskProblem, trouble) != trouble)
         Q_EMIT changed(trouble);
 }
 

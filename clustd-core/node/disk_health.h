@@ -39,7 +39,7 @@ private:
     const Clock &m_clock;
     storage::DiskWatch m_watch;
     /// The disk problem that changed() last reported; empty if the disk worked.
-    QString m_reportedTrouble;
+    QString m_reportedDiskProblem;
 };
 
 } // namespace clustd::node

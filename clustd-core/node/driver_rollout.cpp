@@ -36,9 +36,9 @@ DriverRollout::DriverRollout(const OwnMachine &self, const Peers &peers,
 void DriverRollout::want(const Drivers &fresh)
 {
     m_waitingDrivers = fresh == m_self.config.drivers ? std::nullopt : std::optional(fresh);
-    m_hasNewData = introducesNewData();
+    m_isNewDatabaseAwaitingElection = changesDatabaseLocation();
     m_waitingSince = m_self.clock.now();
-    m_newDataAgreedAt = kNever;
+    m_newDatabaseAgreedAt = kNever;
 }
 
 std::optional<DriverRollout::Drivers> DriverRollout::look()
@@ -48,10 +48,10 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
     checkRunOnMismatch();
     if (!m_waitingDrivers) {
         m_alarms.set(false, u"reload-waits"_s, m_self.id(), {});
-        m_hasNewData = m_hasNewData && !master;
+        m_isNewDatabaseAwaitingElection = m_isNewDatabaseAwaitingElection && !master;
         return std::nullopt;
     }
-    if (!introducesNewData() && runOnConflict().isEmpty()) {
+    if (!changesDatabaseLocation() && runOnConflict().isEmpty()) {
         if (!isRestartDue() || m_election.situation().mayRestart)
             return take();
         // It is normal for a database server to wait for its turn in a rolling restart. Raise the
@@ -59,14 +59,15 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
         if (m_self.clock.now() < m_waitingSince + kRestartTurnAlarmDelay)
             return std::nullopt;
     }
-    if (introducesNewData()) {
+    if (changesDatabaseLocation()) {
         // If the master was already elected with the newly configured database, this machine can
         // apply the new drivers immediately and follow that master.
         if (masterPeer != nullptr && !masterPeer->detail.hasNewData
-            && runsNewData(masterPeer->detail))
+            && peerRunsNewDatabase(masterPeer->detail))
             return take();
-        const bool isAgreed = machinesWithoutNewData().isEmpty();
-        m_newDataAgreedAt = isAgreed ? std::min(m_newDataAgreedAt, m_self.clock.now()) : kNever;
+        const bool isAgreed = machinesWithoutNewDatabase().isEmpty();
+        m_newDatabaseAgreedAt
+            = isAgreed ? std::min(m_newDatabaseAgreedAt, m_self.clock.now()) : kNever;
     }
     m_alarms.set(true, u"reload-waits"_s, m_self.id(), waitText());
     return std::nullopt;
@@ -74,28 +75,28 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
 
 std::optional<DriverRollout::Drivers> DriverRollout::take()
 {
-    m_newDataAgreedAt = kNever;
+    m_newDatabaseAgreedAt = kNever;
     m_alarms.set(false, u"reload-waits"_s, m_self.id(), {});
     return std::exchange(m_waitingDrivers, std::nullopt);
 }
 
 bool DriverRollout::isDataDue() const
 {
-    if (m_newDataAgreedAt == kNever)
+    if (m_newDatabaseAgreedAt == kNever)
         return false;
     // The master waits a few heartbeats longer than the other machines before it steps down.
     // Otherwise a machine that has not yet heard from all peers would become a candidate with the
     // previous database.
     const bool isMaster = m_election.situation().phase == election::Phase::Active;
     return !isMaster
-        || m_self.clock.now() >= m_newDataAgreedAt + 3 * m_self.config.timing.heartbeat;
+        || m_self.clock.now() >= m_newDatabaseAgreedAt + 3 * m_self.config.timing.heartbeat;
 }
 
 bool DriverRollout::isRestartDue() const
 {
     const drivers::DriverConfig *fresh
         = m_waitingDrivers ? dataDriverOf(*m_waitingDrivers) : nullptr;
-    if (fresh == nullptr || m_self.isWitness() || introducesNewData())
+    if (fresh == nullptr || m_self.isWitness() || changesDatabaseLocation())
         return false;
     return !drivers::goesOn(*m_self.dataDriver(), *fresh) && runOnConflict().isEmpty();
 }
@@ -107,10 +108,10 @@ QString DriverRollout::waitText() const
     if (isRestartDue())
         return u"%1 restarts when it is this machine's turn: one server at a time, the primary "
                u"last"_s.arg(m_self.dataDriver()->name);
-    if (!introducesNewData())
+    if (!changesDatabaseLocation())
         return runOnConflict();
     const QString driver = dataDriverOf(*m_waitingDrivers)->name;
-    const QStringList missing = machinesWithoutNewData();
+    const QStringList missing = machinesWithoutNewDatabase();
     if (missing.isEmpty())
         return u"adding %1 triggers an election, so that the machine with the data becomes "
                u"master%2"_s.arg(driver,
@@ -123,25 +124,25 @@ QString DriverRollout::waitText() const
                    : u"; if only this machine's copy has moved, restart clustd here"_s);
 }
 
-bool DriverRollout::introducesNewData() const
+bool DriverRollout::changesDatabaseLocation() const
 {
     const drivers::DriverConfig *fresh
         = m_waitingDrivers ? dataDriverOf(*m_waitingDrivers) : nullptr;
     const drivers::DriverConfig *present = m_self.dataDriver();
     return fresh != nullptr && !m_self.isWitness()
-        && (present == nullptr || dataPlaceOf(*present) != dataPlaceOf(*fresh));
+        && (present == nullptr || dataLocationHash(*present) != dataLocationHash(*fresh));
 }
 
 /// Returns true if the peer already runs the newly configured database driver. A peer does so after
 /// it has restarted with the new configuration.
-bool DriverRollout::runsNewData(const PeerDetail &detail) const
+bool DriverRollout::peerRunsNewDatabase(const PeerDetail &detail) const
 {
     const drivers::DriverConfig &fresh = *dataDriverOf(*m_waitingDrivers);
     const control::DriverRow *row = driverRowOf(detail, fresh.name);
     return row != nullptr && (m_self.dataDriver() == nullptr || row->keys == fresh.written);
 }
 
-QStringList DriverRollout::machinesWithoutNewData() const
+QStringList DriverRollout::machinesWithoutNewDatabase() const
 {
     QStringList missing;
     for (const mesh::PeerView &peer : m_peers.machines()) {
@@ -152,7 +153,7 @@ QStringList DriverRollout::machinesWithoutNewData() const
         const HeardPeer *heard = m_peers.isUp(peer.id) ? m_peers.find(peer.id) : nullptr;
         const bool hasNewConfig = heard != nullptr
             && (heard->detail.hasNewData || heard->detail.role == u"witness"
-                || runsNewData(heard->detail));
+                || peerRunsNewDatabase(heard->detail));
         if (!isWitness && !hasNewConfig)
             missing += peer.id == NodeId{} ? peer.uri.toString() : text(peer.id);
     }

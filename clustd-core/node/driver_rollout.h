@@ -53,12 +53,12 @@ public:
     [[nodiscard]] bool isRestartDue() const;
     /// Whether a reload has configured a different database or data directory, for which no master
     /// has been elected yet (rule D9).
-    [[nodiscard]] bool hasNewData() const { return m_hasNewData; }
+    [[nodiscard]] bool hasNewData() const { return m_isNewDatabaseAwaitingElection; }
 
 private:
-    [[nodiscard]] bool introducesNewData() const;
-    [[nodiscard]] bool runsNewData(const PeerDetail &detail) const;
-    [[nodiscard]] QStringList machinesWithoutNewData() const;
+    [[nodiscard]] bool changesDatabaseLocation() const;
+    [[nodiscard]] bool peerRunsNewDatabase(const PeerDetail &detail) const;
+    [[nodiscard]] QStringList machinesWithoutNewDatabase() const;
     [[nodiscard]] QString runOnConflict() const;
     void checkRunOnMismatch();
 
@@ -69,9 +69,9 @@ private:
     std::optional<Drivers> m_waitingDrivers;
     /// The time since which all machines have been configured with the new database or data
     /// directory; kNever until they are.
-    Instant m_newDataAgreedAt = kNever;
+    Instant m_newDatabaseAgreedAt = kNever;
     Instant m_waitingSince{};
-    bool m_hasNewData = false;
+    bool m_isNewDatabaseAwaitingElection = false;
 };
 
 } // namespace clustd::node

@@ -26,7 +26,7 @@ FileOrders::FileOrders(const OwnMachine &self, const DriverRollout &rollout,
     , m_services(services)
     , m_events(events)
     , m_alarms(alarms)
-    , m_reread(std::move(reread))
+    , m_configReader(std::move(reread))
     , m_applyConfig(std::move(apply))
 {
     connect(&services, &mastership::Services::said, this, [this](const drivers::News &news) {
@@ -37,7 +37,7 @@ FileOrders::FileOrders(const OwnMachine &self, const DriverRollout &rollout,
 
 void FileOrders::reload(bool isDryRun, ReloadHandler onFinished)
 {
-    if (!m_reread)
+    if (!m_configReader)
         return onFinished(
             fail(ErrorCode::Refused, {}, u"this daemon has no configuration file to reload"_s));
     m_pendingReloads.push_back({isDryRun, std::move(onFinished)});
@@ -53,7 +53,7 @@ void FileOrders::look()
 
 void FileOrders::readConfig()
 {
-    m_reread(m_pendingReloads.front().isDryRun,
+    m_configReader(m_pendingReloads.front().isDryRun,
         [this](const Result<FreshConfig> &fresh) { handleConfigRead(fresh); });
 }
 

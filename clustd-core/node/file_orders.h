@@ -61,7 +61,7 @@ private:
     mastership::Services &m_services;
     EventLog &m_events;
     Alarms &m_alarms;
-    const Reread m_reread;
+    const Reread m_configReader;
     const ApplyConfig m_applyConfig;
     /// The queue of reload requests. The first one is in progress.
     std::deque<PendingReload> m_pendingReloads;

@@ -46,7 +46,7 @@ Joining::Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &event
     , m_mesh(mesh)
     , m_events(events)
     , m_approvals(approvals)
-    , m_prepareHandout(setup.handout)
+    , m_prepareJoinConfig(setup.handout)
     , m_forwardAdmission(setup.admit)
 {
 }
@@ -94,9 +94,9 @@ QString Joining::joinerAddress(const QString &invitation) const
 void Joining::join(const QString &invitation, const serving::Joiner &joiner,
     const control::ClusterStatus &cluster, const serving::Reply &reply)
 {
-    if (!m_prepareHandout || !isInvitationUsable(invitation, joiner))
+    if (!m_prepareJoinConfig || !isInvitationUsable(invitation, joiner))
         return decideJoin(invitation, joiner, cluster, {}, reply);
-    m_prepareHandout({joiner.id, joiner.host, joiner.addresses}, joiner.nonce,
+    m_prepareJoinConfig({joiner.id, joiner.host, joiner.addresses}, joiner.nonce,
         [=, this](
             const Handout &handout) { decideJoin(invitation, joiner, cluster, handout, reply); });
 }
@@ -108,7 +108,7 @@ void Joining::decideJoin(const QString &invitation, const serving::Joiner &joine
         return refuse(reply, u"forbidden"_s, kTokenUsedMessage);
     const auto *invited = m_invitations.find(invitation.toStdString(), m_self.clock.now());
     const bool isOpen = invited->isForUnlisted && !joiner.name.isEmpty();
-    QString why = configRefusal(handout.loaded, isOpen);
+    QString why = configForJoinerError(handout.loaded, isOpen);
     const QString id
         = isOpen || !why.isEmpty() ? joiner.name : text(handout.loaded.config->cluster.id);
     if (why.isEmpty())
@@ -117,7 +117,7 @@ void Joining::decideJoin(const QString &invitation, const serving::Joiner &joine
         = QStringList{QUrl(u"//"_s + joinerAddress(invitation)).host()} + joiner.addresses;
     const bool mayReplace = std::ranges::count(invited->replaces, id.toLower().toStdString()) > 0;
     if (why.isEmpty() && isOpen && !mayReplace)
-        why = m_approvals.nameRefusal(id, addresses);
+        why = m_approvals.nameConflictError(id, addresses);
     if (!why.isEmpty())
         return refuse(reply, u"refused"_s, why);
     const QCborMap data{{u"config"_s, QString::fromUtf8(handout.loaded.yaml)}, {u"open"_s, isOpen},
@@ -165,7 +165,7 @@ void Joining::probePortsAndReply(const QString &host, const QList<quint16> &port
 {
     if (ports.isEmpty())
         return reply(data);
-    auto *timer = new QTimer(&m_probeParent);
+    auto *timer = new QTimer(&m_portProbeParent);
     const auto closed = std::make_shared<QList<quint16>>(ports);
     for (const quint16 port : ports) {
         auto *socket = new QTcpSocket(timer);
@@ -188,7 +188,7 @@ void Joining::probePortsAndReply(const QString &host, const QList<quint16> &port
     timer->start(kPortProbeTimeout);
 }
 
-QString Joining::configRefusal(const config::Loaded &loaded, bool mayBeUnlisted) const
+QString Joining::configForJoinerError(const config::Loaded &loaded, bool mayBeUnlisted) const
 {
     if (loaded.yaml.isEmpty() || loaded.yaml.size() > kConfigBytesMax)
         return loaded.yaml.isEmpty()
@@ -218,9 +218,9 @@ void Joining::hear(const QCborMap &detail)
     // time when it is full. This process does not verify admissions, so forged ones could otherwise
     // fill the set and block valid ones forever.
     if (m_forwardedAdmissions.size() >= kForwardedAdmissionsMax
-        && m_self.clock.now() >= m_forwardedResetAllowedAt) {
+        && m_self.clock.now() >= m_forwardedAdmissionsClearableAt) {
         m_forwardedAdmissions.clear();
-        m_forwardedResetAllowedAt = m_self.clock.now() + std::chrono::minutes(1);
+        m_forwardedAdmissionsClearableAt = m_self.clock.now() + std::chrono::minutes(1);
     }
     for (const QCborValue &value : lines) {
         const QString line = value.toString();

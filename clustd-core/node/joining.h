@@ -59,7 +59,8 @@ private:
     [[nodiscard]] QString joinerAddress(const QString &invitation) const;
     /// Returns the reason why the configuration cannot be sent to the joining host, or an empty
     /// string if it can be sent.
-    [[nodiscard]] QString configRefusal(const config::Loaded &loaded, bool mayBeUnlisted) const;
+    [[nodiscard]] QString configForJoinerError(
+        const config::Loaded &loaded, bool mayBeUnlisted) const;
     /// Tries to connect to each of the host's given ports, then sends the reply. The reply consists
     /// of `data` and a field `closed`, which lists the ports that accepted no connection.
     void probePortsAndReply(const QString &host, const QList<quint16> &ports, const QCborMap &data,
@@ -69,16 +70,16 @@ private:
     const mesh::Mesh &m_mesh;
     EventLog &m_events;
     Approvals &m_approvals;
-    const decltype(Setup::handout) m_prepareHandout;
+    const decltype(Setup::handout) m_prepareJoinConfig;
     const std::function<void(const QString &)> m_forwardAdmission;
     serving::Invitations m_invitations;
     QStringList m_admissions;
     QSet<QString> m_forwardedAdmissions;
     /// The earliest time at which m_forwardedAdmissions may be cleared again after it has reached
     /// its size limit.
-    Instant m_forwardedResetAllowedAt = Instant::min();
+    Instant m_forwardedAdmissionsClearableAt = Instant::min();
     bool m_hasAdmissionKey = false;
-    QObject m_probeParent; ///< The parent of the timers and sockets that probe ports.
+    QObject m_portProbeParent; ///< The parent of the timers and sockets that probe ports.
 };
 
 } // namespace clustd::node

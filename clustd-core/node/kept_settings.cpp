@@ -20,15 +20,15 @@ KeptSettings::KeptSettings(
         alarms.set(true, code, machine, settings.error().text());
     connect(&store, &storage::StateStore::fileFailed, this,
         [this, &alarms, code, machine](const QString &name, const QString &why) {
-            m_isUnsaved = true;
+            m_hasLastSaveFailed = true;
             alarms.set(true, code, machine, name + u": "_s + why);
         });
     connect(&store, &storage::StateStore::fileWritten, this, [this, &alarms, code, machine] {
-        m_isUnsaved = false;
+        m_hasLastSaveFailed = false;
         alarms.set(false, code, machine, {});
     });
     connect(&store, &storage::StateStore::probed, this, [this](const QString &why) {
-        if (why.isEmpty() && m_isUnsaved)
+        if (why.isEmpty() && m_hasLastSaveFailed)
             save();
     });
 }

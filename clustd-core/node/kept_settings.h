@@ -58,7 +58,7 @@ private:
     /// wall clock.
     mutable qint64 m_wallClockOffsetMs;
     /// True if the last attempt to write the settings to disk failed.
-    bool m_isUnsaved = false;
+    bool m_hasLastSaveFailed = false;
 };
 
 } // namespace clustd::node

@@ -21,7 +21,7 @@ constexpr int kMissedHeartbeatsMax = 3;
 Instant instantBeforeDetail(const HeardPeer &peer, std::int64_t ms)
 {
     constexpr std::int64_t kAgoMsMax = 400LL * 24 * 3600 * 1000; // A larger value could overflow.
-    return peer.detailAt.value_or(peer.heardAt)
+    return peer.detailReceivedAt.value_or(peer.heardAt)
         - std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, kAgoMsMax));
 }
 
@@ -43,7 +43,7 @@ bool Lookout::isOfQuorum() const
     return m_self.config.cluster.election == config::ElectionMode::Quorum;
 }
 
-election::Pace Lookout::paceOf(const HeardPeer &peer) const
+election::Pace Lookout::heartbeatTimingOf(const HeardPeer &peer) const
 {
     return peer.status.pace.value_or(
         election::Pace{m_self.config.timing.heartbeat, m_self.config.timing.promise});
@@ -55,8 +55,9 @@ void Lookout::noteBeat(const NodeId &from, Term term, std::uint64_t seq)
     if (peer == nullptr)
         return;
     const election::Timing &own = m_self.config.timing;
-    m_delays.recordBeat(from, {term, seq, m_self.clock.now()},
-        m_phase == Phase::None ? paceOf(*peer) : election::Pace{own.heartbeat, own.promise});
+    m_delays.recordHeartbeat(from, {term, seq, m_self.clock.now()},
+        m_phase == Phase::None ? heartbeatTimingOf(*peer)
+                               : election::Pace{own.heartbeat, own.promise});
 }
 
 // ---- outage tracking
@@ -72,7 +73,7 @@ bool Lookout::look()
     // this machine temporarily could not hear that master.
     if (isOtherActive)
         m_change.recordOtherMasterActive();
-    updateOutageFromGap();
+    updateOutageFromRoleChange();
     if (m_phase != Phase::None) {
         updateOutageAsMaster(m_phase);
     } else if (master != nullptr) {
@@ -82,7 +83,7 @@ bool Lookout::look()
     } else if (const std::optional<NodeId> other = peerThatHearsMaster()) {
         const HeardPeer &peer = *m_peers.find(*other);
         if (!peer.detail.outage)
-            m_change.recordServedUntil(NodeId{peer.detail.sight->master.toStdString()},
+            m_change.recordMasterActiveUntil(NodeId{peer.detail.sight->master.toStdString()},
                 instantBeforeDetail(peer, peer.detail.sight->heartbeatMsAgo));
         adoptOutageFrom(peer, true);
     }
@@ -90,7 +91,8 @@ bool Lookout::look()
     // Decide whether to report a changed outage to the peers. With etcd, only the master reports,
     // because every status goes to all machines and they use only the master's report.
     const bool isWorthReporting = isOfQuorum() || m_phase != Phase::None;
-    return updateSight() || (isWorthReporting && (hasOutageChanged || hasPhaseChanged));
+    return updateConnectivityReport()
+        || (isWorthReporting && (hasOutageChanged || hasPhaseChanged));
 }
 
 void Lookout::beginOutage(Instant since)
@@ -100,14 +102,14 @@ void Lookout::beginOutage(Instant since)
             = {since, QDateTime::currentDateTimeUtc().addMSecs((since - m_self.clock.now()) / 1ms)};
 }
 
-void Lookout::updateOutageFromGap()
+void Lookout::updateOutageFromRoleChange()
 {
     const std::optional<RoleChange::Gap> &gap = m_change.gap();
     if (!gap)
         return;
     beginOutage(gap->since);
     const bool hasFailed = gap->end.cause == election::toText(election::HandOverReason::Unhealthy);
-    if (hasFailed && std::exchange(m_handledGapSince, gap->since) != gap->since
+    if (hasFailed && std::exchange(m_lastHandledDowntimeStart, gap->since) != gap->since
         && m_outage->failedOn != text(gap->from)) {
         m_outage->failedOn = text(gap->from);
         m_outage->driver.clear();
@@ -185,9 +187,9 @@ std::optional<control::OutageRow> Lookout::outage() const
 
 // ---- connectivity between the machines
 
-Sight Lookout::sight(const election::View &view) const
+ConnectivityReport Lookout::sight(const election::View &view) const
 {
-    Sight sight;
+    ConnectivityReport sight;
     if (view.set) {
         for (const election::Member &member : view.set->members()) {
             const bool isHeard
@@ -201,30 +203,33 @@ Sight Lookout::sight(const election::View &view) const
     if (master == nullptr || !m_peers.isUp(view.master->machine))
         return sight;
     const Duration ago = m_self.clock.now() - master->heartbeatAt;
-    if (ago <= kMissedHeartbeatsMax * paceOf(*master).heartbeat) {
+    if (ago <= kMissedHeartbeatsMax * heartbeatTimingOf(*master).heartbeat) {
         sight.master = text(view.master->machine);
         sight.heartbeatMsAgo = ago / 1ms;
     }
     return sight;
 }
 
-bool Lookout::updateSight()
+bool Lookout::updateConnectivityReport()
 {
     const Instant now = m_self.clock.now();
-    if (!isOfQuorum() || now - m_sightUpdatedAt < m_self.config.timing.heartbeat / 2)
+    if (!isOfQuorum() || now - m_connectivityUpdatedAt < m_self.config.timing.heartbeat / 2)
         return false;
-    m_sightUpdatedAt = now;
-    const Sight before = std::exchange(m_reportedSight, sight(m_election.view()));
-    if (before.unheard != m_reportedSight.unheard || before.master != m_reportedSight.master)
+    m_connectivityUpdatedAt = now;
+    const ConnectivityReport before
+        = std::exchange(m_reportedConnectivity, sight(m_election.view()));
+    if (before.unheard != m_reportedConnectivity.unheard
+        || before.master != m_reportedConnectivity.master)
         return true;
     // Keep sending status messages while a peer cannot hear the master. The messages tell that peer
     // how recently the master was active.
     const auto missesMaster = [this](const auto &entry) {
-        const std::optional<Sight> &sight = entry.second.detail.sight;
-        return sight && sight->unheard.contains(m_reportedSight.master) && m_peers.isUp(entry.first)
-            && !m_reportedSight.unheard.contains(text(entry.first));
+        const std::optional<ConnectivityReport> &sight = entry.second.detail.sight;
+        return sight && sight->unheard.contains(m_reportedConnectivity.master)
+            && m_peers.isUp(entry.first)
+            && !m_reportedConnectivity.unheard.contains(text(entry.first));
     };
-    return !m_reportedSight.master.isEmpty()
+    return !m_reportedConnectivity.master.isEmpty()
         && std::any_of(m_peers.all().begin(), m_peers.all().end(), missesMaster);
 }
 
@@ -235,11 +240,12 @@ std::optional<NodeId> Lookout::peerThatHearsMaster() const
         return std::nullopt;
     const Instant now = m_self.clock.now();
     for (const auto &[id, peer] : m_peers.all()) {
-        const std::optional<Sight> &sight = peer.detail.sight;
+        const std::optional<ConnectivityReport> &sight = peer.detail.sight;
         // Use only a recent report. A peer that hears the master repeats its report at every
-        // heartbeat interval; see updateSight().
-        const bool isFresh = peer.detailAt
-            && now - *peer.detailAt <= kMissedHeartbeatsMax * paceOf(peer).heartbeat;
+        // heartbeat interval; see updateConnectivityReport().
+        const bool isFresh = peer.detailReceivedAt
+            && now - *peer.detailReceivedAt
+                <= kMissedHeartbeatsMax * heartbeatTimingOf(peer).heartbeat;
         if (!sight || !isFresh || !peer.status.master || text(*peer.status.master) != sight->master
             || peer.status.term < situation.term || sight->master == m_self.id())
             continue;
@@ -247,7 +253,7 @@ std::optional<NodeId> Lookout::peerThatHearsMaster() const
         // master itself.
         const HeardPeer *master = m_peers.find(*peer.status.master);
         if (master == nullptr
-            || now - master->heardAt > kMissedHeartbeatsMax * paceOf(*master).heartbeat)
+            || now - master->heardAt > kMissedHeartbeatsMax * heartbeatTimingOf(*master).heartbeat)
             return id;
     }
     return std::nullopt;

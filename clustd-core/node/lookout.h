@@ -55,12 +55,12 @@ private:
     };
 
     void beginOutage(Instant since);
-    void updateOutageFromGap();
+    void updateOutageFromRoleChange();
     void updateOutageAsMaster(election::Phase phase);
     void adoptOutageFrom(const HeardPeer &peer, bool isActive);
-    [[nodiscard]] bool updateSight();
-    [[nodiscard]] Sight sight(const election::View &view) const;
-    [[nodiscard]] election::Pace paceOf(const HeardPeer &peer) const;
+    [[nodiscard]] bool updateConnectivityReport();
+    [[nodiscard]] ConnectivityReport sight(const election::View &view) const;
+    [[nodiscard]] election::Pace heartbeatTimingOf(const HeardPeer &peer) const;
     /// If this machine cannot hear the master, returns a peer that can. Otherwise returns nothing.
     [[nodiscard]] std::optional<NodeId> peerThatHearsMaster() const;
 
@@ -77,9 +77,9 @@ private:
     bool m_hasPassedChecks = false;
     /// The start time of the last downtime whose cause was copied to m_outage. It prevents copying
     /// the same cause twice.
-    Instant m_handledGapSince{};
-    Sight m_reportedSight;
-    Instant m_sightUpdatedAt{};
+    Instant m_lastHandledDowntimeStart{};
+    ConnectivityReport m_reportedConnectivity;
+    Instant m_connectivityUpdatedAt{};
 };
 
 } // namespace clustd::node

@@ -123,14 +123,14 @@ void MembershipRequests::letGo(const serving::Asker &asker, const serving::Reply
         return refuse(reply, u"refused"_s,
             u"other machines would start the service beside it; let them leave first"_s);
     const OwnMachine &self = m_parts.sources.self;
-    m_releaseServicesUntil = self.clock.now() + kReleaseServicesPeriod;
+    m_leaveServicesRunningUntil = self.clock.now() + kReleaseServicesPeriod;
     reply(QCborMap{{u"id"_s, self.id()}, {u"by"_s, asker},
         {u"master"_s, m_parts.sources.election.situation().master == self.nodeId()}});
 }
 
 bool MembershipRequests::releasesServices() const
 {
-    return m_parts.sources.self.clock.now() < m_releaseServicesUntil && isLastMachine(true);
+    return m_parts.sources.self.clock.now() < m_leaveServicesRunningUntil && isLastMachine(true);
 }
 
 void MembershipRequests::updateAlarms()
@@ -147,8 +147,9 @@ void MembershipRequests::updateAlarms()
     const bool differs
         = isDecided && set->isSynchronous() != driver->type->data(driver->own)->isSynchronous;
     const Instant now = self.clock.now();
-    m_synchronousDiffersSince = differs ? std::min(m_synchronousDiffersSince, now) : kNever;
-    const bool isRaised = differs && now >= m_synchronousDiffersSince + kSynchronousAlarmDelay;
+    m_replicationModeMismatchSince
+        = differs ? std::min(m_replicationModeMismatchSince, now) : kNever;
+    const bool isRaised = differs && now >= m_replicationModeMismatchSince + kSynchronousAlarmDelay;
     m_parts.alarms.set(isRaised, u"synchronous-differs"_s, self.id(),
         u"replication is %1, but the configuration of %2 says otherwise. It changes only when all "
         u"reachable machines agree: run 'clustd apply' with the configuration that you want"_s.arg(

@@ -46,8 +46,8 @@ private:
     [[nodiscard]] QCborMap departureReply(QCborMap approval, bool isLastMachine) const;
 
     Collaborators m_parts;
-    Instant m_releaseServicesUntil = Instant::min();
-    Instant m_synchronousDiffersSince = kNever;
+    Instant m_leaveServicesRunningUntil = Instant::min();
+    Instant m_replicationModeMismatchSince = kNever;
 };
 
 } // namespace clustd::node

@@ -17,7 +17,7 @@ Revision Revision::after(Duration span) const
 bool hasMissedApply(const Revision &own, const Revision &other)
 {
     return other.isApplied && other.fingerprint != own.fingerprint && other.ageMs < own.ageMs
-        && other.ageMs >= kApplyGrace.count();
+        && other.ageMs >= kApplyPropagationTimeMax.count();
 }
 
 } // namespace clustd::node

@@ -37,7 +37,7 @@ struct Revision
 };
 
 /// The time that `clustd apply` is allowed for delivering a configuration to all machines.
-inline constexpr std::chrono::milliseconds kApplyGrace{15'000};
+inline constexpr std::chrono::milliseconds kApplyPropagationTimeMax{15'000};
 
 /// Returns true if this machine has missed a `clustd apply`. That is the case if the other machine
 /// received a different configuration from `clustd apply` after this machine's configuration last

@@ -24,7 +24,7 @@ void NearMiss::recordRenewal(Term token, Instant deadline, bool isSuspendable, I
         return;
     m_worstStall = now < m_alarmUntil ? std::max(m_worstStall, stall) : stall;
     m_isSuspendable = isSuspendable;
-    m_alarmUntil = now + kShownFor;
+    m_alarmUntil = now + kAlarmDuration;
 }
 
 QString NearMiss::alarmText(Instant now) const

@@ -13,7 +13,7 @@ class NearMiss
 {
 public:
     /// How long the alarm `near-miss` stays raised after the last dangerously late lease renewal.
-    static constexpr Duration kShownFor = std::chrono::hours(1);
+    static constexpr Duration kAlarmDuration = std::chrono::hours(1);
 
     explicit NearMiss(const election::Timing &timing)
         : m_timing(timing)

@@ -14,7 +14,7 @@ const drivers::DriverConfig *dataDriverOf(const std::vector<drivers::DriverConfi
 }
 
 /// If the driver type has no data directory, the hash uses the driver's name instead.
-std::uint64_t dataPlaceOf(const drivers::DriverConfig &driver)
+std::uint64_t dataLocationHash(const drivers::DriverConfig &driver)
 {
     QString place = driver.name;
     for (const drivers::ExclusiveResource &one : driver.type->owned(driver.own)) {

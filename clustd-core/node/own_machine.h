@@ -14,7 +14,7 @@ namespace clustd::node {
     const std::vector<drivers::DriverConfig> &drivers);
 /// Returns a hash of the driver's type and data directory. The hash changes when a reload points
 /// the driver to a different database.
-[[nodiscard]] std::uint64_t dataPlaceOf(const drivers::DriverConfig &driver);
+[[nodiscard]] std::uint64_t dataLocationHash(const drivers::DriverConfig &driver);
 
 /// The configuration and identity of this machine, which all components share. Owner: Node; no
 /// other class changes them.
@@ -40,7 +40,7 @@ struct OwnMachine
     std::optional<Revision> revision = {};
     Instant revisedAt{};
 
-    [[nodiscard]] std::optional<Revision> revisionNow() const
+    [[nodiscard]] std::optional<Revision> currentConfigRevision() const
     {
         return revision ? std::optional(revision->after(clock.now() - revisedAt)) : std::nullopt;
     }

@@ -19,7 +19,7 @@ namespace clustd::node {
 
 /// Describes which machines the sender of a status message currently hears. It uses the election's
 /// timeouts, which are much shorter than the timeout of a network link.
-struct Sight
+struct ConnectivityReport
 {
     /// The voters from which the sender of this status has not heard recently.
     QStringList unheard;
@@ -30,11 +30,12 @@ struct Sight
     [[nodiscard]] static constexpr auto fields()
     {
         using control::Field;
-        return std::tuple(Field("unheard", &Sight::unheard), Field("master", &Sight::master),
-            Field("heartbeat_ms_ago", &Sight::heartbeatMsAgo));
+        return std::tuple(Field("unheard", &ConnectivityReport::unheard),
+            Field("master", &ConnectivityReport::master),
+            Field("heartbeat_ms_ago", &ConnectivityReport::heartbeatMsAgo));
     }
 
-    friend bool operator==(const Sight &, const Sight &) = default;
+    friend bool operator==(const ConnectivityReport &, const ConnectivityReport &) = default;
 };
 
 struct PeerDetail
@@ -83,7 +84,7 @@ struct PeerDetail
     QDateTime masterSince; ///< Since when the sender has been master; invalid if it is not master.
     /// The machines that the sender hears. Empty if the cluster does not use the quorum election,
     /// or if the sender runs an earlier release.
-    std::optional<Sight> sight;
+    std::optional<ConnectivityReport> sight;
     /// The sender's heartbeat delay statistics. Empty if the cluster does not use the quorum
     /// election, or if the sender runs an earlier release.
     std::optional<control::DelayRow> delays;
@@ -136,7 +137,8 @@ struct HeardPeer
     Instant heardAt{};
     /// The time at which the last heartbeat arrived that this peer sent as master.
     Instant heartbeatAt{};
-    std::optional<Instant> detailAt; ///< When `detail` was received; empty if none has arrived yet.
+    std::optional<Instant>
+        detailReceivedAt; ///< When `detail` was received; empty if none has arrived yet.
     Incarnation incarnation;
     std::optional<Instant> expiredAt; ///< When the peer's entry in etcd expired, if it has.
     ClockOffset clock;

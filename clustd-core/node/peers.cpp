@@ -122,7 +122,7 @@ void Peers::take(const election::NodeIncarnation &machine, const wire::NodeStatu
     peer.expiredAt.reset();
     if (message.detail) {
         const QDateTime sentAt = writtenAt.isValid() && writtenAt < wall ? writtenAt : wall;
-        peer.detailAt = peer.heardAt - std::chrono::milliseconds(sentAt.msecsTo(wall));
+        peer.detailReceivedAt = peer.heardAt - std::chrono::milliseconds(sentAt.msecsTo(wall));
         peer.detail = detailFromCbor(*message.detail, text(machine.machine), sentAt);
         if (peer.detail.clockMs > 0)
             peer.clock.record(peer.detail.clockMs, peer.heardAt);
@@ -164,12 +164,12 @@ void Peers::look()
 /// configuration is still out of date.
 void Peers::checkMissedApply()
 {
-    const std::optional<Revision> own = m_self.revisionNow();
+    const std::optional<Revision> own = m_self.currentConfigRevision();
     QString source;
     for (const auto &[id, heard] : m_peers) {
         const std::optional<Revision> &other = heard.detail.revision;
         if (own && other && counts({id, heard.incarnation})
-            && hasMissedApply(*own, other->after(m_self.clock.now() - *heard.detailAt)))
+            && hasMissedApply(*own, other->after(m_self.clock.now() - *heard.detailReceivedAt)))
             source = text(id);
     }
     m_alarms.set(!source.isEmpty(), u"missed-apply"_s, m_self.id(),

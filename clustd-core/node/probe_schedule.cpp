@@ -23,7 +23,7 @@ void ProbeSchedule::setAddressCount(std::size_t count)
 {
     m_addressCount = std::max<std::size_t>(1, count);
     m_addressIndex = 0;
-    m_slowAttempts = 0;
+    m_unansweredRetryCount = 0;
 }
 
 bool ProbeSchedule::setActiveTerm(std::uint64_t term, Instant now)
@@ -39,39 +39,39 @@ bool ProbeSchedule::setActiveTerm(std::uint64_t term, Instant now)
     }
     m_termChangedAt = now;
     m_addressIndex = 0;
-    m_slowAttempts = 0;
+    m_unansweredRetryCount = 0;
     return true;
 }
 
 void ProbeSchedule::interrupt()
 {
     m_answeredAt.reset();
-    m_slowAttempts = 0;
+    m_unansweredRetryCount = 0;
 }
 
-bool ProbeSchedule::isAddressMoving(Instant now) const
+bool ProbeSchedule::hasMasterJustChanged(Instant now) const
 {
     return now - m_termChangedAt < kProbeFastPeriod;
 }
 
 Duration ProbeSchedule::recordAttempt(Instant now)
 {
-    if (isAddressMoving(now))
+    if (hasMasterJustChanged(now))
         return kProbeFastInterval;
-    if (m_slowAttempts == 0)
-        m_firstSlowAttemptAt = now;
-    m_slowAttempts = std::min(m_slowAttempts + 1, kProbeRetriesMax + 1);
+    if (m_unansweredRetryCount == 0)
+        m_firstUnansweredRetryAt = now;
+    m_unansweredRetryCount = std::min(m_unansweredRetryCount + 1, kProbeRetriesMax + 1);
     return kProbeRetryInterval;
 }
 
 Duration ProbeSchedule::recordAnswer(Instant now)
 {
-    m_slowAttempts = 0;
+    m_unansweredRetryCount = 0;
     if (m_answeredAt)
         m_longestGap = std::max(m_longestGap, now - *std::exchange(m_answeredAt, now));
     if (m_activeTerm
         == 0) // The previous master still has the address, or the next one has it already.
-        return isAddressMoving(now) ? kProbeFastInterval : kProbeRetryInterval;
+        return hasMasterJustChanged(now) ? kProbeFastInterval : kProbeRetryInterval;
     if (m_answeredAt)
         m_result = {m_activeTerm, m_longestGap / 1ms};
     else if (m_result.term != m_activeTerm)
@@ -83,8 +83,8 @@ Duration ProbeSchedule::recordAnswer(Instant now)
 
 std::optional<Instant> ProbeSchedule::silentSince() const
 {
-    return m_activeTerm != 0 && m_slowAttempts > kProbeRetriesMax
-        ? std::optional(m_firstSlowAttemptAt)
+    return m_activeTerm != 0 && m_unansweredRetryCount > kProbeRetriesMax
+        ? std::optional(m_firstUnansweredRetryAt)
         : std::nullopt;
 }
 

@@ -36,7 +36,7 @@ public:
     [[nodiscard]] const control::ProbeRow &result() const { return m_result; }
 
 private:
-    [[nodiscard]] bool isAddressMoving(Instant now) const;
+    [[nodiscard]] bool hasMasterJustChanged(Instant now) const;
 
     std::size_t m_addressCount = 1;
     std::size_t m_addressIndex = 0;
@@ -48,8 +48,8 @@ private:
     Duration m_longestGap{};
     /// The number of consecutive unanswered probes, not counting the rapid probes just after a
     /// change of master.
-    int m_slowAttempts = 0;
-    Instant m_firstSlowAttemptAt{};
+    int m_unansweredRetryCount = 0;
+    Instant m_firstUnansweredRetryAt{};
     control::ProbeRow m_result;
 };
 

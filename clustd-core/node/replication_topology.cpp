@@ -11,13 +11,13 @@ namespace clustd::node {
 void ReplicationTopology::forget()
 {
     m_sentTopology = {};
-    m_hasSeenRivals = false;
+    m_hasSeenConflictingDatabases = false;
     m_services.tell(m_sentTopology);
 }
 
 bool ReplicationTopology::note(const election::Situation &situation)
 {
-    m_hasSeenRivals = m_hasSeenRivals || situation.hasRivals;
+    m_hasSeenConflictingDatabases = m_hasSeenConflictingDatabases || situation.hasRivals;
     const bool hasTokenChanged
         = situation.masterToken != Term{} && situation.masterToken != m_sentTopology.token;
     return hasTokenChanged || situation.aloneSince != m_sentTopology.aloneSince;
@@ -25,9 +25,9 @@ bool ReplicationTopology::note(const election::Situation &situation)
 
 void ReplicationTopology::sendCommitRule(const election::Situation &situation)
 {
-    if (m_sentRule == situation.commitRule || m_self.dataDriver() == nullptr)
+    if (m_sentCommitRule == situation.commitRule || m_self.dataDriver() == nullptr)
         return;
-    m_sentRule = situation.commitRule;
+    m_sentCommitRule = situation.commitRule;
     drivers::CommitRule rule;
     if (situation.commitRule) {
         for (const NodeId &id : situation.commitRule->members)
@@ -58,7 +58,7 @@ void ReplicationTopology::tell()
     const election::Situation situation = m_election.situation();
     topology.token = situation.masterToken;
     topology.aloneSince = situation.aloneSince;
-    topology.isChosen = m_hasSeenRivals;
+    topology.isChosen = m_hasSeenConflictingDatabases;
     bool hasData = master == m_self.nodeId() || topology.token != Term{};
     if (const HeardPeer *known = m_peers.find(master)) {
         for (const control::DriverRow &driver : known->detail.drivers) {

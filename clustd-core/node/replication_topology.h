@@ -43,8 +43,8 @@ private:
     /// The last commit rule (which replicas must acknowledge a commit) that was sent to the
     /// drivers. Empty until this daemon has sent one; the drivers may still have a rule from an
     /// earlier daemon.
-    std::optional<election::SharedCommitRule> m_sentRule;
-    bool m_hasSeenRivals = false;
+    std::optional<election::SharedCommitRule> m_sentCommitRule;
+    bool m_hasSeenConflictingDatabases = false;
 };
 
 } // namespace clustd::node

@@ -32,34 +32,34 @@ void RoleChange::note(const election::Situation &situation)
     // A new period of downtime starts only if this machine was the active master. If it never
     // became active, the earlier period of downtime continues.
     if (before == Phase::Active)
-        m_gap = Gap{m_self, m_failingSince.value_or(now), {}};
+        m_downtime = Gap{m_self, m_failingSince.value_or(now), {}};
     if (before == Phase::None) {
-        m_tenureEndedAt.reset();
-        m_tenureEnd = {};
+        m_steppedDownAt.reset();
+        m_stepDownReason = {};
     }
     if (m_phase == Phase::None) {
-        m_tenureEndedAt = now;
-        if (m_gap && m_gap->from == m_self)
-            m_gap->end = m_tenureEnd;
+        m_steppedDownAt = now;
+        if (m_downtime && m_downtime->from == m_self)
+            m_downtime->end = m_stepDownReason;
     }
     if (m_phase == Phase::Active)
-        m_gap.reset();
+        m_downtime.reset();
     m_failingSince.reset();
 }
 
 void RoleChange::noteOrder(const QString &by, const QString &reason)
 {
-    m_tenureEnd.by = by.toStdString();
-    m_tenureEnd.reason = reason.toStdString();
+    m_stepDownReason.by = by.toStdString();
+    m_stepDownReason.reason = reason.toStdString();
 }
 
 void RoleChange::noteStop(const election::ServiceCommand &command)
 {
     using Kind = election::ServiceCommand::Kind;
     if (command.kind == Kind::Stop)
-        m_tenureEnd.cause = command.reason;
-    else if (command.kind == Kind::Fence && m_tenureEnd.cause.empty())
-        m_tenureEnd.cause = "fenced";
+        m_stepDownReason.cause = command.reason;
+    else if (command.kind == Kind::Fence && m_stepDownReason.cause.empty())
+        m_stepDownReason.cause = "fenced";
 }
 
 void RoleChange::noteService(bool isFailing)
@@ -73,46 +73,46 @@ void RoleChange::noteService(bool isFailing)
 std::optional<election::MandateEnd> RoleChange::lastEnd() const
 {
     const Instant now = m_clock.now();
-    if (!m_tenureEndedAt || now - *m_tenureEndedAt > kTenureEndReportPeriod)
+    if (!m_steppedDownAt || now - *m_steppedDownAt > kTenureEndReportPeriod)
         return std::nullopt;
-    election::MandateEnd end = m_tenureEnd;
-    if (m_gap)
-        end.unserved = now - m_gap->since;
+    election::MandateEnd end = m_stepDownReason;
+    if (m_downtime)
+        end.unserved = now - m_downtime->since;
     return end;
 }
 
 void RoleChange::noteEnd(const NodeId &master, const election::MandateEnd &end)
 {
-    if (!m_gap)
-        m_gap = Gap{master, m_clock.now() - end.unserved, end};
+    if (!m_downtime)
+        m_downtime = Gap{master, m_clock.now() - end.unserved, end};
 }
 
 void RoleChange::noteLoss(const NodeId &master, EventKind kind, Instant since)
 {
-    if (!m_gap)
-        m_gap = Gap{master, since, {causeOf(kind), {}, {}, {}}};
+    if (!m_downtime)
+        m_downtime = Gap{master, since, {causeOf(kind), {}, {}, {}}};
 }
 
-void RoleChange::recordServedUntil(const NodeId &master, Instant at)
+void RoleChange::recordMasterActiveUntil(const NodeId &master, Instant at)
 {
-    if (!m_gap || m_gap->since < at)
-        m_gap = Gap{master, at, {causeOf(EventKind::MasterLost), {}, {}, {}}};
+    if (!m_downtime || m_downtime->since < at)
+        m_downtime = Gap{master, at, {causeOf(EventKind::MasterLost), {}, {}, {}}};
 }
 
 QCborMap RoleChange::detail() const
 {
     QCborMap detail;
-    if (!m_gap)
+    if (!m_downtime)
         return detail;
     const auto add = [&detail](const QString &key, const std::string &value) {
         if (!value.empty())
             detail[key] = QString::fromStdString(value);
     };
-    add(u"from"_s, m_gap->from.value());
-    add(u"cause"_s, m_gap->end.cause);
-    add(u"by"_s, m_gap->end.by);
-    add(u"reason"_s, m_gap->end.reason);
-    detail[u"gap_us"_s] = qint64((m_clock.now() - m_gap->since) / 1us);
+    add(u"from"_s, m_downtime->from.value());
+    add(u"cause"_s, m_downtime->end.cause);
+    add(u"by"_s, m_downtime->end.by);
+    add(u"reason"_s, m_downtime->end.reason);
+    detail[u"gap_us"_s] = qint64((m_clock.now() - m_downtime->since) / 1us);
     return detail;
 }
 

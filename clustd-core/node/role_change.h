@@ -48,10 +48,10 @@ public:
     /// @param kind MasterLost, MasterReleased or MasterDied
     /// @param since the last time at which that master was known to be active
     void noteLoss(const NodeId &master, EventKind kind, Instant since);
-    void recordOtherMasterActive() { m_gap.reset(); }
+    void recordOtherMasterActive() { m_downtime.reset(); }
     /// Moves the start of the downtime forward to the given time. Call it when a peer reports that
     /// the master was still active then, although this machine could not hear the master.
-    void recordServedUntil(const NodeId &master, Instant at);
+    void recordMasterActiveUntil(const NodeId &master, Instant at);
 
     /// Returns the fields for the journal event `active`: the previous master, the cause of the
     /// change and the length of the downtime.
@@ -64,7 +64,7 @@ public:
         Instant since;
         election::MandateEnd end;
     };
-    [[nodiscard]] const std::optional<Gap> &gap() const { return m_gap; }
+    [[nodiscard]] const std::optional<Gap> &gap() const { return m_downtime; }
 
 private:
     const NodeId m_self;
@@ -72,10 +72,10 @@ private:
     election::Phase m_phase = election::Phase::None;
     std::optional<Instant> m_failingSince;
     /// The reason why this machine is ceasing to be master, as far as the reason is known.
-    election::MandateEnd m_tenureEnd;
+    election::MandateEnd m_stepDownReason;
     /// The time at which this machine last stopped being master.
-    std::optional<Instant> m_tenureEndedAt;
-    std::optional<Gap> m_gap;
+    std::optional<Instant> m_steppedDownAt;
+    std::optional<Gap> m_downtime;
 };
 
 } // namespace clustd::node

@@ -36,7 +36,7 @@ void RoleOrders::switchover(const serving::SwitchoverRequest &request, serving::
         return handOver(request, std::move(reply), view.token);
     const std::optional<NodeId> master = m_parts.peers.master(view);
     if (!master && request.acceptsLoss)
-        return campaignAcceptingLoss(request, std::move(reply));
+        return campaignAcceptingDataLoss(request, std::move(reply));
     if (!master)
         return refuse(reply, u"no-master"_s, u"there is no master to hand over"_s);
     wire::ResponseError error{u"not-master"_s, u"the master is %1"_s.arg(text(*master)), {}};
@@ -118,7 +118,7 @@ bool RoleOrders::refuseIfUnreachable(
 
 /// Handles a switchover for which the operator has accepted data loss. This is needed when the
 /// newest data are lost, because no machine can be elected normally then (rule D6).
-void RoleOrders::campaignAcceptingLoss(
+void RoleOrders::campaignAcceptingDataLoss(
     const serving::SwitchoverRequest &request, serving::Reply reply)
 {
     if (request.to != m_parts.self.id()) {

@@ -46,7 +46,7 @@ private:
     void handOver(const serving::SwitchoverRequest &request, serving::Reply reply, Term token);
     [[nodiscard]] bool refuseIfUnreachable(
         const std::optional<NodeId> &to, const serving::Reply &reply) const;
-    void campaignAcceptingLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
+    void campaignAcceptingDataLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
     void setMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
     void checkSuccessorFailure();
 

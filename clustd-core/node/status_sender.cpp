@@ -41,9 +41,9 @@ void StatusSender::renew()
 
 const QCborMap &StatusSender::detail(Instant now)
 {
-    if (!m_detail || now - m_detailMadeAt >= m_self.config.timing.heartbeat) {
+    if (!m_detail || now - m_detailBuiltAt >= m_self.config.timing.heartbeat) {
         m_detail = toCbor(m_makeDetail(), QDateTime::currentDateTimeUtc());
-        m_detailMadeAt = now;
+        m_detailBuiltAt = now;
     }
     return *m_detail;
 }

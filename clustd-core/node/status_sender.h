@@ -32,7 +32,7 @@ private:
     /// This machine's encoded PeerDetail. It is cached for one heartbeat interval, so that it is
     /// built only once for all peers.
     std::optional<QCborMap> m_detail;
-    Instant m_detailMadeAt{};
+    Instant m_detailBuiltAt{};
     std::map<NodeId, Instant> m_detailSentAt;
 };
 

@@ -13,16 +13,16 @@ mastership::RoleSettings Suitability::now() const
     const QDateTime now = QDateTime::currentDateTimeUtc();
     mastership::RoleSettings result{stored.maintenance.holds(now), priority(),
         m_self.config.cluster.failback, stored.failures.isLate(now), stored.pause.holds(now)};
-    result.isDataDue = m_isDataDue;
+    result.isDataDue = m_isDatabaseChangeDue;
     result.isDeparting = result.maintenance && stored.maintenance.isDeparture;
-    result.isRestartDue = m_isRestartDue;
+    result.isRestartDue = m_isServerRestartPending;
     result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter
         && !m_self.config.drivers.empty() && m_services.drivers().empty();
     const drivers::DriverConfig *driver = m_self.isWitness() ? nullptr : m_self.dataDriver();
     if (driver == nullptr)
         return result;
     const auto data = driver->type->data(driver->own);
-    result.data = election::DataRules{data->isSynchronous, data->maxLag, dataPlaceOf(*driver)};
+    result.data = election::DataRules{data->isSynchronous, data->maxLag, dataLocationHash(*driver)};
     const std::vector<control::DriverRow> drivers = m_services.drivers();
     result.isDataLate = !m_isSynchronous && m_self.clock.now() >= m_lossAcceptedUntil
         && std::any_of(drivers.begin(), drivers.end(),
@@ -35,22 +35,23 @@ std::int64_t Suitability::priority() const
     const std::vector<control::DriverRow> drivers = m_services.drivers();
     const bool isDelayed = std::any_of(drivers.begin(), drivers.end(),
         [](const control::DriverRow &one) { return one.isDelayed; });
-    return m_isLastChoice || isDelayed ? config::kPriorityLowest : m_self.config.cluster.priority;
+    return m_hasLowestPriority || isDelayed ? config::kPriorityLowest
+                                            : m_self.config.cluster.priority;
 }
 
 bool Suitability::setLast(bool isLastChoice)
 {
-    return std::exchange(m_isLastChoice, isLastChoice) != isLastChoice;
+    return std::exchange(m_hasLowestPriority, isLastChoice) != isLastChoice;
 }
 
 bool Suitability::setDataDue(bool isDue)
 {
-    return std::exchange(m_isDataDue, isDue) != isDue;
+    return std::exchange(m_isDatabaseChangeDue, isDue) != isDue;
 }
 
 bool Suitability::setRestartDue(bool isDue)
 {
-    return std::exchange(m_isRestartDue, isDue) != isDue;
+    return std::exchange(m_isServerRestartPending, isDue) != isDue;
 }
 
 bool Suitability::setSynchronous(bool isSynchronous)

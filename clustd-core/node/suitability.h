@@ -46,9 +46,9 @@ private:
     const OwnMachine &m_self;
     const KeptSettings &m_settings;
     const mastership::Services &m_services;
-    bool m_isLastChoice = false;
-    bool m_isDataDue = false;
-    bool m_isRestartDue = false;
+    bool m_hasLowestPriority = false;
+    bool m_isDatabaseChangeDue = false;
+    bool m_isServerRestartPending = false;
     bool m_isSynchronous = false;
     Instant m_lossAcceptedUntil = Instant::min();
 };

@@ -15,12 +15,12 @@ struct Beats
     {
         beat.at += span;
         beat.seq += steps;
-        record.recordBeat(NodeId{"cm-2"}, beat, pace);
-        record.recordBeat(NodeId{"cm-3"}, beat, pace);
+        record.recordHeartbeat(NodeId{"cm-2"}, beat, pace);
+        record.recordHeartbeat(NodeId{"cm-3"}, beat, pace);
     }
 
     election::Pace pace{200ms, 1200ms};
-    node::DelayRecord::Beat beat{Term{1}, 0, {}};
+    node::DelayRecord::HeartbeatArrival beat{Term{1}, 0, {}};
     node::DelayRecord record;
 };
 

@@ -33,7 +33,7 @@ private Q_SLOTS:
 
     void anApplyThatIsUnderWayIsNotMissedYet()
     {
-        const Revision other = applied(u"new"_s, kApplyGrace - 1ms);
+        const Revision other = applied(u"new"_s, kApplyPropagationTimeMax - 1ms);
         QVERIFY(!hasMissedApply(edited(u"old"_s, 1h), other));
         QVERIFY(hasMissedApply(edited(u"old"_s, 1h), other.after(1ms)));
     }
