@@ -327,7 +327,7 @@ void ClusterView::fillFailureTolerance(
     const std::vector<election::Successor> succession = m_sources.election.succession();
     QStringList eligibleIds;
     for (const election::Successor &one : succession) {
-        // Check whether this machine's replica has stopped replaying its log. Such a replica could
+        // Check whether the machine's replica has stopped replaying its log. Such a replica could
         // become master, but only after an unknown delay.
         const bool isReplayBlocked = std::any_of(
             status.alarms.begin(), status.alarms.end(), [&one](const control::AlarmRow &alarm) {
