@@ -49,7 +49,8 @@ void recordStateDirectory(const config::Config &config)
         QFile::remove(stateDirPointerPath(config));
         return;
     }
-    // If this file cannot be written, a later change of state_dir is treated as lost state (V4).
+    // A failure to write this file is tolerated. If state_dir is changed later, clustd then behaves
+    // as if it had lost its stored vote (rule V4).
     QSaveFile file(stateDirPointerPath(config));
     if (!QFileInfo(file.fileName()).isSymLink() && file.open(QIODevice::WriteOnly)
         && file.setPermissions(QFile::ReadOwner | QFile::WriteOwner)
@@ -63,8 +64,9 @@ bool hasRunningGuard(const QString &planFolder)
     return guard && guard->has_value();
 }
 
-/// Copies the vote file last, so that the next start repeats an interrupted move. Most files also
-/// stay in the old directory, because it may contain a configuration too.
+/// Moves the state files to a new directory. The vote file is copied last, so that the next start
+/// repeats an interrupted move. Most files are not deleted from the old directory, because it may
+/// contain a configuration too.
 bool moveState(const QDir &from, const QDir &to)
 {
     QStringList names = from.entryList(QDir::Files | QDir::NoSymLinks);
@@ -81,7 +83,8 @@ bool moveState(const QDir &from, const QDir &to)
     return !hasVote || QFile::remove(from.filePath(kVoteFileName));
 }
 
-/// True if a run has left its record in @p folder. A machine may run drivers without ever voting.
+/// Returns true if clustd has run with this state directory. The vote file alone does not show
+/// that, because a machine may run drivers without ever voting.
 bool hasRunIn(const QString &folder)
 {
     return QFileInfo::exists(folder + u'/' + QLatin1StringView(drivers::kRunRecordName));
@@ -113,8 +116,9 @@ bool takeFormerState(const config::Config &config)
         plans += planDirectoryIn(former);
     plans.removeAll(planDirectory(config));
     for (const QString &folder : std::as_const(plans)) {
-        // A running guard either belongs to another machine, or its daemon holds the port and this
-        // start will fail.
+        // Skip a directory whose guard process is still running. Either it belongs to another
+        // cluster member, or that clustd still holds this machine's port and this start will fail
+        // anyway.
         if (hasRunningGuard(folder))
             return true;
         if (QFileInfo(folder).isDir()

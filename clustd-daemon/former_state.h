@@ -6,13 +6,16 @@
 /// configuration. Thread: any.
 namespace clustd::daemon {
 
-/// The directory in which this machine, identified by its address, last kept its state. Empty if
-/// the current state directory is in use already, or if no other is found.
+/// Returns the state directory that this machine used before its id or `state_dir` was changed. The
+/// machine is recognised by its address. Returns an empty string if the current state directory is
+/// already in use, or if no earlier one is found.
 [[nodiscard]] QString formerStateFolder(const config::Config &config);
 
-/// Runs before the guard starts (T5). Executes fence plans that were left under previous names,
-/// moves the state to the current directory, and records that directory for the next start. Returns
-/// false, and logs why, if part of a previous run may still be running.
+/// Takes over the state that a previous run left under another machine id or `state_dir`. First
+/// fences whatever that run left running. Then moves its files to the current state directory, and
+/// stores that directory's path for the next start.
+/// Call it before the guard process starts (rule T5). Returns false, and logs the reason, if part
+/// of the previous run may still be running.
 [[nodiscard]] bool takeFormerState(const config::Config &config);
 
 } // namespace clustd::daemon

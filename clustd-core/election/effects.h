@@ -296,7 +296,7 @@ struct Approval
     bool isDone = false; ///< A majority has stored the final voter set.
 };
 
-/// Alarms of the election: docs/STATUS.md, Alarms.
+/// Alarms of the election: docs/ALARMS.md.
 enum class ElectionAlarm {
     Recovering,
     VoterSetMismatch,

@@ -8,26 +8,30 @@
 
 #include <optional>
 
-/// Signed records with which root on one machine tells root on the others that a machine has joined
-/// or left. The daemons relay these records but cannot forge them. See "Joining" in
-/// docs/PROTOCOL.md. Thread: any.
+/// An *admission* is a signed message that says that a machine has joined or left the cluster. Only
+/// root can read the signing key, so the unprivileged daemons can relay admissions but cannot forge
+/// them. See "Joining" in docs/PROTOCOL.md. Thread: any.
 namespace clustd::runner {
 
-/// Names of files in the state directory, which the daemon cannot read.
+/// The file with the key that signs joins and departures. Like the files below, it is in the state
+/// directory, which the daemon cannot read.
 inline constexpr const char *kJoinKeyName = "join-key";
-/// The admissions that have been applied to the configuration file.
+/// The file that lists the signed joins and departures that have already been applied to the
+/// configuration file.
 inline constexpr const char *kAdmissionsName = "admissions";
-/// This machine's own departure record, written by `clustd leave`.
+/// The file in which `clustd leave` stores the signed message that this machine has left.
 inline constexpr const char *kDepartureName = "departure";
-/// Lines that `clustd invite` leaves for machines that join; they are sealed with the admissions.
+/// The file in which `clustd invite` stores additional lines for joining machines. A joining
+/// machine receives them, authenticated, together with the configuration.
 inline constexpr const char *kJoinNotesName = "join-notes";
 
-/// A machine's signed statement about its own entry in `cluster.machines`.
+/// A signed message that adds, changes or removes one machine's entry in `cluster.machines`.
 struct Admission
 {
     config::MachineEntry entry;
     quint64 number = 0; ///< Sequence number per machine id. A higher number supersedes a lower one.
-    QString line; ///< "cm-2 ws://10.0.0.2:3001 voter 1 PROOF"
+    /// The signed text form, such as "cm-2 ws://10.0.0.2:3001 voter 1 PROOF".
+    QString line;
 };
 
 /// The signing key that the root users of all machines in a cluster share.
@@ -44,7 +48,8 @@ public:
     [[nodiscard]] Admission sign(const config::MachineEntry &entry, quint64 number) const;
     /// Parses @p line. Returns nothing if it is malformed or was not signed with this key.
     [[nodiscard]] std::optional<Admission> verify(const QString &line) const;
-    /// Returns a MAC that proves that root has issued this configuration with these admissions.
+    /// Returns a MAC over the configuration and the list of signed joins and departures. It proves
+    /// to a joining machine that both come from root, not from the unprivileged daemon.
     [[nodiscard]] QByteArray seal(const QByteArray &yaml, const QStringList &admissions) const;
 
     friend bool operator==(const JoinKey &, const JoinKey &) = default;
@@ -55,34 +60,38 @@ private:
     QByteArray m_text;
 };
 
-/// The newest admission of each machine.
+/// A set of signed joins and departures, which keeps only the newest one for each machine.
 class Admissions
 {
 public:
     Admissions() = default;
-    /// Keeps only the @p lines that are signed with @p key.
+    /// Parses one admission from each line, and drops the lines that are not signed with the key.
     Admissions(const JoinKey &key, const QStringList &lines);
     [[nodiscard]] static Admissions readFrom(const JoinKey &key, const QString &stateFolder);
 
-    /// Returns false, and changes nothing, unless @p admission is newer than the stored one.
+    /// Stores the admission if it is newer than the one stored for the same machine. Otherwise
+    /// returns false and changes nothing.
     bool add(const Admission &admission);
-    /// The sequence number of the newest admission for @p id, or 0 if there is none.
+    /// Returns the sequence number of the machine's newest join or departure, or 0 if there is
+    /// none.
     [[nodiscard]] quint64 numberOf(const QString &id) const;
     [[nodiscard]] QList<Admission> all() const { return m_byId.values(); }
     [[nodiscard]] QStringList lines() const;
-    /// The content of the admissions file.
+    /// Returns all admissions, one per line, as they are stored on disk.
     [[nodiscard]] QByteArray text() const { return (lines().join(u'\n') + u'\n').toUtf8(); }
 
 private:
     QMap<QString, Admission> m_byId; ///< Keyed by the machine id in lower case.
 };
 
-/// In a sealed answer, this prefix marks an admission that the inviter has heard of but that its
-/// file does not reflect yet. The joiner needs its number, to sign a higher one.
+/// Marks a line in the answer to a joining machine. The line is a join or departure that the
+/// inviting machine has received, but not yet applied to its configuration file. The joining
+/// machine needs the line's sequence number, because it must sign a higher one.
 inline constexpr QLatin1StringView kPendingPrefix("pending: ");
 
-/// The line that binds a sealed answer to one joining machine. The nonce is hex-encoded, so the
-/// daemon cannot inject further lines through it.
+/// Returns the line that carries a joining machine's nonce in the signed answer, so that the answer
+/// cannot be replayed to another machine. The nonce is hex-encoded, so that the daemon cannot use
+/// it to inject further lines.
 [[nodiscard]] QString nonceLine(const QString &nonce);
 
 /// Returns the trimmed content of a small file in the state directory; empty if it cannot be read.

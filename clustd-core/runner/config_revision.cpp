@@ -26,7 +26,8 @@ void writeValues(QDataStream &out, const yaml::YamlNode &node)
 {
     out << node.key << node.text;
     for (const yaml::YamlNode &child : node.children) {
-        // The machine list changes without `clustd apply` when machines join or leave.
+        // Leave out `cluster.machines`, because joins and departures change it without `clustd
+        // apply`.
         if (node.key == u"cluster" && child.key == u"machines")
             continue;
         out << true;
@@ -35,9 +36,10 @@ void writeValues(QDataStream &out, const yaml::YamlNode &node)
     out << false;
 }
 
-/// Covers all keys and values but `cluster.machines`; comments and layout do not count. The file
-/// may contain passwords, so this is a MAC under a key derived from the stretched cluster secret:
-/// without the secret, nobody can test guesses against it. Empty if there is no such key.
+/// Returns a fingerprint of all configuration keys and values except `cluster.machines`. Comments
+/// and layout do not affect it. The file may contain passwords, so the fingerprint is a MAC whose
+/// key is derived from the cluster secret. Without the secret, nobody can use it to test password
+/// guesses. Returns an empty string if there is no such key.
 QString fingerprintOf(const config::Loaded &loaded)
 {
     const config::Cluster &cluster = loaded.config->cluster;
@@ -66,7 +68,8 @@ QByteArray readRevision(const config::Loaded &loaded)
     return readTrustedFile(revisionPath(loaded), kRevisionBytesMax).value_or(QByteArray());
 }
 
-/// The record is one line: the fingerprint, the time in ISO 8601, and "applied" or "edited".
+/// Writes the revision file. Its single line holds the configuration's fingerprint, the time in ISO
+/// 8601, and the word "applied" or "edited".
 void storeRevision(const config::Loaded &loaded, const QString &fingerprint, const QString &how)
 {
     const QString line = u"%1 %2 %3\n"_s.arg(

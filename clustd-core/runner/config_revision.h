@@ -6,23 +6,29 @@
 /// Records when this machine's configuration last changed, and whether `clustd apply` changed it.
 /// The machines compare these records to find one that has missed an apply (node/missed_apply.h).
 ///
-/// Thread: any; the functions block. Errors: a record that cannot be stored only costs the alarm.
+/// Thread: any; the functions block.
+/// Errors: a failed write is not returned. Its only effect is that a missed apply may raise no
+/// alarm.
 namespace clustd::runner {
 
-inline constexpr const char *kRevisionName = "revision"; ///< In the state directory
+/// The file, in the state directory, that says when and how the configuration last changed.
+inline constexpr const char *kRevisionName = "revision";
 
-/// Records that `clustd apply` has brought @p loaded, which must have a config, to this machine. To
-/// be called before the reload. Returns the previous record, which is empty if there was none.
+/// Writes to the revision file that `clustd apply` has installed this configuration. Call it before
+/// the reload. `loaded.config` must be set. Returns the file's previous content, which is empty if
+/// there was no file.
 QByteArray recordApply(const config::Loaded &loaded);
 
-/// Reverts recordApply(), which returned @p previous.
+/// Restores the revision file to the previous content that recordApply() returned.
 void undoApplyRecord(const config::Loaded &loaded, const QByteArray &previous);
 
-/// Returns true if @p record, from recordApply(), describes @p loaded, which must have a config.
+/// Returns true if the content of a revision file, as recordApply() returns it, describes the given
+/// configuration. `loaded.config` must be set.
 [[nodiscard]] bool isRecordOf(const QByteArray &record, const config::Loaded &loaded);
 
-/// Returns the revision of @p loaded, which must have a config. Unless it is the recorded one, it
-/// is recorded as a change that was made just now by other means than `clustd apply`.
+/// Returns when and how the configuration last changed. If the configuration differs from the one
+/// in the revision file, the file is first updated to say that it was edited just now, without
+/// `clustd apply`. `loaded.config` must be set.
 [[nodiscard]] ConfigRevision updateRevision(const config::Loaded &loaded);
 
 } // namespace clustd::runner

@@ -12,27 +12,33 @@
 
 namespace clustd::runner {
 
-/// The runner's connection to its guard. It pings the guard regularly, because a stopped or hung
-/// guard keeps its pipe open but would not fence in time.
+/// The runner's connection to the guard, the process that fences the service when the lease runs
+/// out. This class pings the guard regularly, because a stopped or hung guard keeps its pipe open
+/// but would not fence in time.
 /// Thread: the runner's main thread. Owner: the runner, as a plain member; outlives the services.
 class GuardPort final : public QObject
 {
     Q_OBJECT
 public:
-    /// @param fence the fencing time (D), which is sent to the guard together with @p incarnation
+    /// @param fence the time allowed for fencing (D in docs/RULES.md). The constructor sends it and
+    /// the incarnation to the guard.
     GuardPort(guard::GuardClient client, Incarnation incarnation, Duration fence);
 
-    /// Sends the fence plan that the guard must hold before a start (G1). The guard's answer is
-    /// planHeld() or planRefused().
+    /// Sends the guard the fence plan: the steps that stop the service by force. No driver may
+    /// start before the guard has confirmed the plan (rule G1). The answer arrives as planHeld() or
+    /// planRefused().
     void givePlan(Term token, Instant deadline, const guard::FencePlan &plan);
-    /// Sends the lease's new deadline to the guard (G2). For one token it must never move earlier.
+    /// Sends the new deadline of the lease to the guard (rule G2). For the same fencing token, the
+    /// deadline must never move earlier.
     void moveDeadline(Term token, Instant deadline);
-    /// Sets whether the service can be suspended (G9). The value is sent with the next deadline.
+    /// Sets whether the service can be frozen, instead of killed, when the lease runs out (rule
+    /// G9). The guard receives the value with the next moveDeadline().
     void setSuspendable(bool isSuspendable) { m_isSuspendable = isSuspendable; }
-    /// Tells the guard that the service is frozen and must be killed by @p deadline (G9). The next
-    /// givePlan() ends the suspension.
+    /// Tells the guard that the service is frozen (rule G9). The guard kills the service at the
+    /// deadline, unless givePlan() ends the suspension first.
     void saySuspended(Term token, Instant deadline);
-    /// Tells the guard that everything started for @p token has stopped (G2).
+    /// Tells the guard that all drivers that ran under this fencing token have stopped, so that
+    /// there is nothing left to fence (rule G2).
     void sayStopped(Term token);
     [[nodiscard]] bool isSilent() const { return m_isSilent; }
     [[nodiscard]] bool isLost() const { return m_isLossTold; }
@@ -42,8 +48,8 @@ public:
 Q_SIGNALS:
     void planHeld(clustd::Term token);
     void planRefused(const QString &why);
-    /// Emitted when the guard stops answering pings, and so would not fence in time, and when it
-    /// answers again.
+    /// Emitted when the guard stops answering pings, and again when it resumes. A guard that does
+    /// not answer would not fence in time.
     void silenceChanged(bool isSilent);
     /// Emitted when the guard has exited. The runner must stop everything at once and exit (G4).
     void lost();
@@ -57,16 +63,21 @@ private:
 
     guard::GuardClient m_client;
     QSocketNotifier m_notifier;
-    const Duration m_fence; ///< The fencing time (D).
+    /// The time allowed for fencing the service (D in docs/RULES.md).
+    const Duration m_fence;
     /// The interval between pings, which is also the time that the guard has to answer.
     const std::chrono::milliseconds m_askInterval;
     guard::KillTimer m_killTimer;
     QTimer m_askTimer;
-    int m_unanswered = 0; ///< Timer intervals that have passed since the unanswered ping.
+    /// The number of ping intervals for which the guard has left the current ping unanswered.
+    int m_unanswered = 0;
+    /// True while a ping is waiting for the guard's answer.
     bool m_isAsked = false;
-    bool m_isActive = false; ///< The guard holds a fence plan.
+    /// True from sending a fence plan to the guard until the service has stopped.
+    bool m_isActive = false;
     bool m_isSuspendable = false;
     bool m_isSilent = false;
+    /// True once lost() has been emitted.
     bool m_isLossTold = false;
 };
 

@@ -23,9 +23,9 @@ std::optional<drivers::Topology> KnownMachines::confirm(drivers::Topology report
             [](const QString &name) { return isName(name); });
     if (!areNamesValid || reported.machines.size() > m_countMax)
         return std::nullopt;
-    // The configuration need not list the ids of other machines, so they are validated by address.
-    // This machine's own address is accepted only with its own id, because the daemon itself could
-    // listen there.
+    // Check the reported master by its address, because the configuration need not list the ids of
+    // the other machines. Accept this machine's own address only together with its own id.
+    // Otherwise a compromised daemon could listen there and pose as the master.
     const bool isKnown
         = reported.master == m_self ? reported.host == m_ownHost : m_hosts.contains(reported.host);
     if (reported.host.isEmpty() || !isKnown) {

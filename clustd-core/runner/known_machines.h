@@ -9,24 +9,25 @@
 
 namespace clustd::runner {
 
-/// The machines in the configuration, against which the runner validates the topology that the
-/// daemon reports. A compromised daemon must not be able to choose the host from which a database
+/// Validates the replication topology that the daemon reports against the machines in the
+/// configuration. This prevents a compromised daemon from choosing the host from which a database
 /// is copied. Thread: any single thread.
 class KnownMachines
 {
 public:
     void load(const config::Config &config);
 
-    /// Returns @p reported, with the master removed if the configuration does not list its host, so
-    /// that no data are copied from it. Returns nothing if a correct daemon cannot have sent it.
+    /// Validates a topology from the daemon and returns it. If the master's host is not in the
+    /// configuration, the master is removed from the result, so that no data are copied from that
+    /// host. Returns nothing if the topology is one that a correct daemon would never send.
     [[nodiscard]] std::optional<drivers::Topology> confirm(drivers::Topology reported) const;
 
 private:
     QString m_self;
     QString m_ownHost;
     QStringList m_hosts; ///< The host addresses of the other machines.
-    /// The largest number of machines that any loaded configuration has listed. After a departure,
-    /// the daemon may report that many until it has reloaded too.
+    /// The largest number of machines that any loaded configuration has listed. The maximum is kept
+    /// because the daemon still reports a departed machine until it has reloaded too.
     qsizetype m_countMax = 1;
 };
 

@@ -1,5 +1,6 @@
-// G9: the part of ServiceControl that suspends and resumes the service. The guard's deadline is
-// lifted only while the service is frozen, and is in force again before the service is thawed.
+// The part of ServiceControl that freezes and resumes the service (rule G9). The guard process
+// waives the lease deadline only while the service is frozen. It enforces the deadline again before
+// the service is thawed.
 
 #include "runner/service_control.h"
 
@@ -11,7 +12,8 @@ void ServiceControl::suspend(Term token)
 {
     if (m_token != token)
         return;
-    // The lease ran out again before the service was thawed.
+    // If the service is still suspended, the lease ran out again before it was thawed. Cancel the
+    // resumption and extend the suspension.
     if (m_suspended) {
         m_suspended->isResuming = false;
         m_suspended->deadline = m_clock.now() + m_config.timing.suspension + m_config.timing.lease;
@@ -20,7 +22,8 @@ void ServiceControl::suspend(Term token)
         return;
     }
     const auto control = std::make_shared<Suspension>();
-    // The daemon ends the suspension first, and the guard only if the daemon does not.
+    // Give the guard a deadline one lease later than the suspension limit. The daemon then normally
+    // ends the suspension, and the guard acts only if the daemon fails to.
     m_suspended = {control, m_clock.now() + m_config.timing.suspension + m_config.timing.lease};
     const auto reportFrozen = [this, control] {
         QMetaObject::invokeMethod(
@@ -55,7 +58,8 @@ void ServiceControl::resume(const election::ServiceCommand &command)
     givePlan(command.token, m_plan);
 }
 
-/// The guard has confirmed every plan, so it has re-armed itself, the fencer and the watchdog.
+/// Thaws the service once the guard has confirmed all fence plans and enough of the lease is left.
+/// The confirmation means that the guard, the fencer and the watchdog are armed again.
 void ServiceControl::thawIfGuarded()
 {
     if (m_suspended && m_suspended->isResuming && m_plans.empty()

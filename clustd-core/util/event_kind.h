@@ -5,8 +5,8 @@
 
 namespace clustd {
 
-/// What happens in a cluster, as election, timeline, log and monitor know it: docs/STATUS.md,
-/// Events. Two kinds may have one name there; the `reason` in the detail then tells them apart.
+/// What happens in a cluster, as election, timeline, log and monitor know it: docs/EVENTS.md.
+/// Two kinds may have one name there; the `reason` in the detail then tells them apart.
 enum class EventKind : std::uint8_t {
     Started,
     DaemonReplaced, ///< Another process goes on as the same incarnation

@@ -17,7 +17,8 @@ ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &kept
     , m_latest{kept.latest(), drivers::runRecordOf(started.drivers, services.scope())}
     , m_driversInForce(started.drivers)
 {
-    // The second parse fails if a file that the configuration names has vanished since the first.
+    // Use the configuration that was parsed at startup. KeptConfig parses the file again, which
+    // fails if a file that it refers to has been deleted in the meantime.
     m_latest.loaded.config = m_latest.loaded.asFarAsRead = started;
 }
 
@@ -62,7 +63,8 @@ ConfigReader::Reading ConfigReader::readFile(const runner::ReadConfig &request,
         answer.faults = loaded.faultText();
         return reading;
     }
-    // An existing conflict is no reason to refuse other changes.
+    // Refuse the file only if it introduces a conflict with another running instance. A conflict
+    // that already exists must not block other changes.
     if (const auto conflict = harmfulConflict(loaded, Against::Running);
         conflict && !harmfulConflict(latest, Against::Running)) {
         answer.faults = conflict->text(loaded.file);
@@ -83,8 +85,9 @@ ConfigReader::Reading ConfigReader::readFile(const runner::ReadConfig &request,
 
 bool ConfigReader::accept(Instant askedAt)
 {
-    // A dry run has no run record, and its drivers were not checked. A read that is under way has
-    // not checked its drivers against those of this candidate.
+    // Accept only the result of the matching request. Refuse the result of a dry run (its runRecord
+    // is empty), because its drivers were not checked. Also refuse while another read is running,
+    // because that read does not check its drivers against the ones accepted here.
     if (!m_candidate || m_candidate->answer.askedAt != askedAt || m_candidate->runRecord.isEmpty()
         || m_isReading)
         return false;

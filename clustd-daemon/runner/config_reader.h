@@ -11,11 +11,12 @@
 
 namespace clustd::daemon {
 
-/// The runner's side of a reload; RemoteConfig is the daemon's.
+/// Reads the configuration file for a reload, in the privileged runner process. RemoteConfig is its
+/// counterpart in the daemon.
 ///
-/// Parsing a configuration reads other files, looks up users and may run programs. The lease passes
-/// through the runner's main thread, so all of that happens on the worker, and the main thread only
-/// uses the results kept here. A file that was read is a candidate until the daemon accepts it.
+/// Parsing a configuration reads other files, looks up users and may run programs. It runs on a
+/// worker thread, because the main thread must keep forwarding lease renewals. A configuration that
+/// has been read is called the *candidate* until the daemon accepts it.
 ///
 /// Thread: the runner's main thread. Owner: the runner.
 class ConfigReader : public QObject
@@ -29,28 +30,34 @@ public:
     ConfigReader(const config::Config &started, const KeptConfig &kept,
         const runner::ServiceControl &services, Worker &worker);
 
-    /// Reads the file and then emits fileRead(). If several requests wait, only the last is served.
+    /// Reads the configuration file on the worker thread and then emits fileRead(). If several
+    /// requests arrive during a read, only the last one is answered.
     void read(const runner::ReadConfig &request);
-    /// Makes the candidate the latest configuration. Returns false unless the candidate was read
-    /// for the request made at @p askedAt.
+    /// Accepts the configuration that was just read, so that latest() returns it.
+    /// @param askedAt the time of the read request, which identifies it. If the configuration was
+    /// read for another request, the function returns false and changes nothing.
     [[nodiscard]] bool accept(Instant askedAt);
-    /// Records that the drivers of the latest configuration are in force.
+    /// Records that the drivers of the last accepted configuration have replaced the previous
+    /// drivers.
     void recordDriversTaken();
 
     /// The configuration that was accepted last, or the one read at startup.
     [[nodiscard]] const config::Loaded &latest() const { return m_latest.loaded; }
-    /// latest(), but with the startup values for all keys that need a restart.
+    /// Returns the configuration that is in effect. This is latest(), except that keys that need a
+    /// restart keep their startup values, and the drivers are the ones now in use.
     [[nodiscard]] config::Config inForce() const;
-    /// The drivers of latest(). Returns nothing if the guard's fence plan cannot hold them together
-    /// with the running drivers.
+    /// Returns the drivers of the last accepted configuration. Returns nothing if they cannot
+    /// replace the running drivers, because the guard's fence plan has no room for both sets.
     [[nodiscard]] std::optional<Drivers> latestDrivers() const;
-    /// drivers::runRecordOf() for the drivers of latest().
+    /// Returns the content of drivers.json for the last accepted configuration. The next run uses
+    /// that file to find this run's processes; see drivers::runRecordOf().
     [[nodiscard]] const QByteArray &runRecord() const { return m_latest.runRecord; }
-    /// The drivers of the candidate configuration, if there is a candidate.
+    /// Returns the drivers of the configuration that was read but not yet accepted, if there is
+    /// one.
     [[nodiscard]] std::optional<Drivers> candidateDrivers() const;
 
 Q_SIGNALS:
-    /// @param loaded has no config if the file has errors
+    /// Emitted when read() has finished. If the file has errors, `loaded.config` is unset.
     void fileRead(const clustd::runner::ReadConfig &request, const clustd::config::Loaded &loaded,
         const clustd::runner::ConfigRead &answer);
 
@@ -61,8 +68,9 @@ private:
         QByteArray runRecord = {};
         runner::ConfigRead answer = {};
     };
-    /// Runs on the worker.
-    /// @param replaced each list of drivers that may be in force when the new ones are taken
+    /// Parses and checks the configuration file. Runs on the worker thread.
+    /// @param replaced all driver lists that the new drivers may have to replace: the current list,
+    /// and an accepted list that is not in use yet
     [[nodiscard]] static Reading readFile(const runner::ReadConfig &request,
         const config::Loaded &latest, const std::vector<Drivers> &replaced,
         const drivers::ProcessScope &scope);
@@ -73,7 +81,8 @@ private:
     const runner::ServiceControl &m_services;
     Worker &m_worker;
     Reading m_latest;
-    /// Differs from latestDrivers() while the change waits for other machines.
+    /// The drivers that are in use. They differ from latestDrivers() while a reloaded change is
+    /// waiting for the other machines.
     Drivers m_driversInForce;
     std::optional<Reading> m_candidate;
     std::optional<runner::ReadConfig> m_nextRequest;

@@ -30,8 +30,8 @@ namespace {
 constexpr int kListenBacklog = 64;
 const QString kGroup = u"clustd"_s;
 
-/// Returns a prefix such as "control-1f2e3d4c-". It is the same for every spelling of the path of
-/// @p file, which need not exist.
+/// Returns the prefix of the socket name for a configuration file, such as "control-1f2e3d4c-". All
+/// paths that lead to the same file give the same prefix. The file need not exist.
 QString socketNamePrefix(const QString &file)
 {
     const QFileInfo info(file);
@@ -62,9 +62,10 @@ private:
     int m_previousGid = -1;
 };
 
-/// Returns the pid of the guard whose runner listens at @p path, or 0 if that guard has exited.
-/// Returns nothing if no process listens, or if the listener is not root, this user or @p
-/// directoryOwner: an untrusted listener could pass off any process as the guard.
+/// Connects to a control socket and returns the pid of that clustd's guard process, or 0 if the
+/// guard has exited. Returns nothing if no process listens. Also returns nothing unless the
+/// listener is root, this user or the directory's owner, because an untrusted listener could name
+/// any process as the guard.
 std::optional<pid_t> guardPidOfSocket(const QString &path, uid_t directoryOwner)
 {
     const Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
@@ -78,8 +79,8 @@ std::optional<pid_t> guardPidOfSocket(const QString &path, uid_t directoryOwner)
     return stat && nameOf(stat->parent) == guard::kGuardName ? stat->parent : 0;
 }
 
-/// The owner of @p folder. For a runtime directory, which only the service manager can create, this
-/// is the unit's user.
+/// Returns the user who owns the directory. For a systemd runtime directory, which only systemd can
+/// create, this is the user that the unit runs as.
 uid_t ownerOf(const QString &folder)
 {
     struct stat info
@@ -112,7 +113,8 @@ void ControlSocket::open(const config::Config &config)
     QFile::remove(m_path); // A runner that was killed leaves its socket behind.
     const GroupOfNewFiles group(runtime.isEmpty() ? QString() : kGroup);
     Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    // Clients cannot connect before listen(), so the permissions are set in time.
+    // Set the permissions between bind() and listen(). No client can connect before listen(), so
+    // there is no race.
     if (link::LocalAddress(m_path).bind(socket.get())
         && ::chmod(QFile::encodeName(m_path).constData(), 0660) == 0
         && ::listen(socket.get(), kListenBacklog) == 0)
@@ -141,7 +143,8 @@ Descriptor ControlSocket::takeFrom(std::vector<Descriptor> &files)
 
 std::optional<ControlSocket::Running> ControlSocket::find(const config::Config &config)
 {
-    // If the user cannot even see the configuration file, assume the packaged unit.
+    // If the configuration file is unknown, for example because this user cannot see it, accept the
+    // control socket of any configuration.
     const QString begin = config.file.isEmpty() ? u"control-"_s : socketNamePrefix(config.file);
     const QString unitRuntimeDirectory = unitsRuntimeDirectory(config.file);
     QStringList folders{

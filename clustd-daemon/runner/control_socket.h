@@ -25,14 +25,15 @@ public:
     ControlSocket(const ControlSocket &) = delete;
     ControlSocket &operator=(const ControlSocket &) = delete;
 
-    /// Creates the socket. Call it once, with the state directory locked. If it fails, commands use
-    /// the network.
+    /// Creates the listening socket. Call it once, with the state directory locked. If creation
+    /// fails, local commands reach the daemon over the network instead.
     void open(const config::Config &config);
     /// The descriptor to pass to the daemon, or -1 if there is no socket.
     [[nodiscard]] int descriptor() const { return m_socket.get(); }
 
-    /// Removes the listening socket from the descriptors that the daemon has inherited, and returns
-    /// it. The result is not open if there is no such socket.
+    /// Finds the listening control socket among the descriptors that the daemon has inherited,
+    /// removes it from the list and returns it. Returns a closed descriptor if there is no such
+    /// socket.
     [[nodiscard]] static Descriptor takeFrom(std::vector<Descriptor> &files);
 
     struct Running
@@ -40,9 +41,9 @@ public:
         QUrl uri; ///< The socket's address, for ControlClient.
         pid_t guard = 0; ///< The guard's process id, or 0 if the guard has exited.
     };
-    /// Finds the clustd that was started with the file of @p config, even if the file has changed
-    /// since. If several use that file, $CLUSTD_ID or the configured id selects one. Returns
-    /// nothing if none runs or this user may not use its socket.
+    /// Finds the running clustd that was started with the path `config.file`, even if that file has
+    /// been edited since. If several were started with that path, $CLUSTD_ID or the configured id
+    /// selects one. Returns nothing if none is running, or if this user may not use its socket.
     [[nodiscard]] static std::optional<Running> find(const config::Config &config);
 
 private:

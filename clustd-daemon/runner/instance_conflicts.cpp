@@ -16,8 +16,9 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// The configurations of all instances except that of @p file. Invalid files are included as far as
-/// they can be read, because such an instance may still run with its previous configuration.
+/// Loads the configurations of the other clustd instances on this machine. An invalid file is
+/// included as far as it can be parsed, because its instance may still be running with an earlier
+/// version.
 std::vector<config::Config> otherInstanceConfigs(const QString &file)
 {
     std::vector<config::Config> others;
@@ -29,8 +30,9 @@ std::vector<config::Config> otherInstanceConfigs(const QString &file)
     return others;
 }
 
-/// False for a file outside the instances' directory. Such a file may be a draft of an instance's
-/// configuration, and would seem to conflict with it.
+/// Returns true if the configuration file is in the directory of clustd instances. A file elsewhere
+/// is not checked for conflicts, because it may be a draft of an instance's file and would seem to
+/// conflict with it.
 bool isInstance(const config::Loaded &loaded)
 {
     return config::Instance::ofFile(loaded.asFarAsRead.file).has_value();

@@ -10,8 +10,9 @@
 
 namespace clustd::daemon {
 
-/// Applies each join or departure once to `cluster.machines` in this machine's configuration file,
-/// and requests a reload. It never changes anything else in the file.
+/// Updates `cluster.machines` in this machine's configuration file when a machine joins or leaves,
+/// and then requests a reload. Each change is applied only once. Nothing else in the file is
+/// changed.
 ///
 /// Thread: the runner's main thread. Lease renewals pass through that thread, so files are read and
 /// written on a worker thread. Owner: the runner. Errors: the alarm `admission-waits`.
@@ -22,13 +23,15 @@ public:
     MachineList(const config::Config &config, const KeptConfig &kept, runner::DaemonLine &line,
         runner::ServicesHost &host);
 
-    /// Handles an admission that the daemon has received. It is ignored unless it is signed and
-    /// new.
+    /// Handles a message from the daemon that a machine has joined or left. The message is ignored
+    /// unless it has a valid signature and is newer than the last one about that machine.
     void admit(const QString &line);
-    /// Applies pending admissions. Call it when a new daemon has started, and after a reload.
+    /// Writes the pending joins and departures to the configuration file. Call it when a new daemon
+    /// has started, and after a reload.
     void follow();
-    /// Adds the admissions, the join notes and the seal to the answer for a joining machine.
-    /// Thread: any. @param known a copy of knownLines()
+    /// Completes the answer to a joining machine. Adds the signed joins and departures, the lines
+    /// that `clustd invite` stored, and a MAC over the answer. Thread: any.
+    /// @param known a copy of knownLines()
     void complete(
         runner::ConfigReadFor &answer, const QString &nonce, const QStringList &known) const;
     [[nodiscard]] const QStringList &knownLines() const { return m_knownLines; }
@@ -37,13 +40,16 @@ private:
     struct Outcome
     {
         QString alarm = {};
-        std::optional<QStringList> known = {}; ///< The known admissions; unset without a join key.
+        /// The newest signed join or departure of each machine. Unset if this machine has no key to
+        /// verify them.
+        std::optional<QStringList> known = {};
         bool isWritten = false;
     };
-    // These two run on the worker thread.
+    // The next two functions run on the worker thread.
     [[nodiscard]] Outcome applyAdmissions(
         const QByteArray &loadedYaml, const QStringList &receivedLines);
-    /// Replaces the file with @p wantedYaml. Returns the reason for a failure, or an empty string.
+    /// Replaces the configuration file with `wantedYaml`, unless it was edited since it was loaded.
+    /// Returns the reason for a failure, or an empty string.
     [[nodiscard]] QString writeConfigFile(
         const QByteArray &loadedYaml, const QByteArray &wantedYaml);
 
@@ -53,15 +59,21 @@ private:
     const KeptConfig &m_kept;
     runner::DaemonLine &m_line;
     runner::ServicesHost &m_host;
-    QStringList m_pendingLines; ///< Admissions from the daemon that are not yet processed.
-    QStringList m_knownLines; ///< The latest admission of each machine, stored or pending.
+    /// Signed joins and departures that the daemon has forwarded and that are not yet processed.
+    QStringList m_pendingLines;
+    /// The newest signed join or departure of each machine, whether or not it has been applied.
+    QStringList m_knownLines;
     bool m_isBusy = false;
-    bool m_isRerunDue = false; ///< follow() was called while the worker was busy.
-    // Only the worker thread uses these two.
-    runner::Admissions m_receivedAdmissions; ///< All that were verified since the runner started.
-    QByteArray m_writtenYaml; ///< The content last written, which may not be reloaded yet.
+    /// True if follow() must run again, because it was called while the worker thread was busy.
+    bool m_isRerunDue = false;
+    // Only the worker thread uses the next two members.
+    /// The valid joins and departures that have been received since the runner started.
+    runner::Admissions m_receivedAdmissions;
+    /// The text that this class last wrote to the configuration file. It may not be reloaded yet.
+    QByteArray m_writtenYaml;
     QObject m_receiver;
-    /// Declared last, so that it is joined before other members are destroyed.
+    /// Runs the file operations. It is the last member, so that its destructor waits for a running
+    /// job before the other members are destroyed.
     QThreadPool m_thread;
 };
 

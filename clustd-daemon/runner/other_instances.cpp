@@ -20,8 +20,8 @@ namespace {
 constexpr auto kAvoidedPollInterval = 2s;
 constexpr auto kInstanceListInterval = 30s;
 constexpr auto kInstanceQueryTimeout = 1s;
-/// Limits the size of answers: this process is root, and the other daemon is exposed to the
-/// network.
+/// The maximum size of an answer from another instance. The limit protects this process, which runs
+/// as root, from a daemon that was compromised over the network.
 constexpr quint32 kInstanceAnswerBytesMax = 1024 * 1024;
 
 } // namespace
@@ -109,7 +109,8 @@ void OtherInstances::Survey::listInstances()
     }
 }
 
-/// Reads `cluster.avoid` from the files of the avoided instances, transitively.
+/// Works out which instances this one must avoid. Reads `cluster.avoid` from the files of the
+/// instances that this one names, then from the files that those name, and so on.
 void OtherInstances::Survey::readAvoidance()
 {
     const QString self = QFileInfo(file).completeBaseName();
@@ -154,7 +155,8 @@ void OtherInstances::queryInstance(const QString &name)
             m_masterOf.insert(name);
         else
             m_masterOf.remove(name);
-        // The next survey reconnects. Delete the client later, because this is its callback.
+        // Drop the connection after a failed request; the next poll reconnects. Use deleteLater(),
+        // because this code runs in the client's own callback.
         if (!answer)
             std::exchange(m_clients[name], nullptr).release()->deleteLater();
         weigh();

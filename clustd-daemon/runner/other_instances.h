@@ -17,9 +17,9 @@
 
 namespace clustd::daemon {
 
-/// Tracks the other clustd instances on this machine (config::Instance), and asks those that
-/// `cluster.avoid` names, through their control sockets, whether they are master. The results are
-/// sent to the daemon, which can open neither the files nor the sockets.
+/// Tracks the other clustd instances on this machine (config::Instance). It asks each instance
+/// named in `cluster.avoid`, through its control socket, whether it is master. The results are sent
+/// to the daemon, which lacks the privileges to open those sockets and configuration files.
 ///
 /// Thread: the runner's main thread; files are read on the worker. Owner: the runner. Errors: an
 /// instance that does not answer is assumed not to be master.
@@ -31,12 +31,15 @@ public:
     /// @param host reports whether this instance is master
     OtherInstances(runner::DaemonLine &line, const runner::ServicesHost &host, Worker &worker);
 
-    /// To be called at the start and after each reload.
+    /// Applies the configuration and looks for the other instances again. Call it at startup and
+    /// after each reload.
     void follow(const config::Config &config);
-    /// Sends the current state to the daemon. Call it when a new daemon has started.
+    /// Sends the daemon what is known about the other instances. Call it when a new daemon has
+    /// started.
     void tell();
-    /// Recomputes whether this machine should be the last choice for master, and reports a change.
-    /// Call it when this instance becomes master or steps down.
+    /// Recomputes whether this machine should be the last choice for master, which is the case
+    /// while an instance that it avoids is master here. A change is sent to the daemon. Call it
+    /// when this instance becomes master or steps down.
     void weigh();
 
 private:
@@ -47,13 +50,18 @@ private:
         config::AntiAffinitySettings own;
         /// The modification time of the configuration directory when its files were last read.
         std::optional<QDateTime> listedAt = {};
-        QStringList avoided = {}; ///< See config::AntiAffinity::avoidedInstances().
-        QStringList takingPrecedence = {}; ///< See config::AntiAffinity::givesWayTo().
+        /// The instances that should not be master on the same machine as this instance. See
+        /// config::AntiAffinity::avoidedInstances().
+        QStringList avoided = {};
+        /// The instances for which this instance gives way if both are master on one machine. See
+        /// config::AntiAffinity::givesWayTo().
+        QStringList takingPrecedence = {};
         QMap<QString, QString> addresses = {}; ///< The URI of each other instance, by name.
-        /// The control sockets of avoided instances that are running but not yet connected.
+        /// The control sockets to connect to, by instance name. Lists the running instances in
+        /// `avoided` that have no connection yet.
         QMap<QString, QUrl> sockets = {};
 
-        // These functions block, and run on the worker.
+        // The next three functions read files, so they run on the worker thread.
         void update(const QStringList &connected);
         void listInstances();
         void readAvoidance();
@@ -67,11 +75,15 @@ private:
     const runner::ServicesHost &m_host;
     Worker &m_worker;
     Survey m_survey;
-    quint64 m_reloads = 0; ///< Counts reloads, so that outdated surveys can be discarded.
+    /// Counts the reloads, so that a result that the worker computed before a reload can be
+    /// discarded.
+    quint64 m_reloads = 0;
     QTimer m_surveyTimer;
-    /// The connections to avoided instances, by name.
+    /// The connections to the instances that `cluster.avoid` keeps apart from this one, by name.
     std::map<QString, std::unique_ptr<control::ControlClient>> m_clients;
-    QSet<QString> m_masterOf; ///< The avoided instances that are master on this machine.
+    /// The instances that `cluster.avoid` keeps apart from this one and that are now master on this
+    /// machine.
+    QSet<QString> m_masterOf;
     runner::Instances m_reported;
 };
 

@@ -13,7 +13,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Together with the preflight check of new drivers, this fits into the 8 s that commands wait.
+/// The time that the runner has to read the configuration file. This time plus the preflight check
+/// of new drivers must fit into the 8 s for which a command waits.
 constexpr std::chrono::seconds kConfigReadTimeout{4};
 
 } // namespace
@@ -109,7 +110,7 @@ void RemoteConfig::onRenewed(const runner::FilesRenewed &renewed)
         });
 }
 
-/// Does nothing if the request has timed out meanwhile.
+/// Passes the result to the caller of read(). Does nothing if the request has already timed out.
 void RemoteConfig::finish(Instant askedAt, const Result<node::FreshConfig> &result)
 {
     if (!m_request || m_request->askedAt != askedAt)

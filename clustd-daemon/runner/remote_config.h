@@ -11,7 +11,8 @@
 
 namespace clustd::daemon {
 
-/// The daemon's side of a reload; ConfigReader is the runner's. It never waits for the runner, and
+/// Asks the runner process to read the configuration file, which the unprivileged daemon cannot
+/// open. ConfigReader is its counterpart in the runner. This class never blocks on the runner, and
 /// parses on a worker thread, so that the main thread keeps sending heartbeats.
 ///
 /// Thread: the daemon's main thread. Owner: the daemon.
@@ -21,14 +22,17 @@ class RemoteConfig : public QObject
 public:
     using HandoutHandler = std::function<void(const node::Handout &)>;
 
-    /// @param line outlives this object
-    /// @param file names the configuration in messages
+    /// @param line the connection to the runner; it must outlive this object
+    /// @param file the path of the configuration file, used only in messages
     RemoteConfig(runner::RunnerLine &line, QString file);
 
+    /// Requests the configuration file from the runner, and calls `then` with the parsed result.
     /// Implements node::Setup::reread. Errors: Config; System if reading takes too long.
-    /// @param services learns whether it may take the drivers when the configuration is accepted
+    /// @param services is told whether the new drivers may be used, once the configuration is
+    /// accepted
     void read(bool isDryRun, runner::RemoteServices &services, node::FreshConfig::Handler then);
-    /// Implements node::Setup::handout. The handout is empty if reading takes too long.
+    /// Requests the configuration for a joining machine from the runner, and calls `then` with it.
+    /// The result is empty if reading takes too long. Implements node::Setup::handout.
     void readFor(const config::Host &host, const QString &nonce, HandoutHandler then);
 
 Q_SIGNALS:

@@ -14,9 +14,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Short enough that a lease survives the change of a password.
+/// How often the files are checked for changes. The interval is short, so that a changed password
+/// is picked up before the lease runs out.
 constexpr auto kRenewalPollInterval = 1s;
-/// Reads may fail briefly, because a certificate and its key are not replaced at the same instant.
+/// The number of failed reads after which changed files count as invalid. A few failures are
+/// normal, because a certificate and its key are not replaced at the same instant.
 constexpr int kReadFailuresMax = 10;
 constexpr qint64 kCertificateCheckIntervalSeconds = 3600;
 const QString kConfigInvalidAlarm = u"config-invalid"_s;
@@ -53,11 +55,14 @@ RenewedFiles::RenewedFiles(
 void RenewedFiles::follow(const config::Config &config)
 {
     ++m_reloads;
-    // The daemon may apply an earlier FilesRenewed after the reload. This message corrects that.
+    // If renewed files were sent before this reload, send the current content again. The daemon
+    // might otherwise apply the older message after the reload and keep outdated files.
     if (std::exchange(m_hasRenewed, false))
         m_line.say(runner::FilesRenewed{m_kept.content()});
     m_files = config.renewed;
-    m_stamp.clear(); // A file may have been renewed since the configuration was read.
+    // Force the next poll to read the files, because one may have been renewed since the
+    // configuration was read.
+    m_stamp.clear();
     m_failures = 0;
     if (m_files.isEmpty())
         m_pollTimer.stop();

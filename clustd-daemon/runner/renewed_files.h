@@ -28,7 +28,8 @@ public:
     RenewedFiles(const KeptConfig &kept, runner::DaemonLine &line, runner::ServicesHost &host,
         Worker &worker);
 
-    /// To be called at the start and after each reload.
+    /// Starts watching the files that the configuration names. Call it at startup and after each
+    /// reload.
     void follow(const config::Config &config);
 
 private:
@@ -40,13 +41,17 @@ private:
     runner::DaemonLine &m_line;
     runner::ServicesHost &m_host;
     Worker &m_worker;
-    quint64 m_reloads = 0; ///< Counts reloads, so that outdated results can be discarded.
+    /// Counts the reloads, so that files that were read before a reload can be discarded.
+    quint64 m_reloads = 0;
     bool m_isReading = false;
-    bool m_hasRenewed = false; ///< FilesRenewed was sent since the last reload
+    /// True if renewed files have been sent to the daemon since the last reload.
+    bool m_hasRenewed = false;
     QList<yaml::RenewedFile> m_files;
-    QByteArray m_stamp; ///< The stampOf() the files when they were last read.
+    /// A fingerprint of the files' metadata when they were last read, used to detect changes.
+    QByteArray m_stamp;
     int m_failures = 0; ///< Failed attempts to read the files since they changed.
-    bool m_isRefused = false; ///< The files are invalid, so their previous content stays in use.
+    /// True if the changed files are invalid, so that their previous content stays in use.
+    bool m_isRefused = false;
     QDateTime m_checkedAt; ///< When the certificates' expiry was last checked.
     QTimer m_pollTimer;
 };

@@ -8,7 +8,8 @@
 
 namespace clustd::daemon {
 
-/// Runs blocking jobs, one at a time and in order, off a thread that the lease depends on.
+/// Runs blocking jobs on a separate thread, one at a time and in order. This keeps the calling
+/// thread free to renew the lease.
 ///
 /// Thread: the one that created it, with an event loop. The worker thread ends when it is idle.
 class Worker
@@ -19,7 +20,8 @@ public:
         m_state->pool.setMaxThreadCount(1);
         m_state->pool.setExpiryTimeout(kIdleTimeoutMs);
     }
-    /// Abandons a job that hangs, so that the process can still stop its services and exit.
+    /// Drops the queued jobs and waits briefly for the running one. A job that hangs is abandoned,
+    /// so that the process can still stop its services and exit.
     ~Worker()
     {
         m_state->pool.clear();
@@ -29,8 +31,8 @@ public:
     Worker(const Worker &) = delete;
     Worker &operator=(const Worker &) = delete;
 
-    /// Calls @p job on the worker thread, then @p then with its result from the event loop. What
-    /// the job captures by reference must be destroyed after this worker.
+    /// Runs `job` on the worker thread. Its result is then passed to `then` in the event loop of
+    /// the calling thread. Objects that the job captures by reference must outlive this worker.
     template <typename Job, typename Then> void run(Job job, Then then)
     {
         m_state->pool.start([receiver = &m_state->receiver, job, then] {

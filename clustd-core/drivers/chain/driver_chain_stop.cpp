@@ -48,8 +48,8 @@ void DriverChain::restart(const QStringList &names, const QString &reason)
     beginRestart(reason, needsRestart);
 }
 
-/// Ends the activation of @p token. Returns false, after emitting stopped(), if that activation has
-/// nothing left to stop.
+/// Ends the period in which the drivers run under the given fencing token. If there is nothing left
+/// to stop for that token, emits stopped() and returns false.
 bool DriverChain::isToStopFor(Term token)
 {
     if (m_up && m_up->token <= token)
@@ -66,8 +66,8 @@ bool DriverChain::isToStopFor(Term token)
     return false;
 }
 
-/// When the tenure ends, clears the failures of drivers that failed to start and have since
-/// stopped.
+/// Marks drivers as healthy again if their start failed and they have since been stopped. This
+/// happens when this machine stops being master.
 void DriverChain::forgetFailures()
 {
     endRestart();
@@ -118,7 +118,8 @@ void DriverChain::cleanUp()
         return;
     }
     if (m_descent) {
-        // A clean-up that is already running answers this request too.
+        // If a clean-up is already running, its result answers this request too, so no second one
+        // is scheduled.
         m_wantsClean = m_wantsClean || m_descent->kind != DescentKind::CleanUp;
         return;
     }
@@ -160,7 +161,8 @@ void DriverChain::beginDescent(const QString &reason, const QList<Term> &tokens,
     interrupt();
 }
 
-/// Stops the drivers that @p isMeant selects, in order to restart them. The others keep running.
+/// Stops the drivers for which `isMeant` returns true, in order to restart them. The other drivers
+/// keep running.
 void DriverChain::beginRestart(
     const QString &reason, const std::function<bool(const ManagedDriver &)> &isMeant)
 {
@@ -208,7 +210,8 @@ void DriverChain::interrupt()
     if (!m_busy) {
         advance();
     } else if (m_busy->part != Part::None && (m_action == Action::Start || m_descent->isForced)) {
-        // Abort a start. A stop in progress is aborted only for fencing.
+        // Abort the driver's current action. A start is always aborted, but a graceful stop is
+        // aborted only when the driver must be fenced.
         m_isCut = true;
         m_busy->cutShort();
     }
@@ -232,8 +235,8 @@ void DriverChain::advanceDown()
             finishDescent();
         return;
     }
-    // Fence the failed drivers again: a stop command may succeed only after later drivers in the
-    // sequence have stopped.
+    // Try once more to fence the drivers that failed to stop. Their stop commands may succeed now
+    // that the remaining drivers have stopped.
     m_descent->failures.clear();
     for (ManagedDriver *driver : drivers()) {
         if (driver->isActive())
@@ -253,8 +256,9 @@ QList<FoundProcess> DriverChain::straysOfRole() const
     return strays;
 }
 
-/// Kills processes that belong to no driver. This is done last, because they cannot be told from a
-/// driver's own processes while one runs. Returns true if the retry timer will check again.
+/// Kills leftover processes that belong to no driver. This is the last step of a stop, because
+/// while a driver runs, its processes look the same as leftovers. Returns true if the retry timer
+/// will check again.
 bool DriverChain::killStrays()
 {
     if (m_descent->kind != DescentKind::Ordinary || m_up)
@@ -395,7 +399,8 @@ void DriverChain::finishDescent()
     }
     if (!isDown && m_up) {
         const Term token = m_up->token;
-        // Do not start a driver that is still running. restart() stops it first.
+        // Keep the chain from starting drivers that failed to stop and may still be running.
+        // restart() stops such a driver before it starts it.
         for (ManagedDriver *driver : stuck) {
             driver->recordBlockedStart();
             m_isHalted = m_isHalted || driver->isVital();

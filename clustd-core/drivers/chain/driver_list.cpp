@@ -68,7 +68,8 @@ bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &
         });
 }
 
-/// The drivers configured for @p place, except those that another place has not released yet.
+/// Returns the configured drivers of one `run_on` group. A driver whose `run_on` has changed is
+/// left out until its old group has deleted it.
 std::vector<DriverConfig> DriverList::configuredAt(RunOn place) const
 {
     std::vector<DriverConfig> result;
@@ -94,7 +95,8 @@ bool DriverList::isChangeDue(RunOn place) const
 bool DriverList::change(RunOn place)
 {
     std::vector<DriverConfig> added;
-    // True if the added driver replaces one that has just stopped.
+    // One flag for each added driver: true if it replaces a driver that has just stopped, so that
+    // its service cannot be running.
     std::vector<bool> isKnownStopped;
     for (const DriverConfig &configured : configuredAt(place)) {
         ManagedDriver *existing = find(configured.name);

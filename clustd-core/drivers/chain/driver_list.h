@@ -11,9 +11,10 @@
 
 namespace clustd::drivers {
 
-/// This machine's drivers in configuration order, and the configuration that they are to follow.
-/// Each driver belongs to one *place* (RunOn): the master, the other machines, or all machines. A
-/// promotable driver belongs to the master's place while this machine is master.
+/// Owns this machine's drivers, in configuration order, and applies reloaded configurations to
+/// them. The drivers are grouped by *place*, which is their `run_on` value: the master, the other
+/// machines, or all machines. A promotable driver, such as a database, is in the master's group
+/// while this machine is master, and otherwise in the group for all machines.
 ///
 /// Thread: the driver thread. Owner: MachineDrivers.
 class DriverList : public QObject
@@ -29,21 +30,25 @@ public:
     [[nodiscard]] std::vector<ManagedDriver *> at(RunOn place) const;
     [[nodiscard]] RunOn placeOf(const DriverConfig &driver) const;
     [[nodiscard]] const ProcessScope &scope() const { return m_scope; }
+    /// Records whether this machine is master, which decides the group of the promotable drivers.
     void moveRole(bool isHere) { m_isRoleHere = isHere; }
     [[nodiscard]] bool isRoleHere() const { return m_isRoleHere; }
 
-    /// Sets the new configuration, which change() then applies to each place. Returns true if a
-    /// driver must be started for the first time or restarted.
+    /// Stores a reloaded driver configuration. The drivers change only when change() is called for
+    /// their group. Returns true if a driver must be started for the first time or restarted.
     bool setFile(std::vector<DriverConfig> drivers, const ProcessScope &scope);
-    /// True if the drivers at @p place differ from the configuration.
+    /// Returns true if the drivers of the given `run_on` group differ from the stored
+    /// configuration, so that change() must be called.
     [[nodiscard]] bool isChangeDue(RunOn place) const;
-    /// Deletes the drivers that were removed from @p place, which must be inactive, and creates the
-    /// added ones. Drivers that keep running (driver_changes.h) only get their new settings.
+    /// Applies the stored configuration to one `run_on` group. Deletes the removed drivers, which
+    /// must be inactive, and creates the added ones. Drivers that keep running (see
+    /// driver_changes.h) only get their new settings.
     /// Returns true if the service of an added driver may already be running.
     bool change(RunOn place);
 
-    /// Builds a fence plan (see fencePlanOf()) that covers the existing drivers, the newly
-    /// configured ones, and the processes that run now.
+    /// Builds the fence plan: the steps with which the guard process stops the service by force.
+    /// The plan covers the existing drivers, the newly configured drivers and the processes that
+    /// run now. See fencePlanOf().
     [[nodiscard]] Result<guard::FencePlan> fencePlan(const Activation &activation) const;
 
 Q_SIGNALS:

@@ -21,8 +21,9 @@ namespace {
 constexpr qsizetype kRunRecordBytesMax = qsizetype{1024} * 1024;
 constexpr int kKillRoundsMax = 100; ///< Processes may fork while they are being killed.
 
-/// Identifies a driver by its type and first exclusive resource, regardless of its name. Empty if
-/// it has no such resource.
+/// Returns a key that identifies a driver even after it is renamed. The key consists of the
+/// driver's type and its first exclusive resource, such as a data directory. It is empty if there
+/// is no such resource.
 QString identityOf(const DriverConfig &driver)
 {
     const QList<ExclusiveResource> resources = driver.type->owned(driver.own);
@@ -60,7 +61,9 @@ QByteArray runRecordOf(const std::vector<DriverConfig> &drivers, const ProcessSc
 void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessScope &scope)
 {
     ProcessScope former = scope;
-    former.salt.clear(); // If there is no record, assume a release that used no salt.
+    // If the previous run left no drivers.json, assume that it was an older release, which used no
+    // salt.
+    former.salt.clear();
     const auto text = readTrustedFile(
         scope.place + u'/' + QLatin1StringView(kRunRecordName), kRunRecordBytesMax);
     const QJsonObject record

@@ -5,22 +5,27 @@
 
 #include <vector>
 
-/// A driver's processes and notes are identified by the names of the cluster, the machine, the
-/// state directory and the driver. These names may be edited before the next start, so each run
-/// stores a record of the names that it used.
+/// Functions that clean up after the previous run of clustd.
+/// A driver finds its processes and its state files (DriverNote) by the names of the cluster, the
+/// machine, the state directory and the driver. An operator may edit these names between two runs.
+/// Each run therefore writes the names that it uses to a file, the *run record*.
 /// Thread: any, before the drivers are created.
 namespace clustd::drivers {
 
-inline constexpr auto kRunRecordName = "drivers.json"; ///< A file in the state directory.
+/// The name of the file, in the state directory, that lists the drivers of the last run.
+inline constexpr auto kRunRecordName = "drivers.json";
 
+/// Returns the content of the file that tells the next run which driver names this run used.
 [[nodiscard]] QByteArray runRecordOf(
     const std::vector<DriverConfig> &drivers, const ProcessScope &scope);
 
-/// Reads the previous run's record from ProcessScope::place. Kills the processes that none of @p
-/// drivers would recognise as its own, and transfers the notes of renamed drivers.
+/// Cleans up after the previous run of clustd, using the list of drivers that it left in the state
+/// directory. Kills leftover processes that no configured driver would recognise as its own. Moves
+/// the state files of renamed drivers to their new names.
 void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessScope &scope);
 
-/// Moves the notes of @p former to @p fresh if both manage the same resource, such as a database.
+/// Hands the state files (DriverNote) of a removed driver to an added driver. Does nothing unless
+/// both drivers manage the same resource, such as a database.
 void transferNotes(
     const DriverConfig &former, const DriverConfig &fresh, const ProcessScope &scope);
 

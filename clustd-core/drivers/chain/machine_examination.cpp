@@ -16,7 +16,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration kPreflightIntervalMin = 10s;
-/// The interval is this multiple of the duration of a check, because checks may run costly scripts.
+/// The interval between preflight checks is the duration of the last check times this factor. This
+/// limits the load, because checks may run costly scripts.
 constexpr int kPreflightIntervalFactor = 500;
 constexpr Duration kPreflightIntervalMax = 60s;
 constexpr std::chrono::milliseconds kPreflightRecheckDelay = 3s;
@@ -87,7 +88,8 @@ void MachineExamination::setServing(bool isServing)
     if (isServing)
         m_nextCheckTimer.stop();
     else
-        // The delay avoids a check while the process is shutting down.
+        // Resume the preflight checks after a delay, so that none starts if the service stopped
+        // because clustd is shutting down.
         m_nextCheckTimer.start(kPreflightRecheckDelay);
 }
 
@@ -98,7 +100,9 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
         [this](const DriverConfig &driver) {
             return std::none_of(
                 m_drivers.begin(), m_drivers.end(), [&driver](const DriverConfig &old) {
-                    // A driver without processes applies its new settings while it runs.
+                    // Skip an existing driver that keeps running. The exception is a driver without
+                    // processes, such as a virtual IP, whose settings have changed: it applies them
+                    // without a restart.
                     return goesOn(old, driver)
                         && (driver.type->hasProcesses() || old.own == driver.own);
                 });

@@ -18,17 +18,20 @@ namespace clustd::drivers {
 struct Lacking
 {
     QString what; ///< The faults and their remedies; empty if none was found.
-    bool isSilence = false; ///< Every fault is only a query that got no answer.
+    /// True if every fault is only a query that got no answer, for example from a busy systemd.
+    bool isSilence = false;
 };
-/// Runs the preflight checks of @p drivers, which may take seconds. Ignores uncertain findings
-/// about shell commands, files that an earlier driver may mount, and drivers with `on_failure:
-/// ignore`.
-/// @param mayOthersStop true if running drivers will stop and free their ports before these start
+/// Runs the drivers' preflight checks and returns what this machine lacks to start them. This may
+/// take seconds. The result leaves out:
+/// - uncertain faults, such as a guess about a shell command;
+/// - missing files that an earlier driver may mount;
+/// - faults of drivers with `on_failure: ignore`.
+/// @param mayOthersStop true if running drivers will first stop and free their ports
 [[nodiscard]] Lacking lackingFor(const std::vector<DriverConfig> &drivers,
     const ProcessScope &scope, bool mayOthersStop = false);
 
-/// The delay until the next preflight check, after one that lasted @p took. Slow checks run less
-/// often, to limit their load. After a fault the delay is always the minimum.
+/// Returns the delay until the next preflight check. The longer the last check took, the longer the
+/// delay, which limits the load. After a fault the delay is always the minimum.
 [[nodiscard]] Duration pauseAfter(bool hasFault, Duration took);
 
 /// Periodically checks, on a worker thread, whether this machine could run the service.
@@ -41,20 +44,24 @@ class MachineExamination : public QObject
 {
     Q_OBJECT
 public:
-    /// @param additionalCheck returns faults that do not concern the drivers; must not block
+    /// @param additionalCheck an extra check for faults that do not concern the drivers. It returns
+    /// the fault's text or an empty string, and must not block.
     MachineExamination(std::vector<DriverConfig> drivers, ProcessScope scope,
         std::function<QString()> additionalCheck = {}, QObject *parent = nullptr);
 
-    /// Replaces the drivers and checks them immediately, unless the service runs here.
+    /// Replaces the list of drivers to check. Starts a preflight check at once, unless the service
+    /// is running on this machine.
     void setDrivers(const std::vector<DriverConfig> &drivers);
-    /// Preflight checks are skipped while the service runs here, and resume shortly after it stops.
+    /// Records whether the service is running on this machine. Preflight checks are skipped while
+    /// it runs, and resume shortly after it stops.
     void setServing(bool isServing);
-    /// Checks those of @p drivers that a reload would start or give other addresses, and then emits
-    /// freshExamined().
+    /// Runs the preflight checks for a new configuration, and emits freshExamined() with the
+    /// result. Only the drivers that the reload would start, or give other addresses, are checked.
     void examineFresh(const std::vector<DriverConfig> &drivers);
 
 Q_SIGNALS:
-    /// Emitted with the faults (see lackingFor()) after the first check, and whenever they change.
+    /// Emitted after the first preflight check, and whenever the result changes. The argument
+    /// describes what this machine is missing, and is empty if the check passed.
     void examined(const QString &lacks);
     void freshExamined(const QString &lacks);
 
@@ -67,13 +74,17 @@ private:
     std::vector<DriverConfig> m_drivers;
     const ProcessScope m_scope;
     const std::function<QString()> m_additionalCheck;
-    PendingAction m_pendingCheck; ///< Discards the results of all but the latest check.
+    /// Tracks the running preflight check, so that the results of older checks are discarded.
+    PendingAction m_pendingCheck;
     bool m_isServing = false;
-    bool m_isFaultUnconfirmed = false; ///< The last check found a new fault.
-    int m_unansweredChecks = 0; ///< Consecutive checks that got no answer.
+    /// True if the last preflight check found a new fault, which a second check must confirm.
+    bool m_isFaultUnconfirmed = false;
+    /// The number of consecutive preflight checks that failed only because a query got no answer.
+    int m_unansweredChecks = 0;
     std::optional<QString> m_reportedFaults;
     QTimer m_nextCheckTimer;
-    /// Declared last, so that it is joined before other members are destroyed.
+    /// Runs the checks. It is the last member, so that its destructor waits for a running check
+    /// before the other members are destroyed.
     QThreadPool m_thread;
 };
 

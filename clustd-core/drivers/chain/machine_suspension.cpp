@@ -28,7 +28,8 @@ void MachineDrivers::reportSuspendable()
     const Result<QList<QByteArray>> cgroups = cgroupsOfService();
     if (std::exchange(m_isSuspendable, cgroups.has_value()) != cgroups.has_value())
         say(SuspendableChanged{m_isSuspendable});
-    // `clustd check` names the obstacles that lie in the configuration.
+    // An obstacle to suspension is expected if the configuration causes it, because `clustd check`
+    // already reports those.
     const bool isUnexpected
         = !cgroups && cgroups.error().code == ErrorCode::System && chain(RunOn::Master).isWorking();
     if (isUnexpected
@@ -47,7 +48,8 @@ void MachineDrivers::suspend(Suspension &suspension, Term token, Duration fenceT
         = cgroups ? suspension.run(activeDrivers(), *cgroups, onSuspended) : fail(cgroups.error());
     if (end && *end == Suspension::End::Resume)
         return;
-    // Fence synchronously: every driver must know before the next event that the service is ending.
+    // Fence the killed service now, not from the event loop. Every driver must know that the
+    // service is ending before it handles another event.
     fence(token, end ? u"the suspension has ended"_s : u"the suspension has failed"_s, fenceTime);
     if (!end)
         say(SuspensionFailed{end.error().text().toStdString()});

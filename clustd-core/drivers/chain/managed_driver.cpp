@@ -68,7 +68,8 @@ void ManagedDriver::updateHealthCheck()
     connect(m_health.get(), &HealthCheck::turnedUnhealthy, this,
         [this](const QString &why, Duration took, const QString &output) {
             reportEvent(u"driver-failed"_s, Action::Check, why, output, took);
-            // Report the failure even if one was reported before a restart.
+            // Clear the flag, so that setHealth() reports this failure even if it reported one
+            // before the driver was restarted.
             m_isFailureReported = false;
             setHealth(false, why, output);
         });
@@ -293,7 +294,8 @@ void ManagedDriver::changeSides(bool isOwnedByMasterChain)
     if (m_health)
         m_health->end();
     m_driver->cutShort(); // A health check may be in progress.
-    // In the master's chain, a running service counts as active only once it is promoted.
+    // When this machine becomes master, the running service counts as inactive until it has been
+    // promoted.
     m_isActive = !isOwnedByMasterChain;
     m_isStateUnknown = true;
     m_wasStartTried = m_hasPassedCheck = m_isFailureReported = false;
@@ -352,7 +354,9 @@ void ManagedDriver::noteNotStarted(const Outcome &outcome)
     reportEvent(u"driver-failed"_s, Action::Start, outcome.why, outcome.output);
     if (m_isLeaving)
         return;
-    m_isFailureReported = true; // DriverChain::startFailed() reports the failure.
+    // Keep setHealth() from emitting unhealthy(), because DriverChain::startFailed() reports this
+    // failure.
+    m_isFailureReported = true;
     setHealth(false, outcome.why, outcome.output);
 }
 
@@ -372,8 +376,8 @@ void ManagedDriver::recordStopped(bool isRestart)
 {
     m_isNew = false;
     const bool wasActive = std::exchange(m_isActive, false);
-    // After a failed stop command the state stays unknown, so the next clean-up runs the command
-    // again.
+    // If the stop command failed, treat the service's state as unknown. The next clean-up then runs
+    // the command again.
     m_isStateUnknown = !m_lastStopError.isEmpty();
     m_wasStartTried = false;
     setPhase(Phase::Stopped, isRestart ? m_detail : QString(), isRestart ? m_output : QString());

@@ -24,7 +24,7 @@ class ManagedDriver : public QObject
     Q_OBJECT
 public:
     enum class Action { Start, Stop, Fence, Check, Sweep };
-    /// The driver's part in the stop sequence that its chain is running.
+    /// The progress of this driver while its DriverChain is stopping drivers one by one.
     enum class Part {
         None, ///< The driver is not affected and keeps running.
         ToStop,
@@ -37,7 +37,8 @@ public:
     [[nodiscard]] const DriverConfig &config() const { return m_driver->config(); }
     [[nodiscard]] QString name() const { return config().name; }
     [[nodiscard]] Driver &driver() const { return *m_driver; }
-    /// True if a failure of this driver causes a handover. Later drivers depend on such a driver.
+    /// Returns true if a failure of this driver moves the service to another machine (`on_failure:
+    /// handover`). The drivers after it in the configuration depend on it.
     [[nodiscard]] bool isVital() const { return config().onFailure == OnFailure::Handover; }
     [[nodiscard]] control::DriverRow row() const;
     [[nodiscard]] Phase phase() const { return m_phase; }
@@ -45,11 +46,14 @@ public:
     [[nodiscard]] bool isActive() const { return m_isActive; }
     /// True if a reload added the driver and its service may already be running.
     [[nodiscard]] bool isNew() const { return m_isNew; }
-    /// True if it is not yet known whether a previous run left the service running.
+    /// Returns true if it is not yet known whether a previous run of clustd left the driver's
+    /// service running.
     [[nodiscard]] bool isUnknown() const { return m_isStateUnknown; }
-    /// True if a service that already runs is left alone until this driver's start adopts it.
+    /// Returns true if a service that is already running must not be stopped, because the driver's
+    /// next start will adopt it.
     [[nodiscard]] bool isTakenOver() const { return m_isTakenOver; }
-    /// True if starting the driver was attempted in the current activation.
+    /// Returns true if a start of the driver has been attempted since the driver last stopped or
+    /// moved to another chain.
     [[nodiscard]] bool isTried() const { return m_wasStartTried; }
     [[nodiscard]] bool isFailureTold() const { return m_isFailureReported; }
     [[nodiscard]] bool hasCheck() const { return m_health != nullptr; }
@@ -58,11 +62,12 @@ public:
     [[nodiscard]] bool isWorking() const;
     /// The error of the most recent stop or fence attempt; empty if that attempt succeeded.
     [[nodiscard]] const QString &lastStopError() const { return m_lastStopError; }
-    /// The error of the last failed attempt in the chain's current stop sequence; empty if none
-    /// failed.
+    /// The most recent error while the chain has been stopping this driver; empty if there was
+    /// none. Unlike lastStopError(), it is kept when a later attempt succeeds.
     [[nodiscard]] const QString &currentStopError() const { return m_currentStopError; }
 
-    /// True if a reload has removed or replaced this driver. Its failures then cause no handover.
+    /// Returns true if a reload has removed or replaced this driver. A failure of such a driver no
+    /// longer causes a failover.
     [[nodiscard]] bool isLeaving() const { return m_isLeaving; }
     void setLeaving(bool isLeaving) { m_isLeaving = isLeaving; }
     /// Applies reloaded settings that need no restart, such as timeouts, the check and limits.
@@ -70,28 +75,33 @@ public:
     /// Marks the driver as added by a reload.
     /// @param isKnownStopped true if its service cannot be running
     void setNew(bool isKnownStopped) { m_isNew = m_isStateUnknown = !isKnownStopped; }
-    /// Resets the state of a promotable driver that moves into or out of the master's chain.
+    /// Resets the state of a promotable driver, such as a database, when this machine becomes
+    /// master or stops being master. The driver then moves to another DriverChain.
     void changeSides(bool isOwnedByMasterChain);
-    /// Leaves a running service alone until the next start adopts it. Does nothing unless
-    /// DriverType::standsAlone().
+    /// Protects an already running service from being stopped, so that the next start can adopt it.
+    /// Does nothing if the service cannot run without clustd (DriverType::standsAlone()).
     void takeOver();
-    /// Makes all later actions succeed without effect, so that the service keeps running. Does
-    /// nothing unless DriverType::standsAlone().
+    /// Leaves the service running for good: all later actions, including stops, report success and
+    /// do nothing. Has no effect if the service cannot run without clustd
+    /// (DriverType::standsAlone()).
     void letGo();
     /// Ends the health checks and clears a reported failure.
     void prepareForDeletion();
 
     /// Runs @p action on the driver and calls @p done with the outcome.
-    /// @param timeout this driver's share of the fencing time; if unset, the default timeouts apply
+    /// @param timeout the time that this driver may take to fence; if unset, the default timeouts
+    /// apply
     void carryOut(Action action, const Activation &activation, std::optional<Duration> timeout,
         Driver::Done done);
     /// Aborts the action in progress.
     void cutShort();
-    /// Tells a starting driver that the guard now holds the fence plan that it requested with
+    /// Tells a starting driver that the guard process has confirmed the updated fence plan (the
+    /// steps that stop the service by force). The driver requests such an update with
     /// Driver::runningChanged().
     void notePlanHeld();
     void checkNow();
-    /// Abandons a running health check, which the suspension would make fail.
+    /// Stops the health checks before the service is frozen, because a frozen service would fail
+    /// them.
     void suspendChecks();
     void resume();
 
@@ -100,29 +110,32 @@ public:
     /// Records the outcome of a start that was interrupted by a stop.
     void noteOvertaken(const Outcome &outcome);
     void recordStopAttempt(const Outcome &outcome);
+    /// Records that the driver has stopped.
     /// @param isRestart if true, an unhealthy driver stays unhealthy until it works again
     void recordStopped(bool isRestart);
     void recordStopFailed(const QString &why, const QString &output);
-    /// These two record that the service exited unexpectedly, or was started again outside clustd.
+    /// Records that the service has exited unexpectedly.
     void noteEnded(const QString &why, const QString &output);
+    /// Records that something other than clustd has started the service again.
     void noteRevived(const Activation &activation);
     /// Marks the start as failed because the previous instance of the service could not be stopped.
     void recordBlockedStart();
-    /// Clears the failure of a driver that failed to start and has since stopped. Called when the
-    /// tenure ends.
+    /// Marks the driver as healthy again if its start failed and it has since been stopped. Called
+    /// when this machine stops being master.
     void clearStartFailure();
 
-    /// Ends the health checks. If @p isStopDue, also clears the error of the previous stop
-    /// sequence.
+    /// Stops the periodic health checks.
+    /// @param isStopDue true if the driver is about to be stopped; this clears currentStopError()
     void endChecks(bool isStopDue);
 
-    Part part = Part::None; ///< Maintained by the DriverChain.
+    /// The driver's progress while its chain is stopping drivers. Only DriverChain sets it.
+    Part part = Part::None;
 
 Q_SIGNALS:
-    /// Emitted when the result of row() may have changed.
+    /// Emitted when the driver's line in `clustd status`, which row() returns, may have changed.
     void changed();
-    /// Forwards Driver::ended(), and also Driver::inDoubt() if no health check can resolve the
-    /// doubt.
+    /// Emitted when the driver reports that its service has exited. Also emitted when the driver
+    /// only suspects an exit (Driver::inDoubt()) and no health check can confirm it.
     void ended(const QString &why, const QString &output);
     void revived();
     /// Emitted when the driver's health check has passed.
@@ -131,8 +144,8 @@ Q_SIGNALS:
     /// a row than the retries allow. Not emitted again until recovered() or the next start.
     /// @param hasWorked false if the service has not passed its check since its last start
     void unhealthy(const QString &driver, const QString &why, bool hasWorked);
-    /// Emitted when the service works again (after a restart, once its check has passed), or when
-    /// it was stopped and therefore no longer counts as unhealthy.
+    /// Emitted when a failed service no longer counts as unhealthy, because it works again or was
+    /// stopped. A restarted service counts as working only once its health check has passed.
     void recovered(const QString &driver);
     void said(const clustd::drivers::News &news);
     void output(const QString &driver, const QString &line);
@@ -144,20 +157,23 @@ private:
     void setAlarm(const QString &code, const QString &what);
     void reportEvent(const QString &name, Action action, const QString &why,
         const QString &output = {}, std::optional<Duration> took = {});
-    /// True if the current activation promotes the service instead of starting it.
+    /// Returns true if the driver is promotable and acts for the master, so that a start means
+    /// promoting the running service.
     [[nodiscard]] bool isPromoted() const;
 
     const Clock &m_clock;
     std::unique_ptr<Driver> m_driver;
     Readiness m_readiness;
     std::unique_ptr<HealthCheck> m_health; ///< Null if the driver has no health check.
-    Activation m_activation; ///< The activation passed with the most recent action.
+    /// The context, such as the fencing token, that was passed with the most recent action.
+    Activation m_activation;
     Action m_action = Action::Start; ///< The most recent action.
     /// When the most recent action began, or when the service exited or reappeared by itself.
     Instant m_actionStartedAt{};
     Phase m_phase = Phase::Stopped;
     QString m_detail;
-    QString m_output; ///< Program output of the failure that m_detail describes.
+    /// The output of the program that failed; empty unless the driver has failed.
+    QString m_output;
     std::map<QString, QString> m_alarms; ///< The text of each active alarm, by alarm code.
     bool m_isActive = false;
     bool m_isNew = false;

@@ -17,7 +17,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::chrono::milliseconds kFreezePollInterval = 1ms;
-/// If another program thaws the service, it runs without a lease for at most this long.
+/// How often to check that the service is still frozen. If another program thaws the service, it
+/// runs without a lease for at most this long.
 constexpr std::chrono::milliseconds kThawPollInterval = 5ms;
 constexpr int kPollsPerVerification = 50;
 
@@ -92,7 +93,8 @@ Result<Suspension::End> Suspension::run(const std::vector<ManagedDriver *> &driv
         driver->suspendChecks();
     Result<End> end = freezeAndWait(drivers, cgroups, onSuspended);
     const bool resumes = end && *end == End::Resume;
-    // SIGKILL reaches frozen processes, so they never return to their program.
+    // Unless the service resumes, kill it while it is still frozen. SIGKILL works on frozen
+    // processes, so they never run again.
     if (!resumes) {
         for (ManagedDriver *driver : drivers)
             driver->driver().killNow();
@@ -116,7 +118,8 @@ Result<Suspension::End> Suspension::freezeAndWait(const std::vector<ManagedDrive
             return fail(ErrorCode::System, {},
                 errnoText(u"cannot freeze "_s + QFile::decodeName(directory), errno));
     }
-    // If this takes too long, the guard kills everything (G3).
+    // Wait until all cgroups are frozen. If that takes too long, the guard process kills the
+    // service (rule G3).
     while (!areFrozen(cgroups)) {
         if (const std::optional<End> end = waitForEnd(kFreezePollInterval))
             return *end;

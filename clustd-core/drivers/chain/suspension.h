@@ -10,16 +10,19 @@
 
 namespace clustd::drivers {
 
-/// Returns why the configuration does not allow suspending the service (rule U1), or an empty
-/// string if it does. The text names the driver. Thread: any.
+/// Checks whether the configured drivers allow freezing the service instead of killing it (rule
+/// U1). Returns an empty string if they do, and otherwise the reason, which names the driver.
+/// Thread: any.
 [[nodiscard]] QString suspensionObstacle(const std::vector<DriverConfig> &drivers);
 
-/// The cgroups that a suspension of @p drivers would freeze. Errors: why the service cannot be
-/// suspended at present; the text names the driver. Thread: the driver thread.
+/// Returns the cgroups that must be frozen to suspend the drivers' processes.
+/// Errors: the service cannot be suspended at present; the text names the driver.
+/// Thread: the driver thread.
 [[nodiscard]] Result<QList<QByteArray>> cgroupsToFreeze(
     const std::vector<ManagedDriver *> &drivers);
 
-/// One suspension of the master's service (G9 of docs/RULES.md).
+/// Freezes the master's service while this machine has no lease, and later resumes or kills it
+/// (rule G9 in docs/RULES.md). One object serves one suspension.
 ///
 /// It blocks the drivers' thread on purpose. No driver can then start a process, add an address or
 /// judge a health check while this machine has no lease.
@@ -28,12 +31,15 @@ class Suspension
 public:
     enum class End { Resume, Kill };
 
-    /// Makes run() return. Only the first call has an effect. Thread: any.
+    /// Ends the suspension by resuming or killing the service, which makes run() return. Only the
+    /// first call has an effect. Thread: any.
     void end(End how);
 
-    /// Freezes @p cgroups and suspends @p drivers, calls @p onSuspended, and waits for end(). On
-    /// return the service either runs again or has been sent SIGKILL. Thread: the driver thread.
-    /// Errors: the service could not be suspended, or another program thawed it. It is then killed.
+    /// Freezes the cgroups, suspends the drivers and calls `onSuspended`. Then blocks until another
+    /// thread calls end(). On return, the service either runs again or has been sent SIGKILL.
+    /// Thread: the driver thread.
+    /// Errors: the service could not be frozen, or another program thawed it. The service is then
+    /// killed.
     [[nodiscard]] Result<End> run(const std::vector<ManagedDriver *> &drivers,
         const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended);
 

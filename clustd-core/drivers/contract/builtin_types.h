@@ -17,7 +17,8 @@ namespace clustd::drivers {
 [[nodiscard]] const DriverType *containerType();
 /// `type: postgresql`: a PostgreSQL primary on the master, and replicas on the other machines.
 [[nodiscard]] const DriverType *postgresqlType();
-/// `type: pgbouncer`: makes clients wait while the master changes. See PgbouncerDriver.
+/// `type: pgbouncer`: a PgBouncer connection pooler, which makes database clients wait while the
+/// master changes. See PgbouncerDriver.
 [[nodiscard]] const DriverType *pgbouncerType();
 /// `type: ocf`: an OCF resource agent, as used by Pacemaker. See OcfDriver.
 [[nodiscard]] const DriverType *ocfType();

@@ -165,7 +165,7 @@ Q_SIGNALS:
     void checkOutput(const QString &line);
     /// What only people can put right, while the service goes on: an alarm of this machine until it
     /// is taken back, at the latest by a stop.
-    /// @param code one of docs/STATUS.md: "address-conflict"
+    /// @param code one of docs/ALARMS.md: "address-conflict"
     /// @param what with the remedy; empty: it is over
     void alarmed(const QString &code, const QString &what);
     void rowChanged(); ///< See describe()

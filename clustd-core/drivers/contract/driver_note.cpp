@@ -53,8 +53,8 @@ void DriverNote::moveAll(const ProcessScope &scope, const QString &from, const Q
 {
     if (scope.place.isEmpty())
         return;
-    // The state directory also holds files of clustd itself, whose base name may equal the driver's
-    // name. Those are not renamed.
+    // Skip clustd's own files in the state directory. Their base name may happen to equal the
+    // driver's name.
     static const QStringList others{u"json"_s, u"jsonl"_s, u"foreign"_s};
     QDir folder(scope.place);
     for (const QString &name : folder.entryList({from + u".*"_s}, QDir::Files)) {

@@ -8,7 +8,7 @@
 namespace clustd::drivers {
 
 /// A small file in the state directory, for driver state that must survive a reboot. Nothing is
-/// stored if ProcessScope::place is empty.
+/// stored if no state directory is set (ProcessScope::place is empty).
 ///
 /// Errors: a failed write is logged as a warning.
 class DriverNote
@@ -24,7 +24,7 @@ public:
     void write(const QByteArray &text = {}) const;
     void remove() const;
 
-    /// Renames all files of the driver @p from, because that driver is now called @p to.
+    /// Renames all state files of a driver after the driver was renamed in the configuration.
     static void moveAll(const ProcessScope &scope, const QString &from, const QString &to);
 
 private:

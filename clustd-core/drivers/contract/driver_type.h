@@ -29,7 +29,7 @@ struct KeyText
 {
     QString name; ///< "interface"
     QString form; ///< "name"; what may be written
-    QString byDefault; ///< "none"; "needed" where it must be there
+    QString byDefault; ///< "none"; "required" where it must be there
     QString meaning; ///< A sentence without its full stop
 };
 

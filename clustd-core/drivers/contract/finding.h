@@ -11,7 +11,9 @@ struct Finding
 {
     QString subject; ///< The area checked, such as "clock" or "driver".
     Health health = Health::Ok;
-    QString what; ///< The observed fact. A fault's text is public, so it must hold no secret.
+    /// A description of what the check found. A fault's description is visible to other machines
+    /// and clients, so it must not contain a secret.
+    QString what;
     QString remedy; ///< What the operator can do; empty if nothing is wrong.
     /// True if the fault is uncertain and a start may still succeed, for example because only the
     /// shell knows what a command will run.
@@ -20,11 +22,12 @@ struct Finding
     bool isOfFile = false;
     /// True if the fault is a timeout of a program that may only be busy.
     bool isSilence = false;
-    bool isForLastResort = false; ///< True if `last_resort: reset` makes the finding irrelevant.
+    /// True if the finding does not matter when the configuration has `last_resort: reset`.
+    bool isForLastResort = false;
     /// If the fault is that systemd starts a unit at boot, the name of that unit.
     QString enabledUnit = {};
-    /// True if the fault is that a needed resource is in use, possibly by a driver that stops
-    /// before this one starts.
+    /// True if the fault is that a required resource, such as a port, is in use. The user of the
+    /// resource may be another driver, which will stop first.
     bool isInUse = false;
     /// A program's output. It may contain a password, so only `clustd doctor` shows it.
     QString output = {};

@@ -6,8 +6,8 @@
 
 namespace clustd::drivers {
 
-/// The data that a replicated service keeps on this machine, as `init`, `invite`, `join` and
-/// `leave` see them. The service may or may not be running.
+/// Gives the commands `init`, `invite`, `join` and `leave` access to the data that a replicated
+/// service, such as PostgreSQL, keeps on this machine. The service may or may not be running.
 ///
 /// Thread: the main thread of a command. The functions may block.
 class LocalData
@@ -18,20 +18,26 @@ public:
     LocalData &operator=(const LocalData &) = delete;
     virtual ~LocalData() = default;
 
-    /// The name for messages, such as "15/main" or the data directory.
+    /// Returns the name by which messages refer to the database, such as "15/main" or its data
+    /// directory.
     [[nodiscard]] virtual QString name() const = 0;
     /// The TCP port from which replicas copy the data. `join` checks that it is open.
     [[nodiscard]] virtual quint16 port() const = 0;
-    /// Whether a user has stored anything here. If so, `join` requires --replace-data.
+    /// Returns true if the local database contains user data. `clustd join` then requires
+    /// --replace-data.
     [[nodiscard]] virtual bool hasUserData() const = 0;
-    /// Records durably whether the driver must set these data aside and copy the master's.
+    /// Stores on disk whether the driver must move the local data aside and replace it with a base
+    /// backup of the master.
     virtual void setReplacementRequested(bool isRequested) const = 0;
 
-    /// The file with the rules for client access, if replication may not copy that file.
+    /// Returns the name of the file with the client access rules, such as pg_hba.conf. Empty unless
+    /// replication may leave that file out.
     [[nodiscard]] virtual QString accessFileName() const { return {}; }
-    /// The access rules that a joining machine needs, one line each.
+    /// Returns the client access rules that a joining machine must add to its own database, one
+    /// line each.
     [[nodiscard]] virtual QStringList accessRules() const { return {}; }
-    /// Returns those of the inviting machine's rules that this machine lacks.
+    /// Takes the client access rules of the inviting machine, and returns the ones that are missing
+    /// on this machine.
     [[nodiscard]] virtual QStringList missingAccessRules(const QStringList & /*rules*/) const
     {
         return {};

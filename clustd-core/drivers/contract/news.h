@@ -15,8 +15,9 @@
 /// unchanged, and the final receiver interprets it.
 namespace clustd::drivers {
 
-/// An event for the journal: `driver-started`, `driver-stopped` or `driver-failed`. @p detail has
-/// `driver`, `type`, `action` and `duration_ms`, and for a failure also `why` and `output`.
+/// An event for the journal: `driver-started`, `driver-stopped` or `driver-failed`. The map
+/// `detail` has the keys `driver`, `type`, `action` and `duration_ms`. A failure adds `why` and
+/// `output`.
 struct DriverEvent
 {
     QString name;
@@ -31,7 +32,8 @@ struct Rows
     [[nodiscard]] auto fields() { return std::tie(rows); }
 };
 
-/// The reply to the command PrepareStop.
+/// Reports that the drivers have finished preparing for a stop, as the command PrepareStop
+/// requested.
 struct ReadyToStop
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
@@ -45,8 +47,8 @@ struct FreshExamined
     [[nodiscard]] auto fields() { return std::tie(lacks); }
 };
 
-/// Raises or clears an alarm of the process that runs the drivers. A driver's own alarms are in its
-/// status row.
+/// Raises or clears an alarm of the runner, the process that runs the drivers. The alarms of a
+/// single driver are sent in its status row instead (see Rows).
 struct AlarmChanged
 {
     QString code;
@@ -63,7 +65,8 @@ template <typename T, typename... All>
 inline constexpr bool kIsOneOf<T, std::variant<All...>> = (std::is_same_v<T, All> || ...);
 } // namespace detail
 
-/// Returns the T that @p news holds, directly or inside a ServiceReport, or null.
+/// Returns a pointer to the report if it has the type T, and otherwise null. Also looks inside a
+/// nested ServiceReport variant.
 template <typename T> [[nodiscard]] const T *newsOf(const News &news)
 {
     if constexpr (detail::kIsOneOf<T, News>) {

@@ -15,24 +15,25 @@
 ///   Driver::take(). Each has an overload of MachineDrivers::handle().
 namespace clustd::drivers {
 
-/// While the cluster is paused (C4), drivers do not undo manual changes. The chain calls
-/// Driver::setPaused().
+/// Tells the drivers whether an operator has paused the cluster (rule C4). While it is paused,
+/// drivers do not undo manual changes to the service. Delivered through Driver::setPaused().
 struct Pause
 {
     bool isOn = false;
     [[nodiscard]] auto fields() { return std::tie(isOn); }
 };
 
-/// Asks for the replication position, which a vote needs (D2). The chain calls Driver::readData().
-/// DataReported follows, unless the position is not known yet.
+/// Asks the drivers for the replication position of the local data, which this machine needs before
+/// it votes (rule D2). Delivered through Driver::readData(). The reply is DataReported; there is no
+/// reply if the position is not known yet.
 struct ReadData
 {
     Instant askedAt;
     [[nodiscard]] auto fields() { return std::tie(askedAt); }
 };
 
-/// Asks drivers to do slow preparations for a stop while the service still runs. The chain calls
-/// Driver::prepareStop(), and ReadyToStop follows.
+/// Asks the drivers to do the slow preparations for a stop while the service still runs. Delivered
+/// through Driver::prepareStop(). The reply is ReadyToStop.
 struct PrepareStop
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
@@ -43,15 +44,15 @@ struct RebuildCopy
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
-/// While it is unknown whether this machine will become master, the chain does not start drivers
-/// with `run_on: others`.
+/// Delays the start of the drivers with `run_on: others`, which run only on non-masters. It is on
+/// while an election may still make this machine master.
 struct AwaitElection
 {
     bool isOn = false;
     [[nodiscard]] auto fields() { return std::tie(isOn); }
 };
-/// Sent when the last machine leaves the cluster. From then on, the chain does not stop services
-/// that can run without clustd.
+/// Tells the drivers to leave their services running when clustd stops. It applies only to services
+/// that can run without clustd, and is sent when the last machine leaves the cluster.
 struct LetGo
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }

@@ -21,13 +21,13 @@ public:
 
     /// Begins a new action. The previous action is dropped, and its callback is not called.
     void begin(Driver::Done done);
-    /// Calls @p onLate after @p within, unless the action has ended by then. A later call replaces
-    /// the timeout.
+    /// Sets a timeout for the current action, replacing any earlier timeout. If the action has not
+    /// ended in time, `onLate` is called.
     void limit(Duration within, std::function<void()> onLate);
-    /// Removes the timeout. The action continues.
+    /// Cancels the timeout of the current action. The action itself continues.
     void lift() { m_timer.stop(); }
 
-    /// True while the action's callback has yet to be called.
+    /// Returns true while an action is in progress, that is, until its callback is called.
     [[nodiscard]] bool isOn() const { return bool(m_done); }
     void answer(const Outcome &outcome);
     /// Returns a callback that completes the current action, and does nothing if that action has
@@ -39,7 +39,7 @@ public:
 
     /// Returns a weak pointer that expires when the current action ends.
     [[nodiscard]] std::weak_ptr<int> life() const { return m_life; }
-    /// Wraps @p then so that it does nothing once the current action has ended.
+    /// Wraps a callback, so that calling it does nothing once the current action has ended.
     template <typename Then> [[nodiscard]] auto whileOn(Then then) const
     {
         return [then, life = life()](const auto &...values) {
@@ -48,7 +48,8 @@ public:
         };
     }
 
-    /// Calls @p then from the event loop, unless the action has ended by then.
+    /// Queues a call of the function in the event loop. The call is skipped if the current action
+    /// has ended by then.
     template <typename Then> void later(Then then)
     {
         QMetaObject::invokeMethod(
@@ -57,8 +58,12 @@ public:
 
 private:
     Driver::Done m_done;
-    std::shared_ptr<int> m_life; ///< Replaced for each action; see life().
-    QTimer m_timer; ///< A child of the owner, so that it follows the owner to another thread.
+    /// A dummy object that is replaced for each action, so that weak pointers to it expire when the
+    /// action ends.
+    std::shared_ptr<int> m_life;
+    /// The timer for the action's timeout. It is a QObject child of the owner, so that
+    /// moveToThread() moves it too.
+    QTimer m_timer;
 };
 
 } // namespace clustd::drivers

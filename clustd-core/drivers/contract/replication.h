@@ -20,16 +20,19 @@ struct Topology
     QString master; ///< The master's name; empty if no master is known.
     QString host; ///< The address at which replicas reach the master.
     Term token; ///< The master's fencing token; 0 if not known yet.
-    QStringList machines; ///< All machines that keep data, in order.
-    /// If the master may commit without a replica (rule D4), the number of the last CopiesSeen
-    /// report. Otherwise 0.
+    /// The names of all machines that keep a replica of the data, including the master.
+    QStringList machines;
+    /// Non-zero if the master may commit without waiting for a replica (rule D4). The value is the
+    /// sequence number of the last CopiesSeen report that the election has received.
     quint64 aloneSince = 0;
     /// The password with which the database servers authenticate to each other; letters and digits
     /// only.
     QByteArray password;
-    qint64 written = 0; ///< The master's control::DriverRow::writtenBytes, as last received.
-    /// True if an operator has chosen the master's database over the one on this machine (rule D8,
-    /// first start).
+    /// The master's write position in bytes, as last received from it
+    /// (control::DriverRow::writtenBytes).
+    qint64 written = 0;
+    /// True if the machines had unrelated databases at the first start, and an operator has chosen
+    /// to keep the master's (rule D8).
     bool isChosen = false;
 
     /// The serialized fields. The password is omitted, because the process that runs the drivers
@@ -41,9 +44,9 @@ struct Topology
     friend bool operator==(const Topology &, const Topology &) = default;
 };
 
-/// The replicas that a commit waits for while this machine is master. The election derives the rule
-/// from the voter set (J1: committed state decides); the driver's own `synchronous` key is only a
-/// request. See election::CommitRule.
+/// Says which replicas, and how many of them, must acknowledge a commit while this machine is
+/// master. The election derives this from the replicated voter set, so that all machines agree on
+/// it (rule J1). The driver's `synchronous` key is only a request. See election::CommitRule.
 struct CommitRule
 {
     QStringList members;
@@ -59,8 +62,8 @@ struct DataCopy
 {
     Term token; ///< Term of the master that wrote the most recent record.
     quint64 offset = 0;
-    /// False while the replica is being repaired. The position is then the one from before the
-    /// repair.
+    /// False while the replica is being rewound or cloned, and is therefore inconsistent. `token`
+    /// and `offset` then give the position from before that repair.
     bool isWhole = true;
     /// Identifies the database, and is equal on all its replicas. 0 if the database is empty or its
     /// identity is unknown.
@@ -71,12 +74,14 @@ struct DataCopy
 };
 using DataRead = std::function<void(const DataCopy &)>;
 
-/// The master's report of which machines have every committed write (rule D4, committing alone).
+/// The master's report of which replicas have every committed write. The election uses it to decide
+/// whether the master may commit without waiting for a replica (rule D4).
 struct CopiesSeen
 {
     quint64 number = 0; ///< Sequence number of the report, starting at 1.
     QStringList whole; ///< The machines that have every committed write.
-    CommitRule rule = {}; ///< The rule that every commit obeys from now on.
+    /// The replica acknowledgements that the database requires for every commit from now on.
+    CommitRule rule = {};
 
     friend bool operator==(const CopiesSeen &, const CopiesSeen &) = default;
 };
@@ -86,7 +91,8 @@ struct DataKept
 {
     bool isSynchronous = false;
     quint64 maxLag = 0; ///< The permitted replication lag in bytes.
-    /// True if the driver reports `lag_bytes` whenever a replica is readable.
+    /// True if the driver reports the replication lag (`lag_bytes`) whenever its replica accepts
+    /// read queries.
     bool saysLag = false;
     bool canRebuild = false; ///< True if the driver supports the command RebuildCopy.
 

@@ -6,8 +6,8 @@
 
 namespace clustd::drivers {
 
-/// How often a driver that had started is restarted on the same machine before the service fails
-/// over.
+/// Limits the local restarts of a driver that fails after a successful start. After `count`
+/// restarts in the period `within`, the service fails over to another machine.
 struct RestartLimit
 {
     int count = 3;

@@ -11,8 +11,9 @@
 #include <variant>
 #include <vector>
 
-/// Reports on the state of the service on this machine. They travel unchanged from their source to
-/// the master's policy (mastership/policy_events.h), so they use no Qt types.
+/// Reports on the state of the service on this machine. They are passed unchanged to the code that
+/// decides on restarts and on stepping down (mastership/policy_events.h). That code does not use
+/// Qt, so the reports contain no Qt types.
 namespace clustd::drivers {
 
 /// A driver has failed: its start failed, its process exited, or its check failed too often.
@@ -21,14 +22,17 @@ struct DriverFailed
     std::string driver;
     std::string why;
     bool hadStarted = false; ///< True if the driver started successfully and failed later.
-    bool movesRole = true; ///< False if the driver has `on_failure: ignore`.
+    /// True if the failure may cause a failover; false if the driver has `on_failure: ignore`.
+    bool movesRole = true;
     RestartLimit restarts;
-    /// True if `run_on` makes the driver run here regardless of which machine is master.
+    /// True if the driver is not one of the master's drivers, because its `run_on` key makes it run
+    /// on other machines too.
     bool isOutsideRole = false;
-    /// How long the last start on this machine took, from the command until the whole service
-    /// worked; 0 if unknown.
+    /// How long the last start of the service on this machine took, from the start command until
+    /// all drivers worked. 0 if unknown.
     Duration startTook{};
-    /// True if the previous daemon process has already ordered the restart.
+    /// True if the daemon was replaced, and the previous daemon process had already ordered a
+    /// restart of this driver.
     bool isRestarting = false;
     [[nodiscard]] auto fields()
     {
@@ -43,53 +47,58 @@ struct DriverRecovered
     [[nodiscard]] auto fields() { return std::tie(driver); }
 };
 
-/// Every driver is up, and each driver that has a check has passed it since its start.
+/// Reports that all drivers have started, and that each one with a health check has passed it.
 struct ServiceChecked
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
 
-/// All drivers of the tenure with this token have started.
+/// Reports that all of the master's drivers have started. `token` is the fencing token under which
+/// they run.
 struct ServiceStarted
 {
     Term token;
     [[nodiscard]] auto fields() { return std::tie(token); }
 };
 
-/// All drivers of the tenure with this token have stopped.
+/// Reports that all of the master's drivers have stopped. `token` is the fencing token under which
+/// they ran.
 struct ServiceEnded
 {
     Term token;
     [[nodiscard]] auto fields() { return std::tie(token); }
 };
 
-/// Even a forced stop did not stop the service (rule M5, handover).
+/// Reports that the service may still be running, because even a forced stop failed (see rule M5 on
+/// handovers).
 struct ServiceNotStopped
 {
     Term token;
     [[nodiscard]] auto fields() { return std::tie(token); }
 };
 
-/// The reply to ServiceOrder::CleanUp.
+/// Reports the result of stopping any leftover parts of the service, as ServiceOrder::CleanUp
+/// requested.
 struct CleanUpEnded
 {
     bool isClean = false;
-    /// If `isClean` is false, why the service may still be running here. Otherwise, the stop
-    /// commands that failed nevertheless.
+    /// If `isClean` is false, the reason why the service may still be running on this machine. If
+    /// it is true, a description of any stop commands that failed without leaving the service
+    /// running.
     std::string why;
     [[nodiscard]] auto fields() { return std::tie(isClean, why); }
 };
 
-/// The guard did not confirm the fence plan in time, or refused it. No driver starts without that
-/// confirmation (rule M2).
+/// Reports that the guard process refused the fence plan (the steps that stop the service by
+/// force), or did not confirm it in time. No driver starts without that confirmation (rule M2).
 struct PlanRefused
 {
     std::string why;
     [[nodiscard]] auto fields() { return std::tie(why); }
 };
 
-/// The guard process has stopped responding, so it might not fence in time, or it is responding
-/// again.
+/// Reports that the guard process has stopped answering pings, or answers them again. A guard that
+/// does not answer might not fence the service in time.
 struct GuardSilenceChanged
 {
     bool isSilent = false;
@@ -102,16 +111,16 @@ struct GuardLost
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
 
-/// The result of the preflight check: whether this machine has what its drivers need, as far as
-/// that shows without starting them. Sent at startup and whenever the result changes.
+/// The result of the preflight check, which tests whether this machine has what its drivers need,
+/// without starting them. Sent at startup and whenever the result changes.
 struct MachineExamined
 {
     std::string lacks; ///< What is missing, with the remedy; empty if the check passed.
     [[nodiscard]] auto fields() { return std::tie(lacks); }
 };
 
-/// The position of the data on this machine, read for a vote (rule D2). Only the election uses this
-/// report.
+/// Reports the replication position of the data on this machine. The election needs the position
+/// before this machine votes (rule D2); no other component uses this report.
 struct DataReported
 {
     election::DataRead read;
@@ -122,8 +131,8 @@ struct DataReported
     }
 };
 
-/// Reports which machines have every committed write (rule D4); see election::ReplicationSeen. Only
-/// the election uses this report.
+/// The master's report of which replicas have every committed write (rule D4). Only the election
+/// uses it; see election::ReplicationSeen.
 struct CopiesReported
 {
     std::uint64_t number = 0;
@@ -133,7 +142,8 @@ struct CopiesReported
     [[nodiscard]] auto fields() { return std::tie(number, whole, ruleMembers, ruleAcks); }
 };
 
-/// Whether the service on this machine could now be suspended instead of fenced (rule U1).
+/// Reports whether the service on this machine could be frozen, instead of killed, if the lease ran
+/// out now (rule U1).
 struct SuspendableChanged
 {
     bool isSuspendable = false;

@@ -97,7 +97,9 @@ StrayAddresses::FoundAddresses StrayAddresses::find() const
                                  .arg(name);
         if (name == address->interface)
             found.onConfiguredInterface += text;
-        else if (on->mac) // On a loopback interface, as behind a load balancer, it does no harm.
+        // Report the address only on an interface with a MAC address. On a loopback interface, as
+        // used behind a load balancer, it does no harm.
+        else if (on->mac)
             found.onOtherInterfaces += text;
     });
     return found;

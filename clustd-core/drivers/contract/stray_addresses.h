@@ -17,11 +17,11 @@ namespace clustd::drivers {
 
 class Driver;
 
-/// Keeps the master's addresses off a machine that is not master. If such an address is added, by
-/// hand or by an old network configuration, this class removes it and emits
-/// Driver::intruderStopped(). It raises the alarm `address-conflict` if the address cannot be
-/// removed, or is on another interface that neighbours can reach. While the driver is paused,
-/// addresses are left alone, because an operator may be working on the machine.
+/// Removes the master's virtual IPs from a machine that is not master. Such an address may be added
+/// by hand or by an old network configuration. Each removal emits Driver::intruderStopped().
+/// The alarm `address-conflict` is raised if the address cannot be removed, or if it is on another
+/// interface that neighbours can reach. While the driver is paused, addresses are left alone,
+/// because an operator may be working on the machine.
 ///
 /// Thread: the driver's thread. Owner: the driver, as QObject parent.
 class StrayAddresses : public QObject
@@ -42,9 +42,10 @@ public:
 private:
     struct FoundAddresses
     {
-        /// Addresses on the interface that the configuration names.
+        /// The virtual IPs that were found on the interface that the configuration names.
         QStringList onConfiguredInterface;
-        QStringList onOtherInterfaces; ///< Entries such as "10.0.0.100/24 dev eth1".
+        /// The virtual IPs that were found on other interfaces, such as "10.0.0.100/24 dev eth1".
+        QStringList onOtherInterfaces;
     };
 
     void handleNetlinkMessages();

@@ -13,7 +13,8 @@ using namespace Qt::Literals::StringLiterals;
 
 Result<QString> runProgram(const QStringList &argv)
 {
-    constexpr int kTimeoutMs = 200'000; // Longer than a restart of clustd's unit may take
+    // The timeout must be longer than a restart of clustd's systemd unit may take.
+    constexpr int kTimeoutMs = 200'000;
     QProcess process;
     process.setProcessChannelMode(QProcess::MergedChannels);
     process.setWorkingDirectory(u"/"_s);

@@ -17,31 +17,40 @@ namespace clustd::drivers {
 struct InitOption
 {
     enum class StartOrder {
-        First, ///< Before the units and the virtual IP, as a database needs
-        Last ///< After the virtual IP, so that the service can bind to it
+        /// The driver starts before the systemd units and the virtual IP, as a database must.
+        First,
+        /// The driver starts after the virtual IP, so that its service can bind to that address.
+        Last
     };
 
-    QString name; ///< Without dashes: "postgresql"
+    /// The option's name without the leading dashes, such as "postgresql".
+    QString name;
     QString description; ///< The text for --help
-    QString valueName; ///< The placeholder for --help: "CLUSTER"
-    QString serviceKind; ///< What the value names, for messages: "PostgreSQL cluster"
-    QString driverName; ///< The `name` of the new driver
+    /// The placeholder for the option's value in --help, such as "CLUSTER".
+    QString valueName;
+    /// The kind of service that the option selects, as messages call it: "PostgreSQL cluster".
+    QString serviceKind;
+    /// The value of the `name` key in the new driver's configuration.
+    QString driverName;
     StartOrder startOrder = StartOrder::First;
-    /// What happens to a running service, such as "restarts once". Empty if it keeps running.
+    /// A phrase that tells the user what happens to the running service when clustd takes it over,
+    /// such as "restarts once". Empty if the service keeps running.
     QString takeoverEffect = {};
 };
 
 /// A systemd drop-in that gives clustd's unit the privileges that a driver type needs.
 struct DropIn
 {
-    QString source; ///< The path of the file in the source tree. The installed file has its name.
+    /// The drop-in's path in the source tree. The installed file gets the same file name.
+    QString source;
     QByteArray text;
     /// The drop-in is skipped if the unit has all of these capabilities, such as "cap_chown". If
     /// the list is empty, the drop-in is always installed.
     QStringList capabilities = {};
 };
 
-/// The state of the last machine of a cluster when its services return to the system.
+/// The information that drivers need when the last machine leaves the cluster, and the operating
+/// system must run their services again.
 struct HandBackContext
 {
     ProcessScope scope;
@@ -63,63 +72,76 @@ public:
     TypeProvisioning &operator=(const TypeProvisioning &) = delete;
     virtual ~TypeProvisioning() = default;
 
-    // The option of `init`. Each `value` is the value of that option.
+    // The next hooks implement the type's option of `clustd init`, such as --postgresql. The
+    // parameter `value` is always the value that the user gave for that option.
 
     [[nodiscard]] virtual std::optional<InitOption> initOption() const;
-    /// Whether @p word, which contains a slash, is a value for the option. `init` uses this to
-    /// interpret the answer when it asks what to run.
+    /// Returns true if the word, which contains a slash, is a valid value for this type's option.
+    /// `clustd init` uses this to pick the driver type when it asks the user what to run.
     [[nodiscard]] virtual bool recognizesValue(const QString &word) const;
-    /// Returns the YAML lines that follow `name` and `type`, indented by four spaces. No I/O.
+    /// Returns the YAML lines for the new driver's configuration entry, apart from `name` and
+    /// `type`. The lines are indented by four spaces. The function does no I/O.
     [[nodiscard]] virtual QString entryKeys(const QString &value) const;
-    /// Inspects the running service and returns further lines for the entry.
+    /// Inspects the running service, and returns additional YAML lines for the new driver's
+    /// configuration entry.
     [[nodiscard]] virtual QString detectEntryKeys(const QString &value) const;
-    /// Whether @p driver runs the service that @p value names, for `init --if-needed`.
+    /// Returns true if the driver already runs the service that the option's value names. Used by
+    /// `clustd init --if-needed`.
     [[nodiscard]] virtual bool runsService(const DriverConfig &driver, const QString &value) const;
 
-    // What a driver provides.
+    // The next hooks describe what an already configured driver runs.
 
-    /// Whether @p driver runs @p unit, as `init --service` names it.
+    /// Returns true if the driver runs the given systemd unit. The unit is named as in `clustd init
+    /// --service`.
     [[nodiscard]] virtual bool runsUnit(const DriverConfig &driver, const QString &unit) const;
     [[nodiscard]] virtual std::vector<InterfaceAddress> virtualIps(
         const DriverConfig &driver) const;
-    /// If true, `join` compares this machine's web page with the page at the virtual IP.
+    /// Returns true if drivers of this type may run a web server. `clustd join` then compares the
+    /// page that this machine serves with the page at the virtual IP.
     [[nodiscard]] virtual bool mayRunWebServer() const;
-    /// Returns null unless @p driver replicates data that `join` must protect.
+    /// Returns an object through which `clustd join` inspects and protects the driver's local data.
+    /// Returns null if the driver does not replicate data.
     [[nodiscard]] virtual std::unique_ptr<LocalData> localData(
         const DriverConfig &driver, const ProcessScope &scope) const;
 
     // Preflight checks that depend on how the machines reach each other.
 
-    /// Checks that @p driver leaves alone the address at which the other machines reach this one.
-    /// @param resolve returns the IP address behind @p host, or an empty string. It may be slow.
+    /// Checks that the driver does not manage this machine's own cluster address, through which the
+    /// other machines reach it.
+    /// @param resolve returns the IP address of `host`, or an empty string. It may be slow.
     [[nodiscard]] virtual QList<Finding> checkOwnAddress(const DriverConfig &driver,
         const QString &host, const std::function<QString()> &resolve) const;
-    /// Checks the virtual IPs of @p driver against the @p interface that carries the heartbeats.
+    /// Checks whether the driver's virtual IPs suit the network interface that carries the
+    /// cluster's heartbeats.
     [[nodiscard]] virtual QList<Finding> checkHeartbeatInterface(
         const DriverConfig &driver, const QString &interface) const;
 
-    // Taking a service over from the system, and handing it back. These hooks must be repeatable.
+    // The next hooks move a service from the operating system's control to clustd's, and back.
+    // Calling one of them twice must be harmless.
 
-    /// `init` and `join` install this drop-in before they start clustd.
+    /// Returns the systemd drop-in that clustd's unit needs for this driver type, if any. `clustd
+    /// init` and `clustd join` install it before they start clustd.
     [[nodiscard]] virtual std::optional<DropIn> dropIn() const;
     /// Cleans up after clustd has started and has taken the service over.
     virtual void finishTakeover(const DriverConfig &driver) const;
-    /// Makes the system run the service, now and at boot, after the last machine has left.
-    /// Returns the result as a phrase that follows the service's name. Errors: System.
+    /// Makes the operating system run the service, now and at boot, after the last machine has left
+    /// the cluster. Returns a phrase for the user, which is printed after the service's name.
+    /// Errors: System.
     [[nodiscard]] virtual Result<QString> handBack(
         const DriverConfig &driver, const HandBackContext &context) const;
-    /// Checks that clients reach the service, after all drivers were handed back. Errors: System.
+    /// Checks that clients can still reach the service. Called after handBack() has returned all
+    /// services to the operating system. Errors: System.
     [[nodiscard]] virtual Result<void> verifyHandBack(
         const DriverConfig &driver, const HandBackContext &context) const;
-    /// Restarts a service with `run_on: all` on a machine that has left while others remain.
-    /// Returns false if the service stays stopped.
+    /// Restarts a service with `run_on: all` after this machine has left a cluster that still has
+    /// other machines. Returns false if the service stays stopped.
     [[nodiscard]] virtual bool restartAfterLeaving(const DriverConfig &driver) const;
 };
 
 /// Returns a YAML scalar that means exactly @p value.
 [[nodiscard]] QString yamlQuoted(const QString &value);
 
-/// The line by which `init` enables `suspend` for a driver.
+/// Returns the YAML line with which `clustd init` enables the `suspend` key for a driver.
 [[nodiscard]] QString suspendKeyLine();
 
 } // namespace clustd::drivers
