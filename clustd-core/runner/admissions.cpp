@@ -62,7 +62,7 @@ std::optional<JoinKey> JoinKey::readFrom(const QString &stateFolder)
     return fromText(readStateFile(stateFolder, kJoinKeyName));
 }
 
-QByteArray JoinKey::computeProof(const QByteArray &message) const
+QByteArray JoinKey::computeMac(const QByteArray &message) const
 {
     return QMessageAuthenticationCode::hash(message, m_text, QCryptographicHash::Sha256)
         .first(kProofBytes)
@@ -74,13 +74,13 @@ Admission JoinKey::sign(const config::MachineEntry &entry, quint64 number) const
     const QString fields = u"%1 %2 %3 %4"_s.arg(entry.id, entry.uri.toString(),
         entry.role ? config::toText(*entry.role) : kGone, QString::number(number));
     return {entry, number,
-        fields + u' ' + QString::fromLatin1(computeProof("admission " + fields.toUtf8()))};
+        fields + u' ' + QString::fromLatin1(computeMac("admission " + fields.toUtf8()))};
 }
 
 std::optional<Admission> JoinKey::verify(const QString &line) const
 {
     // Verify the signature before parsing anything else in the line.
-    const QByteArray own = computeProof("admission " + line.section(u' ', 0, -2).toUtf8());
+    const QByteArray own = computeMac("admission " + line.section(u' ', 0, -2).toUtf8());
     const QByteArray given = line.section(u' ', -1).toUtf8();
     if (given.size() != own.size()
         || CRYPTO_memcmp(given.constData(), own.constData(), std::size_t(own.size())) != 0)
@@ -99,7 +99,7 @@ std::optional<Admission> JoinKey::verify(const QString &line) const
 
 QByteArray JoinKey::seal(const QByteArray &yaml, const QStringList &admissions) const
 {
-    return computeProof(
+    return computeMac(
         "file " + QByteArray::number(yaml.size()) + ' ' + yaml + admissions.join(u'\n').toUtf8());
 }
 
@@ -120,19 +120,19 @@ bool Admissions::add(const Admission &admission)
 {
     if (admission.number <= numberOf(admission.entry.id))
         return false;
-    m_byId[admission.entry.id.toLower()] = admission;
+    m_admissionsByMachineId[admission.entry.id.toLower()] = admission;
     return true;
 }
 
 quint64 Admissions::numberOf(const QString &id) const
 {
-    return m_byId.value(id.toLower()).number;
+    return m_admissionsByMachineId.value(id.toLower()).number;
 }
 
 QStringList Admissions::lines() const
 {
     QStringList lines;
-    for (const Admission &admission : m_byId)
+    for (const Admission &admission : m_admissionsByMachineId)
         lines += admission.line;
     return lines;
 }

@@ -55,7 +55,7 @@ public:
     friend bool operator==(const JoinKey &, const JoinKey &) = default;
 
 private:
-    [[nodiscard]] QByteArray computeProof(const QByteArray &message) const;
+    [[nodiscard]] QByteArray computeMac(const QByteArray &message) const;
 
     QByteArray m_text;
 };
@@ -75,19 +75,19 @@ public:
     /// Returns the sequence number of the machine's newest join or departure, or 0 if there is
     /// none.
     [[nodiscard]] quint64 numberOf(const QString &id) const;
-    [[nodiscard]] QList<Admission> all() const { return m_byId.values(); }
+    [[nodiscard]] QList<Admission> all() const { return m_admissionsByMachineId.values(); }
     [[nodiscard]] QStringList lines() const;
     /// Returns all admissions, one per line, as they are stored on disk.
     [[nodiscard]] QByteArray text() const { return (lines().join(u'\n') + u'\n').toUtf8(); }
 
 private:
-    QMap<QString, Admission> m_byId; ///< Keyed by the machine id in lower case.
+    QMap<QString, Admission> m_admissionsByMachineId; ///< Keyed by the machine id in lower case.
 };
 
 /// Marks a line in the answer to a joining machine. The line is a join or departure that the
 /// inviting machine has received, but not yet applied to its configuration file. The joining
 /// machine needs the line's sequence number, because it must sign a higher one.
-inline constexpr QLatin1StringView kPendingPrefix("pending: ");
+inline constexpr QLatin1StringView kPendingAdmissionPrefix("pending: ");
 
 /// Returns the line that carries a joining machine's nonce in the signed answer, so that the answer
 /// cannot be replayed to another machine. The nonce is hex-encoded, so that the daemon cannot use

@@ -60,7 +60,7 @@ QString fingerprintOf(const config::Loaded &loaded)
 
 QString revisionPath(const config::Loaded &loaded)
 {
-    return loaded.config->stateDir + u'/' + QLatin1StringView(kRevisionName);
+    return loaded.config->stateDir + u'/' + QLatin1StringView(kRevisionFileName);
 }
 
 QByteArray readRevision(const config::Loaded &loaded)

@@ -12,7 +12,7 @@
 namespace clustd::runner {
 
 /// The file, in the state directory, that says when and how the configuration last changed.
-inline constexpr const char *kRevisionName = "revision";
+inline constexpr const char *kRevisionFileName = "revision";
 
 /// Writes to the revision file that `clustd apply` has installed this configuration. Call it before
 /// the reload. `loaded.config` must be set. Returns the file's previous content, which is empty if

@@ -8,12 +8,12 @@ namespace clustd::runner {
 
 void KnownMachines::load(const config::Config &config)
 {
-    m_self = QString::fromStdString(config.cluster.id.value());
+    m_ownMachineId = QString::fromStdString(config.cluster.id.value());
     m_ownHost = config.server.remoteAddress.host();
-    m_hosts.clear();
+    m_peerHosts.clear();
     for (const config::Machine &machine : config.cluster.machines)
-        m_hosts += machine.uri.host();
-    m_countMax = std::max(m_countMax, m_hosts.size() + 1);
+        m_peerHosts += machine.uri.host();
+    m_machineCountMax = std::max(m_machineCountMax, m_peerHosts.size() + 1);
 }
 
 std::optional<drivers::Topology> KnownMachines::confirm(drivers::Topology reported) const
@@ -21,13 +21,13 @@ std::optional<drivers::Topology> KnownMachines::confirm(drivers::Topology report
     const bool areNamesValid = (reported.master.isEmpty() || isName(reported.master))
         && std::all_of(reported.machines.begin(), reported.machines.end(),
             [](const QString &name) { return isName(name); });
-    if (!areNamesValid || reported.machines.size() > m_countMax)
+    if (!areNamesValid || reported.machines.size() > m_machineCountMax)
         return std::nullopt;
     // Check the reported master by its address, because the configuration need not list the ids of
     // the other machines. Accept this machine's own address only together with its own id.
     // Otherwise a compromised daemon could listen there and pose as the master.
-    const bool isKnown
-        = reported.master == m_self ? reported.host == m_ownHost : m_hosts.contains(reported.host);
+    const bool isKnown = reported.master == m_ownMachineId ? reported.host == m_ownHost
+                                                           : m_peerHosts.contains(reported.host);
     if (reported.host.isEmpty() || !isKnown) {
         reported.master.clear();
         reported.host.clear();

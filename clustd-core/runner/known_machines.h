@@ -23,12 +23,12 @@ public:
     [[nodiscard]] std::optional<drivers::Topology> confirm(drivers::Topology reported) const;
 
 private:
-    QString m_self;
+    QString m_ownMachineId;
     QString m_ownHost;
-    QStringList m_hosts; ///< The host addresses of the other machines.
+    QStringList m_peerHosts; ///< The host addresses of the other machines.
     /// The largest number of machines that any loaded configuration has listed. The maximum is kept
     /// because the daemon still reports a departed machine until it has reloaded too.
-    qsizetype m_countMax = 1;
+    qsizetype m_machineCountMax = 1;
 };
 
 } // namespace clustd::runner

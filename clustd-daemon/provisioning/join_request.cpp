@@ -112,8 +112,8 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     answer.admissions = runner::Admissions(*m_key, lines);
     QStringList pending;
     for (const QString &line : lines) {
-        if (line.startsWith(runner::kPendingPrefix))
-            pending += line.sliced(runner::kPendingPrefix.size());
+        if (line.startsWith(runner::kPendingAdmissionPrefix))
+            pending += line.sliced(runner::kPendingAdmissionPrefix.size());
     }
     answer.pending = runner::Admissions(*m_key, pending);
     return answer;

@@ -43,7 +43,7 @@ public:
     {
         QByteArray yaml;
         runner::Admissions admissions;
-        runner::Admissions pending; ///< See runner::kPendingPrefix.
+        runner::Admissions pending; ///< See runner::kPendingAdmissionPrefix.
         JoinNotes notes;
         /// Whether the join token also admits a machine that the configuration does not list.
         bool isOpen = false;

@@ -10,16 +10,16 @@ namespace clustd::daemon {
 
 ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &kept,
     const runner::ServiceControl &services, Worker &worker)
-    : m_started(started)
-    , m_kept(kept)
+    : m_startupConfig(started)
+    , m_keptConfig(kept)
     , m_services(services)
     , m_worker(worker)
-    , m_latest{kept.latest(), drivers::runRecordOf(started.drivers, services.scope())}
-    , m_driversInForce(started.drivers)
+    , m_lastAcceptedRead{kept.latest(), drivers::runRecordOf(started.drivers, services.scope())}
+    , m_driversInUse(started.drivers)
 {
     // Use the configuration that was parsed at startup. KeptConfig parses the file again, which
     // fails if a file that it refers to has been deleted in the meantime.
-    m_latest.loaded.config = m_latest.loaded.asFarAsRead = started;
+    m_lastAcceptedRead.loaded.config = m_lastAcceptedRead.loaded.asFarAsRead = started;
 }
 
 void ConfigReader::read(const runner::ReadConfig &request)
@@ -34,16 +34,17 @@ void ConfigReader::startNextRead()
     const runner::ReadConfig request = *std::exchange(m_nextRequest, std::nullopt);
     std::vector<Drivers> replaced{m_services.configuredDrivers()};
     if (const std::optional<Drivers> waiting = latestDrivers();
-        waiting && *waiting != m_driversInForce)
+        waiting && *waiting != m_driversInUse)
         replaced.push_back(*waiting);
     m_isReading = true;
     m_worker.run(
-        [request, latest = m_latest.loaded, replaced, scope = m_services.scope()] {
+        [request, latest = m_lastAcceptedRead.loaded, replaced, scope = m_services.scope()] {
             return readFile(request, latest, replaced, scope);
         },
-        [this, request](const Reading &reading) {
+        [this, request](const ReadResult &reading) {
             m_isReading = false;
-            m_candidate = reading.loaded.config ? std::optional(reading) : std::nullopt;
+            m_readAwaitingAcceptance
+                = reading.loaded.config ? std::optional(reading) : std::nullopt;
             if (m_nextRequest)
                 startNextRead();
             else
@@ -51,11 +52,11 @@ void ConfigReader::startNextRead()
         });
 }
 
-ConfigReader::Reading ConfigReader::readFile(const runner::ReadConfig &request,
+ConfigReader::ReadResult ConfigReader::readFile(const runner::ReadConfig &request,
     const config::Loaded &latest, const std::vector<Drivers> &replaced,
     const drivers::ProcessScope &scope)
 {
-    Reading reading{config::loadConfig(latest.asFarAsRead.file)};
+    ReadResult reading{config::loadConfig(latest.asFarAsRead.file)};
     config::Loaded &loaded = reading.loaded;
     runner::ConfigRead &answer = reading.answer;
     answer.askedAt = request.askedAt;
@@ -88,38 +89,40 @@ bool ConfigReader::accept(Instant askedAt)
     // Accept only the result of the matching request. Refuse the result of a dry run (its runRecord
     // is empty), because its drivers were not checked. Also refuse while another read is running,
     // because that read does not check its drivers against the ones accepted here.
-    if (!m_candidate || m_candidate->answer.askedAt != askedAt || m_candidate->runRecord.isEmpty()
-        || m_isReading)
+    if (!m_readAwaitingAcceptance || m_readAwaitingAcceptance->answer.askedAt != askedAt
+        || m_readAwaitingAcceptance->runRecord.isEmpty() || m_isReading)
         return false;
-    m_latest = *std::exchange(m_candidate, std::nullopt);
-    m_kept.reread(m_latest.loaded, m_started);
+    m_lastAcceptedRead = *std::exchange(m_readAwaitingAcceptance, std::nullopt);
+    m_keptConfig.reread(m_lastAcceptedRead.loaded, m_startupConfig);
     return true;
 }
 
 void ConfigReader::recordDriversTaken()
 {
-    m_driversInForce = m_latest.loaded.config->drivers;
-    m_kept.noteDriversTaken();
+    m_driversInUse = m_lastAcceptedRead.loaded.config->drivers;
+    m_keptConfig.noteDriversTaken();
 }
 
 config::Config ConfigReader::inForce() const
 {
-    config::Config config = *m_latest.loaded.config;
-    config::takeKeys(config::KeyRow::AtStart, config, m_started);
-    config.drivers = m_driversInForce;
+    config::Config config = *m_lastAcceptedRead.loaded.config;
+    config::takeKeys(config::KeyRow::AtStart, config, m_startupConfig);
+    config.drivers = m_driversInUse;
     return config;
 }
 
 std::optional<ConfigReader::Drivers> ConfigReader::latestDrivers() const
 {
-    if (!m_latest.answer.driversRefusal.isEmpty())
+    if (!m_lastAcceptedRead.answer.driversRefusal.isEmpty())
         return std::nullopt;
-    return m_latest.loaded.config->drivers;
+    return m_lastAcceptedRead.loaded.config->drivers;
 }
 
 std::optional<ConfigReader::Drivers> ConfigReader::candidateDrivers() const
 {
-    return m_candidate ? std::optional(m_candidate->loaded.config->drivers) : std::nullopt;
+    return m_readAwaitingAcceptance
+        ? std::optional(m_readAwaitingAcceptance->loaded.config->drivers)
+        : std::nullopt;
 }
 
 } // namespace clustd::daemon

@@ -42,7 +42,7 @@ public:
     void recordDriversTaken();
 
     /// The configuration that was accepted last, or the one read at startup.
-    [[nodiscard]] const config::Loaded &latest() const { return m_latest.loaded; }
+    [[nodiscard]] const config::Loaded &latest() const { return m_lastAcceptedRead.loaded; }
     /// Returns the configuration that is in effect. This is latest(), except that keys that need a
     /// restart keep their startup values, and the drivers are the ones now in use.
     [[nodiscard]] config::Config inForce() const;
@@ -51,7 +51,7 @@ public:
     [[nodiscard]] std::optional<Drivers> latestDrivers() const;
     /// Returns the content of drivers.json for the last accepted configuration. The next run uses
     /// that file to find this run's processes; see drivers::runRecordOf().
-    [[nodiscard]] const QByteArray &runRecord() const { return m_latest.runRecord; }
+    [[nodiscard]] const QByteArray &runRecord() const { return m_lastAcceptedRead.runRecord; }
     /// Returns the drivers of the configuration that was read but not yet accepted, if there is
     /// one.
     [[nodiscard]] std::optional<Drivers> candidateDrivers() const;
@@ -62,7 +62,7 @@ Q_SIGNALS:
         const clustd::runner::ConfigRead &answer);
 
 private:
-    struct Reading
+    struct ReadResult
     {
         config::Loaded loaded;
         QByteArray runRecord = {};
@@ -71,20 +71,20 @@ private:
     /// Parses and checks the configuration file. Runs on the worker thread.
     /// @param replaced all driver lists that the new drivers may have to replace: the current list,
     /// and an accepted list that is not in use yet
-    [[nodiscard]] static Reading readFile(const runner::ReadConfig &request,
+    [[nodiscard]] static ReadResult readFile(const runner::ReadConfig &request,
         const config::Loaded &latest, const std::vector<Drivers> &replaced,
         const drivers::ProcessScope &scope);
     void startNextRead();
 
-    const config::Config &m_started;
-    const KeptConfig &m_kept;
+    const config::Config &m_startupConfig;
+    const KeptConfig &m_keptConfig;
     const runner::ServiceControl &m_services;
     Worker &m_worker;
-    Reading m_latest;
+    ReadResult m_lastAcceptedRead;
     /// The drivers that are in use. They differ from latestDrivers() while a reloaded change is
     /// waiting for the other machines.
-    Drivers m_driversInForce;
-    std::optional<Reading> m_candidate;
+    Drivers m_driversInUse;
+    std::optional<ReadResult> m_readAwaitingAcceptance;
     std::optional<runner::ReadConfig> m_nextRequest;
     bool m_isReading = false;
 };

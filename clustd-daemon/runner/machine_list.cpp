@@ -16,12 +16,12 @@ using runner::JoinKey;
 
 MachineList::MachineList(const config::Config &config, const KeptConfig &kept,
     runner::DaemonLine &line, runner::ServicesHost &host)
-    : m_file(config.file)
-    , m_stateFolder(config.stateDir)
-    , m_self(QString::fromStdString(config.cluster.id.value()))
-    , m_kept(kept)
-    , m_line(line)
-    , m_host(host)
+    : m_configFilePath(config.file)
+    , m_stateDirectory(config.stateDir)
+    , m_ownMachineId(QString::fromStdString(config.cluster.id.value()))
+    , m_keptConfig(kept)
+    , m_daemonConnection(line)
+    , m_servicesHost(host)
 {
 }
 
@@ -29,32 +29,32 @@ void MachineList::admit(const QString &line)
 {
     constexpr qsizetype kPendingLinesMax = 1024;
     constexpr qsizetype kLineLengthMax = 512;
-    if (m_pendingLines.size() < kPendingLinesMax && line.size() <= kLineLengthMax)
-        m_pendingLines += line;
+    if (m_pendingAdmissionLines.size() < kPendingLinesMax && line.size() <= kLineLengthMax)
+        m_pendingAdmissionLines += line;
     follow();
 }
 
 void MachineList::follow()
 {
-    m_isRerunDue = m_isBusy;
-    if (std::exchange(m_isBusy, true))
+    m_isRerunDue = m_isWorkerBusy;
+    if (std::exchange(m_isWorkerBusy, true))
         return;
-    const auto handleOutcome = [this](const Outcome &outcome) {
-        m_isBusy = false;
+    const auto handleOutcome = [this](const UpdateResult &outcome) {
+        m_isWorkerBusy = false;
         if (outcome.known) {
-            m_knownLines = *outcome.known;
-            m_host.setAlarm(u"admission-waits"_s, outcome.alarm);
-            m_line.say(runner::AdmissionsKnown{*outcome.known, true});
+            m_knownAdmissionLines = *outcome.known;
+            m_servicesHost.setAlarm(u"admission-waits"_s, outcome.alarm);
+            m_daemonConnection.say(runner::AdmissionsKnown{*outcome.known, true});
         }
-        if (outcome.isWritten)
-            m_line.say(runner::Reload{});
+        if (outcome.wasConfigFileWritten)
+            m_daemonConnection.say(runner::Reload{});
         if (m_isRerunDue)
             follow();
     };
-    m_thread.start([this, handleOutcome, loadedYaml = m_kept.latestYaml(),
-                       receivedLines = std::exchange(m_pendingLines, {})] {
+    m_workerPool.start([this, handleOutcome, loadedYaml = m_keptConfig.latestYaml(),
+                           receivedLines = std::exchange(m_pendingAdmissionLines, {})] {
         QMetaObject::invokeMethod(
-            &m_receiver,
+            &m_workerResultReceiver,
             [handleOutcome, outcome = applyAdmissions(loadedYaml, receivedLines)] {
                 handleOutcome(outcome);
             },
@@ -62,18 +62,18 @@ void MachineList::follow()
     });
 }
 
-MachineList::Outcome MachineList::applyAdmissions(
+MachineList::UpdateResult MachineList::applyAdmissions(
     const QByteArray &loadedYaml, const QStringList &receivedLines)
 {
-    const std::optional<JoinKey> key = JoinKey::readFrom(m_stateFolder);
+    const std::optional<JoinKey> key = JoinKey::readFrom(m_stateDirectory);
     if (!key)
         return {};
     for (const Admission &one : Admissions(*key, receivedLines).all())
         m_receivedAdmissions.add(one);
     if (const auto own = key->verify(
-            QString::fromUtf8(runner::readStateFile(m_stateFolder, runner::kDepartureName))))
+            QString::fromUtf8(runner::readStateFile(m_stateDirectory, runner::kDepartureName))))
         m_receivedAdmissions.add(*own);
-    Admissions applied = Admissions::readFrom(*key, m_stateFolder);
+    Admissions applied = Admissions::readFrom(*key, m_stateDirectory);
     Admissions known = applied;
     const QByteArray stored = applied.text();
     QByteArray wantedYaml = loadedYaml;
@@ -83,7 +83,7 @@ MachineList::Outcome MachineList::applyAdmissions(
         if (!known.add(one))
             continue;
         // Keep this machine's own entry: a configuration without it would be invalid.
-        const bool isOwnDeparture = one.entry.id == m_self && !one.entry.role;
+        const bool isOwnDeparture = one.entry.id == m_ownMachineId && !one.entry.role;
         const Result<QByteArray> changed
             = isOwnDeparture ? wantedYaml : config::withEntry(wantedYaml, one.entry);
         if (changed && *changed == wantedYaml) {
@@ -96,7 +96,7 @@ MachineList::Outcome MachineList::applyAdmissions(
         wantedYaml = changed.value_or(wantedYaml);
     }
     if (applied.text() != stored) {
-        const QString path = m_stateFolder + u'/' + QLatin1StringView(runner::kAdmissionsName);
+        const QString path = m_stateDirectory + u'/' + QLatin1StringView(runner::kAdmissionsName);
         if (const Result<void> kept = replaceTrustedFile(path, applied.text()); !kept)
             qCWarning(lcDaemon).noquote() << kept.error().text();
     }
@@ -110,18 +110,20 @@ MachineList::Outcome MachineList::applyAdmissions(
 
 QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteArray &wantedYaml)
 {
-    const config::Loaded now = config::loadConfig(m_file);
+    const config::Loaded now = config::loadConfig(m_configFilePath);
     // Leave an edited file alone, because the reload would also apply the unfinished edits.
     if (now.yaml != loadedYaml && now.yaml != m_writtenYaml)
-        return m_file + u" was changed and not reloaded, so clustd leaves it alone"_s;
-    if (!QFileInfo(m_file).permission(QFile::WriteOwner))
-        return m_file + u" is read-only, so clustd leaves it alone"_s;
-    if (const config::Loaded fresh = config::parseConfig(wantedYaml, m_file); !fresh.config)
+        return m_configFilePath + u" was changed and not reloaded, so clustd leaves it alone"_s;
+    if (!QFileInfo(m_configFilePath).permission(QFile::WriteOwner))
+        return m_configFilePath + u" is read-only, so clustd leaves it alone"_s;
+    if (const config::Loaded fresh = config::parseConfig(wantedYaml, m_configFilePath);
+        !fresh.config)
         return u"with it the file would be refused: "_s + fresh.faultText().section(u'\n', 0, 0);
     if (now.yaml != wantedYaml) {
-        if (const Result<void> written = replaceTrustedFile(m_file, wantedYaml); !written)
+        if (const Result<void> written = replaceTrustedFile(m_configFilePath, wantedYaml); !written)
             return written.error().text();
-        qCInfo(lcDaemon).noquote() << u"a machine has joined or leaves -> written to "_s + m_file;
+        qCInfo(lcDaemon).noquote()
+            << u"a machine has joined or leaves -> written to "_s + m_configFilePath;
     }
     m_writtenYaml = wantedYaml;
     return {};
@@ -130,14 +132,14 @@ QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteAr
 void MachineList::complete(
     runner::ConfigReadFor &answer, const QString &nonce, const QStringList &known) const
 {
-    if (const std::optional<JoinKey> key = JoinKey::readFrom(m_stateFolder)) {
-        answer.admissions = Admissions::readFrom(*key, m_stateFolder).lines();
+    if (const std::optional<JoinKey> key = JoinKey::readFrom(m_stateDirectory)) {
+        answer.admissions = Admissions::readFrom(*key, m_stateDirectory).lines();
         for (const QString &line : known) {
             if (!answer.admissions.contains(line))
-                answer.admissions += runner::kPendingPrefix + line;
+                answer.admissions += runner::kPendingAdmissionPrefix + line;
         }
         answer.admissions
-            += QString::fromUtf8(runner::readStateFile(m_stateFolder, runner::kJoinNotesName))
+            += QString::fromUtf8(runner::readStateFile(m_stateDirectory, runner::kJoinNotesName))
                    .split(u'\n', Qt::SkipEmptyParts);
         answer.admissions += runner::nonceLine(nonce);
         answer.seal = key->seal(answer.yaml, answer.admissions);

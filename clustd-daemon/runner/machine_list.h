@@ -34,36 +34,36 @@ public:
     /// @param known a copy of knownLines()
     void complete(
         runner::ConfigReadFor &answer, const QString &nonce, const QStringList &known) const;
-    [[nodiscard]] const QStringList &knownLines() const { return m_knownLines; }
+    [[nodiscard]] const QStringList &knownLines() const { return m_knownAdmissionLines; }
 
 private:
-    struct Outcome
+    struct UpdateResult
     {
         QString alarm = {};
         /// The newest signed join or departure of each machine. Unset if this machine has no key to
         /// verify them.
         std::optional<QStringList> known = {};
-        bool isWritten = false;
+        bool wasConfigFileWritten = false;
     };
     // The next two functions run on the worker thread.
-    [[nodiscard]] Outcome applyAdmissions(
+    [[nodiscard]] UpdateResult applyAdmissions(
         const QByteArray &loadedYaml, const QStringList &receivedLines);
     /// Replaces the configuration file with `wantedYaml`, unless it was edited since it was loaded.
     /// Returns the reason for a failure, or an empty string.
     [[nodiscard]] QString writeConfigFile(
         const QByteArray &loadedYaml, const QByteArray &wantedYaml);
 
-    const QString m_file;
-    const QString m_stateFolder;
-    const QString m_self;
-    const KeptConfig &m_kept;
-    runner::DaemonLine &m_line;
-    runner::ServicesHost &m_host;
+    const QString m_configFilePath;
+    const QString m_stateDirectory;
+    const QString m_ownMachineId;
+    const KeptConfig &m_keptConfig;
+    runner::DaemonLine &m_daemonConnection;
+    runner::ServicesHost &m_servicesHost;
     /// Signed joins and departures that the daemon has forwarded and that are not yet processed.
-    QStringList m_pendingLines;
+    QStringList m_pendingAdmissionLines;
     /// The newest signed join or departure of each machine, whether or not it has been applied.
-    QStringList m_knownLines;
-    bool m_isBusy = false;
+    QStringList m_knownAdmissionLines;
+    bool m_isWorkerBusy = false;
     /// True if follow() must run again, because it was called while the worker thread was busy.
     bool m_isRerunDue = false;
     // Only the worker thread uses the next two members.
@@ -71,10 +71,10 @@ private:
     runner::Admissions m_receivedAdmissions;
     /// The text that this class last wrote to the configuration file. It may not be reloaded yet.
     QByteArray m_writtenYaml;
-    QObject m_receiver;
+    QObject m_workerResultReceiver;
     /// Runs the file operations. It is the last member, so that its destructor waits for a running
     /// job before the other members are destroyed.
-    QThreadPool m_thread;
+    QThreadPool m_workerPool;
 };
 
 } // namespace clustd::daemon

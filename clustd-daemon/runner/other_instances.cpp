@@ -28,32 +28,32 @@ constexpr quint32 kInstanceAnswerBytesMax = 1024 * 1024;
 
 OtherInstances::OtherInstances(
     runner::DaemonLine &line, const runner::ServicesHost &host, Worker &worker)
-    : m_line(line)
-    , m_host(host)
+    : m_daemonConnection(line)
+    , m_servicesHost(host)
     , m_worker(worker)
 {
-    m_surveyTimer.setSingleShot(true);
-    connect(&m_surveyTimer, &QTimer::timeout, this, &OtherInstances::startSurvey);
+    m_scanTimer.setSingleShot(true);
+    connect(&m_scanTimer, &QTimer::timeout, this, &OtherInstances::startInstanceScan);
 }
 
 void OtherInstances::follow(const config::Config &config)
 {
-    ++m_reloads;
-    m_survey.file = config.file;
-    m_survey.own = {config.cluster.avoid, config.cluster.failback.has_value()};
-    m_survey.listedAt.reset();
-    m_surveyTimer.stop();
+    ++m_reloadCount;
+    m_lastScan.file = config.file;
+    m_lastScan.own = {config.cluster.avoid, config.cluster.failback.has_value()};
+    m_lastScan.directoryModifiedAt.reset();
+    m_scanTimer.stop();
     m_clients.clear();
-    m_masterOf.clear();
-    startSurvey();
+    m_avoidedInstancesThatAreMaster.clear();
+    startInstanceScan();
 }
 
 void OtherInstances::tell()
 {
-    m_line.say(m_reported);
+    m_daemonConnection.say(m_lastReportedInstances);
 }
 
-void OtherInstances::startSurvey()
+void OtherInstances::startInstanceScan()
 {
     QStringList connected;
     for (const auto &[name, client] : m_clients) {
@@ -61,42 +61,42 @@ void OtherInstances::startSurvey()
             connected += name;
     }
     m_worker.run(
-        [before = m_survey, connected] {
-            Survey survey = before;
-            survey.update(connected);
-            return survey;
+        [before = m_lastScan, connected] {
+            InstanceScan scan = before;
+            scan.update(connected);
+            return scan;
         },
-        [this, reloads = m_reloads](const Survey &survey) {
-            if (reloads != m_reloads)
+        [this, reloads = m_reloadCount](const InstanceScan &scan) {
+            if (reloads != m_reloadCount)
                 return;
-            m_survey = survey;
-            m_surveyTimer.start(
-                survey.avoided.isEmpty() ? kInstanceListInterval : kAvoidedPollInterval);
-            for (const QString &name : survey.avoided)
+            m_lastScan = scan;
+            m_scanTimer.start(
+                scan.avoided.isEmpty() ? kInstanceListInterval : kAvoidedPollInterval);
+            for (const QString &name : scan.avoided)
                 queryInstance(name);
             weigh();
         });
 }
 
-void OtherInstances::Survey::update(const QStringList &connected)
+void OtherInstances::InstanceScan::update(const QStringList &connected)
 {
     const QDateTime changed = QFileInfo(QFileInfo(file).path()).lastModified();
-    if (std::exchange(listedAt, changed) != changed) {
+    if (std::exchange(directoryModifiedAt, changed) != changed) {
         listInstances();
-        readAvoidance();
+        readAntiAffinityRules();
     }
     sockets.clear();
     for (const QString &name : std::as_const(avoided)) {
         if (connected.contains(name))
             continue;
         config::Config other;
-        other.file = fileOf(name);
+        other.file = configFileOfInstance(name);
         if (const std::optional<ControlSocket::Running> running = ControlSocket::find(other))
             sockets[name] = running->uri;
     }
 }
 
-void OtherInstances::Survey::listInstances()
+void OtherInstances::InstanceScan::listInstances()
 {
     const std::optional<config::Instance> self = config::Instance::ofFile(file);
     addresses.clear();
@@ -111,7 +111,7 @@ void OtherInstances::Survey::listInstances()
 
 /// Works out which instances this one must avoid. Reads `cluster.avoid` from the files of the
 /// instances that this one names, then from the files that those name, and so on.
-void OtherInstances::Survey::readAvoidance()
+void OtherInstances::InstanceScan::readAntiAffinityRules()
 {
     const QString self = QFileInfo(file).completeBaseName();
     QMap<QString, config::AntiAffinitySettings> files{{self, own}};
@@ -120,16 +120,17 @@ void OtherInstances::Survey::readAvoidance()
         const QString name = names.takeFirst();
         if (files.contains(name))
             continue;
-        const config::Cluster cluster = config::loadConfig(fileOf(name)).asFarAsRead.cluster;
+        const config::Cluster cluster
+            = config::loadConfig(configFileOfInstance(name)).asFarAsRead.cluster;
         files[name] = {cluster.avoid, cluster.failback.has_value()};
         names += cluster.avoid;
     }
     const config::AntiAffinity avoidance(self, files);
     avoided = avoidance.avoidedInstances();
-    takingPrecedence = avoidance.givesWayTo();
+    higherPriorityInstances = avoidance.givesWayTo();
 }
 
-QString OtherInstances::Survey::fileOf(const QString &name) const
+QString OtherInstances::InstanceScan::configFileOfInstance(const QString &name) const
 {
     return QFileInfo(file).absolutePath() + u'/' + name + u".yml"_s;
 }
@@ -138,12 +139,12 @@ void OtherInstances::queryInstance(const QString &name)
 {
     std::unique_ptr<control::ControlClient> &client = m_clients[name];
     if (!client) {
-        if (!m_survey.sockets.contains(name)) {
-            m_masterOf.remove(name);
+        if (!m_lastScan.sockets.contains(name)) {
+            m_avoidedInstancesThatAreMaster.remove(name);
             return;
         }
         control::ControlClient::Setup setup;
-        setup.uris.push_back(m_survey.sockets.value(name));
+        setup.uris.push_back(m_lastScan.sockets.value(name));
         setup.software = ownSoftware();
         setup.hereMax = kInstanceAnswerBytesMax;
         client = std::make_unique<control::ControlClient>(std::move(setup));
@@ -152,9 +153,9 @@ void OtherInstances::queryInstance(const QString &name)
     const auto handleAnswer = [this, name](const control::ControlClient::Answer &answer) {
         const auto status = answer ? std::optional(control::statusFromCbor(*answer)) : std::nullopt;
         if (status && *status && control::isActiveMaster(**status))
-            m_masterOf.insert(name);
+            m_avoidedInstancesThatAreMaster.insert(name);
         else
-            m_masterOf.remove(name);
+            m_avoidedInstancesThatAreMaster.remove(name);
         // Drop the connection after a failed request; the next poll reconnects. Use deleteLater(),
         // because this code runs in the client's own callback.
         if (!answer)
@@ -166,11 +167,12 @@ void OtherInstances::queryInstance(const QString &name)
 
 void OtherInstances::weigh()
 {
-    const QStringList &relevant = m_host.active() ? m_survey.takingPrecedence : m_survey.avoided;
+    const QStringList &relevant
+        = m_servicesHost.active() ? m_lastScan.higherPriorityInstances : m_lastScan.avoided;
     const bool comesLast = std::any_of(relevant.begin(), relevant.end(),
-        [this](const QString &name) { return m_masterOf.contains(name); });
-    const runner::Instances now{m_survey.addresses, comesLast};
-    if (std::exchange(m_reported, now) != now)
+        [this](const QString &name) { return m_avoidedInstancesThatAreMaster.contains(name); });
+    const runner::Instances now{m_lastScan.addresses, comesLast};
+    if (std::exchange(m_lastReportedInstances, now) != now)
         tell();
 }
 

@@ -44,18 +44,18 @@ public:
 
 private:
     /// Information about the other instances, read from their configuration files.
-    struct Survey
+    struct InstanceScan
     {
         QString file; ///< This instance's configuration file.
         config::AntiAffinitySettings own;
         /// The modification time of the configuration directory when its files were last read.
-        std::optional<QDateTime> listedAt = {};
+        std::optional<QDateTime> directoryModifiedAt = {};
         /// The instances that should not be master on the same machine as this instance. See
         /// config::AntiAffinity::avoidedInstances().
         QStringList avoided = {};
         /// The instances for which this instance gives way if both are master on one machine. See
         /// config::AntiAffinity::givesWayTo().
-        QStringList takingPrecedence = {};
+        QStringList higherPriorityInstances = {};
         QMap<QString, QString> addresses = {}; ///< The URI of each other instance, by name.
         /// The control sockets to connect to, by instance name. Lists the running instances in
         /// `avoided` that have no connection yet.
@@ -64,27 +64,27 @@ private:
         // The next three functions read files, so they run on the worker thread.
         void update(const QStringList &connected);
         void listInstances();
-        void readAvoidance();
-        [[nodiscard]] QString fileOf(const QString &name) const;
+        void readAntiAffinityRules();
+        [[nodiscard]] QString configFileOfInstance(const QString &name) const;
     };
 
-    void startSurvey();
+    void startInstanceScan();
     void queryInstance(const QString &name);
 
-    runner::DaemonLine &m_line;
-    const runner::ServicesHost &m_host;
+    runner::DaemonLine &m_daemonConnection;
+    const runner::ServicesHost &m_servicesHost;
     Worker &m_worker;
-    Survey m_survey;
+    InstanceScan m_lastScan;
     /// Counts the reloads, so that a result that the worker computed before a reload can be
     /// discarded.
-    quint64 m_reloads = 0;
-    QTimer m_surveyTimer;
+    quint64 m_reloadCount = 0;
+    QTimer m_scanTimer;
     /// The connections to the instances that `cluster.avoid` keeps apart from this one, by name.
     std::map<QString, std::unique_ptr<control::ControlClient>> m_clients;
     /// The instances that `cluster.avoid` keeps apart from this one and that are now master on this
     /// machine.
-    QSet<QString> m_masterOf;
-    runner::Instances m_reported;
+    QSet<QString> m_avoidedInstancesThatAreMaster;
+    runner::Instances m_lastReportedInstances;
 };
 
 } // namespace clustd::daemon

@@ -20,21 +20,21 @@ constexpr std::chrono::seconds kConfigReadTimeout{4};
 } // namespace
 
 RemoteConfig::RemoteConfig(runner::RunnerLine &line, QString file)
-    : m_line(line)
-    , m_file(std::move(file))
+    : m_runnerConnection(line)
+    , m_configFilePath(std::move(file))
 {
     connect(&line, &runner::RunnerLine::heard, this, [this](const runner::FromRunner &message) {
         if (const auto *answer = std::get_if<runner::ConfigRead>(&message))
-            onRead(*answer);
+            handleConfigRead(*answer);
         else if (const auto *handout = std::get_if<runner::ConfigReadFor>(&message))
-            onReadFor(*handout);
+            handleJoinConfigRead(*handout);
         else if (const auto *renewed = std::get_if<runner::FilesRenewed>(&message))
-            onRenewed(*renewed);
+            handleFilesRenewed(*renewed);
     });
-    m_timeout.setSingleShot(true);
-    m_timeout.setInterval(kConfigReadTimeout);
-    connect(&m_timeout, &QTimer::timeout, this, [this] {
-        finish(m_request->askedAt,
+    m_readTimeoutTimer.setSingleShot(true);
+    m_readTimeoutTimer.setInterval(kConfigReadTimeout);
+    connect(&m_readTimeoutTimer, &QTimer::timeout, this, [this] {
+        finishReadRequest(m_pendingReadRequest->askedAt,
             fail(ErrorCode::System, {}, u"reading the configuration takes too long"_s,
                 u"see whether its disk responds, then try again"_s));
     });
@@ -43,56 +43,58 @@ RemoteConfig::RemoteConfig(runner::RunnerLine &line, QString file)
 void RemoteConfig::read(
     bool isDryRun, runner::RemoteServices &services, node::FreshConfig::Handler then)
 {
-    CLUSTD_ASSERT(!m_request);
-    m_request = Request{clusterNow(), &services, std::move(then)};
-    m_timeout.start();
-    m_line.say(runner::ReadConfig{isDryRun, m_request->askedAt});
+    CLUSTD_ASSERT(!m_pendingReadRequest);
+    m_pendingReadRequest = Request{clusterNow(), &services, std::move(then)};
+    m_readTimeoutTimer.start();
+    m_runnerConnection.say(runner::ReadConfig{isDryRun, m_pendingReadRequest->askedAt});
 }
 
-void RemoteConfig::onRead(const runner::ConfigRead &answer)
+void RemoteConfig::handleConfigRead(const runner::ConfigRead &answer)
 {
-    if (!m_request || m_request->askedAt != answer.askedAt)
+    if (!m_pendingReadRequest || m_pendingReadRequest->askedAt != answer.askedAt)
         return;
     if (!answer.faults.isEmpty())
-        return finish(answer.askedAt, fail(ErrorCode::Config, {}, answer.faults));
+        return finishReadRequest(answer.askedAt, fail(ErrorCode::Config, {}, answer.faults));
     m_worker.run([content = answer.config] { return KeptConfig::inForce(content); },
-        [this, answer, services = m_request->services](
+        [this, answer, services = m_pendingReadRequest->services](
             const std::optional<config::Config> &config) {
             if (!config)
-                return finish(answer.askedAt,
+                return finishReadRequest(answer.askedAt,
                     fail(ErrorCode::System, {}, u"the configuration arrived damaged"_s));
             const auto accept = [this, answer, services, level = config->log.level] {
-                m_line.say(runner::AcceptConfig{answer.askedAt});
+                m_runnerConnection.say(runner::AcceptConfig{answer.askedAt});
                 services->setDriversRefusal(answer.driversRefusal);
                 setLogLevel(level);
             };
-            finish(answer.askedAt, node::FreshConfig{*config, accept});
+            finishReadRequest(answer.askedAt, node::FreshConfig{*config, accept});
         });
 }
 
 void RemoteConfig::readFor(const config::Host &host, const QString &nonce, HandoutHandler then)
 {
     Instant askedAt = clusterNow();
-    while (m_handouts.contains(askedAt)) // A coarse clock may return the same time twice.
+    while (m_pendingJoinConfigRequests.contains(
+        askedAt)) // A coarse clock may return the same time twice.
         askedAt += Duration(1);
-    m_handouts[askedAt] = {host, std::move(then)};
-    m_line.say(runner::ReadConfigFor{host.id, host.name, host.addresses, askedAt, nonce});
+    m_pendingJoinConfigRequests[askedAt] = {host, std::move(then)};
+    m_runnerConnection.say(
+        runner::ReadConfigFor{host.id, host.name, host.addresses, askedAt, nonce});
     QTimer::singleShot(kConfigReadTimeout, this, [this, askedAt] {
-        if (const auto request = m_handouts.extract(askedAt))
+        if (const auto request = m_pendingJoinConfigRequests.extract(askedAt))
             request.mapped().second({});
     });
 }
 
-void RemoteConfig::onReadFor(const runner::ConfigReadFor &answer)
+void RemoteConfig::handleJoinConfigRead(const runner::ConfigReadFor &answer)
 {
-    const auto request = m_handouts.extract(answer.askedAt);
+    const auto request = m_pendingJoinConfigRequests.extract(answer.askedAt);
     if (!request)
         return;
     const auto &[host, then] = request.mapped();
     config::Loaded loaded;
     loaded.host = host;
     loaded.yaml = answer.yaml;
-    loaded.file = m_file;
+    loaded.file = m_configFilePath;
     loaded.asFarAsRead.cluster.isUnlisted = answer.isUnlisted;
     if (answer.id.isEmpty())
         loaded.findings.faults.push_back({answer.line, answer.key, answer.what, answer.remedy});
@@ -101,7 +103,7 @@ void RemoteConfig::onReadFor(const runner::ConfigReadFor &answer)
     then({loaded, answer.admissions, answer.seal});
 }
 
-void RemoteConfig::onRenewed(const runner::FilesRenewed &renewed)
+void RemoteConfig::handleFilesRenewed(const runner::FilesRenewed &renewed)
 {
     m_worker.run([content = renewed.config] { return KeptConfig::inForce(content); },
         [this](const std::optional<config::Config> &config) {
@@ -111,12 +113,12 @@ void RemoteConfig::onRenewed(const runner::FilesRenewed &renewed)
 }
 
 /// Passes the result to the caller of read(). Does nothing if the request has already timed out.
-void RemoteConfig::finish(Instant askedAt, const Result<node::FreshConfig> &result)
+void RemoteConfig::finishReadRequest(Instant askedAt, const Result<node::FreshConfig> &result)
 {
-    if (!m_request || m_request->askedAt != askedAt)
+    if (!m_pendingReadRequest || m_pendingReadRequest->askedAt != askedAt)
         return;
-    m_timeout.stop();
-    std::exchange(m_request, std::nullopt)->then(result);
+    m_readTimeoutTimer.stop();
+    std::exchange(m_pendingReadRequest, std::nullopt)->then(result);
 }
 
 } // namespace clustd::daemon

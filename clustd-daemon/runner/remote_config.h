@@ -40,10 +40,10 @@ Q_SIGNALS:
     void filesRenewed(const clustd::config::Config &config);
 
 private:
-    void onRead(const runner::ConfigRead &answer);
-    void onReadFor(const runner::ConfigReadFor &answer);
-    void onRenewed(const runner::FilesRenewed &renewed);
-    void finish(Instant askedAt, const Result<node::FreshConfig> &result);
+    void handleConfigRead(const runner::ConfigRead &answer);
+    void handleJoinConfigRead(const runner::ConfigReadFor &answer);
+    void handleFilesRenewed(const runner::FilesRenewed &renewed);
+    void finishReadRequest(Instant askedAt, const Result<node::FreshConfig> &result);
 
     struct Request
     {
@@ -52,12 +52,12 @@ private:
         node::FreshConfig::Handler then;
     };
 
-    runner::RunnerLine &m_line;
-    const QString m_file;
-    std::optional<Request> m_request;
+    runner::RunnerLine &m_runnerConnection;
+    const QString m_configFilePath;
+    std::optional<Request> m_pendingReadRequest;
     /// Pending readFor() requests, by the time of the request.
-    std::map<Instant, std::pair<config::Host, HandoutHandler>> m_handouts;
-    QTimer m_timeout;
+    std::map<Instant, std::pair<config::Host, HandoutHandler>> m_pendingJoinConfigRequests;
+    QTimer m_readTimeoutTimer;
     Worker m_worker;
 };
 

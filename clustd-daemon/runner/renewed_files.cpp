@@ -43,9 +43,9 @@ QByteArray stampOf(const QList<yaml::RenewedFile> &files)
 
 RenewedFiles::RenewedFiles(
     const KeptConfig &kept, runner::DaemonLine &line, runner::ServicesHost &host, Worker &worker)
-    : m_kept(kept)
-    , m_line(line)
-    , m_host(host)
+    : m_keptConfig(kept)
+    , m_daemonConnection(line)
+    , m_servicesHost(host)
     , m_worker(worker)
 {
     m_pollTimer.setInterval(kRenewalPollInterval);
@@ -54,72 +54,73 @@ RenewedFiles::RenewedFiles(
 
 void RenewedFiles::follow(const config::Config &config)
 {
-    ++m_reloads;
+    ++m_reloadCount;
     // If renewed files were sent before this reload, send the current content again. The daemon
     // might otherwise apply the older message after the reload and keep outdated files.
-    if (std::exchange(m_hasRenewed, false))
-        m_line.say(runner::FilesRenewed{m_kept.content()});
-    m_files = config.renewed;
+    if (std::exchange(m_hasSentRenewedFiles, false))
+        m_daemonConnection.say(runner::FilesRenewed{m_keptConfig.content()});
+    m_watchedFiles = config.renewed;
     // Force the next poll to read the files, because one may have been renewed since the
     // configuration was read.
-    m_stamp.clear();
-    m_failures = 0;
-    if (m_files.isEmpty())
+    m_filesFingerprint.clear();
+    m_readFailureCount = 0;
+    if (m_watchedFiles.isEmpty())
         m_pollTimer.stop();
     else
         m_pollTimer.start();
-    if (std::exchange(m_isRefused, false))
-        m_host.setAlarm(kConfigInvalidAlarm, {});
+    if (std::exchange(m_areFilesInvalid, false))
+        m_servicesHost.setAlarm(kConfigInvalidAlarm, {});
     checkCertificates();
 }
 
 void RenewedFiles::pollFiles()
 {
-    if (m_checkedAt.secsTo(QDateTime::currentDateTimeUtc()) >= kCertificateCheckIntervalSeconds)
+    if (m_expiryCheckedAt.secsTo(QDateTime::currentDateTimeUtc())
+        >= kCertificateCheckIntervalSeconds)
         checkCertificates();
     if (std::exchange(m_isReading, true))
         return;
     m_worker.run(
-        [files = m_files, known = m_stamp, content = m_kept.content()] {
+        [files = m_watchedFiles, known = m_filesFingerprint, content = m_keptConfig.content()] {
             const QByteArray stamp = stampOf(files);
             return std::pair(stamp,
                 stamp == known ? std::nullopt : std::optional(KeptConfig::readFiles(content)));
         },
-        [this, reloads = m_reloads](const auto &found) {
+        [this, reloads = m_reloadCount](const auto &found) {
             m_isReading = false;
-            if (reloads == m_reloads && found.second)
-                onRead(found.first, *found.second);
+            if (reloads == m_reloadCount && found.second)
+                handleFilesRead(found.first, *found.second);
         });
 }
 
-void RenewedFiles::onRead(const QByteArray &stamp, const Result<KeptConfig::Files> &files)
+void RenewedFiles::handleFilesRead(const QByteArray &stamp, const Result<KeptConfig::Files> &files)
 {
-    if (!files && ++m_failures <= kReadFailuresMax)
+    if (!files && ++m_readFailureCount <= kReadFailuresMax)
         return;
-    m_stamp = stamp;
-    m_failures = 0;
-    if (!files || m_isRefused)
-        m_host.setAlarm(kConfigInvalidAlarm,
+    m_filesFingerprint = stamp;
+    m_readFailureCount = 0;
+    if (!files || m_areFilesInvalid)
+        m_servicesHost.setAlarm(kConfigInvalidAlarm,
             files ? QString() : files.error().text() + u" (what was there before stays in use)"_s);
-    m_isRefused = !files;
-    if (files && m_kept.takeFiles(*files)) {
+    m_areFilesInvalid = !files;
+    if (files && m_keptConfig.takeFiles(*files)) {
         qCInfo(lcConfig, "a certificate, password or token was renewed -> it is in use");
-        m_line.say(runner::FilesRenewed{m_kept.content()});
-        m_hasRenewed = true;
+        m_daemonConnection.say(runner::FilesRenewed{m_keptConfig.content()});
+        m_hasSentRenewedFiles = true;
     }
     checkCertificates();
 }
 
 void RenewedFiles::checkCertificates()
 {
-    m_checkedAt = QDateTime::currentDateTimeUtc();
-    m_worker.run(
-        [files = m_files, now = m_checkedAt] { return config::endingCertificates(files, now); },
+    m_expiryCheckedAt = QDateTime::currentDateTimeUtc();
+    m_worker.run([files = m_watchedFiles,
+                     now = m_expiryCheckedAt] { return config::endingCertificates(files, now); },
         [this](const QList<yaml::Finding> &found) {
             QStringList ending;
             for (const yaml::Finding &one : found)
                 ending += u"%1: %2; %3"_s.arg(one.key, one.what, one.remedy);
-            m_host.setAlarm(u"certificate-expires"_s, ending.join(u"; "_s));
+            m_servicesHost.setAlarm(u"certificate-expires"_s, ending.join(u"; "_s));
         });
 }
 

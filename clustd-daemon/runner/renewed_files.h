@@ -34,25 +34,25 @@ public:
 
 private:
     void pollFiles();
-    void onRead(const QByteArray &stamp, const Result<KeptConfig::Files> &files);
+    void handleFilesRead(const QByteArray &stamp, const Result<KeptConfig::Files> &files);
     void checkCertificates();
 
-    const KeptConfig &m_kept;
-    runner::DaemonLine &m_line;
-    runner::ServicesHost &m_host;
+    const KeptConfig &m_keptConfig;
+    runner::DaemonLine &m_daemonConnection;
+    runner::ServicesHost &m_servicesHost;
     Worker &m_worker;
     /// Counts the reloads, so that files that were read before a reload can be discarded.
-    quint64 m_reloads = 0;
+    quint64 m_reloadCount = 0;
     bool m_isReading = false;
     /// True if renewed files have been sent to the daemon since the last reload.
-    bool m_hasRenewed = false;
-    QList<yaml::RenewedFile> m_files;
+    bool m_hasSentRenewedFiles = false;
+    QList<yaml::RenewedFile> m_watchedFiles;
     /// A fingerprint of the files' metadata when they were last read, used to detect changes.
-    QByteArray m_stamp;
-    int m_failures = 0; ///< Failed attempts to read the files since they changed.
+    QByteArray m_filesFingerprint;
+    int m_readFailureCount = 0; ///< Failed attempts to read the files since they changed.
     /// True if the changed files are invalid, so that their previous content stays in use.
-    bool m_isRefused = false;
-    QDateTime m_checkedAt; ///< When the certificates' expiry was last checked.
+    bool m_areFilesInvalid = false;
+    QDateTime m_expiryCheckedAt; ///< When the certificates' expiry was last checked.
     QTimer m_pollTimer;
 };
 

@@ -222,7 +222,7 @@ void DriverChain::advanceDown()
     if (ManagedDriver *driver = nextDown()) {
         if (m_descent->isForced)
             begin(*driver, Action::Fence);
-        else if (!driver->isActive() && !driver->isUnknown())
+        else if (!driver->isActive() && !driver->isStateUnknown())
             begin(*driver, driver->hasCheck() ? Action::Check : Action::Sweep);
         else
             begin(*driver, Action::Stop);
@@ -297,8 +297,8 @@ ManagedDriver *DriverChain::nextDown() const
     const auto next = std::find_if(all.rbegin(), all.rend(), [this](const ManagedDriver *driver) {
         const bool isCleanUp = m_descent->kind == DescentKind::CleanUp;
         return driver->part == Part::ToStop
-            && (driver->isTakenOver() ? !isCleanUp
-                                      : driver->isActive() || driver->isNew() || isCleanUp);
+            && (driver->isAwaitingAdoption() ? !isCleanUp
+                                             : driver->isActive() || driver->isNew() || isCleanUp);
     });
     return next == all.rend() ? nullptr : *next;
 }
@@ -430,7 +430,7 @@ bool DriverChain::isAnyToStop() const
 {
     const std::vector<ManagedDriver *> all = drivers();
     return isAnyActive() || std::any_of(all.begin(), all.end(), [](const ManagedDriver *driver) {
-        return driver->isNew() || driver->isTakenOver();
+        return driver->isNew() || driver->isAwaitingAdoption();
     }) || !straysOfRole().isEmpty();
 }
 

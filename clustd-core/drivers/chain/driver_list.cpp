@@ -16,7 +16,7 @@ DriverList::DriverList(
     , m_clock(clock)
 {
     for (std::unique_ptr<Driver> &driver : drivers) {
-        m_configured.push_back(driver->config());
+        m_configuredDrivers.push_back(driver->config());
         m_scope = driver->scope();
         add(std::move(driver));
     }
@@ -32,7 +32,7 @@ RunOn DriverList::placeOf(const DriverConfig &driver) const
 {
     if (driver.runOn != RunOn::Promotable)
         return driver.runOn;
-    return m_isRoleHere ? RunOn::Master : RunOn::All;
+    return m_isMasterHere ? RunOn::Master : RunOn::All;
 }
 
 std::vector<ManagedDriver *> DriverList::at(RunOn place) const
@@ -54,15 +54,14 @@ ManagedDriver *DriverList::find(const QString &name) const
 
 bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &scope)
 {
-    m_configured = std::move(drivers);
+    m_configuredDrivers = std::move(drivers);
     m_scope = scope;
     for (const std::unique_ptr<ManagedDriver> &driver : m_drivers)
-        driver->setLeaving(std::none_of(
-            m_configured.begin(), m_configured.end(), [&driver](const DriverConfig &configured) {
-                return goesOn(driver->config(), configured);
-            }));
-    return std::any_of(
-        m_configured.begin(), m_configured.end(), [this](const DriverConfig &configured) {
+        driver->setLeaving(std::none_of(m_configuredDrivers.begin(), m_configuredDrivers.end(),
+            [&driver](
+                const DriverConfig &configured) { return goesOn(driver->config(), configured); }));
+    return std::any_of(m_configuredDrivers.begin(), m_configuredDrivers.end(),
+        [this](const DriverConfig &configured) {
             const ManagedDriver *existing = find(configured.name);
             return existing == nullptr || existing->isLeaving();
         });
@@ -70,10 +69,10 @@ bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &
 
 /// Returns the configured drivers of one `run_on` group. A driver whose `run_on` has changed is
 /// left out until its old group has deleted it.
-std::vector<DriverConfig> DriverList::configuredAt(RunOn place) const
+std::vector<DriverConfig> DriverList::driversConfiguredFor(RunOn place) const
 {
     std::vector<DriverConfig> result;
-    for (const DriverConfig &driver : m_configured) {
+    for (const DriverConfig &driver : m_configuredDrivers) {
         const ManagedDriver *existing = find(driver.name);
         if (placeOf(driver) == place
             && (existing == nullptr || placeOf(existing->config()) == place))
@@ -85,7 +84,7 @@ std::vector<DriverConfig> DriverList::configuredAt(RunOn place) const
 bool DriverList::isChangeDue(RunOn place) const
 {
     const std::vector<ManagedDriver *> here = at(place);
-    const std::vector<DriverConfig> file = configuredAt(place);
+    const std::vector<DriverConfig> file = driversConfiguredFor(place);
     return !std::equal(here.begin(), here.end(), file.begin(), file.end(),
         [](const ManagedDriver *driver, const DriverConfig &configured) {
             return driver->config() == configured;
@@ -98,14 +97,14 @@ bool DriverList::change(RunOn place)
     // One flag for each added driver: true if it replaces a driver that has just stopped, so that
     // its service cannot be running.
     std::vector<bool> isKnownStopped;
-    for (const DriverConfig &configured : configuredAt(place)) {
+    for (const DriverConfig &configured : driversConfiguredFor(place)) {
         ManagedDriver *existing = find(configured.name);
         if (existing != nullptr && !existing->isLeaving()) {
             existing->adjust(configured);
             continue;
         }
         added.push_back(configured);
-        isKnownStopped.push_back(existing != nullptr && !existing->isUnknown()
+        isKnownStopped.push_back(existing != nullptr && !existing->isStateUnknown()
             && !configured.type->isAlsoStartedByOthers());
     }
     const auto isRemoved = [this, place](const std::unique_ptr<ManagedDriver> &driver) {
@@ -131,10 +130,9 @@ bool DriverList::change(RunOn place)
 void DriverList::sortByConfiguration()
 {
     const auto position = [this](const std::unique_ptr<ManagedDriver> &driver) {
-        return std::find_if(
-            m_configured.begin(), m_configured.end(), [&driver](const DriverConfig &configured) {
-                return configured.name == driver->name();
-            });
+        return std::find_if(m_configuredDrivers.begin(), m_configuredDrivers.end(),
+            [&driver](
+                const DriverConfig &configured) { return configured.name == driver->name(); });
     };
     std::stable_sort(m_drivers.begin(), m_drivers.end(),
         [&position](const auto &a, const auto &b) { return position(a) < position(b); });
@@ -145,8 +143,8 @@ Result<guard::FencePlan> DriverList::fencePlan(const Activation &activation) con
     std::vector<DriverConfig> drivers;
     for (const std::unique_ptr<ManagedDriver> &driver : m_drivers)
         drivers.push_back(driver->config());
-    Result<guard::FencePlan> result = fencePlanOf(both(std::move(drivers), m_configured), m_scope,
-        activation, [this](const DriverConfig &driver) -> const Driver * {
+    Result<guard::FencePlan> result = fencePlanOf(both(std::move(drivers), m_configuredDrivers),
+        m_scope, activation, [this](const DriverConfig &driver) -> const Driver * {
             const ManagedDriver *existing = find(driver.name);
             return existing != nullptr && existing->config() == driver ? &existing->driver()
                                                                        : nullptr;

@@ -31,8 +31,8 @@ public:
     [[nodiscard]] RunOn placeOf(const DriverConfig &driver) const;
     [[nodiscard]] const ProcessScope &scope() const { return m_scope; }
     /// Records whether this machine is master, which decides the group of the promotable drivers.
-    void moveRole(bool isHere) { m_isRoleHere = isHere; }
-    [[nodiscard]] bool isRoleHere() const { return m_isRoleHere; }
+    void moveRole(bool isHere) { m_isMasterHere = isHere; }
+    [[nodiscard]] bool isRoleHere() const { return m_isMasterHere; }
 
     /// Stores a reloaded driver configuration. The drivers change only when change() is called for
     /// their group. Returns true if a driver must be started for the first time or restarted.
@@ -55,16 +55,16 @@ Q_SIGNALS:
     void added(clustd::drivers::ManagedDriver *driver);
 
 private:
-    [[nodiscard]] std::vector<DriverConfig> configuredAt(RunOn place) const;
+    [[nodiscard]] std::vector<DriverConfig> driversConfiguredFor(RunOn place) const;
     [[nodiscard]] ManagedDriver *find(const QString &name) const;
     ManagedDriver &add(std::unique_ptr<Driver> driver);
     void sortByConfiguration();
 
     const Clock &m_clock;
-    std::vector<DriverConfig> m_configured;
+    std::vector<DriverConfig> m_configuredDrivers;
     ProcessScope m_scope;
     std::vector<std::unique_ptr<ManagedDriver>> m_drivers;
-    bool m_isRoleHere = false;
+    bool m_isMasterHere = false;
 };
 
 } // namespace clustd::drivers

@@ -25,7 +25,7 @@ constexpr int kUnansweredChecksMax = 5;
 
 } // namespace
 
-Lacking lackingFor(
+MissingPrerequisites lackingFor(
     const std::vector<DriverConfig> &drivers, const ProcessScope &scope, bool mayOthersStop)
 {
     QStringList faults;
@@ -66,8 +66,8 @@ MachineExamination::MachineExamination(std::vector<DriverConfig> drivers, Proces
     , m_pendingCheck(this)
     , m_nextCheckTimer(this)
 {
-    m_thread.setMaxThreadCount(1);
-    m_thread.setExpiryTimeout(0);
+    m_workerPool.setMaxThreadCount(1);
+    m_workerPool.setExpiryTimeout(0);
     m_nextCheckTimer.setSingleShot(true);
     connect(&m_nextCheckTimer, &QTimer::timeout, this, &MachineExamination::startCheck);
     m_nextCheckTimer.start(0);
@@ -77,13 +77,13 @@ void MachineExamination::setDrivers(const std::vector<DriverConfig> &drivers)
 {
     m_drivers = drivers;
     m_reportedFaults.reset();
-    if (!m_isServing)
+    if (!m_isServiceRunning)
         m_nextCheckTimer.start(0);
 }
 
 void MachineExamination::setServing(bool isServing)
 {
-    if (std::exchange(m_isServing, isServing) == isServing)
+    if (std::exchange(m_isServiceRunning, isServing) == isServing)
         return;
     if (isServing)
         m_nextCheckTimer.stop();
@@ -108,14 +108,15 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
                 });
         });
     const bool isAnyLeaving = fresh.size() + m_drivers.size() > drivers.size();
-    checkOnWorker(fresh, isAnyLeaving, false, [this, fresh, isAnyLeaving](const Lacking &first) {
-        if (!first.isSilence) {
-            Q_EMIT freshExamined(first.what);
-            return;
-        }
-        checkOnWorker(fresh, isAnyLeaving, false,
-            [this](const Lacking &second) { Q_EMIT freshExamined(second.what); });
-    });
+    checkOnWorker(
+        fresh, isAnyLeaving, false, [this, fresh, isAnyLeaving](const MissingPrerequisites &first) {
+            if (!first.isSilence) {
+                Q_EMIT freshExamined(first.what);
+                return;
+            }
+            checkOnWorker(fresh, isAnyLeaving, false,
+                [this](const MissingPrerequisites &second) { Q_EMIT freshExamined(second.what); });
+        });
 }
 
 void MachineExamination::startCheck()
@@ -124,17 +125,17 @@ void MachineExamination::startCheck()
     const bool mayOthersStop = std::any_of(m_drivers.begin(), m_drivers.end(),
         [](const DriverConfig &driver) { return driver.runOn == RunOn::Others; });
     checkOnWorker(m_drivers, mayOthersStop, true,
-        m_pendingCheck.whileOn([this, since = clusterNow()](const Lacking &found) {
-            if (m_isServing)
+        m_pendingCheck.whileOn([this, since = clusterNow()](const MissingPrerequisites &found) {
+            if (m_isServiceRunning)
                 return;
             const QString other = m_additionalCheck ? m_additionalCheck() : QString();
-            const Lacking combined{
+            const MissingPrerequisites combined{
                 found.what.isEmpty() ? other : found.what + u"; "_s + other, false};
             handleResult(other.isEmpty() ? found : combined, clusterNow() - since);
         }));
 }
 
-void MachineExamination::handleResult(const Lacking &lacks, Duration took)
+void MachineExamination::handleResult(const MissingPrerequisites &lacks, Duration took)
 {
     m_unansweredChecks = lacks.isSilence ? m_unansweredChecks + 1 : 0;
     const bool isNewFault = !lacks.what.isEmpty() && m_reportedFaults == QString();
@@ -153,12 +154,12 @@ void MachineExamination::handleResult(const Lacking &lacks, Duration took)
 }
 
 void MachineExamination::checkOnWorker(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
-    bool areInForce, std::function<void(const Lacking &)> then)
+    bool areDriversInUse, std::function<void(const MissingPrerequisites &)> then)
 {
     ProcessScope scope = m_scope;
-    scope.isReadOnly = !areInForce;
-    m_thread.start([this, drivers, scope, mayOthersStop, then = std::move(then)] {
-        const Lacking lacks = lackingFor(drivers, scope, mayOthersStop);
+    scope.isReadOnly = !areDriversInUse;
+    m_workerPool.start([this, drivers, scope, mayOthersStop, then = std::move(then)] {
+        const MissingPrerequisites lacks = lackingFor(drivers, scope, mayOthersStop);
         QMetaObject::invokeMethod(
             this, [then, lacks] { then(lacks); }, Qt::QueuedConnection);
     });

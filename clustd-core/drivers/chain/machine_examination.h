@@ -15,7 +15,7 @@
 namespace clustd::drivers {
 
 /// The prerequisites of the service that are missing on this machine.
-struct Lacking
+struct MissingPrerequisites
 {
     QString what; ///< The faults and their remedies; empty if none was found.
     /// True if every fault is only a query that got no answer, for example from a busy systemd.
@@ -27,7 +27,7 @@ struct Lacking
 /// - missing files that an earlier driver may mount;
 /// - faults of drivers with `on_failure: ignore`.
 /// @param mayOthersStop true if running drivers will first stop and free their ports
-[[nodiscard]] Lacking lackingFor(const std::vector<DriverConfig> &drivers,
+[[nodiscard]] MissingPrerequisites lackingFor(const std::vector<DriverConfig> &drivers,
     const ProcessScope &scope, bool mayOthersStop = false);
 
 /// Returns the delay until the next preflight check. The longer the last check took, the longer the
@@ -67,16 +67,16 @@ Q_SIGNALS:
 
 private:
     void startCheck();
-    void handleResult(const Lacking &lacks, Duration took);
+    void handleResult(const MissingPrerequisites &lacks, Duration took);
     void checkOnWorker(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
-        bool areInForce, std::function<void(const Lacking &)> then);
+        bool areDriversInUse, std::function<void(const MissingPrerequisites &)> then);
 
     std::vector<DriverConfig> m_drivers;
     const ProcessScope m_scope;
     const std::function<QString()> m_additionalCheck;
     /// Tracks the running preflight check, so that the results of older checks are discarded.
     PendingAction m_pendingCheck;
-    bool m_isServing = false;
+    bool m_isServiceRunning = false;
     /// True if the last preflight check found a new fault, which a second check must confirm.
     bool m_isFaultUnconfirmed = false;
     /// The number of consecutive preflight checks that failed only because a query got no answer.
@@ -85,7 +85,7 @@ private:
     QTimer m_nextCheckTimer;
     /// Runs the checks. It is the last member, so that its destructor waits for a running check
     /// before the other members are destroyed.
-    QThreadPool m_thread;
+    QThreadPool m_workerPool;
 };
 
 } // namespace clustd::drivers

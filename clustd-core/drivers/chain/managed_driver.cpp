@@ -25,15 +25,15 @@ ManagedDriver::ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock,
     : QObject(parent)
     , m_clock(clock)
     , m_driver(std::move(driver))
-    , m_readiness(this)
+    , m_readinessWaiter(this)
 {
     m_driver->setParent(this); // The driver must follow this object in moveToThread().
     connect(m_driver.get(), &Driver::ended, this, &ManagedDriver::ended);
     connect(m_driver.get(), &Driver::revived, this, &ManagedDriver::revived);
     connect(
         m_driver.get(), &Driver::inDoubt, this, [this](const QString &why, const QString &output) {
-            if (m_health && m_phase == Phase::Started)
-                m_health->decideNow();
+            if (m_healthCheck && m_phase == Phase::Started)
+                m_healthCheck->decideNow();
             else
                 Q_EMIT ended(why, output);
         });
@@ -59,13 +59,13 @@ void ManagedDriver::updateHealthCheck()
 {
     if (m_driver->hasCheck() == hasCheck())
         return;
-    if (m_health) {
-        m_health->end();
-        m_health.release()->deleteLater();
+    if (m_healthCheck) {
+        m_healthCheck->end();
+        m_healthCheck.release()->deleteLater();
         return;
     }
-    m_health = std::make_unique<HealthCheck>(*m_driver, this);
-    connect(m_health.get(), &HealthCheck::turnedUnhealthy, this,
+    m_healthCheck = std::make_unique<HealthCheck>(*m_driver, this);
+    connect(m_healthCheck.get(), &HealthCheck::turnedUnhealthy, this,
         [this](const QString &why, Duration took, const QString &output) {
             reportEvent(u"driver-failed"_s, Action::Check, why, output, took);
             // Clear the flag, so that setHealth() reports this failure even if it reported one
@@ -73,17 +73,17 @@ void ManagedDriver::updateHealthCheck()
             m_isFailureReported = false;
             setHealth(false, why, output);
         });
-    connect(m_health.get(), &HealthCheck::turnedHealthy, this, [this] {
+    connect(m_healthCheck.get(), &HealthCheck::turnedHealthy, this, [this] {
         setHealth(true);
         Q_EMIT passed();
     });
-    connect(m_health.get(), &HealthCheck::passed, this, [this] {
+    connect(m_healthCheck.get(), &HealthCheck::passed, this, [this] {
         m_hasPassedCheck = true;
         if (!m_isHealthy)
             setHealth(true);
         Q_EMIT passed();
     });
-    connect(m_health.get(), &HealthCheck::faltered, this,
+    connect(m_healthCheck.get(), &HealthCheck::faltered, this,
         [this](const QString &why, const QString &output) {
             qCInfo(lcDrivers).noquote() << name() + u": "_s + why;
             logOutput(name(), output);
@@ -101,7 +101,8 @@ control::DriverRow ManagedDriver::row() const
 {
     const bool isUpPromoted = m_phase == Phase::Started && isPromoted();
     control::DriverRow row{name(), m_driver->typeName(),
-        toText(isUpPromoted ? Phase::Promoted : m_phase), m_isHealthy, m_detail, m_output};
+        toText(isUpPromoted ? Phase::Promoted : m_phase), m_isHealthy, m_statusDetail,
+        m_failureOutput};
     row.alarms = m_alarms;
     row.keys = config().written;
     m_driver->describe(row);
@@ -116,8 +117,8 @@ bool ManagedDriver::isWorking() const
 void ManagedDriver::setPhase(Phase phase, const QString &detail, const QString &output)
 {
     m_phase = phase;
-    m_detail = detail;
-    m_output = output;
+    m_statusDetail = detail;
+    m_failureOutput = output;
     Q_EMIT changed();
 }
 
@@ -125,11 +126,11 @@ void ManagedDriver::setHealth(bool isHealthy, const QString &why, const QString 
 {
     m_isHealthy = isHealthy;
     if (m_phase == Phase::Started) {
-        m_detail = why;
-        m_output = output;
+        m_statusDetail = why;
+        m_failureOutput = output;
     }
     Q_EMIT changed();
-    if (!isHealthy && m_isLeaving)
+    if (!isHealthy && m_isRemovedByReload)
         return;
     if (isHealthy != std::exchange(m_isFailureReported, !isHealthy))
         return;
@@ -193,17 +194,17 @@ void ManagedDriver::reportEvent(const QString &event, Action action, const QStri
 void ManagedDriver::carryOut(
     Action action, const Activation &activation, std::optional<Duration> timeout, Driver::Done done)
 {
-    m_action = action;
+    m_lastAction = action;
     m_activation = activation;
     m_actionStartedAt = m_clock.now();
-    m_isTakenOver = false;
-    if (m_isLeftRunning) {
+    m_isAwaitingAdoption = false;
+    if (m_shouldLeaveServiceRunning) {
         QMetaObject::invokeMethod(
             this, [done = std::move(done)] { done(Outcome::ok()); }, Qt::QueuedConnection);
         return;
     }
     if (action != Action::Start && m_isActive)
-        setPhase(Phase::Stopping, m_detail, m_output);
+        setPhase(Phase::Stopping, m_statusDetail, m_failureOutput);
     switch (action) {
     case Action::Start:
         m_wasStartTried = true;
@@ -214,7 +215,7 @@ void ManagedDriver::carryOut(
             m_driver->start(activation, std::move(done));
             return;
         }
-        m_readiness.await(config().waitFor, config().timeouts.start,
+        m_readinessWaiter.await(config().waitFor, config().timeouts.start,
             [this, activation, done = std::move(done)](const Outcome &outcome) {
                 if (outcome.isOk)
                     m_driver->start(activation, done);
@@ -243,8 +244,8 @@ void ManagedDriver::carryOut(
 
 void ManagedDriver::cutShort()
 {
-    if (m_readiness.isWaiting())
-        m_readiness.cutShort();
+    if (m_readinessWaiter.isWaiting())
+        m_readinessWaiter.cutShort();
     else
         m_driver->cutShort();
 }
@@ -257,15 +258,15 @@ void ManagedDriver::notePlanHeld()
 
 void ManagedDriver::checkNow()
 {
-    if (m_health)
-        m_health->checkNow();
+    if (m_healthCheck)
+        m_healthCheck->checkNow();
 }
 
 void ManagedDriver::suspendChecks()
 {
-    if (!m_health || !m_health->isOn())
+    if (!m_healthCheck || !m_healthCheck->isOn())
         return;
-    m_health->end();
+    m_healthCheck->end();
     m_driver->cutShort();
 }
 
@@ -274,8 +275,8 @@ void ManagedDriver::resume()
     if (m_phase != Phase::Started)
         return;
     m_driver->resume();
-    if (m_health)
-        m_health->begin(m_activation);
+    if (m_healthCheck)
+        m_healthCheck->begin(m_activation);
 }
 
 void ManagedDriver::adjust(const DriverConfig &config)
@@ -283,16 +284,16 @@ void ManagedDriver::adjust(const DriverConfig &config)
     m_driver->adjust(config);
     Q_EMIT changed();
     updateHealthCheck();
-    if (m_health && m_phase == Phase::Started && m_wasStartTried && !m_health->isOn())
-        m_health->begin(m_activation);
+    if (m_healthCheck && m_phase == Phase::Started && m_wasStartTried && !m_healthCheck->isOn())
+        m_healthCheck->begin(m_activation);
 }
 
 void ManagedDriver::changeSides(bool isOwnedByMasterChain)
 {
     if (m_isFailureReported)
         Q_EMIT recovered(name());
-    if (m_health)
-        m_health->end();
+    if (m_healthCheck)
+        m_healthCheck->end();
     m_driver->cutShort(); // A health check may be in progress.
     // When this machine becomes master, the running service counts as inactive until it has been
     // promoted.
@@ -307,13 +308,13 @@ void ManagedDriver::changeSides(bool isOwnedByMasterChain)
 
 void ManagedDriver::takeOver()
 {
-    m_isTakenOver = config().type->standsAlone();
+    m_isAwaitingAdoption = config().type->standsAlone();
 }
 
 void ManagedDriver::letGo()
 {
-    m_isLeftRunning = config().type->standsAlone();
-    if (m_isLeftRunning)
+    m_shouldLeaveServiceRunning = config().type->standsAlone();
+    if (m_shouldLeaveServiceRunning)
         m_driver->leaveRunning();
 }
 
@@ -321,16 +322,16 @@ void ManagedDriver::prepareForDeletion()
 {
     if (m_isFailureReported)
         Q_EMIT recovered(name());
-    if (m_health)
-        m_health->end();
+    if (m_healthCheck)
+        m_healthCheck->end();
 }
 
 void ManagedDriver::endChecks(bool isStopDue)
 {
     if (isStopDue)
         m_currentStopError.clear();
-    if (m_health)
-        m_health->end();
+    if (m_healthCheck)
+        m_healthCheck->end();
 }
 
 // ---- Outcomes
@@ -341,18 +342,18 @@ void ManagedDriver::noteStarted()
     setPhase(Phase::Started);
     reportEvent(u"driver-started"_s, Action::Start, {});
     if (m_isFailureReported && hasCheck() && !m_hasPassedCheck)
-        m_detail = u"restarted, but its check has not succeeded yet"_s;
+        m_statusDetail = u"restarted, but its check has not succeeded yet"_s;
     else
         setHealth(true);
-    if (m_health)
-        m_health->begin(m_activation);
+    if (m_healthCheck)
+        m_healthCheck->begin(m_activation);
 }
 
 void ManagedDriver::noteNotStarted(const Outcome &outcome)
 {
     setPhase(Phase::Failed, outcome.why, outcome.output);
     reportEvent(u"driver-failed"_s, Action::Start, outcome.why, outcome.output);
-    if (m_isLeaving)
+    if (m_isRemovedByReload)
         return;
     // Keep setHealth() from emitting unhealthy(), because DriverChain::startFailed() reports this
     // failure.
@@ -374,32 +375,33 @@ void ManagedDriver::recordStopAttempt(const Outcome &outcome)
 
 void ManagedDriver::recordStopped(bool isRestart)
 {
-    m_isNew = false;
+    m_isAddedByReload = false;
     const bool wasActive = std::exchange(m_isActive, false);
     // If the stop command failed, treat the service's state as unknown. The next clean-up then runs
     // the command again.
     m_isStateUnknown = !m_lastStopError.isEmpty();
     m_wasStartTried = false;
-    setPhase(Phase::Stopped, isRestart ? m_detail : QString(), isRestart ? m_output : QString());
+    setPhase(Phase::Stopped, isRestart ? m_statusDetail : QString(),
+        isRestart ? m_failureOutput : QString());
     if (wasActive)
-        reportEvent(u"driver-stopped"_s, m_action, {});
+        reportEvent(u"driver-stopped"_s, m_lastAction, {});
     if (!isRestart)
         setHealth(true);
 }
 
 void ManagedDriver::recordStopFailed(const QString &why, const QString &output)
 {
-    m_isNew = false;
+    m_isAddedByReload = false;
     // The service may still be running, so the driver counts as active.
     m_isActive = true;
     setPhase(Phase::Failed, why, output);
-    reportEvent(u"driver-failed"_s, m_action, why, output);
+    reportEvent(u"driver-failed"_s, m_lastAction, why, output);
 }
 
 void ManagedDriver::noteEnded(const QString &why, const QString &output)
 {
-    if (m_health)
-        m_health->end();
+    if (m_healthCheck)
+        m_healthCheck->end();
     setPhase(Phase::Failed, why, output);
     m_actionStartedAt = m_clock.now();
     reportEvent(u"driver-failed"_s, Action::Check, why, output);
@@ -412,8 +414,8 @@ void ManagedDriver::noteRevived(const Activation &activation)
     m_actionStartedAt = m_clock.now();
     reportEvent(u"driver-started"_s, Action::Check, {});
     setHealth(true);
-    if (m_health)
-        m_health->begin(activation);
+    if (m_healthCheck)
+        m_healthCheck->begin(activation);
 }
 
 void ManagedDriver::recordBlockedStart()

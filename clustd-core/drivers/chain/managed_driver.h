@@ -45,18 +45,18 @@ public:
 
     [[nodiscard]] bool isActive() const { return m_isActive; }
     /// True if a reload added the driver and its service may already be running.
-    [[nodiscard]] bool isNew() const { return m_isNew; }
+    [[nodiscard]] bool isNew() const { return m_isAddedByReload; }
     /// Returns true if it is not yet known whether a previous run of clustd left the driver's
     /// service running.
-    [[nodiscard]] bool isUnknown() const { return m_isStateUnknown; }
+    [[nodiscard]] bool isStateUnknown() const { return m_isStateUnknown; }
     /// Returns true if a service that is already running must not be stopped, because the driver's
     /// next start will adopt it.
-    [[nodiscard]] bool isTakenOver() const { return m_isTakenOver; }
+    [[nodiscard]] bool isAwaitingAdoption() const { return m_isAwaitingAdoption; }
     /// Returns true if a start of the driver has been attempted since the driver last stopped or
     /// moved to another chain.
     [[nodiscard]] bool isTried() const { return m_wasStartTried; }
     [[nodiscard]] bool isFailureTold() const { return m_isFailureReported; }
-    [[nodiscard]] bool hasCheck() const { return m_health != nullptr; }
+    [[nodiscard]] bool hasCheck() const { return m_healthCheck != nullptr; }
     /// True if the driver is started and healthy, and its check (if any) has passed since the
     /// start.
     [[nodiscard]] bool isWorking() const;
@@ -68,13 +68,13 @@ public:
 
     /// Returns true if a reload has removed or replaced this driver. A failure of such a driver no
     /// longer causes a failover.
-    [[nodiscard]] bool isLeaving() const { return m_isLeaving; }
-    void setLeaving(bool isLeaving) { m_isLeaving = isLeaving; }
+    [[nodiscard]] bool isLeaving() const { return m_isRemovedByReload; }
+    void setLeaving(bool isLeaving) { m_isRemovedByReload = isLeaving; }
     /// Applies reloaded settings that need no restart, such as timeouts, the check and limits.
     void adjust(const DriverConfig &config);
     /// Marks the driver as added by a reload.
     /// @param isKnownStopped true if its service cannot be running
-    void setNew(bool isKnownStopped) { m_isNew = m_isStateUnknown = !isKnownStopped; }
+    void setNew(bool isKnownStopped) { m_isAddedByReload = m_isStateUnknown = !isKnownStopped; }
     /// Resets the state of a promotable driver, such as a database, when this machine becomes
     /// master or stops being master. The driver then moves to another DriverChain.
     void changeSides(bool isOwnedByMasterChain);
@@ -163,28 +163,28 @@ private:
 
     const Clock &m_clock;
     std::unique_ptr<Driver> m_driver;
-    Readiness m_readiness;
-    std::unique_ptr<HealthCheck> m_health; ///< Null if the driver has no health check.
+    Readiness m_readinessWaiter;
+    std::unique_ptr<HealthCheck> m_healthCheck; ///< Null if the driver has no health check.
     /// The context, such as the fencing token, that was passed with the most recent action.
     Activation m_activation;
-    Action m_action = Action::Start; ///< The most recent action.
+    Action m_lastAction = Action::Start; ///< The most recent action.
     /// When the most recent action began, or when the service exited or reappeared by itself.
     Instant m_actionStartedAt{};
     Phase m_phase = Phase::Stopped;
-    QString m_detail;
+    QString m_statusDetail;
     /// The output of the program that failed; empty unless the driver has failed.
-    QString m_output;
+    QString m_failureOutput;
     std::map<QString, QString> m_alarms; ///< The text of each active alarm, by alarm code.
     bool m_isActive = false;
-    bool m_isNew = false;
+    bool m_isAddedByReload = false;
     bool m_isStateUnknown = true;
-    bool m_isTakenOver = false;
-    bool m_isLeftRunning = false;
+    bool m_isAwaitingAdoption = false;
+    bool m_shouldLeaveServiceRunning = false;
     bool m_wasStartTried = false;
     bool m_hasPassedCheck = false; ///< The health check has passed since the last start.
     bool m_isHealthy = true;
     bool m_isFailureReported = false;
-    bool m_isLeaving = false;
+    bool m_isRemovedByReload = false;
     QString m_currentStopError;
     QString m_lastStopError;
 };

@@ -75,15 +75,15 @@ Result<QList<QByteArray>> cgroupsToFreeze(const std::vector<ManagedDriver *> &dr
 void Suspension::end(End how)
 {
     const std::lock_guard lock(m_mutex);
-    m_end = m_end.value_or(how);
-    m_ended.notify_one();
+    m_requestedEnd = m_requestedEnd.value_or(how);
+    m_endRequestedCondition.notify_one();
 }
 
 std::optional<Suspension::End> Suspension::waitForEnd(std::chrono::milliseconds timeout)
 {
     std::unique_lock lock(m_mutex);
-    m_ended.wait_for(lock, timeout, [this] { return m_end.has_value(); });
-    return m_end;
+    m_endRequestedCondition.wait_for(lock, timeout, [this] { return m_requestedEnd.has_value(); });
+    return m_requestedEnd;
 }
 
 Result<Suspension::End> Suspension::run(const std::vector<ManagedDriver *> &drivers,

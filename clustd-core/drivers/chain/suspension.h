@@ -49,8 +49,8 @@ private:
     [[nodiscard]] std::optional<End> waitForEnd(std::chrono::milliseconds timeout);
 
     std::mutex m_mutex;
-    std::condition_variable m_ended;
-    std::optional<End> m_end;
+    std::condition_variable m_endRequestedCondition;
+    std::optional<End> m_requestedEnd;
 };
 
 } // namespace clustd::drivers

@@ -7,32 +7,32 @@
 namespace clustd::drivers {
 
 PendingAction::PendingAction(QObject *owner)
-    : m_timer(owner)
+    : m_timeoutTimer(owner)
 {
-    m_timer.setSingleShot(true);
-    m_timer.setTimerType(Qt::PreciseTimer);
+    m_timeoutTimer.setSingleShot(true);
+    m_timeoutTimer.setTimerType(Qt::PreciseTimer);
 }
 
 void PendingAction::begin(Driver::Done done)
 {
-    m_timer.stop();
-    m_done = std::move(done);
-    m_life = std::make_shared<int>();
+    m_timeoutTimer.stop();
+    m_doneCallback = std::move(done);
+    m_lifetimeToken = std::make_shared<int>();
 }
 
 void PendingAction::limit(Duration within, std::function<void()> onLate)
 {
-    m_timer.disconnect();
-    m_timer.callOnTimeout(&m_timer, std::move(onLate));
-    m_timer.start(timerSpan(within));
+    m_timeoutTimer.disconnect();
+    m_timeoutTimer.callOnTimeout(&m_timeoutTimer, std::move(onLate));
+    m_timeoutTimer.start(timerSpan(within));
 }
 
 void PendingAction::answer(const Outcome &outcome)
 {
     // Reset the state first: the callback may begin the next action or delete this object's owner.
-    const Driver::Done done = std::exchange(m_done, {});
-    m_timer.stop();
-    m_life.reset();
+    const Driver::Done done = std::exchange(m_doneCallback, {});
+    m_timeoutTimer.stop();
+    m_lifetimeToken.reset();
     if (done)
         done(outcome);
 }

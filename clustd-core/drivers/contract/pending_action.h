@@ -25,10 +25,10 @@ public:
     /// ended in time, `onLate` is called.
     void limit(Duration within, std::function<void()> onLate);
     /// Cancels the timeout of the current action. The action itself continues.
-    void lift() { m_timer.stop(); }
+    void lift() { m_timeoutTimer.stop(); }
 
     /// Returns true while an action is in progress, that is, until its callback is called.
-    [[nodiscard]] bool isOn() const { return bool(m_done); }
+    [[nodiscard]] bool isOn() const { return bool(m_doneCallback); }
     void answer(const Outcome &outcome);
     /// Returns a callback that completes the current action, and does nothing if that action has
     /// already ended.
@@ -38,7 +38,7 @@ public:
     void forget() { begin({}); }
 
     /// Returns a weak pointer that expires when the current action ends.
-    [[nodiscard]] std::weak_ptr<int> life() const { return m_life; }
+    [[nodiscard]] std::weak_ptr<int> life() const { return m_lifetimeToken; }
     /// Wraps a callback, so that calling it does nothing once the current action has ended.
     template <typename Then> [[nodiscard]] auto whileOn(Then then) const
     {
@@ -53,17 +53,17 @@ public:
     template <typename Then> void later(Then then)
     {
         QMetaObject::invokeMethod(
-            &m_timer, [then = whileOn(std::move(then))] { then(); }, Qt::QueuedConnection);
+            &m_timeoutTimer, [then = whileOn(std::move(then))] { then(); }, Qt::QueuedConnection);
     }
 
 private:
-    Driver::Done m_done;
+    Driver::Done m_doneCallback;
     /// A dummy object that is replaced for each action, so that weak pointers to it expire when the
     /// action ends.
-    std::shared_ptr<int> m_life;
+    std::shared_ptr<int> m_lifetimeToken;
     /// The timer for the action's timeout. It is a QObject child of the owner, so that
     /// moveToThread() moves it too.
-    QTimer m_timer;
+    QTimer m_timeoutTimer;
 };
 
 } // namespace clustd::drivers

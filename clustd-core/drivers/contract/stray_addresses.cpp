@@ -34,11 +34,11 @@ void StrayAddresses::begin(const std::vector<InterfaceAddress> &addresses, const
     if (addresses.empty() || m_driver.config().runOn != RunOn::Master
         || m_driver.scope().sharesNetwork)
         return;
-    m_addresses = addresses;
+    m_watchedAddresses = addresses;
     m_prefixes.clear();
     for (const InterfaceAddress &one : addresses)
         m_prefixes.push_back(parseIpPrefix(one.address.toStdString()).value_or(IpPrefix()));
-    m_remove = remove;
+    m_removeAddresses = remove;
     if (!m_netlink) {
         m_netlink = std::make_unique<RouteSocket>(RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
         if (m_netlink->descriptor() >= 0) {
@@ -74,7 +74,7 @@ const InterfaceAddress *StrayAddresses::findWatched(const AddressEntry &entry) c
 {
     for (std::size_t i = 0; i < m_prefixes.size(); ++i) {
         if (entry.isSameHost(m_prefixes[i]))
-            return &m_addresses[i];
+            return &m_watchedAddresses[i];
     }
     return nullptr;
 }
@@ -111,14 +111,14 @@ void StrayAddresses::checkAddresses()
     const bool isAny = !found.onConfiguredInterface.isEmpty() || !found.onOtherInterfaces.isEmpty();
     const Instant now = clusterNow();
     const bool isTolerated = m_driver.isPaused() || m_driver.isAwaited();
-    if (isAny && (isTolerated || now - m_removedAt < Duration(kRemoveIntervalMin))) {
+    if (isAny && (isTolerated || now - m_lastRemovalAt < Duration(kRemoveIntervalMin))) {
         m_checkTimer.start(kRemoveIntervalMin);
         return;
     }
     QStringList problems;
     if (!found.onConfiguredInterface.isEmpty()) {
-        m_removedAt = now;
-        const QString removalError = m_remove();
+        m_lastRemovalAt = now;
+        const QString removalError = m_removeAddresses();
         if (removalError.isEmpty())
             Q_EMIT m_driver.intruderStopped(
                 u"somebody added %1 here, although only the master may have it -> removed"_s.arg(

@@ -55,12 +55,12 @@ private:
     void setAlarm(const QString &what);
 
     Driver &m_driver;
-    std::vector<InterfaceAddress> m_addresses;
-    std::vector<IpPrefix> m_prefixes; ///< The parsed form of m_addresses.
-    Remove m_remove;
+    std::vector<InterfaceAddress> m_watchedAddresses;
+    std::vector<IpPrefix> m_prefixes; ///< The parsed form of m_watchedAddresses.
+    Remove m_removeAddresses;
     std::unique_ptr<RouteSocket> m_netlink;
     std::unique_ptr<QSocketNotifier> m_netlinkNotifier;
-    Instant m_removedAt{};
+    Instant m_lastRemovalAt{};
     QString m_alarmText; ///< The text of the raised alarm; empty if there is none.
     QTimer m_checkTimer;
 };
