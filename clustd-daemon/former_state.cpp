@@ -83,8 +83,8 @@ bool moveState(const QDir &from, const QDir &to)
     return !hasVote || QFile::remove(from.filePath(kVoteFileName));
 }
 
-/// Returns true if clustd has run with this state directory. The vote file alone does not show
-/// that, because a machine may run drivers without ever voting.
+/// Returns true if clustd has run with this state directory. The test uses drivers.json, not the
+/// vote file, because a machine may run drivers without ever voting.
 bool hasRunIn(const QString &folder)
 {
     return QFileInfo::exists(folder + u'/' + QLatin1StringView(drivers::kRunRecordName));
@@ -116,9 +116,9 @@ bool takeFormerState(const config::Config &config)
         plans += planDirectoryIn(former);
     plans.removeAll(planDirectory(config));
     for (const QString &folder : std::as_const(plans)) {
-        // Skip a directory whose guard process is still running. Either it belongs to another
-        // cluster member, or that clustd still holds this machine's port and this start will fail
-        // anyway.
+        // If a guard process still uses the old directory, take nothing over. Either the guard
+        // belongs to another cluster member, or its clustd still holds this machine's port and this
+        // start will fail anyway.
         if (hasRunningGuard(folder))
             return true;
         if (QFileInfo(folder).isDir()

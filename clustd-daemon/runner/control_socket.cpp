@@ -143,8 +143,8 @@ Descriptor ControlSocket::takeFrom(std::vector<Descriptor> &files)
 
 std::optional<ControlSocket::Running> ControlSocket::find(const config::Config &config)
 {
-    // If the configuration file is unknown, for example because this user cannot see it, accept the
-    // control socket of any configuration.
+    // If the configuration file is unknown, for example because this user cannot see it, look for
+    // any control socket in the directories of the packaged systemd unit.
     const QString begin = config.file.isEmpty() ? u"control-"_s : socketNamePrefix(config.file);
     const QString unitRuntimeDirectory = unitsRuntimeDirectory(config.file);
     QStringList folders{

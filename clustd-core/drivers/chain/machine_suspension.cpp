@@ -48,7 +48,7 @@ void MachineDrivers::suspend(Suspension &suspension, Term token, Duration fenceT
         = cgroups ? suspension.run(activeDrivers(), *cgroups, onSuspended) : fail(cgroups.error());
     if (end && *end == Suspension::End::Resume)
         return;
-    // Fence the killed service now, not from the event loop. Every driver must know that the
+    // Fence the service now, not from the event loop. Every driver must know that the
     // service is ending before it handles another event.
     fence(token, end ? u"the suspension has ended"_s : u"the suspension has failed"_s, fenceTime);
     if (!end)

@@ -30,8 +30,8 @@ public:
     /// backup of the master.
     virtual void setReplacementRequested(bool isRequested) const = 0;
 
-    /// Returns the name of the file with the client access rules, such as pg_hba.conf. Empty unless
-    /// replication may leave that file out.
+    /// Returns the name of the file with the client access rules, such as pg_hba.conf, for
+    /// messages. Empty if the service has no such file that replication could leave out.
     [[nodiscard]] virtual QString accessFileName() const { return {}; }
     /// Returns the client access rules that a joining machine must add to its own database, one
     /// line each.

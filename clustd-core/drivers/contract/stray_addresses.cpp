@@ -95,10 +95,10 @@ StrayAddresses::FoundAddresses StrayAddresses::find() const
         const QString text = u"%1/%2 dev %3"_s.arg(address->address.section(u'/', 0, 0))
                                  .arg(entry.prefix.length)
                                  .arg(name);
+        // Other interfaces count only if they have a MAC address. On a loopback interface, as used
+        // behind a load balancer, the virtual IP does no harm.
         if (name == address->interface)
             found.onConfiguredInterface += text;
-        // Report the address only on an interface with a MAC address. On a loopback interface, as
-        // used behind a load balancer, it does no harm.
         else if (on->mac)
             found.onOtherInterfaces += text;
     });
