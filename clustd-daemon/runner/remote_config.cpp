@@ -73,8 +73,8 @@ void RemoteConfig::handleConfigRead(const runner::ConfigRead &answer)
 void RemoteConfig::readFor(const config::Host &host, const QString &nonce, HandoutHandler then)
 {
     Instant askedAt = clusterNow();
-    while (m_pendingJoinConfigRequests.contains(
-        askedAt)) // A coarse clock may return the same time twice.
+    // The time identifies the request, so make it unique. A coarse clock may repeat a value.
+    while (m_pendingJoinConfigRequests.contains(askedAt))
         askedAt += Duration(1);
     m_pendingJoinConfigRequests[askedAt] = {host, std::move(then)};
     m_runnerConnection.say(
