@@ -13,5 +13,8 @@ if(Python3_FOUND)
         add_test(NAME tst_documented_commands COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_documented_commands.py
             --program $<TARGET_FILE:clustd> --service $<TARGET_FILE:stamp_service>)
         set_tests_properties(tst_documented_commands PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 PROCESSORS 2 COST 500)
+        add_test(NAME tst_tutorials COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_tutorials.py
+            --program $<TARGET_FILE:clustd> --service $<TARGET_FILE:stamp_service>)
+        set_tests_properties(tst_tutorials PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 COST 500)
     endif()
 endif()

@@ -18,6 +18,7 @@ import sys
 import tempfile
 
 import documented
+import tutorial
 
 sys.path.insert(0, os.path.join(documented.TOP, "tests", "systemd"))
 import three_hosts  # noqa: E402
@@ -59,7 +60,7 @@ ELSEWHERE = {
     "clustd rebuild cm-3": "tst_postgresql_debian",
     "clustd rebuild": "tst_postgresql_later",
     "clustd stop": "tst_postgresql_debian",
-}
+} | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials")
 # Run by hand, and why.
 BY_HAND = {
     "./dev test": "continuous integration runs it before this",
