@@ -46,14 +46,30 @@ std::optional<ResponseError> objection(const ClusterStatus &status)
     return std::nullopt;
 }
 
+bool reportsLag(const control::NodeRow &node)
+{
+    return std::ranges::any_of(
+        node.drivers, [](const control::DriverRow &driver) { return driver.lagBytes.has_value(); });
+}
+
+/// Returns true if machine @p id runs a replica that has passed its first check. While the replica
+/// starts, the machine is eligible for a moment and then is not.
+bool runsReplica(ControlSession &session, const QString &id)
+{
+    const ControlSession::Answer answer = session.request(u"get_cluster"_s);
+    const Result<ClusterStatus> status = control::statusFromCbor(answer.value_or(QCborMap()));
+    const control::NodeRow *node = answer && status ? status->find(id) : nullptr;
+    return node != nullptr && reportsLag(*node);
+}
+
 /// Waits until @p id may be master again; whether it may.
-bool waitEligible(ControlSession &session, const QString &id, std::chrono::milliseconds atMost)
+bool waitEligible(
+    ControlSession &session, const QString &id, bool needsReplica, std::chrono::milliseconds atMost)
 {
     const QDeadlineTimer deadline(atMost);
     do {
-        const ControlSession::Answer answer
-            = session.request(u"switchover"_s, {{u"to"_s, id}, {u"dry_run"_s, true}});
-        if (answer)
+        if ((!needsReplica || runsReplica(session, id))
+            && session.request(u"switchover"_s, {{u"to"_s, id}, {u"dry_run"_s, true}}))
             return true;
         QEventLoop loop;
         QTimer::singleShot(kLookEvery, &loop, &QEventLoop::quit);
@@ -186,7 +202,7 @@ ExitCode executeDrill(const Arguments &arguments)
         return report.failed(gone.error(), where);
     const Probed away = awaitProbes(**session);
     report.moved(*gone, away);
-    if (!waitEligible(**session, gone->from, wait))
+    if (!waitEligible(**session, gone->from, std::ranges::any_of(status->nodes, reportsLag), wait))
         return report.failed(
             {u"failed"_s,
                 u"%1 did not become eligible again; %2 stays master"_s.arg(gone->from, gone->to),

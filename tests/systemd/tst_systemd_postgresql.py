@@ -70,6 +70,13 @@ def moves(first):
     until("a healthy cluster", lambda: run(first, "clustd status").returncode == 0)
 
 
+def a_drill_returns_to_the_first_primary(first):
+    """The way back must wait until the previous primary streams from its successor."""
+    run(first, "clustd status --wait 60s", timeout=90)
+    drill = run(first, "clustd drill", timeout=120)
+    check(f"drill: {drill.stdout}{drill.stderr}", drill.returncode == 0)
+
+
 def names_a_folder_that_the_unit_forbids(first):
     """As a tablespace on a disk of its own is one."""
     link = f"/var/lib/postgresql/{CLUSTER}/pg_tblspc/99999"
@@ -93,5 +100,5 @@ if __name__ == "__main__":
     if not VERSION:
         print("skipped: needs PostgreSQL")
         sys.exit(SKIP)
-    sys.exit(three_hosts.play(__doc__, [connects_three_hosts, becomes_a_database, moves, names_a_folder_that_the_unit_forbids,
-        a_machine_that_joined_keeps_the_database], prepare))
+    sys.exit(three_hosts.play(__doc__, [connects_three_hosts, becomes_a_database, moves, a_drill_returns_to_the_first_primary,
+        names_a_folder_that_the_unit_forbids, a_machine_that_joined_keeps_the_database], prepare))

@@ -21,6 +21,9 @@ namespace {
 
 constexpr std::chrono::milliseconds kChildPollInterval = 10ms;
 constexpr Duration kStopCheckpointTimeout = 1h;
+/// For this long after a promotion, a planned stop waits for the replicas to connect.
+constexpr Duration kReplicasConnectTimeout = 4s;
+constexpr std::chrono::milliseconds kReplicasConnectPollInterval = 50ms;
 constexpr Duration kHungDiskKillTimeout = 500ms;
 /// A starting server counts as idle if its CPU usage is at most 1/kIdleCpuDivisor of one CPU.
 constexpr quint64 kIdleCpuDivisor = 100;
@@ -195,6 +198,8 @@ bool PostgresqlDriver::isGettingOn()
 
 void PostgresqlDriver::setStep(Step step)
 {
+    if (step == Step::Primary && m_step != Step::Primary)
+        m_primarySince = clusterNow();
     if ((std::exchange(m_step, step) == Step::Resting) != (step == Step::Resting))
         Q_EMIT rowChanged();
     m_shutdownWatch.end();
@@ -373,10 +378,34 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
 void PostgresqlDriver::prepareStop(const std::function<void()> &then)
 {
     if (m_step == Step::Primary && !m_diskProbe.hangs())
-        m_slowSession.ask(
-            u"CHECKPOINT;"_s, kStopCheckpointTimeout, [then](const auto &) { then(); });
+        m_slowSession.ask(u"CHECKPOINT;"_s, kStopCheckpointTimeout,
+            [this, then](const auto &) { awaitReplicasOfNewPrimary(then); });
     else
         then();
+}
+
+/// A primary that shuts down sends its last WAL only to the replicas that are connected. Just after
+/// a promotion none is, so a switchover would lose the commits since then. The wait is bounded,
+/// because a machine that is down never connects.
+void PostgresqlDriver::awaitReplicasOfNewPrimary(const Continuation &then)
+{
+    if (m_step != Step::Primary || clusterNow() - m_primarySince >= kReplicasConnectTimeout) {
+        then();
+        return;
+    }
+    m_slowSession.ask(queries::standbys(), kReplicasConnectTimeout,
+        [this, then](const Result<queries::Standbys> &standbys) {
+            QStringList missing = m_topology.machines;
+            missing.removeAll(scope().node);
+            const queries::Standbys connected = standbys.value_or(queries::Standbys());
+            for (const queries::Standbys::Standby &standby : connected.streaming)
+                missing.removeAll(standby.name);
+            if (missing.isEmpty())
+                then();
+            else
+                QTimer::singleShot(kReplicasConnectPollInterval, this,
+                    [this, then] { awaitReplicasOfNewPrimary(then); });
+        });
 }
 
 bool PostgresqlDriver::isForeignServerRunning() const

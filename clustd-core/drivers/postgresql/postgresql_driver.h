@@ -141,6 +141,7 @@ private:
     void onServerEnded();
     void detachFromServer();
     [[nodiscard]] Done makeStopCallback();
+    void awaitReplicasOfNewPrimary(const Continuation &then);
     void stopForeignServer(Instant until, const Continuation &then);
     void awaitForeignServerExit(Instant until, const Continuation &then);
     [[nodiscard]] bool isForeignServerRunning() const;
@@ -241,6 +242,7 @@ private:
     CommitRule m_commitRule;
 
     Step m_step = Step::Down;
+    Instant m_primarySince{}; ///< When the server last became the primary.
     /// Cancels the pending callbacks and timers of the current step when m_step changes.
     PendingAction m_currentStepCallbacks;
     /// The running start, stop, fence or sweep, whose caller is waiting for the result.
