@@ -259,6 +259,11 @@ def takes_over_a_database(cluster):
     site.hosts["cm-3"] = {"clustd_role": "witness"}
     first = site.machines["cm-2"]
     # The machines share one root, so their databases have the same system identifier.
+    # That root is the lower layer of an overlay, whose directories cannot be renamed, so cm-1 copies its own up.
+    copy_up = (f"systemctl stop postgresql@{version}-main && cd /var/lib/postgresql/{version} && "
+               f"cp -a main copy && rm -r main && mv copy main && systemctl start postgresql@{version}-main")
+    done = site.machines["cm-1"].enter("sh", "-c", copy_up)
+    lab.check(f"cm-1 has no data directory of its own: {done.stderr}", done.returncode == 0)
     lab.until("the database runs", lambda: sql(first, "select 1").returncode == 0)
     for statement in ("create table kept as select 42", "alter system set listen_addresses = '*'"):
         lab.check(f"failed: {statement}", sql(first, statement).returncode == 0)
