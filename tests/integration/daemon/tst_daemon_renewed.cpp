@@ -66,7 +66,8 @@ private Q_SLOTS:
         QCOMPARE(answerTo(port, "fedcba9876543210"), "200"_ba);
         replace(file, "0123456789abcdef\n");
         QTRY_VERIFY_WITH_TIMEOUT(!cluster.alarms(0).contains(u"config-invalid"_s), kWait);
-        QCOMPARE(answerTo(port, "0123456789abcdef"), "200"_ba);
+        // The runner clears the alarm, and the daemon parses the new token in another thread.
+        QTRY_COMPARE_WITH_TIMEOUT(answerTo(port, "0123456789abcdef"), "200"_ba, kWait);
     }
 
     void aCertificateThatEndsSoonIsAnAlarm()
