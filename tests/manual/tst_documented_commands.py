@@ -256,6 +256,7 @@ def what_to_do_when(first):
     does(first, "clustd events", says="active")
     does(first, "clustd events --json", says='"event":"active"')
     does(first, "clustd events --since 1h --severity warning")
+    does(first, "clustd events --severity warning")
     does(first, "clustd events --stories", says="became master")
     does(first, "clustd links", says=" ms")
     does(first, "clustd whatif cm-1", says="cm-")
