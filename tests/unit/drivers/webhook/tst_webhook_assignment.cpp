@@ -44,7 +44,7 @@ private:
 
     [[nodiscard]] QString make(const QByteArray &keys = "move_timeout: 3s")
     {
-        const QString faults = m_hand->make("{name: ip, type: webhook, url: '" + m_server->url()
+        QString faults = m_hand->make("{name: ip, type: webhook, url: '" + m_server->url()
             + "', headers: {Content-Type: text/plain}, body: '{target}', target: 42, "
               "read_back: {field: ip.server}, look_every: 1h, "
             + keys + "}");
