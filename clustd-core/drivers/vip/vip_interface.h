@@ -30,7 +30,7 @@ public:
 
     /// Why nobody can be served over it: it is missing, down or without a cable.
     [[nodiscard]] QString trouble();
-    /// The same for the first tracked interface that has a fault.
+    /// Describes the first tracked interface that is missing, down or without a carrier.
     [[nodiscard]] QString trackedTrouble();
     /// The interface as trouble() found it.
     [[nodiscard]] const NetworkInterface &found() const { return m_found; }
@@ -44,7 +44,7 @@ public:
     /// server or a router, or the interface would have none without it (unless
     /// VipSettings::mayBeOnlyAddress).
     [[nodiscard]] QString machinesOwn() { return machinesOwn(m_own.addresses); }
-    /// The same for some of the addresses.
+    /// Like machinesOwn(), but considers only the addresses in @p among.
     [[nodiscard]] QString machinesOwn(const std::vector<InterfaceAddress> &among);
     /// Which of them is in another network than the interface's own addresses, for people. That may
     /// be meant: a router may know the way.
