@@ -104,7 +104,7 @@ void PromotableDriver::runNextStep()
         m_isStarted = true;
     if (step == RoleStep::Done) {
         // Report success through the event loop. If no command had to run, a direct call would
-        // invoke the callback before the caller has returned.
+        // invoke the callback before start(), stop() or fence() has returned.
         QMetaObject::invokeMethod(
             this, [this] { end(Outcome::ok()); }, Qt::QueuedConnection);
         return;

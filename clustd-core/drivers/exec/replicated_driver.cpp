@@ -127,8 +127,8 @@ void ReplicatedDriver::readData(const DataRead &then)
             }
             qCWarning(lcDrivers).noquote() << u"%1: position: %2"_s.arg(config().name,
                 outcome.isOk ? u"'%1' is not a number"_s.arg(m_positionOutput) : outcome.why);
-            // Report nothing if the position has never been read and no term is stored. It is then
-            // unknown whether this machine has any data (rule D8, first start).
+            // Report no position if none has ever been read and no term is stored. In that case
+            // clustd cannot tell whether this machine has any data (first start, D8).
             if (!m_lastReplicaState && m_dataTerm == Term{})
                 return;
             // Report the last known position, and mark the replica as inconsistent. This machine

@@ -39,7 +39,8 @@ private:
     bool m_isActionRunning = false;
     QTimer m_retryTimer;
     const DriverNote m_dataTermFile;
-    /// The election term of the most recent master that this machine was or replicated from.
+    /// The term of the master that last wrote the local data. That master is either this machine or
+    /// the one that it replicated from.
     Term m_dataTerm;
     std::optional<DataCopy> m_lastReplicaState;
     QString m_positionOutput; ///< The last line that the `position` command printed.

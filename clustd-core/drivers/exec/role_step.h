@@ -21,7 +21,7 @@ struct Levels
 enum class RoleGoal : std::uint8_t {
     Promoted, ///< Running and promoted, as on the master.
     Started, ///< Running as a replica, and not promoted.
-    /// The service is not promoted, and keeps running if it runs. Used when a master steps down.
+    /// Not promoted, but not stopped either if it is running. Used when a master steps down.
     Demoted,
     Stopped
 };
