@@ -4,9 +4,9 @@
 
 namespace clustd::drivers {
 
-/// Reads a key that holds either this machine's value, or a map with one value for each machine id.
-/// Calls @p read with the section and the key that hold the value. With a map, a witness has no
-/// value and @p read is not called.
+/// Reads a configuration key whose value can differ between machines. The key holds either a single
+/// value, or a map from machine id to value. Calls @p read with the YAML section and key at which
+/// this machine's value is found. On a witness, @p read is not called for a map.
 template <typename Read>
 void readPerMachine(
     const yaml::Section &driver, const QString &key, yaml::Reading &reading, Read read)
