@@ -13,8 +13,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// The timeout for a PAUSE or RESUME command. It is chosen to outlast the time for which PgBouncer
-/// lets clients wait by default.
+/// The timeout for a PAUSE or RESUME command. It covers the time for which PgBouncer lets clients
+/// wait by default (query_wait_timeout).
 constexpr Duration kPoolerCommandTimeout = 2min;
 constexpr std::chrono::milliseconds kSettingsPollInterval = 10s;
 
@@ -113,16 +113,16 @@ void PgbouncerDriver::sendCommand(Pooler &pooler, const QString &command)
 {
     const ChildSpec spec = psqlSpecFor(pooler.address,
         pooler.database.isEmpty() ? command : u"%1 \"%2\""_s.arg(command, pooler.database));
-    // Assume that the database is paused until PgBouncer replies.
+    // Assume that the database is paused until PgBouncer has confirmed a RESUME.
     pooler.mayBePaused = true;
-    // Replacing the psql runner ends any command that is still pending.
+    // Replacing the ToolRun ends the previous psql process, if it is still running.
     pooler.psql = std::make_unique<ToolRun>();
     const bool isResume = command == u"RESUME"_s;
     pooler.psql->start(spec, u"psql"_s, kPoolerCommandTimeout,
         [this, &pooler, isResume](const Result<QStringList> &answer) {
-            // Two errors count as success. RESUME fails if the database was not paused. It also
-            // fails for a database that matches PgBouncer's '*' entry and that no client has used
-            // yet.
+            // Treat two errors as success. One says that the database is already paused, or already
+            // resumed. The other is "no such database" after RESUME. It occurs if the database
+            // matches only PgBouncer's '*' entry and no client has used it yet.
             const bool isReached = answer || answer.error().text().contains(u"paused"_s)
                 || (isResume && answer.error().text().contains(u"no such database"_s));
             pooler.mayBePaused = !isResume || !isReached;

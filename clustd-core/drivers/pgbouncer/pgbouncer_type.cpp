@@ -66,8 +66,8 @@ public:
                 || QFileInfo::exists(QDir::homePath() + u"/.pgpass"_s);
             if (const Result<Account> usual = findAccount(u"postgres"_s, {}))
                 own.account = *usual;
-            // Run psql as an unprivileged user, unless root has a password file that psql must
-            // read.
+            // If there is no user `postgres`, run psql as another unprivileged user. Stay root only
+            // if psql must read root's password file.
             else if (!hasPasswords)
                 own.account = helperAccount();
         }
