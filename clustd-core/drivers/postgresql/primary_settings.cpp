@@ -104,9 +104,9 @@ void PrimarySettings::syncFromPrimary(const QString &master, PsqlSession &primar
     });
 }
 
-/// Copies the changes in the primary's postgresql.auto.conf since the last poll to the local file.
-/// After a change of master, the first poll only records the file. Settings that a machine had
-/// before it became the primary are therefore not copied.
+/// Updates the local postgresql.auto.conf with the changes made on the primary since the last poll.
+/// The first poll after a change of master only records the new primary's file as a baseline.
+/// Settings that are already in that file are therefore not copied.
 void PrimarySettings::applyAutoConfChanges(const QString &master, const QByteArray &file)
 {
     const QByteArray head = master.toUtf8() + '\n';
@@ -132,8 +132,9 @@ void PrimarySettings::applyAutoConfChanges(const QString &master, const QByteArr
 void PrimarySettings::compare(
     const queries::FailoverRelevantSettings &theirs, const queries::FailoverRelevantSettings &own)
 {
-    // Reload the local server when its pg_hba.conf has changed, because no systemd unit does that.
-    // The query reports the rules in the file, which are not active until a reload.
+    // Reload the local server if its pg_hba.conf has changed, because no systemd unit is there to
+    // do so. The rules in `own` come from the file, and the server does not apply them until it
+    // reloads.
     if (const QStringList rules = rulesMissingFrom(own, {});
         std::exchange(m_loadedAccessRules, rules) != rules)
         m_localSession.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});

@@ -28,8 +28,8 @@ class PrimarySettings : public QObject
 {
     Q_OBJECT
 public:
-    /// @param server a session with the local PostgreSQL server
     /// Both @p server and @p folder must outlive this object.
+    /// @param server a session with the local PostgreSQL server
     PrimarySettings(PsqlSession &server, const DataFolder &folder, const ProcessScope &scope,
         QString driver, QObject *parent);
 

@@ -164,8 +164,8 @@ QString PsqlSession::takeError(const QByteArray &endMarker)
     const qsizetype end = endMarker.isEmpty() ? -1 : m_errorText.indexOf(endMarker + '\n');
     const QString text = QString::fromUtf8(m_errorText.left(end < 0 ? m_errorText.size() : end));
     m_errorText = end < 0 ? QByteArray() : m_errorText.mid(end + endMarker.size() + 1);
-    // Errors are recognized by psql's prefix, because the server translates the word "ERROR".
-    // Warnings at the start of a session lack that prefix.
+    // Recognize an error by the prefix "psql:", because the server may translate the word "ERROR".
+    // Warnings at the start of a session lack that prefix, so they are ignored.
     static const QRegularExpression form(
         u"^(?:psql:<stdin>:\\d+: (.*)|(psql:.*))$"_s, QRegularExpression::MultilineOption);
     const QRegularExpressionMatch match = form.match(text);

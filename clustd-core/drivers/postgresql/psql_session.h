@@ -28,12 +28,15 @@ namespace clustd::drivers {
 /// overrides session defaults that the user may have set, such as timeouts and read-only mode.
 [[nodiscard]] QStringList psqlCommand(const QString &programs, const QString &connection);
 
-/// One connection to a PostgreSQL server, through a long-running psql process that runs as the
-/// database's user and executes queries in order. It connects at the first query, and again after a
-/// failure. When psql exits, the session alternates between a normal and a replication connection,
-/// because clients may have used up max_connections.
+/// One connection to a PostgreSQL server, through a long-running psql process. psql runs as the
+/// database's user and executes the queries in order. The session connects at the first query, and
+/// again after a failure.
 ///
-/// Thread: the driver chain's thread. Owner: QObject parent. Errors: System, with psql's message.
+/// Each time psql exits, the next attempt switches between a normal and a replication connection. A
+/// replication connection still works when clients have used up max_connections.
+///
+/// Thread: the driver chain's thread. Owner: QObject parent. Errors: ErrorCode::System, with psql's
+/// message.
 class PsqlSession : public QObject
 {
     Q_OBJECT

@@ -8,10 +8,9 @@
 
 namespace clustd::drivers {
 
-/// Unblocks WAL replay on a synchronous replica. PostgreSQL connects to a new primary only after it
-/// has replayed all local WAL. Therefore, as soon as the replica is not streaming from the current
-/// master, this class terminates the queries that block replay. While the replica is streaming,
-/// long-running queries are left alone.
+/// Terminates the queries that block WAL replay on a synchronous replica, so that the replica can
+/// follow a new master. A replica connects to a new primary only after it has replayed all its
+/// local WAL. No query is terminated while the replica is streaming from the current master.
 ///
 /// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query ends the polling.
 class ReplayWatch : public QObject

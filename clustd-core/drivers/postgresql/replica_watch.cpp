@@ -40,8 +40,8 @@ void ReplicaWatch::recordProgress(const Progress &progress)
 
 void ReplicaWatch::updateLag(const Progress &progress)
 {
-    // Estimate the end of the master's WAL from the highest known position. The WAL receiver's
-    // value counts only while it is streaming, because a stalled receiver's value is out of date.
+    // Use the highest known position as the end of the master's WAL. Ignore the position from the
+    // WAL receiver unless it is streaming, because a stalled receiver's value is out of date.
     const qint64 end
         = std::max({progress.isReceiving ? progress.masterEnd : 0, m_topology.written, m_walEnd});
     const auto wholeMiB = [](qint64 bytes) { return bytes / kMiB * kMiB; };

@@ -83,8 +83,8 @@ Query<TenureStart> tenureStart()
     return {sql, parse};
 }
 
-/// The query puts application_name in the last column, because other programs choose their own
-/// names, which may contain the column separator.
+/// The query puts application_name in the last column, because a program other than clustd may
+/// choose a name that contains the column separator '|'.
 Query<Standbys> standbys()
 {
     const QString sql = u"SELECT pg_current_wal_flush_lsn() - '0/0', "

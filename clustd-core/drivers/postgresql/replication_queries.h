@@ -51,8 +51,8 @@ struct MasterState
 };
 [[nodiscard]] Query<MasterState> masterState();
 
-/// The start of a machine's period as master: the WAL position at which its writes begin, and the
-/// history of which masters wrote the earlier WAL.
+/// The start of a tenure: the WAL position at which the new master's writes begin, and the history
+/// of which masters wrote the earlier WAL.
 struct TenureStart
 {
     quint64 position = 0;

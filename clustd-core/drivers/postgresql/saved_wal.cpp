@@ -44,8 +44,8 @@ SavedWal::~SavedWal()
         return;
     if (const FileRights rights(m_owner); QDir(m_linkDirectory).removeRecursively())
         return;
-    // The database's user has emptied the link directory, but may not remove it from its parent.
-    // Remove it with the account that created it.
+    // The removal failed, presumably because the database's user may not write to the parent
+    // directory. Remove the emptied directory with the account that created it.
     const FileRights rights(m_parentDirectoryAccount);
     ::rmdir(QFile::encodeName(m_linkDirectory).constData());
 }

@@ -8,9 +8,9 @@
 
 namespace clustd::drivers {
 
-/// Protects WAL files during pg_rewind. That program deletes WAL that the primary no longer has,
-/// even if the replica needs it to start. This object therefore keeps hard links to the files in a
-/// sibling directory for its lifetime.
+/// Protects a replica's WAL files from pg_rewind, which deletes WAL that the primary no longer has,
+/// even if the replica needs it to start. While this object exists, it keeps hard links to the WAL
+/// files in a separate directory.
 ///
 /// Thread: any. Errors: none; if the links cannot be created, a base backup may become necessary.
 class SavedWal

@@ -45,9 +45,9 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
         && config.has(u"unix_socket_directories"_s))
         set(u"unix_socket_directories"_s, settings.dataFolder);
     // Pass the following settings on the command line, so that they cannot be changed at run time.
-    // With recovery_min_apply_delay, a replica would be slow to follow a new master, because it
-    // must first replay all its WAL. With wal_receiver_status_interval = 0, a replica would not
-    // acknowledge commits.
+    // A nonzero recovery_min_apply_delay would make a replica slow to follow a new master, because
+    // the replica must first replay all its WAL. A wal_receiver_status_interval of 0 would keep a
+    // replica from acknowledging commits.
     if (settings.isSynchronous) {
         set(u"recovery_min_apply_delay"_s, u"0"_s);
         set(u"synchronous_commit"_s,

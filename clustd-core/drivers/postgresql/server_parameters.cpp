@@ -21,8 +21,9 @@ constexpr auto kSlotWalKeepSizeSetting = "max_slot_wal_keep_size"_L1;
 /// The lowest default that clustd chooses for wal_keep_size and max_slot_wal_keep_size.
 constexpr qint64 kWalKeepMegabytesMin = 512;
 
-/// Sizes wal_keep_size in proportion to the disk. A replica that missed less WAL than this needs no
-/// base backup, and a replica that never returns cannot fill the disk.
+/// Returns the default for wal_keep_size, in proportion to the disk size. A replica that has missed
+/// less WAL than this can catch up without a base backup. Unlike a replication slot, a fixed size
+/// cannot fill the disk if a replica never returns.
 QString defaultWalKeepSize(const QString &dataFolder)
 {
     const QStorageInfo disk(dataFolder + u"/pg_wal"_s);
@@ -80,8 +81,9 @@ DataFolder::Own slotLinesAtStart(bool isReplica, const ServerConfig &config)
     // Reset sync_replication_slots. clustd enables it again once the replica has a slot on the
     // primary.
     lines[u"sync_replication_slots"_s] = QString();
-    // On a former primary, synchronized_standby_slots still names slots that are dropped when it
-    // becomes a replica. Reset the setting, because PostgreSQL 17.5 fails on such missing slots.
+    // Reset synchronized_standby_slots when a former primary starts as a replica. The setting still
+    // names clustd's slots, which are dropped on a replica, and PostgreSQL 17.5 fails if a named
+    // slot is missing.
     if (isReplica && config.value(u"synchronized_standby_slots"_s).startsWith(u"clustd_"))
         lines[u"synchronized_standby_slots"_s] = QString();
     return lines;

@@ -18,9 +18,10 @@ public:
     {
     }
 
-    /// The directory with the PostgreSQL programs that match the version of @p dataFolder. If there
-    /// is no data yet, the version comes from the path (/var/lib/pgsql/15/data), or else is the
-    /// newest installed. If nothing is installed, the result is Debian's path.
+    /// Returns the directory with the PostgreSQL programs for the version of @p dataFolder. If
+    /// there is no data yet, the version is taken from the path, as in /var/lib/pgsql/15/data. If
+    /// the path has none, the newest installed version is used. If PostgreSQL is not installed, the
+    /// result is the directory that Debian would use.
     [[nodiscard]] QString binDirectoryFor(const QString &dataFolder) const;
 
     /// The systemd unit with which Red Hat's packages start the server of @p dataFolder, such as

@@ -152,7 +152,8 @@ void ServerWatch::checkCollations()
     if (DataFolder(m_dataFolder, m_owner).version() < kFirstVersionWithCollationTracking)
         return;
     m_localSession.ask(queries::collationMismatches(), 5s, [this](const Result<QStringList> &lines) {
-        // An error from the server itself means that a locale is missing on this machine.
+        // If the server itself rejects the query, a locale is missing on this machine. Other
+        // failures, such as a lost connection, are ignored.
         const bool isRefused = !lines && lines.error().what.startsWith("ERROR:"_L1);
         if (!m_timer.isActive() || (!lines && !isRefused))
             return;
@@ -182,7 +183,8 @@ void ServerWatch::checkVersion(const queries::PendingRestart &pending)
         waiting += pending.settings + u" would be changed by a restart"_s;
     bool isReplaced = false;
     if (const auto server = DataFolder(m_dataFolder, m_owner).server()) {
-        // Root cannot read another user's /proc/PID/exe without CAP_SYS_PTRACE.
+        // Switch to the database's user, because root cannot read another user's /proc/PID/exe
+        // without CAP_SYS_PTRACE.
         const FileRights rights(m_owner);
         isReplaced = QFileInfo(u"/proc/%1/exe"_s.arg(server->pid))
                          .symLinkTarget()

@@ -18,10 +18,10 @@ inline constexpr QStringView kIsReplayBlocked
     = u"EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND (wait_event_type "
       u"IN ('Lock', 'BufferPin') OR wait_event LIKE 'RecoveryConflict%'))";
 
-/// Whether a row of pg_stat_wal_receiver shows a live stream. A receiver that is stalled, or whose
-/// primary is dead, still reports 'streaming', so the time of the last message is checked too. The
-/// primary sends a keepalive every 2.5 s (wal_sender_timeout), unless the replica reports more
-/// often.
+/// An SQL condition that is true if a row of pg_stat_wal_receiver shows a live stream. The status
+/// stays 'streaming' if the receiver stalls or the primary dies, so the last message must also be
+/// recent. An idle primary sends a keepalive every 2.5 s (half of wal_sender_timeout). It sends
+/// none if the replica reports its status more often than that, so the time is then not checked.
 inline constexpr QStringView kIsStreaming
     = u"(status = 'streaming' AND (last_msg_receipt_time > clock_timestamp() - interval '4s' OR "
       u"current_setting('wal_receiver_status_interval') IN ('1s', '2s')))";

@@ -38,8 +38,8 @@ private:
     const QString m_driverName;
     pid_t m_serverPid = 0;
     Instant m_shutdownStartedAt{};
-    /// The start of the timeout for stalled WAL archiving. It is reset whenever archiving makes
-    /// progress, and for as long as the shutdown is not waiting for archiving alone.
+    /// The time since which the shutdown has been waiting only for WAL archiving, without any file
+    /// being archived.
     Instant m_archivingStalledSince{};
     qsizetype m_unarchivedCount = 0;
     QTimer m_timer;

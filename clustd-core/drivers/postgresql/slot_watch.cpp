@@ -18,8 +18,9 @@ QString idleMirrorSlotFromClause(const QString &name)
 }
 
 /// Returns SQL that creates or advances a mirror slot, which is a replica's copy of a slot on the
-/// primary. The mirror is recreated if only one of the two slots retains WAL. It is also recreated
-/// if it still holds back vacuum (has an xmin) for a previous reader.
+/// primary. The mirror is dropped and created again if it retains WAL and the primary's slot does
+/// not, or vice versa. The same happens if a previous client has left an xmin in the mirror, which
+/// would hold back vacuum.
 /// @param position the restart_lsn of the primary's slot; empty if that slot retains no WAL
 QString syncMirrorSlotSql(const QString &name, const QString &position)
 {
@@ -46,7 +47,7 @@ SlotWatch::SlotWatch(
     , m_knownSlotsFile(scope, driver, u"slots"_s)
     , m_localMachine(scope.node)
 {
-    // The stored text is the master followed by its slots, such as "cm-1 barman debezium".
+    // The state file holds the master's name and then its slot names: "cm-1 barman debezium".
     const QStringList words
         = QString::fromUtf8(m_knownSlotsFile.text()).split(u' ', Qt::SkipEmptyParts);
     m_master = words.value(0);
@@ -106,8 +107,8 @@ void SlotWatch::handlePrimarySlots(
             sql += syncMirrorSlotSql(slot.name, slot.restartLsn);
     }
     for (const QString &gone : m_knownSlots - names) {
-        // A missing slot counts as lost only after a change of master. Under the same master,
-        // somebody dropped it on purpose.
+        // Report a missing slot as lost only if the master has changed. Otherwise, somebody has
+        // dropped the slot on purpose.
         if (master != m_master)
             m_lostSinceBySlot.insert(gone, now);
         if (!isLocalPrimary)

@@ -11,10 +11,10 @@
 
 namespace clustd::drivers {
 
-/// Looks after the replication slots of other programs, which PostgreSQL does not replicate. A
-/// replica keeps a mirror of each physical slot of its primary, so that a backup program can resume
-/// after a failover. An alarm names any slot that was lost in a change of primary, or that retains
-/// WAL without having a reader.
+/// Watches the replication slots that other programs have created on the primary. PostgreSQL does
+/// not replicate these slots. Each replica therefore keeps a mirror of every physical slot, so that
+/// a backup program can resume after a failover. An alarm is raised if a slot is lost in a change
+/// of primary, or if an unused slot retains WAL.
 ///
 /// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
 /// next poll.
@@ -28,7 +28,7 @@ public:
 
     /// Reads the primary's slots, and updates the local mirrors and the alarms.
     /// @param master the name of the primary's machine
-    /// @param primary a session with the primary; on the primary itself, the constructor's session
+    /// @param primary a session with the primary; the local session if this machine is the primary
     void syncFromPrimary(const QString &master, PsqlSession &primary);
     /// Records the names of the local primary's replication slots when the server stops. This
     /// catches slots that were created after the last poll.

@@ -12,9 +12,9 @@ struct StartFacts
         Used, ///< clustd has never run this database, and it holds user data.
         /// An operator has restored a backup into the data directory for recovery.
         Restored,
-        Replica, ///< A replica, including one under repair or promoted by hand.
-        /// The database last ran as the primary, during an earlier period of this machine as
-        /// master.
+        /// A replica. It may be under repair, or an operator may have promoted it by hand.
+        Replica,
+        /// The database last ran as the primary, in an earlier tenure of this machine.
         Primary,
         /// The database last ran as the primary, and this machine has been master ever since.
         Resumed
@@ -36,9 +36,9 @@ enum class StartStep {
     Recover ///< Run the point-in-time recovery that an operator has configured.
 };
 
-/// Decides how to start the server. A start as a replica empties unlogged tables. A former primary
-/// therefore restarts as a primary if no other machine can have been master since, and stays shut
-/// down while that is uncertain.
+/// Decides how to start the server. A former primary is not simply started as a replica, because
+/// that would empty its unlogged tables. It restarts as a primary if no other machine can have been
+/// master in the meantime. While that is uncertain, it stays shut down.
 [[nodiscard]] constexpr StartStep startStep(const StartFacts &facts)
 {
     using Copy = StartFacts::Copy;
@@ -53,11 +53,13 @@ enum class StartStep {
         return StartStep::Replica;
     if (isMaster)
         return StartStep::Primary;
-    // Leave the server shut down (Rest) if no master is known yet. Do the same for a database with
-    // user data that clustd has never run, until it is known to be the master's database (D8). Both
-    // apply only before the first launch, because a primary that has stepped down must become a
-    // replica. The exception is a paused cluster: there may be no new master, and tools such as
-    // pg_upgrade need the data directory of a primary.
+    // Leave the server shut down (Rest) in two cases:
+    // - No master is known yet.
+    // - The database has user data from before clustd, and has not been chosen as the master's
+    //   database (first start, D8).
+    // If the server has already run, start it as a replica anyway, because a primary that has
+    // stepped down must become a replica. In a paused cluster, however, it stays shut down: there
+    // may be no new master, and tools such as pg_upgrade need a primary's data directory.
     const bool mustWaitForMaster
         = facts.master == StartFacts::Master::Unknown || facts.copy == Copy::Used;
     return mustWaitForMaster && (!facts.hasServerRun || facts.isPaused) ? StartStep::Rest

@@ -63,8 +63,8 @@ void SynchronousStandbys::setRule(const CommitRule &rule)
     const CommitRule before = std::exchange(m_rule, rule);
     if (before == rule)
         return;
-    // If the previous rule was asynchronous, commits start waiting for replicas under the new rule.
-    // Any earlier permission to commit without replicas (D4) is no longer valid.
+    // When replication changes from asynchronous to synchronous, commits must wait for replicas. An
+    // approval to commit alone (D4) from an earlier synchronous period is no longer valid.
     const bool doCommitsWait = m_doCommitsWaitForReplicas || !before.isSynchronous();
     if (!m_isPrimary) {
         m_doCommitsWaitForReplicas = doCommitsWait;
@@ -129,9 +129,8 @@ void SynchronousStandbys::applyStandbyNames(bool doCommitsWait)
 }
 
 /// Waits until the server has loaded `synchronous_standby_names`, then runs a checkpoint. Commits
-/// wait for replicas only after the checkpointer process has seen the new value, which it may not
-/// do during a running checkpoint. Once a new checkpoint has ended, every commit is certain to
-/// wait.
+/// wait for replicas only once the checkpointer process has seen the new value, and a running
+/// checkpoint can delay that. The end of a new checkpoint proves that the checkpointer has seen it.
 /// @param until if the server does not have the value by this deadline, the value is written again
 void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
 {
@@ -176,8 +175,9 @@ void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
 
 void SynchronousStandbys::restoreStandbyNames()
 {
-    // A mismatch before the value was ever loaded is no outside change: the commit rule has changed
-    // since the server started. Write the new value without a warning.
+    // If the server has never loaded the intended value, nobody has changed it outside clustd. The
+    // value differs only because the commit rule has changed since the server started, so write it
+    // without a warning.
     if (!m_wereStandbyNamesEverLoaded) {
         applyStandbyNames(m_doCommitsWaitForReplicas);
         return;

@@ -73,11 +73,11 @@ private:
     PsqlSession &m_slowSession;
     const QString m_driverName;
     CommitRule m_rule;
-    /// The number of the replica report in response to which the election allows the primary to
-    /// commit without replicas; 0 if that is not allowed. Copied from Topology::aloneSince.
+    /// The election's approval to commit alone (D4), or 0 if there is none. The value is the number
+    /// of the copiesSeen() report on which the approval is based. Copied from Topology::aloneSince.
     quint64 m_reportNumberAllowingUnreplicatedCommits = 0;
     bool m_isPrimary = false; ///< True from begin() or resume() until end().
-    /// True if commits wait for replicas; false while synchronous replication is suspended.
+    /// True if commits wait for replicas; false while the primary commits alone (D4).
     bool m_doCommitsWaitForReplicas = true;
     /// True once the server has loaded the intended `synchronous_standby_names`.
     bool m_areStandbyNamesLoaded = false;
@@ -85,8 +85,8 @@ private:
     /// value differs later, someone has changed it outside clustd.
     bool m_wereStandbyNamesEverLoaded = false;
     quint64 m_generation = 0; ///< Incremented to discard the results of earlier queries.
-    /// Every commit after this WAL position has waited for replicas. A replica that has reached it
-    /// has every acknowledged commit.
+    /// The WAL position after which every commit has waited for replicas. A replica that has
+    /// reached this position has every acknowledged commit.
     std::optional<quint64> m_synchronousSinceWalPosition;
     /// The last report that told the election which replicas have all acknowledged commits. Report
     /// numbers start at the current time, so that a new object does not reuse earlier numbers.

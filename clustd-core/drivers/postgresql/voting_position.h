@@ -50,8 +50,9 @@ struct StoppedPositionFacts
     bool isUsable = true;
     bool isSynchronous = false; ///< Replication is synchronous.
     bool hadData = false; ///< This machine has had data, and may have acknowledged commits.
-    /// True if the end of the WAL can be read from disk. That requires that pg_control has been
-    /// read, and that the server is starting or is shut down until a master is known.
+    /// True if the end of the WAL can be read from disk. For that, clustd must have read
+    /// pg_control. The server must also be either starting, or left shut down until a master is
+    /// known.
     bool isWalReadable = false;
     /// True if an operator has restored a backup into the data directory for recovery.
     bool isRestoredBackup = false;

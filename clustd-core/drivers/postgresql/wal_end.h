@@ -6,11 +6,11 @@
 
 namespace clustd::drivers {
 
-/// A WAL segment file, used to find the end of all WAL that a data directory has received. This
-/// includes WAL that has not been replayed, and works while the server is down.
+/// A WAL segment file. clustd uses it to find the end of the WAL in a data directory, including WAL
+/// that has not been replayed. This works while the server is down.
 ///
-/// pg_waldump reads the records from the start of the last file in use. One file is enough, because
-/// WAL has no gaps.
+/// To find the end, pg_waldump reads the newest file in use from its start. Older files need not be
+/// read, because WAL has no gaps.
 struct WalFile
 {
     quint32 timeline = 0;

@@ -66,8 +66,8 @@ bool WriteHistory::isPrefixOf(const WriteHistory &master, quint64 end) const
             return false;
         ++next;
     }
-    // The local data are a prefix if the master's history has no later entry, or if the local WAL
-    // ends no later than where that entry begins.
+    // `next` is the master's first tenure that is missing from the local history. The local WAL is
+    // a prefix if there is no such tenure, or if the WAL ends at or before that tenure's start.
     return next == master.m_entries.end() || end <= next->from;
 }
 

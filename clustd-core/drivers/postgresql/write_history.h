@@ -8,10 +8,10 @@
 
 namespace clustd::drivers {
 
-/// Lists the masters that have written to a database, oldest first. Each entry describes one
-/// tenure, which is one period of a machine as master. The history is stored in the database, so it
-/// is replicated with the data. PostgreSQL's timelines are not enough: two machines that are
-/// promoted independently create the same timeline number.
+/// Lists the masters that have written to a database, with one entry per tenure, oldest first. The
+/// history is stored in the database, so it is replicated with the data. PostgreSQL's timelines
+/// cannot serve this purpose: two machines that are promoted independently create the same timeline
+/// number.
 class WriteHistory
 {
 public:
