@@ -30,11 +30,10 @@ private:
     Account m_previousGroups; ///< Holds the supplementary groups to restore.
 };
 
-/// Chooses the user as whom to create, rename or remove a directory inside its parent directory.
-/// Returns no account (act as root) if no other user can have put a symbolic link into the parent's
-/// path. Otherwise returns the owner.
-/// @param folder the parent directory
-/// @param owner the owner of the directory inside it
+/// Chooses the account with which to create, rename or remove a subdirectory of @p folder. Returns
+/// std::nullopt, which means root, if no other user can have placed a symbolic link in the path of
+/// @p folder. Otherwise returns @p owner.
+/// @param owner the owner of the subdirectory
 [[nodiscard]] std::optional<Account> accountForChangesIn(
     const QString &folder, const std::optional<Account> &owner);
 

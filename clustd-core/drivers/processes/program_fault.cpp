@@ -51,8 +51,8 @@ QString faultOf(const QString &path, int depth)
     const QFileInfo info(path);
     if (!info.isFile())
         return {};
-    // isExecutable() tests only the daemon's user. The program may run as another user, so any
-    // execute permission is accepted.
+    // Accept an execute permission for any user. isExecutable() tests only the user of this
+    // process, but the program may run as a different user.
     if (!info.isExecutable())
         return (info.permissions() & (QFile::ExeOwner | QFile::ExeGroup | QFile::ExeOther))
             ? QString()

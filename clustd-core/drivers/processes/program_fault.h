@@ -22,8 +22,8 @@ struct Command;
 /// cannot be executed and the reason, or an empty string if there is none.
 [[nodiscard]] QString programFaultIn(const Command &command, const QString &folder);
 
-/// Returns a warning for each file that another user can modify, not counting root. That user could
-/// otherwise run code with the privileges of this process.
+/// Returns a warning for each file that a user other than root or this process's user can modify.
+/// Such a user could use the file to run code with the privileges of this process.
 /// @param name the name of the driver or setting that runs the files
 [[nodiscard]] QList<Finding> changeableByOthers(
     const QString &subject, const QString &name, const QStringList &files);
