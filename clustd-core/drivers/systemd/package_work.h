@@ -2,9 +2,9 @@
 
 namespace clustd::drivers {
 
-/// Returns true if dpkg is installing, upgrading or removing packages. This can explain a stopped
-/// unit: a package may stop its unit for an upgrade, and does not restart a disabled unit. The call
-/// does not block.
+/// Returns true if dpkg is installing, upgrading or removing packages. The call does not block. An
+/// upgrade can explain why a unit has stopped: a package's scripts may stop the unit, and do not
+/// start it again if it is disabled.
 [[nodiscard]] bool arePackagesChanging();
 
 } // namespace clustd::drivers

@@ -7,16 +7,20 @@
 
 #include <functional>
 
-/// These functions make systemd stop clustd before the units that clustd manages. At shutdown,
-/// systemd otherwise stops all units in parallel, while clustd is still handing over to a new
-/// master. While a managed unit runs, clustd keeps an empty slice that is ordered to stop after
-/// clustd and before the unit. clustd removes the slice before it stops the unit itself, because
-/// that stop would otherwise wait for clustd. Pacemaker uses a drop-in with Before= instead, which
-/// costs a daemon-reload at each start and stop.
+/// These functions make systemd stop clustd before the units that clustd manages. Otherwise, a
+/// system shutdown would stop those units while clustd is still handing over to a new master.
+///
+/// The order comes from an empty transient slice, which exists while a managed unit runs. systemd
+/// stops clustd first, then the slice, and then the unit. When clustd stops the unit itself, it
+/// removes the slice first, because the unit's stop job would otherwise wait for clustd to exit.
+///
+/// Pacemaker uses a drop-in with Before= instead, which costs a daemon-reload at each start and
+/// stop.
 namespace clustd::drivers {
 
-/// Builds the command that creates an empty slice, which makes systemd stop clustd before the given
-/// units. The callback receives the command. It is called only if clustd runs as a systemd service.
+/// Builds the command that creates the empty slice @p slice, which makes systemd stop clustd before
+/// @p units. Passes the command to @p then. If clustd does not run as a systemd service, @p then is
+/// never called.
 void findShutdownOrder(SystemdBus &bus, const QString &slice, const QStringList &units,
     const std::function<void(const QStringList &)> &then);
 

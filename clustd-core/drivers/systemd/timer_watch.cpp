@@ -18,8 +18,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Extra time for which the timer is assumed to be stopped during a change of master. It covers the
-/// stop of other drivers on the previous master and their start on this machine.
+/// A margin that is added to the estimated time for which no machine ran the timer during a change
+/// of master. It allows for stopping the other drivers on the previous master, and for starting
+/// them on this machine.
 constexpr Duration kMasterChangeMargin = 10s;
 constexpr Duration kCalendarTimeout = 10s;
 /// How long the alarm `job-skipped` stays raised. This leaves enough time to send a notification.
@@ -137,9 +138,9 @@ void TimerWatch::stop()
     clearSkippedRun();
 }
 
-/// Raises an alarm if a run of the job was due while the timer was active on no machine. The time
-/// at which the previous master stopped the timer is unknown, so a typical failover duration is
-/// assumed. The timer's accuracy and random delay are added, because they can postpone a run.
+/// Raises an alarm if the job was due during the change of master, when no machine ran the timer.
+/// The length of that gap is unknown, so a typical failover duration is assumed. The timer's
+/// AccuracySec= and RandomizedDelaySec= are added, because they can postpone a run into the gap.
 void TimerWatch::checkForSkippedRun(const UnitState &timer, const Activation &activation)
 {
     const QStringList calendars = calendarsOf(timer);

@@ -31,8 +31,8 @@ public:
     /// @param units the timer, followed by the unit that it triggers. The call does nothing unless
     /// the first unit is an active timer.
     void update(const QList<UnitState> &units);
-    /// Handles systemd's report that a job for a unit has ended. Raises the alarm if the timer's
-    /// unit could not start because of a failed dependency or assertion.
+    /// Handles systemd's report that a start or stop of @p unit has ended. Raises an alarm if the
+    /// unit that the timer triggers could not start because of a failed dependency or assertion.
     void handleJobEnd(const QString &unit, const QString &result);
     /// Stops watching the timer and clears the alarms.
     void stop();
