@@ -28,7 +28,8 @@ bool isAssignedOnThisHost(const InterfaceAddress &vip)
     return false;
 }
 
-/// The address is missing if this machine was not master when clustd stopped.
+/// Adds the virtual IP to its interface and announces it, unless this host already has it. The
+/// address is missing if this machine was not master when clustd stopped.
 Result<void> addIfMissing(const InterfaceAddress &vip)
 {
     if (isAssignedOnThisHost(vip))
@@ -47,8 +48,9 @@ Result<void> addIfMissing(const InterfaceAddress &vip)
     return {};
 }
 
-/// If keepalived uses another prefix length, the interface has the address twice, and keepalived
-/// would later remove only its own.
+/// Removes clustd's virtual IP if the interface has that address twice. This happens when
+/// keepalived has added it with a different prefix length. keepalived would later remove only its
+/// own entry, so the address would remain on this machine.
 void removeIfDuplicate(const InterfaceAddress &vip)
 {
     const QString host = vip.address.section(u'/', 0, 0);
@@ -68,7 +70,8 @@ public:
         return driver.own.as<VipSettings>().addresses;
     }
 
-    /// Reading the configuration detects a machine's own address only if no host name hides it.
+    /// Reports a fault if a virtual IP is also the address at which the other machines reach this
+    /// one. The configuration parser misses that case if the machine is listed by host name.
     [[nodiscard]] QList<Finding> checkOwnAddress(const DriverConfig &driver, const QString &host,
         const std::function<QString()> &resolve) const override
     {

@@ -8,7 +8,7 @@ namespace clustd::drivers {
 [[nodiscard]] const TypeProvisioning &vipProvisioning();
 
 /// Returns the entry of `drivers:` that `init --vip` writes.
-/// @param isOnlyAddress the interface already has the address, and no other
+/// @param isOnlyAddress true if the virtual IP is already on the interface, as its only address
 [[nodiscard]] QString vipEntry(
     const QString &name, const InterfaceAddress &vip, bool isOnlyAddress);
 
