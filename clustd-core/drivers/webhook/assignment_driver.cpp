@@ -15,10 +15,13 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// All intervals derive from `move_timeout`, so that a slow API also gets few requests.
+/// The driver's intervals are fractions or multiples of `move_timeout`, the time that the provider
+/// may need to move the address. A slower provider therefore receives fewer requests.
 constexpr int kFirstIntervalDivisor = 30;
 constexpr int kResendDivisor = 3;
-/// The previous master's request may be in transit for one `move_timeout`, and take another.
+/// How long the driver polls more often after gaining the address, in units of `move_timeout`. A
+/// late request of the previous master may need one `move_timeout` to reach the provider, and
+/// another to take effect.
 constexpr int kWatchFactor = 2;
 constexpr int kFailedRoundsForAlarm = 3;
 
@@ -38,8 +41,9 @@ AssignmentDriver::AssignmentDriver(DriverConfig config, ProcessScope scope, QObj
 
 void AssignmentDriver::start(const Activation &activation, Done done)
 {
-    // The chain restarts a failed driver within seconds. Sending a request each time could exhaust
-    // the provider's rate limit.
+    // If the provider has recently refused a request in this tenure, fail without sending another.
+    // The driver chain restarts a failed driver within seconds, and a request at each restart could
+    // exhaust the provider's rate limit.
     if (activation.token == m_activation.token && clusterNow() < m_refusedUntil) {
         m_start.begin(std::move(done));
         m_start.answerLater(m_lastFailure);
@@ -60,8 +64,9 @@ void AssignmentDriver::start(const Activation &activation, Done done)
 
 void AssignmentDriver::handleStartTimeout()
 {
-    // Only `clustd driver test` starts without a lease, and it does not keep trying after the
-    // start.
+    // On a master, raise the alarm, report success and keep trying in the background. A start
+    // without a lease comes from `clustd driver test`. That command does not wait for further
+    // attempts, so its start fails.
     if (m_activation.lease) {
         setAlarm(true);
         m_start.answer(Outcome::ok());
@@ -143,7 +148,9 @@ void AssignmentDriver::beginRound()
         m_timer.start(timerSpan(firstInterval()));
         return;
     }
-    // The task ends by itself if the provider has asked for a pause, or the secret is unreadable.
+    // Preset the cause of failure, in case the task below fails before it sends a request. That
+    // happens if the provider has told clustd to wait (rate limiting), or if the secret file is
+    // unreadable.
     m_obstacle = isToWait() ? Obstacle::Unavailable : Obstacle::Unreadable;
     m_round.begin([this](const Outcome &outcome) {
         if (outcome.isOk)
@@ -200,7 +207,9 @@ void AssignmentDriver::handleHolder(NetworkTask *task, const Holder &holder)
         endRound(
             task, holder.isKnown ? Obstacle::InProgress : Obstacle::Unavailable, holder.outcome);
     else
-        assign(task); // Also if the read-back failed: an API may limit reads separately.
+        // Send the assignment request even if the read-back failed, because an API may have a
+        // separate rate limit for reads.
+        assign(task);
 }
 
 void AssignmentDriver::assign(NetworkTask *task)
@@ -215,7 +224,8 @@ void AssignmentDriver::assign(NetworkTask *task)
             Q_EMIT output(u"assignment to %1: %2"_s.arg(own().target, reply.text));
             if (reply.isExpected)
                 m_resendAt = sentAt + readBack().moveTimeout / kResendDivisor;
-            // A refusal may mean "already assigned", so the read-back decides in both cases.
+            // Read the assignment back, whether the provider accepted or refused the request. A
+            // refusal may only mean "already assigned".
             readHolder(task, [this, task, reply](const Holder &holder) {
                 if (holder.outcome.isOk)
                     task->finish(holder.outcome);

@@ -10,20 +10,23 @@
 
 namespace clustd::drivers {
 
-/// A webhook with `read_back`: keeps an address at a provider assigned to the master.
+/// Keeps an IP address assigned to the master through a hosting provider's API. This class
+/// implements a `type: webhook` driver that has the `read_back` key.
 ///
-/// From start to stop the driver works in rounds: it reads the assignment, and sends the assignment
-/// request if another machine has the address. No provider accepts a fencing token, so only reading
-/// back can undo a late request of the previous master. A round can take a minute, so check() does
-/// not wait for one, and reports the result of the last.
+/// While it is started, the driver works in rounds. Each round asks the provider which machine has
+/// the address (the read-back). If it is not this machine, the round sends the assignment request.
+/// The rounds continue after a success, because providers accept no fencing token: a late request
+/// of the previous master can still move the address away.
 ///
-/// An API that is unavailable is equally so for the next master. It therefore raises the alarm
-/// `assignment-unconfirmed` and fails neither start nor check. Only a refusal does.
+/// A round can take a minute, so check() reports the result of the last round without waiting.
+/// start() and check() fail only if the provider refuses a request. An unavailable API only raises
+/// the alarm `assignment-unconfirmed`, because it would be unavailable to the next master too.
 class AssignmentDriver final : public NetworkDriver
 {
     Q_OBJECT
 public:
-    /// @param config its `own` member must hold WebhookSettings with `start` and `readBack`
+    /// Creates the driver. `config.own` must hold WebhookSettings in which `start` and `readBack`
+    /// are set.
     AssignmentDriver(DriverConfig config, ProcessScope scope, QObject *parent = nullptr);
 
     void start(const Activation &activation, Done done) override;
@@ -33,20 +36,21 @@ public:
     [[nodiscard]] bool hasCheck() const override { return true; }
     [[nodiscard]] bool isCheckedByStart() const override { return true; }
     void check(const Activation &activation, Done done) override;
-    /// Also ends the rounds, until the next check().
+    /// Aborts the running action. No further round begins until the next start() or check().
     void cutShort() override;
     void reassert() override;
     [[nodiscard]] bool restsOnOthers() const override { return false; }
 
 private:
-    /// Why a round did not find the address on this machine.
+    /// The reason why a round could not confirm that this machine has the address.
     enum class Obstacle {
-        InProgress, ///< The provider has accepted the assignment.
-        Unavailable, ///< Another try may help.
+        /// The provider has accepted the assignment request, but has not moved the address yet.
+        InProgress,
+        Unavailable, ///< The failure may be temporary, so a retry may succeed.
         Unreadable, ///< The provider refuses the read-back, or the request cannot be made.
         Refused ///< The address is elsewhere, and the provider refuses the assignment.
     };
-    /// The result of a read-back.
+    /// The result of asking the provider which machine has the address.
     struct Holder
     {
         bool isKnown = false;
@@ -77,7 +81,7 @@ private:
     Activation m_activation;
     PendingAction m_start;
     PendingAction m_round;
-    QTimer m_timer; ///< Runs between two rounds.
+    QTimer m_timer; ///< Starts the next round.
     Duration m_interval{}; ///< The delay before the next round; doubles each time.
     bool m_isStarted = false;
     bool m_isConfirmed = false; ///< The last successful read-back named this machine.
@@ -86,9 +90,14 @@ private:
     Outcome m_lastFailure;
     int m_failedRounds = 0; ///< Consecutive failed rounds, not counting Obstacle::InProgress.
     Instant m_unconfirmedSince{};
-    Instant m_resendAt{}; ///< An accepted assignment is not repeated before this time.
-    Instant m_watchUntil{}; ///< Until then, a request of the previous master may take effect.
-    Instant m_refusedUntil{}; ///< Until then, a restart in the same term sends no request.
+    /// After the provider has accepted an assignment request, no other is sent before this time.
+    Instant m_resendAt{};
+    /// Until this time, rounds are more frequent, because a late request of the previous master may
+    /// still move the address.
+    Instant m_watchUntil{};
+    /// Set when the provider refuses a request. Until this time, a start() in the same tenure fails
+    /// without contacting the provider.
+    Instant m_refusedUntil{};
 };
 
 } // namespace clustd::drivers
