@@ -10,7 +10,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// The lines of @p text. A line that ends with a backslash forms one entry with the next.
+/// Splits @p text into lines. A line that ends with a backslash stays joined to the next line.
 QStringList logicalLines(const QString &text)
 {
     static const QRegularExpression lineEnd(u"(?<!\\\\)\n"_s);

@@ -28,8 +28,8 @@ QStringList allCaptures(const QString &text, const QString &pattern)
     return found;
 }
 
-/// Returns pgBackRest's log, spool, lock and local repository directories. The command line and the
-/// configuration files are searched together, because both use the same option names.
+/// Returns pgBackRest's log, spool, lock and local repository directories. They are read from
+/// @p command and from pgBackRest's configuration files, which use the same option names.
 QStringList pgbackrestDirectories(const QString &command, const QString &root)
 {
     QStringList files = allCaptures(command, u"--config[= ](/\\S+)"_s);

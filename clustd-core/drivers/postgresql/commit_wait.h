@@ -10,8 +10,8 @@
 // commits must wait again (D4 of docs/RULES.md).
 namespace clustd::drivers {
 
-/// The largest replication lag, in bytes, at which a replica counts as nearly up to date. While
-/// such a replica exists, commits wait for replicas, because it will catch up soon.
+/// The largest replication lag, in bytes, at which a replica is considered nearly up to date. Such
+/// a replica will catch up soon, so the primary does not commit alone while one exists.
 inline constexpr quint64 kNearlyCaughtUpLagBytesMax = 16ULL << 20U;
 
 /// A summary of the streaming replicas that are listed in `synchronous_standby_names`.
@@ -51,11 +51,11 @@ struct CommitWaitFacts
     bool doCommitsWait = true; ///< Commits currently wait for replicas.
     /// At least one replica lags by no more than kNearlyCaughtUpLagBytesMax.
     bool isAnyReplicaNearlyCaughtUp = false;
-    /// The sequence number of the latest report that told the election which replicas are up to
-    /// date.
+    /// The sequence number of the driver's latest report to the election. Each report lists the
+    /// up-to-date replicas.
     quint64 latestReportNumber = 0;
-    /// The sequence number of the report in response to which the election allows commits without
-    /// any replica; 0 if the election does not allow them.
+    /// The election's approval to commit alone refers to one report. This is the number of that
+    /// report; 0 if there is no approval.
     quint64 reportNumberAllowingUnreplicatedCommits = 0;
 };
 
@@ -66,9 +66,8 @@ enum class CommitWaitStep { Keep, CommitWithoutReplicas, WaitForReplicas };
     if (!facts.doCommitsWait)
         return facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::WaitForReplicas
                                                 : CommitWaitStep::Keep;
-    // The primary may commit without replicas only if the election has allowed that in response to
-    // the latest report. A newer report may have made a replica eligible as master again, and that
-    // replica would miss those commits.
+    // An approval to commit alone is valid only if it refers to the latest report. A later report
+    // may have made a replica eligible as master again, and that replica would miss the commits.
     const bool isPermitted = facts.reportNumberAllowingUnreplicatedCommits != 0
         && facts.reportNumberAllowingUnreplicatedCommits == facts.latestReportNumber;
     return isPermitted && !facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::CommitWithoutReplicas

@@ -54,8 +54,8 @@ void CopyFetch::start(const Source &source, ExistingData existingData)
     m_isRunning = true;
     m_isCancelled = false;
     m_hasMasterChecksumFailures = false;
-    // If the replica never streamed after the previous backup, count that backup as a failure. It
-    // may have been too old, for example.
+    // Count the previous backup as a failure if the replica never streamed WAL after it. For
+    // example, a restored backup may be too old to catch up with the master.
     if (std::exchange(m_isAwaitingStreamingAfterBackup, false))
         ++m_consecutiveFailures;
     planDirectories();
@@ -121,9 +121,9 @@ void CopyFetch::planDirectories()
         });
 }
 
-/// Starts the base backup, and clears the old data first where that is necessary. It is necessary
-/// if the disks cannot hold both. It is also necessary if the user's `copy` command restores
-/// tablespaces, because that command writes directly to their final paths.
+/// Starts the base backup. The old data are deleted or moved aside first in two cases:
+/// - The disks have no room for both the old data and the backup.
+/// - The user's `copy` command restores tablespaces, which it writes directly to their final paths.
 void CopyFetch::freeDiskSpaceAndRunBackup()
 {
     const bool hasRoom = m_directories->hasRoom();
@@ -192,9 +192,9 @@ void CopyFetch::runBackup()
         !isCopyCommand);
 }
 
-/// Checks whether pg_basebackup failed because the master has pages with bad checksums. That is the
-/// only failure after which pg_basebackup leaves its output in place. Later attempts then skip
-/// checksum verification, because they would all fail in the same way.
+/// Checks whether pg_basebackup failed because the master has pages with bad checksums. If so,
+/// later attempts skip checksum verification, because they would fail in the same way. Leftover
+/// files reveal this failure, because pg_basebackup deletes its output after every other failure.
 void CopyFetch::detectChecksumFailure()
 {
     if (!QFile::exists(m_directories->stagingDirectory() + u"/global/pg_control"_s)

@@ -43,8 +43,8 @@ public:
         OtherDatabase
     };
 
+    /// @p master and @p memory must outlive this object.
     /// @param master a session with the master's PostgreSQL server
-    /// Both @p master and @p memory must outlive this object.
     CopyFetch(PostgresqlSettings settings, CopyMemory &memory, PsqlSession &master, ToolSpec spec,
         const ProcessScope &scope, QString driver, QObject *parent);
 

@@ -8,13 +8,14 @@
 
 namespace clustd::drivers {
 
-/// Persistent facts about this machine's data directory: its replication role, its repair state and
-/// its write history (which master wrote which range of WAL).
+/// Stores facts about this machine's data directory in clustd's state files: the replication role,
+/// the repair state and the write history. The write history records which master wrote which range
+/// of WAL.
 ///
-/// The write history is also stored in the database, but a replica's tables may be out of date. A
-/// replica acknowledges commits when it receives them, and may replay them hours later (rule D2 of
-/// docs/RULES.md). This class therefore stores the master's history before the replica receives
-/// that master's WAL.
+/// The database also contains the write history, but on a replica that version may be out of date.
+/// A replica acknowledges commits when it receives them, and may replay them hours later. Its data
+/// position must include those commits (D2 of docs/RULES.md). The master's history is therefore
+/// stored here before the replica receives that master's WAL.
 ///
 /// Thread: the driver chain's. Errors: handled as in DriverNote.
 class CopyMemory
@@ -23,7 +24,8 @@ public:
     CopyMemory(const ProcessScope &scope, const QString &driver);
 
     enum class Role {
-        /// No role is recorded: clustd has never run the database, or only an older release has.
+        /// No role is recorded. Either clustd has never run the database, or the release that ran
+        /// it did not record roles.
         Unknown,
         Primary,
         Replica,
@@ -52,8 +54,8 @@ public:
     }
     void recordPositionBeforeRepair(DataCopy copy);
     void clearPositionBeforeRepair();
-    /// Lowers the recorded pre-repair WAL position to the master's position @p end, if it is
-    /// higher. This is safe because the master has every acknowledged commit.
+    /// Caps positionBeforeRepair() at @p end, the master's WAL position. Lowering the position is
+    /// safe, because the master has every acknowledged commit.
     void limitPositionBeforeRepair(const DataCopy &end);
 
     /// The WAL position at which the local data diverge from the history of the cluster's masters.

@@ -209,7 +209,7 @@ bool CopyPlaces::canKeepOldData() const
     if (!m_walDirectory.isEmpty() || !m_oldTablespaces.isEmpty() || isMountPoint(m_dataDirectory))
         return false;
     // Test for write access by creating a directory. access(2) is unsuitable, because it checks the
-    // real user and ignores the privileges that were just switched.
+    // real user id and not the account to which FileRights switches.
     const FileRights rights(accountForChangesIn(parentDirectory(), m_owner));
     const QByteArray trial = QFile::encodeName(m_dataDirectory + u".clustd-trial"_s);
     // Remove the test directory that a killed process may have left behind.
@@ -342,7 +342,7 @@ Result<void> CopyPlaces::install() const
         return done;
     QStringList names = QDir(made).entryList(
         QDir::AllEntries | QDir::Hidden | QDir::System | QDir::NoDotAndDotDot);
-    // Skip the staging and trash directories that were copied from the primary.
+    // The backup may contain the primary's own staging and trash directories. Do not install them.
     for (const QString &left : {stagingPathIn(made), trashPathIn(made)})
         names.removeAll(QFileInfo(left).fileName());
     if (!m_walDirectory.isEmpty())

@@ -15,13 +15,15 @@ namespace clustd::drivers {
 /// The directories of a local database, and the steps that replace it with a new base backup.
 ///
 /// The data directory, the WAL directory and each tablespace may be a mount point, a symbolic link
-/// or a separate disk. The base backup is therefore staged in a subdirectory of each, and moved up
-/// when it is complete. The directories need not be empty, and their parents need not be writable.
-/// The old data moves either into a trash subdirectory, to be deleted, or next to the data
-/// directory, to be kept.
+/// or a separate disk. The base backup is therefore staged in a subdirectory of each. When it is
+/// complete, its files move up one level. The directories need not be empty, and their parents need
+/// not be writable.
 ///
-/// The database's user can create symbolic links in these directories, so they are changed with
-/// that user's privileges. Thread: any. Errors: System.
+/// Old data that will be deleted move into a trash subdirectory. Old data that must be preserved
+/// move to a sibling of the data directory.
+///
+/// The contents of these directories are changed with the privileges of the database's user,
+/// because that user can create symbolic links there. Thread: any. Errors: System.
 class CopyPlaces
 {
 public:
@@ -36,7 +38,8 @@ public:
     {
         QList<Tablespace> tablespaces;
         /// The subdirectory that holds the database's files in each tablespace, such as
-        /// "PG_15_202209061". Other PostgreSQL versions may have theirs next to it.
+        /// "PG_15_202209061". A tablespace may also contain subdirectories of other PostgreSQL
+        /// versions.
         QString versionDirectoryName;
     };
 

@@ -110,8 +110,8 @@ void CopyRepair::setSource(const Source &source)
 {
     m_source = source;
     m_baseBackup.setSource(source);
-    // Cancel a rewind that has not changed the data yet. Its divergence point applied to the
-    // previous master, and must be determined again.
+    // Cancel a rewind that has not changed the data yet. The divergence point was computed against
+    // the previous master, and must be computed again.
     if (!m_baseBackup.isRunning() && !m_persistentState.isBroken())
         cancel();
 }
@@ -130,10 +130,10 @@ void CopyRepair::awaitCheckpoint(quint64 divergence)
         });
 }
 
-/// Runs pg_rewind with --dry-run to learn the position to which it would rewind. The real run
-/// follows only if that position is not after @p divergence. The check is needed because two
-/// independently promoted machines create the same timeline number, and pg_rewind mistakes those
-/// two timelines for one.
+/// Runs pg_rewind with --dry-run to check the divergence point that it finds. The real run follows
+/// only if that point is at or before @p divergence. The check is needed because two machines
+/// that are promoted independently can choose the same timeline number. pg_rewind then mistakes the
+/// two timelines for one, and does not rewind far enough.
 void CopyRepair::dryRunRewind(quint64 divergence)
 {
     QStringList argv{m_settings.programs + u"/pg_rewind"_s, u"-D"_s, m_dataDirectory.path(),
@@ -160,8 +160,8 @@ void CopyRepair::dryRunRewind(quint64 divergence)
                 else
                     requireWalOnMaster(next.name().right(16), rewind);
             } else if (!lines && reason.contains("connection to server"_L1)) {
-                // pg_rewind could not connect to the master. Retry the rewind instead of falling
-                // back to a base backup, which may copy terabytes.
+                // pg_rewind could not connect to the master. Retry the rewind, because a base
+                // backup may have to copy terabytes.
                 Q_EMIT troubleOccurred({reason + u"; clustd tries again"_s});
                 retryAfter(kRewindRetryDelay, [this, divergence] { dryRunRewind(divergence); });
             } else {

@@ -15,8 +15,8 @@ class CopyRepair : public QObject
 {
     Q_OBJECT
 public:
+    /// @p master, @p folder and @p memory must outlive this object.
     /// @param master a session with the master's PostgreSQL server
-    /// The objects @p master, @p folder and @p memory must outlive this object.
     CopyRepair(const PostgresqlSettings &settings, const DataFolder &folder, CopyMemory &memory,
         PsqlSession &master, const CopyFetch::ToolSpec &spec, const ProcessScope &scope,
         const QString &driver, QObject *parent);

@@ -48,9 +48,10 @@ std::optional<DataFolder::Server> DataFolder::server() const
     return server.pid > 0 ? std::optional(server) : std::nullopt;
 }
 
-/// Checks the command line of the process that postmaster.pid names. The process id alone proves
-/// nothing, because a power failure leaves the file behind and the id may have been reused. The
-/// process's working directory and environment cannot be read without CAP_SYS_PTRACE.
+/// Identifies the server by the command line of the process that postmaster.pid names. The process
+/// id is not enough: a power failure leaves the file behind, and the id may have been reused. The
+/// process's working directory and environment are not checked, because reading them needs
+/// CAP_SYS_PTRACE.
 bool DataFolder::isServed() const
 {
     const auto known = server();
@@ -278,8 +279,8 @@ Result<bool> addRequiredHbaRules(
     QSaveFile whole(present.filePath());
     const auto giveTo
         = [&whole](uint user, uint group) { return ::fchown(whole.handle(), user, group) == 0; };
-    // Only root must succeed in giving the new file the owner of the old one. An unprivileged
-    // account may be unable to do so, and then owns the new file.
+    // Give the new file the owner of the old one. A failure to do so is an error only for root. An
+    // unprivileged account may lack the permission, and then remains the new file's owner.
     if (!whole.open(QIODevice::WriteOnly)
         || (!giveTo(present.ownerId(), present.groupId()) && !keeper)
         || whole.write(added + before) != added.size() + before.size() || !whole.commit())

@@ -70,8 +70,8 @@ public:
 
     /// The content of postgresql.auto.conf.
     [[nodiscard]] QByteArray autoConfText() const;
-    /// Settings by name that clustd writes to postgresql.auto.conf, as ALTER SYSTEM does. They take
-    /// effect at the next start or reload. A null value removes the setting.
+    /// Maps setting names to the values that setOwn() writes to postgresql.auto.conf, as ALTER
+    /// SYSTEM does. They take effect at the next start or reload. A null value removes the setting.
     using Own = QMap<QString, QString>;
     [[nodiscard]] Result<void> setOwn(const Own &values) const;
 
@@ -101,9 +101,9 @@ private:
 };
 
 /// Returns the account with whose privileges clustd edits @p file; std::nullopt means root. The
-/// account is normally the database's user, @p owner. Root is used only if the file is next to
-/// @p configFile in a directory that root controls. That is safe because the path then comes from
-/// clustd's own configuration.
+/// account is normally the database's user, @p owner. Root is used only if @p file is in the same
+/// directory as @p configFile, and root controls that directory. Root can trust that directory,
+/// because its path comes from clustd's own configuration.
 [[nodiscard]] std::optional<Account> keeperOfFile(
     const QString &file, const QString &configFile, const std::optional<Account> &owner);
 

@@ -25,8 +25,8 @@ constexpr std::chrono::milliseconds kDiskPollInterval = 500ms;
 constexpr Duration kDiskWriteInterval = 2s;
 
 /// Writes and flushes a temporary file in @p folder to test its disk. The file has no name
-/// (O_TMPFILE), so it never appears in a backup. For the same reason, the database's user cannot
-/// use a symbolic link to make root overwrite another file.
+/// (O_TMPFILE), so it never appears in a backup. O_TMPFILE also prevents the database's user from
+/// planting a symbolic link that makes root overwrite another file.
 void writeBlockIn(const QString &folder)
 {
     const QByteArray path = QFile::encodeName(folder);

@@ -8,9 +8,9 @@
 namespace clustd::drivers {
 
 /// Maintains `synchronized_standby_slots` on a primary whose replicas synchronize its logical slots
-/// (PostgreSQL 17). Subscribers then receive only changes that all streaming replicas have. A
-/// subscriber that ran ahead would miss the next primary's first writes (PostgreSQL 17 manual,
-/// 29.3). A value that the user has set is left unchanged.
+/// (PostgreSQL 17). The setting withholds a change from logical subscribers until all streaming
+/// replicas have it. A subscriber that is ahead of the replicas would miss the first writes after a
+/// failover (PostgreSQL 17 manual, 29.3). A value that the user has set is left unchanged.
 ///
 /// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
 /// next poll.

@@ -6,10 +6,12 @@
 
 // Decides whether a replica follows the master, is rewound or is replaced by a base backup.
 // followStep() decides from the state of the data directory. If the directory holds the same
-// database as the master, historyStep() then compares the write histories.
+// database as the master, historyStep() then compares the two write histories. A write history
+// records which master wrote which range of WAL.
 namespace clustd::drivers {
 
-/// The state of the local data directory at the time when the master's server has answered.
+/// The input of followStep(): the state of the local data directory, compared with the master's
+/// database.
 struct FollowFacts
 {
     enum class Contents {
@@ -25,9 +27,9 @@ struct FollowFacts
     bool isUsable = true;
     bool isOtherDatabase = false; ///< The system identifier differs from the master's.
     Contents contents = Contents::Managed;
-    /// An operator has chosen the master's database over this one.
+    /// An operator has decided that the master's database takes precedence over the local one.
     bool isMasterChosenByOperator = false;
-    /// The server was left shut down until a master is known.
+    /// The driver has delayed the start of the local server until a master is known.
     bool isShutDownAwaitingMaster = false;
 };
 
@@ -57,7 +59,7 @@ enum class FollowStep {
                                               : FollowStep::CompareHistories;
     if (facts.contents == Contents::Empty)
         return FollowStep::CloneOverEmptyDatabase;
-    // D8: only an operator may decide to replace a database that is in use.
+    // Only an operator may decide to replace an unrelated database that holds user data (D8).
     if (facts.contents == Contents::Used && !facts.isMasterChosenByOperator)
         return FollowStep::AwaitOperator;
     return FollowStep::CloneAndKeepOtherDatabase;
@@ -92,9 +94,10 @@ struct HistoryStep
     if (!facts.recordedDivergence) {
         if (facts.local.isPrefixOf(facts.master, facts.localEnd))
             return {Action::Follow};
-        // Wait if the divergence may be only apparent. A replica that was repaired from the
-        // previous master receives the new master's WAL before it replays the new master's history
-        // entry. In between, its history looks as if it had diverged.
+        // Wait, because the divergence may be only apparent. This happens if the master changed
+        // after the replica's repair. The replica then receives the new master's WAL before it
+        // replays that master's entry in the write history. Until that replay, it seems to have
+        // diverged.
         if (facts.isJustRepaired && facts.isStreaming && facts.master.includes(facts.local))
             return {Action::Wait};
     }

@@ -54,8 +54,8 @@ Result<void> LocalDatabase::handBack() const
     const DataFolder folder(m_settings.dataFolder, m_settings.owner);
     DataFolder::Own own{{u"synchronous_standby_names"_s, {}}, {u"primary_conninfo"_s, {}},
         {u"primary_slot_name"_s, {}}};
-    // clustd passed listen_addresses and port on the server's command line. Store them in the
-    // configuration now, so that clients can still connect.
+    // Write listen_addresses and port to postgresql.auto.conf, so that clients can still connect.
+    // Until now, clustd passed these settings on the server's command line.
     QMap<QString, QString> effective{
         {u"listen_addresses"_s, u"*"_s}, {u"port"_s, QString::number(m_settings.port)}};
     for (const auto &[name, value] : m_settings.parameters) {
@@ -152,8 +152,8 @@ std::optional<QString> LocalDatabase::readAccessFile() const
 QStringList LocalDatabase::accessRules() const
 {
     const QStringList rules = portableHbaRules(readAccessFile().value_or(QString()));
-    // Skip the two rules that clustd adds at the top of pg_hba.conf. They are recognized by the
-    // second rule, because the first contains the name of the database's user, which varies.
+    // Skip the two rules that clustd adds at the top of pg_hba.conf. Only the second rule is
+    // compared, because the first contains the name of the database's user, which varies.
     const QStringList clustdRules = portableHbaRules(accessLines(u"postgres"_s));
     return rules.value(clustdRules.size() - 1) == clustdRules.last() ? rules.mid(clustdRules.size())
                                                                      : rules;
@@ -177,7 +177,8 @@ Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
     const FileRights rights(account);
     const QFileInfo present(QFileInfo(m_settings.hbaFile).canonicalFilePath());
     QSaveFile file(present.filePath());
-    // An account other than root may be unable to change the owner. It then owns the new file.
+    // Give the new file the owner of the old one. A failure to do so is an error only for root. An
+    // unprivileged account may lack the permission, and then remains the new file's owner.
     if (!file.open(QIODevice::WriteOnly)
         || (::fchown(file.handle(), present.ownerId(), present.groupId()) != 0 && !account)
         || file.write(text) != text.size() || !file.commit())

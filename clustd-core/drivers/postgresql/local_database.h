@@ -39,8 +39,8 @@ public:
     [[nodiscard]] Result<void> handBack() const;
     /// Waits until the server accepts connections at @p host. Errors: System.
     [[nodiscard]] Result<void> awaitConnections(const QString &host) const;
-    /// Clears the failed state of the distribution's PostgreSQL systemd unit. That unit fails when
-    /// clustd takes over the server, so this function first waits for the unit to end.
+    /// Clears the failed state of the distribution's PostgreSQL systemd unit, which fails when
+    /// clustd takes over the server. Waits up to 15 s for the unit to stop first.
     void resetSystemUnit() const;
 
 private:

@@ -155,8 +155,8 @@ Query<QList<Slot>> foreignSlots()
     return {u"SELECT %1 %2;"_s.arg(kSlotColumns, kFromForeignSlots), parseSlots};
 }
 
-/// The query honors the column `synced` only on a replica, because a failover slot still has that
-/// flag after its server was promoted.
+/// The query skips slots with the flag `synced` only on a replica. On a primary the flag means
+/// nothing, because a slot keeps it after the server's promotion.
 Query<QList<Slot>> unusedSlots()
 {
     const QString sql

@@ -18,7 +18,7 @@ struct PendingRestart
     /// True if the restart would lower a setting such as max_connections. PostgreSQL requires such
     /// a setting to be at least as large on a replica as on its primary.
     bool lowersReplicaMinimum = false;
-    /// For how long the oldest replica has been connected; nothing if there is no replica.
+    /// The age of the oldest connection from a replica; empty if no replica is connected.
     std::optional<std::chrono::seconds> oldestReplicaAge;
 };
 [[nodiscard]] Query<PendingRestart> pendingRestart();
@@ -67,9 +67,9 @@ struct Slot
 };
 /// The permanent replication slots that belong neither to clustd nor to PostgreSQL itself.
 [[nodiscard]] Query<QList<Slot>> foreignSlots();
-/// Lists other programs' replication slots that have no reader and should be reported. A slot is
-/// listed if it retains more WAL than the server would keep anyway. On a replica, every idle
-/// logical slot that PostgreSQL does not synchronize is listed too.
+/// Lists other programs' inactive replication slots that should be reported. A slot is listed if it
+/// retains more WAL than both wal_keep_size and max_wal_size. On a replica, an inactive logical
+/// slot is always listed, unless PostgreSQL synchronizes it from the primary.
 [[nodiscard]] Query<QList<Slot>> unusedSlots();
 /// Creates the physical slot @p name if it is missing, and returns the names of the failover slots.
 [[nodiscard]] Query<QStringList> createSlotAndListFailoverSlots(const QString &name);

@@ -177,11 +177,11 @@ Result<bool> PostgresqlDriver::ensureReplicaAccess() const
         own.hbaFile, ownerName(), keeperOfFile(own.hbaFile, own.configFile, own.owner));
 }
 
-/// Returns whether the starting server is making progress, judged by its CPU usage. While it is,
-/// the start does not time out, because a crash recovery may take hours.
+/// Returns whether the starting server is making progress, judged by its CPU usage. The start does
+/// not time out while the server makes progress, because a crash recovery may take hours.
 bool PostgresqlDriver::isGettingOn()
 {
-    // Give up on the data directory if the server waits for WAL that the master has removed. This
+    // Mark the data as broken if the server waits for WAL that the master has removed. This
     // happens, for example, if an old backup was restored and there is no WAL archive.
     if (isWaitingForRemovedWal()) {
         m_memory.setBroken(true);
@@ -217,7 +217,8 @@ void PostgresqlDriver::queueAction(Done done, bool isStop, const Continuation &n
     m_masterPollTimer.stop();
     const auto answer = [this, done = std::move(done)](
                             const Outcome &outcome) { reportOutcomeAsync(done, outcome); };
-    // A repair may take hours, so any action aborts it. Only a stop aborts a start of the server.
+    // Any new action aborts a running repair, because a repair may take hours. Other operations,
+    // such as a start of the server, are aborted only by a stop.
     m_queuedAction = QueuedAction{answer, next, isStop || m_repair.isRunning()};
     if (!isBusy())
         runQueuedAction();
@@ -283,7 +284,8 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
         if (m_diskProbe.hangs() && (isOfMaster || m_step != Step::Replica)) {
             fail(m_diskProbe.hangDescription());
         } else if (const QString missing = settings().locationError(); !missing.isEmpty()) {
-            // A base backup must not fill the directory before pg_createcluster has run.
+            // Fail on a replica too. If pg_createcluster has not run yet, a base backup must not
+            // fill the data directory.
             fail(missing);
         } else if (!isUsable() && isOfMaster) {
             fail(u"%1 holds no whole database: create one with initdb or pg_createcluster"_s.arg(
@@ -384,9 +386,10 @@ void PostgresqlDriver::prepareStop(const std::function<void()> &then)
         then();
 }
 
-/// A primary that shuts down sends its last WAL only to the replicas that are connected. Just after
-/// a promotion none is, so a switchover would lose the commits since then. The wait is bounded,
-/// because a machine that is down never connects.
+/// Shortly after a promotion, waits for the replicas to connect and then calls @p then. A primary
+/// that shuts down sends its last WAL only to connected replicas. Without the wait, a switchover
+/// could lose the commits made since the promotion. The wait has a time limit, because a machine
+/// that is down never connects.
 void PostgresqlDriver::awaitReplicasOfNewPrimary(const Continuation &then)
 {
     if (m_step != Step::Primary || clusterNow() - m_primarySince >= kReplicasConnectTimeout) {

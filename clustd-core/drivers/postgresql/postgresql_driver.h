@@ -37,9 +37,12 @@ namespace clustd::drivers {
 /// other machine. As with PromotableDriver, start() on the master promotes the running server.
 ///
 /// When this machine stops being master, the server is shut down cleanly, which sends all WAL to
-/// the replicas. It then starts as a replica. Fencing kills the server, so its next start is a
-/// crash recovery. A primary restarts as a primary within the same tenure (period as master), and
-/// after a clean stop of the whole cluster. A start as a replica would empty its unlogged tables.
+/// the replicas. The server then starts as a replica. Fencing kills the server, so its next start
+/// is a crash recovery.
+///
+/// A primary starts directly as a primary again in two cases: within the same tenure, and after a
+/// clean stop of the whole cluster. This preserves its unlogged tables, which a start as a replica
+/// would empty.
 class PostgresqlDriver final : public ExecDriver
 {
     Q_OBJECT
@@ -118,9 +121,10 @@ private:
     {
         return m_currentStepCallbacks.whileOn(then);
     }
-    /// Marks an operation on the server process or its data as running, and returns the callback
-    /// that ends the operation. New actions, such as start() or stop(), are queued until then. The
-    /// callback calls @p then unless the queued action is urgent, and then runs the queued action.
+    /// Marks an operation on the server process or its data as running. Returns the callback that
+    /// the operation must call when it ends. Until that call, new actions such as start() or stop()
+    /// are queued. The callback calls @p then, and afterwards runs the queued action. It skips
+    /// @p then if the queued action is urgent.
     template <typename Then> [[nodiscard]] auto whenOperationEnds(Then then)
     {
         m_isOperationRunning = true;
@@ -261,26 +265,26 @@ private:
     // The local server
     /// pg_control as it was read before the server's last start.
     std::optional<ControlData> m_controlData;
-    /// The write history that a survey (an inspection in single-user mode) has read from a database
-    /// that clustd has never run. Empty if no survey was needed.
+    /// The write history and WAL position that the survey found; empty if no survey was needed. The
+    /// survey inspects, in single-user mode, a database that clustd has never run.
     std::optional<Position> m_surveyedPosition;
-    /// The database's system identifier if the inspection before its first start under clustd found
-    /// user data; otherwise 0. It is reported to the election as DataCopy::origin.
+    /// The database's system identifier if the survey found user data; otherwise 0. The election
+    /// receives it as DataCopy::origin, and uses it to recognize unrelated databases.
     quint64 m_userDataSystemId = 0;
     /// The end of the WAL that was on disk before the server's last start.
     std::optional<quint64> m_walEnd;
     /// The command-line options that the driver added at the server's last start.
     QStringList m_serverOptions;
-    /// True if the server was started with command-line options that override any configuration
-    /// that would weaken synchronous replication.
+    /// True if the server was started with the command-line options for synchronous replication.
+    /// They override configured settings that would weaken it.
     bool m_hasSyncCommitOverrides = false;
     /// The name of this replica's replication slot on the master; empty if it needs no slot. The
     /// name is determined each time the server starts.
     QString m_slotName;
     /// True if the server cannot finish starting without WAL from the master, as after pg_rewind.
     bool m_needsMasterWal = false;
-    /// True if the replica was started with settings, such as max_connections, raised above its own
-    /// configuration to match the primary.
+    /// True if clustd raised settings such as max_connections to the primary's values when it
+    /// started the replica.
     bool m_hasRaisedSettings = false;
     /// True while restartToDropRaisedSettings() is restarting the newly promoted server.
     bool m_isRestartingToDropRaisedSettings = false;

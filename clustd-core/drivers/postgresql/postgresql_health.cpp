@@ -29,8 +29,8 @@ void PostgresqlDriver::checkStart(const Activation & /*activation*/, Done done)
 }
 
 /// Checks the health of a running replica or primary by querying it. In every other state the check
-/// passes. A restart by the driver itself, for example after pg_rewind, is limited by
-/// timeouts.start instead.
+/// passes, even while the driver restarts the server, for example after pg_rewind. A restart that
+/// hangs is detected by `timeouts.start` instead.
 void PostgresqlDriver::check(const Activation &activation, Done done)
 {
     if (m_step != Step::Replica && m_step != Step::Primary) {
@@ -107,8 +107,8 @@ void PostgresqlDriver::recheckReplicaAccess()
     m_localSession.ask(u"SELECT pg_reload_conf();"_s, config().timeouts.check, [](const auto &) {});
 }
 
-/// Writes count as stalled only if both the disk probe and the WAL position are stuck. On a disk
-/// that is merely busy, the WAL still advances.
+/// Returns true if the disk probe's test write hangs and the WAL position @p written has stopped
+/// advancing. Both are required, because the WAL still advances on a disk that is merely busy.
 bool PostgresqlDriver::areWritesStalled(qint64 written)
 {
     const Instant now = clusterNow();
@@ -132,7 +132,7 @@ void PostgresqlDriver::pollSlotsAndSettings()
         return;
     m_slotWatch.syncFromPrimary(m_topology.master, m_masterPollSession);
     m_primarySettings.syncFromPrimary(m_topology.master, m_masterPollSession);
-    // Free the connection slot on the master.
+    // Close the session once the queries above have finished, to free a connection on the master.
     m_masterPollSession.ask(QString(), 5s, [this](const auto &) {
         if (m_masterPollSession.isIdle())
             m_masterPollSession.close({});

@@ -1,5 +1,5 @@
-// Reads the data position that the election compares (D1, D2), whether or not the server is
-// running.
+// Reads the data position that voters compare in an election (rules D1 and D2), whether or not the
+// server is running.
 
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/voting_position.h"
@@ -28,8 +28,8 @@ void PostgresqlDriver::readPosition(
 }
 
 /// Computes the local data position from a query result. The position includes WAL that is received
-/// but not yet replayed, because the replica has acknowledged that WAL. The write history in the
-/// database covers only replayed WAL, so the history that clustd stores on disk is preferred.
+/// but not yet replayed, because the replica has acknowledged that WAL. The write history in
+/// clustd's state files is preferred, because the history in the database covers only replayed WAL.
 std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionFromQueryResult(
     const queries::LocalPosition &row)
 {
@@ -38,7 +38,8 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionFromQueryRes
     const quint64 replayed = row.replayed;
     const WriteHistory &known = row.history;
     if (isReplica && received == 0 && !m_walEnd) {
-        // The replica has received nothing since its start, but may have unreplayed WAL on disk.
+        // Find the end of the WAL on disk first. The replica has received nothing since its start,
+        // but may still have unreplayed WAL from before.
         findWalEnd([this](quint64 end) { m_walEnd = end; });
         return std::nullopt;
     }
@@ -46,8 +47,8 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionFromQueryRes
         = isReplica ? std::max(replayed, received > 0 ? received : *m_walEnd) : replayed;
     const WriteHistory recorded = m_memory.historyOf(m_controlData->systemIdentifier);
     const WriteHistory history = recorded.includes(known) ? recorded.upTo(end) : known;
-    // Report no position if the master has been re-elected since this replica last compared
-    // histories with it. It is then unknown in which term the unreplayed WAL was written.
+    // Report no position if the master was re-elected after this replica last read the master's
+    // write history. The unreplayed WAL could then belong to either the old or the new term.
     const bool isHistoryStale = isReplica && replayed < end
         && m_followedConninfo == masterConninfo() && m_topology.token != m_followedMasterTerm;
     return isHistoryStale ? std::nullopt
@@ -118,7 +119,7 @@ void PostgresqlDriver::readData(const DataRead &then)
 
 void PostgresqlDriver::readStoppedPosition(const DataRead &then)
 {
-    // The data directory is read only if the result depends on it, because its disk may hang.
+    // Access the data directory only where the result depends on it, because the disk may hang.
     StoppedPositionFacts facts;
     facts.isUnderRepair = m_memory.positionBeforeRepair().has_value();
     facts.isUsable = !facts.isUnderRepair && isUsable();
@@ -151,10 +152,11 @@ void PostgresqlDriver::readEndOfWal(const DataRead &then)
         m_walEnd = end;
         DataCopy copy = toDataCopy(
             {m_surveyedPosition ? m_surveyedPosition->history : recorded.upTo(end), end});
-        // Add one byte to the position of a former primary that is shut down and waiting for the
-        // election. It then wins over its replicas, which lack the contents of unlogged tables. A
-        // primary that has just stepped down gets no such advantage. A server that is still
-        // starting votes, but is not a candidate.
+        // After clustd has restarted, add one byte to the position of a former primary that is
+        // still shut down. It then wins the election over its replicas, which lack the contents of
+        // unlogged tables. A primary that has just stepped down gets no extra byte.
+        // If the server is still starting, `isWhole` is false: the machine votes, but does not
+        // campaign.
         copy.offset += isResting && !m_wasServerLaunched && copy.offset > 1 ? 1 : 0;
         copy.isWhole = isResting;
         then(copy);

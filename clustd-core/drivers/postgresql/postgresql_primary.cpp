@@ -17,11 +17,14 @@ constexpr std::chrono::milliseconds kPromotionPollInterval = 10ms;
 /// How long queries may block a promotion before they are terminated.
 constexpr Duration kBlockingQueryGrace = 100ms;
 
+/// A script that copies each WAL file NAME.partial back to NAME, and marks the copy as archived.
+///
 /// With archiving on, a promotion renames the last WAL file of the previous timeline to
-/// NAME.partial. After two promotions within one file, the server cannot send the end of the older
-/// timeline, and a replica that was offline requests it forever. This script therefore copies the
-/// file back to its original name and marks it as archived. A hard link would not work: the server
-/// would recycle both names and write to one file through them.
+/// NAME.partial. After two promotions within one WAL file, the server can no longer send the end of
+/// the older timeline. A replica that was offline would request that WAL forever.
+///
+/// A hard link cannot replace the copy. The server would recycle the two names as two WAL segments,
+/// which would then share one file.
 constexpr auto kKeepPartialWalScript = R"(cd "$1" && for f in *.partial; do
     n=${f%.partial}
     [ -e "$f" ] && [ ! -e "$n" ] || continue
@@ -42,7 +45,8 @@ void PostgresqlDriver::promote()
 void PostgresqlDriver::beginPromotion()
 {
     readPosition(guardedByCurrentStep([this](const std::optional<Position> &position) {
-        // Right after a start, the end of the WAL on disk is still being read.
+        // Retry if there is no position yet. Right after a start, the driver is still searching for
+        // the end of the WAL on disk.
         if (!position)
             scheduleWithinCurrentStep(kPromotionPollInterval, [this] { beginPromotion(); });
         else if (position->isPaused)
@@ -57,9 +61,9 @@ void PostgresqlDriver::beginPromotion()
     }));
 }
 
-/// Promotes the replica. The new master's entry in the write history is first stored on disk. Later
-/// writes are then attributed to this master even if the power fails before the entry reaches the
-/// database.
+/// Promotes the replica. First adds this tenure to the write history in clustd's state files. Later
+/// writes are then attributed to this master even if the power fails before the history in the
+/// database is updated.
 void PostgresqlDriver::promoteFrom(const Position &position)
 {
     WriteHistory history = position.history;
@@ -110,7 +114,8 @@ void PostgresqlDriver::awaitPromotion(Instant until)
 }
 
 /// Adds an entry for this master to the write history in the database, so that every replica learns
-/// which master wrote its data. This write does not wait for replicas, but the next commit does.
+/// which master wrote its data. The entry is committed without waiting for replicas. Later commits
+/// wait as usual.
 void PostgresqlDriver::recordTenureInWriteHistory()
 {
     m_localSession.ask(afterStatements(commitRuleUpdateSql(), queries::tenureStart()),
@@ -145,10 +150,11 @@ void PostgresqlDriver::recordTenureInWriteHistory()
         }));
 }
 
-/// Restarts a newly promoted server whose settings, such as max_connections, were raised to match
-/// the previous primary. Returns true if it begins a restart. Without the restart, each new primary
+/// Restarts a newly promoted server with its own configured settings, if clustd had raised settings
+/// such as max_connections to match the previous primary. Without the restart, each new primary
 /// would inherit the raised values, and they could never be lowered. The server has no clients yet,
 /// so a restart is cheapest now.
+/// @return whether a restart has begun
 bool PostgresqlDriver::restartToDropRaisedSettings()
 {
     // Do not restart if max_prepared_transactions was raised. With a lower value, the server would

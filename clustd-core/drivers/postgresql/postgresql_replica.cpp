@@ -25,7 +25,8 @@ constexpr std::chrono::milliseconds kMasterPollInterval = 1s;
 constexpr Duration kStreamSilenceMax = 2s;
 /// The first PostgreSQL version in which replicas can synchronize logical slots.
 constexpr int kSlotSyncVersionMin = 17;
-/// How long a replica may try the archive for WAL that the master has already removed.
+/// How long a replica may wait for restore_command to deliver WAL that the master has removed.
+/// After that, it takes a base backup.
 constexpr Duration kArchiveRecoveryTimeout = 1min;
 
 } // namespace
@@ -268,8 +269,9 @@ QString PostgresqlDriver::slotName() const
                     : QString();
 }
 
-/// Creates this replica's slot on the master. A former primary must also drop its own versions of
-/// the master's failover slots, so that they can be synchronized.
+/// Creates this replica's slot on the master. Also drops the local slots that remain from this
+/// server's time as primary. PostgreSQL cannot synchronize a failover slot from the master while an
+/// unsynchronized local slot has the same name.
 void PostgresqlDriver::prepareReplicationSlots()
 {
     const Query<QStringList> query = queries::createSlotAndListFailoverSlots(m_slotName);
@@ -294,8 +296,8 @@ void PostgresqlDriver::prepareReplicationSlots()
 /// @param extraSql statements to run before the replication settings are changed
 void PostgresqlDriver::configureReplication(const QString &extraSql)
 {
-    // Set `synchronous_standby_names` on the replica already, so that even its first commit after a
-    // promotion waits for other replicas.
+    // Set `synchronous_standby_names` while the server is still a replica. Even its first commit
+    // after a promotion then waits for the other replicas.
     const QString names = SynchronousStandbys::standbyNamesFor(m_commitRule);
     const QString rule = names.isEmpty() ? QString() : SynchronousStandbys::applySql(names);
     // The settings are reloaded at once, because commits may be waiting for this replica.
@@ -374,8 +376,8 @@ void PostgresqlDriver::verifyReplicationSettings()
                            {u"primary_conninfo"_s, replicationConninfo(scope().node)}}),
         config().timeouts.check, guardedByCurrentStep([this](const Result<bool> &isConfigured) {
             // Configure replication again if the settings were changed. Also do so if the replica
-            // uses a slot, because the master drops the slot of a replica that has been absent for
-            // long.
+            // uses a slot, which may have to be created again. The master drops the slot of a
+            // replica that stays disconnected for a long time.
             if ((isConfigured && !*isConfigured) || !m_slotName.isEmpty())
                 m_followedConninfo.clear();
             scheduleMasterPoll(kMasterPollInterval);
@@ -407,7 +409,8 @@ void PostgresqlDriver::scheduleRestart(const QString &why)
         guardedByCurrentStep([this, why] { restartIfAllReplicasAreStreaming(why); }));
 }
 
-/// Restarts only while all replicas are streaming, so that a bad setting cannot take them all down.
+/// Restarts this replica only if all replicas are streaming. A setting that prevents the server
+/// from starting then cannot take all replicas down.
 void PostgresqlDriver::restartIfAllReplicasAreStreaming(const QString &why)
 {
     if (m_step != Step::Replica || isPaused() || m_topology.master.isEmpty())

@@ -47,9 +47,11 @@ struct PostgresqlSettings
     }
 
     /// Returns an error message if clustd must not use the data directory; otherwise an empty
-    /// string. It is an error if postgresql.conf is missing, or if a non-root user controls that
-    /// file and it names a directory of another user. clustd creates and moves the data directory
-    /// as root, so the database user must not be able to point it at arbitrary paths.
+    /// string. There are two errors:
+    /// - postgresql.conf is missing.
+    /// - A non-root user controls postgresql.conf, but does not own the data directory that the
+    ///   file names. clustd creates and moves the data directory as root, so that user must not be
+    ///   able to choose an arbitrary path.
     [[nodiscard]] QString locationError() const
     {
         if (!missingClusterError().isEmpty() || configFile.isEmpty() || !owner

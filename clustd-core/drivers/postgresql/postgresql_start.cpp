@@ -30,8 +30,8 @@ constexpr Duration kSettingsCompareInterval = 10s;
 constexpr int kAllowAlterSystemVersionMin = 17;
 constexpr qsizetype kStartOutputLinesMax = 50;
 
-/// Whether @p line reports a fatal error of the server, rather than a client rejected during
-/// startup.
+/// Whether @p line reports a fatal error of the server. A client that is rejected during startup
+/// also causes a FATAL line, which is ignored.
 bool isFatalLogLine(const QString &line)
 {
     return (line.contains("FATAL"_L1) || line.contains("PANIC"_L1))
@@ -46,8 +46,8 @@ ChildSpec PostgresqlDriver::toolSpec(const QStringList &argv) const
     spec.argv = argv;
     spec.environment = withEnvironment(forPostgresql(inheritedEnvironment()),
         commandEnvironment(scope(), config().name, {}, "check", m_activation, Duration::zero()));
-    // The output of tools is parsed, so it must be in English. LANGUAGE overrides every locale
-    // except "C".
+    // Make the tools print English, because clustd parses their output. LANGUAGE must be cleared
+    // too, because it overrides every locale except "C".
     spec.environment = withEnvironment(
         spec.environment, {"LC_ALL=C.UTF-8", "LANGUAGE=", "PGPASSWORD=" + m_topology.password});
     if (settings().owner) // libpq looks for certificates in the home directory.
@@ -146,15 +146,17 @@ void PostgresqlDriver::surveyDatabase(const QString &database)
              "default_transaction_read_only=off", "default_transaction_isolation=read committed",
              "statement_timeout=0"})
         argv += {u"-c"_s, QString::fromLatin1(setting)};
-    // clustd connects as the owner of the data directory, whose database role may not exist yet.
+    // Create a database role for the owner of the data directory if there is none, because clustd
+    // connects as that user.
     const QByteArray account = "DO $$BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = "
         + sqlLiteral(ownerName()).toUtf8() + ") THEN CREATE ROLE \"" + ownerName().toUtf8()
         + "\" SUPERUSER LOGIN; END IF; END$$\n";
     const QByteArray create = database == u"postgres" ? "" : "CREATE DATABASE postgres\n";
     m_offlineToolRunner.start(toolSpec(argv + QStringList{database}), u"postgres --single"_s,
         kSurveyTimeout, whenOperationEnds([this, database](const Result<QStringList> &lines) {
-            // If the database "postgres" cannot be opened, it may be missing, so retry with
-            // template1. Any other error will occur again there and be reported.
+            // The failure may mean that the database "postgres" is missing, so retry with
+            // template1. If the cause was something else, the retry fails too and reports the
+            // error.
             if (!lines && database == u"postgres")
                 surveyDatabase(u"template1"_s);
             else if (lines)
@@ -225,8 +227,8 @@ void PostgresqlDriver::launch(StartAs as)
         fail(written.error().text());
         return;
     }
-    // Use synchronous replication if the cluster's agreed commit rule requires it, even if this
-    // machine's configuration file does not (J1).
+    // Use synchronous replication if the cluster's committed state requires it, even if this
+    // machine's configuration file does not. No safety decision may depend on that file (J1).
     PostgresqlSettings effective = settings();
     effective.isSynchronous = effective.isSynchronous || m_commitRule.isSynchronous();
     m_hasSyncCommitOverrides = effective.isSynchronous;
@@ -297,8 +299,8 @@ Result<void> PostgresqlDriver::writeStartFiles(StartAs as)
     return {};
 }
 
-/// Writes changed `parameters` and reloads the server. Some of them take effect only at its next
-/// start.
+/// Writes the changed `parameters` to postgresql.auto.conf and reloads the server. Some parameters
+/// take effect only at the server's next start.
 void PostgresqlDriver::onAdjusted()
 {
     if (m_step != Step::Replica && m_step != Step::Primary)
@@ -456,8 +458,8 @@ QString PostgresqlDriver::lastFatalLogLine() const
 }
 
 /// Whether a repaired replica cannot start because it keeps requesting WAL that the master has
-/// removed. Returns false for a data directory that was not just repaired: it may hold commits that
-/// no other machine has, so it must not be discarded.
+/// removed. The caller then discards the data. The result is therefore false unless the data were
+/// just repaired: other data may hold commits that no other machine has.
 bool PostgresqlDriver::isWaitingForRemovedWal() const
 {
     constexpr int kFailedWalRequestsMin = 3;

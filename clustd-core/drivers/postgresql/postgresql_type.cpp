@@ -349,10 +349,13 @@ private:
         return account ? std::optional(*account) : std::nullopt;
     }
 
-    /// Chooses the account under which the server runs. This is the owner of postgresql.conf,
-    /// because that file can run commands and names the data directory. If root owns the file, it
-    /// is the owner of the data directory, or else `postgres`. On a machine without PostgreSQL,
-    /// such as a witness, that account may not exist.
+    /// Chooses the account under which the server runs. The first of these that is not root is
+    /// used:
+    /// 1. The owner of postgresql.conf, because that file can run commands and names the data
+    ///    directory.
+    /// 2. The owner of the data directory.
+    /// 3. The account `postgres`. It may not exist on a machine without PostgreSQL, such as a
+    ///    witness.
     static void resolveOwner(PostgresqlSettings &own)
     {
         uid_t uid = own.configFile.isEmpty() ? 0 : controllerOf(own.configFile);
@@ -370,7 +373,8 @@ private:
         // Defaults that replication needs, unless `parameters` sets them. They are passed on the
         // command line, which overrides all of PostgreSQL's configuration files.
         Environment parameters{{u"listen_addresses"_s, u"*"_s}, {u"wal_log_hints"_s, u"on"_s},
-            // The default of 5 s would block synchronous commits for that long after a switchover.
+            // With PostgreSQL's default of 5 s, replicas would reconnect late after a switchover,
+            // and synchronous commits would block until then.
             {u"wal_retrieve_retry_interval"_s, u"100ms"_s}};
         // Up to PostgreSQL 14, keep the statistics files in the data directory. Debian's
         // configuration puts them in a directory under /run that only pg_ctlcluster creates.
