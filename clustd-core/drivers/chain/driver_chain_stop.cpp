@@ -31,7 +31,8 @@ void DriverChain::restart(const QStringList &names, const QString &reason)
     if (!m_up || isGoingDown())
         return;
     const std::vector<ManagedDriver *> all = drivers();
-    // A driver depends on the vital drivers that precede it in the configuration.
+    // Also restart the drivers that follow the first named vital driver (`on_failure: handover`),
+    // because they may depend on it.
     const auto first = std::find_if(all.begin(), all.end(), [&](const ManagedDriver *driver) {
         return driver->isVital() && names.contains(driver->name());
     });
@@ -48,8 +49,8 @@ void DriverChain::restart(const QStringList &names, const QString &reason)
     beginRestart(reason, needsRestart);
 }
 
-/// Ends the period in which the drivers run under the given fencing token. If there is nothing left
-/// to stop for that token, emits stopped() and returns false.
+/// Withdraws the start command of the tenure @p token, or of an earlier tenure. Returns true if
+/// drivers remain to be stopped. Otherwise emits stopped() and returns false.
 bool DriverChain::isToStopFor(Term token)
 {
     if (m_up && m_up->token <= token)
@@ -66,8 +67,8 @@ bool DriverChain::isToStopFor(Term token)
     return false;
 }
 
-/// Marks drivers as healthy again if their start failed and they have since been stopped. This
-/// happens when this machine stops being master.
+/// Clears the start failures of the drivers that have since been stopped, and cancels any restart.
+/// Called when the chain's drivers are no longer meant to run.
 void DriverChain::forgetFailures()
 {
     endRestart();
@@ -118,8 +119,8 @@ void DriverChain::cleanUp()
         return;
     }
     if (m_descent) {
-        // If a clean-up is already running, its result answers this request too, so no second one
-        // is scheduled.
+        // Schedule the clean-up for after the current stop. If that stop is itself a clean-up, its
+        // result answers this request too.
         m_wantsClean = m_wantsClean || m_descent->kind != DescentKind::CleanUp;
         return;
     }
@@ -210,8 +211,8 @@ void DriverChain::interrupt()
     if (!m_busy) {
         advance();
     } else if (m_busy->part != Part::None && (m_action == Action::Start || m_descent->isForced)) {
-        // Abort the driver's current action. A start is always aborted, but a graceful stop is
-        // aborted only when the driver must be fenced.
+        // Abort a running start. Abort any other action, such as a graceful stop, only if the
+        // driver must be fenced.
         m_isCut = true;
         m_busy->cutShort();
     }
@@ -256,9 +257,9 @@ QList<FoundProcess> DriverChain::straysOfRole() const
     return strays;
 }
 
-/// Kills leftover processes that belong to no driver. This is the last step of a stop, because
-/// while a driver runs, its processes look the same as leftovers. Returns true if the retry timer
-/// will check again.
+/// Kills leftover processes that belong to no driver. This must be the last step of a stop, because
+/// a running driver's processes could be mistaken for leftovers.
+/// @return true if it sent SIGKILL and started the timer that checks for survivors
 bool DriverChain::killStrays()
 {
     if (m_descent->kind != DescentKind::Ordinary || m_up)
@@ -399,8 +400,8 @@ void DriverChain::finishDescent()
     }
     if (!isDown && m_up) {
         const Term token = m_up->token;
-        // Keep the chain from starting drivers that failed to stop and may still be running.
-        // restart() stops such a driver before it starts it.
+        // A driver that failed to stop may still be running, so report a failed start instead of
+        // starting it. A later restart() tries the stop again first.
         for (ManagedDriver *driver : stuck) {
             driver->recordBlockedStart();
             m_isHalted = m_isHalted || driver->isVital();

@@ -67,8 +67,8 @@ bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &
         });
 }
 
-/// Returns the configured drivers of one `run_on` group. A driver whose `run_on` has changed is
-/// left out until its old group has deleted it.
+/// Returns the configured drivers of one `run_on` group. If a reload moves a driver to this group,
+/// the driver is omitted until change() has deleted it from its old group.
 std::vector<DriverConfig> DriverList::driversConfiguredFor(RunOn place) const
 {
     std::vector<DriverConfig> result;
@@ -94,8 +94,8 @@ bool DriverList::isChangeDue(RunOn place) const
 bool DriverList::change(RunOn place)
 {
     std::vector<DriverConfig> added;
-    // One flag for each added driver: true if it replaces a driver that has just stopped, so that
-    // its service cannot be running.
+    // One flag for each added driver. True means that the driver's service cannot be running,
+    // because the driver that it replaces has just stopped that service.
     std::vector<bool> isKnownStopped;
     for (const DriverConfig &configured : driversConfiguredFor(place)) {
         ManagedDriver *existing = find(configured.name);

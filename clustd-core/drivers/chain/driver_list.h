@@ -37,18 +37,17 @@ public:
     /// Stores a reloaded driver configuration. The drivers change only when change() is called for
     /// their group. Returns true if a driver must be started for the first time or restarted.
     bool setFile(std::vector<DriverConfig> drivers, const ProcessScope &scope);
-    /// Returns true if the drivers of the given `run_on` group differ from the stored
-    /// configuration, so that change() must be called.
+    /// Returns true if the drivers of the given `run_on` group differ from the configuration from
+    /// setFile(). The caller must then call change().
     [[nodiscard]] bool isChangeDue(RunOn place) const;
-    /// Applies the stored configuration to one `run_on` group. Deletes the removed drivers, which
-    /// must be inactive, and creates the added ones. Drivers that keep running (see
+    /// Applies the configuration from setFile() to one `run_on` group. Deletes the removed drivers,
+    /// which must be inactive, and creates the added ones. Drivers that need no restart (see
     /// driver_changes.h) only get their new settings.
     /// Returns true if the service of an added driver may already be running.
     bool change(RunOn place);
 
-    /// Builds the fence plan: the steps with which the guard process stops the service by force.
-    /// The plan covers the existing drivers, the newly configured drivers and the processes that
-    /// run now. See fencePlanOf().
+    /// Builds the fence plan. The plan covers the existing drivers, the drivers that a reload is
+    /// about to add, and the running processes. See fencePlanOf().
     [[nodiscard]] Result<guard::FencePlan> fencePlan(const Activation &activation) const;
 
 Q_SIGNALS:

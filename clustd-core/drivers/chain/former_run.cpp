@@ -61,8 +61,8 @@ QByteArray runRecordOf(const std::vector<DriverConfig> &drivers, const ProcessSc
 void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessScope &scope)
 {
     ProcessScope former = scope;
-    // If the previous run left no drivers.json, assume that it was an older release, which used no
-    // salt.
+    // If there is no drivers.json, assume that the previous run was an older release. Such releases
+    // marked their processes without the secret ProcessScope::salt.
     former.salt.clear();
     const auto text = readTrustedFile(
         scope.place + u'/' + QLatin1StringView(kRunRecordName), kRunRecordBytesMax);

@@ -6,22 +6,26 @@
 #include <vector>
 
 /// Functions that clean up after the previous run of clustd.
-/// A driver finds its processes and its state files (DriverNote) by the names of the cluster, the
-/// machine, the state directory and the driver. An operator may edit these names between two runs.
-/// Each run therefore writes the names that it uses to a file, the *run record*.
+///
+/// A driver finds its processes and its state files (DriverNote) by four names: the cluster, the
+/// machine, the state directory and the driver. If an operator edits these names between two runs,
+/// the driver would no longer find them. Each run therefore writes its names to a file, the *run
+/// record*.
+///
 /// Thread: any, before the drivers are created.
 namespace clustd::drivers {
 
-/// The name of the file, in the state directory, that lists the drivers of the last run.
+/// The file name of the run record in the state directory.
 inline constexpr auto kRunRecordName = "drivers.json";
 
-/// Returns the content of the file that tells the next run which driver names this run used.
+/// Returns the JSON for this run's record: the names of the cluster, the machine, the state
+/// directory and the drivers.
 [[nodiscard]] QByteArray runRecordOf(
     const std::vector<DriverConfig> &drivers, const ProcessScope &scope);
 
-/// Cleans up after the previous run of clustd, using the list of drivers that it left in the state
-/// directory. Kills leftover processes that no configured driver would recognise as its own. Moves
-/// the state files of renamed drivers to their new names.
+/// Cleans up after the previous run of clustd, using its run record. Kills leftover processes that
+/// were started under a name that is no longer configured. Renames the state files of renamed
+/// drivers.
 void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessScope &scope);
 
 /// Hands the state files (DriverNote) of a removed driver to an added driver. Does nothing unless

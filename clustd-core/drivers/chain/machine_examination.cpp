@@ -100,9 +100,9 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
         [this](const DriverConfig &driver) {
             return std::none_of(
                 m_drivers.begin(), m_drivers.end(), [&driver](const DriverConfig &old) {
-                    // Skip an existing driver that keeps running. The exception is a driver without
-                    // processes, such as a virtual IP, whose settings have changed: it applies them
-                    // without a restart.
+                    // Skip a driver that the reload does not restart. A driver without processes,
+                    // such as a virtual IP, applies new settings without a restart, so check it if
+                    // its settings have changed.
                     return goesOn(old, driver)
                         && (driver.type->hasProcesses() || old.own == driver.own);
                 });

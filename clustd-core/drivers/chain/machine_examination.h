@@ -18,13 +18,13 @@ namespace clustd::drivers {
 struct MissingPrerequisites
 {
     QString what; ///< The faults and their remedies; empty if none was found.
-    /// True if every fault is only a query that got no answer, for example from a busy systemd.
+    /// True if the only faults are unanswered queries, for example to a busy systemd.
     bool isSilence = false;
 };
-/// Runs the drivers' preflight checks and returns what this machine lacks to start them. This may
-/// take seconds. The result leaves out:
-/// - uncertain faults, such as a guess about a shell command;
-/// - missing files that an earlier driver may mount;
+/// Runs the drivers' preflight checks and returns the missing prerequisites. This may take seconds.
+/// The result omits:
+/// - uncertain faults (Finding::isGuess);
+/// - missing files that may appear when an earlier driver mounts a file system;
 /// - faults of drivers with `on_failure: ignore`.
 /// @param mayOthersStop true if running drivers will first stop and free their ports
 [[nodiscard]] MissingPrerequisites lackingFor(const std::vector<DriverConfig> &drivers,
@@ -56,7 +56,8 @@ public:
     /// it runs, and resume shortly after it stops.
     void setServing(bool isServing);
     /// Runs the preflight checks for a new configuration, and emits freshExamined() with the
-    /// result. Only the drivers that the reload would start, or give other addresses, are checked.
+    /// result. Checks only the drivers that the reload would start or restart, and changed drivers
+    /// without processes, such as a virtual IP.
     void examineFresh(const std::vector<DriverConfig> &drivers);
 
 Q_SIGNALS:

@@ -28,8 +28,8 @@ void MachineDrivers::reportSuspendable()
     const Result<QList<QByteArray>> cgroups = cgroupsOfService();
     if (std::exchange(m_isSuspendable, cgroups.has_value()) != cgroups.has_value())
         say(SuspendableChanged{m_isSuspendable});
-    // An obstacle to suspension is expected if the configuration causes it, because `clustd check`
-    // already reports those.
+    // Log why the service cannot be suspended, unless the configuration is the cause.
+    // `clustd check` already reports that case.
     const bool isUnexpected
         = !cgroups && cgroups.error().code == ErrorCode::System && chain(RunOn::Master).isWorking();
     if (isUnexpected

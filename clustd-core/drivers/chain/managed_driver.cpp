@@ -68,8 +68,8 @@ void ManagedDriver::updateHealthCheck()
     connect(m_healthCheck.get(), &HealthCheck::turnedUnhealthy, this,
         [this](const QString &why, Duration took, const QString &output) {
             reportEvent(u"driver-failed"_s, Action::Check, why, output, took);
-            // Clear the flag, so that setHealth() reports this failure even if it reported one
-            // before the driver was restarted.
+            // Make setHealth() report this failure. The flag may still be set by a failure from
+            // before the driver's restart.
             m_isFailureReported = false;
             setHealth(false, why, output);
         });
@@ -295,8 +295,8 @@ void ManagedDriver::changeSides(bool isOwnedByMasterChain)
     if (m_healthCheck)
         m_healthCheck->end();
     m_driver->cutShort(); // A health check may be in progress.
-    // When this machine becomes master, the running service counts as inactive until it has been
-    // promoted.
+    // On a new master, the service is still running as a replica. The driver becomes active only
+    // when its next start promotes the service.
     m_isActive = !isOwnedByMasterChain;
     m_isStateUnknown = true;
     m_wasStartTried = m_hasPassedCheck = m_isFailureReported = false;

@@ -52,8 +52,7 @@ public:
     /// Returns true if a service that is already running must not be stopped, because the driver's
     /// next start will adopt it.
     [[nodiscard]] bool isAwaitingAdoption() const { return m_isAwaitingAdoption; }
-    /// Returns true if a start of the driver has been attempted since the driver last stopped or
-    /// moved to another chain.
+    /// Returns true once a start has been attempted. A completed stop or changeSides() resets it.
     [[nodiscard]] bool isTried() const { return m_wasStartTried; }
     [[nodiscard]] bool isFailureTold() const { return m_isFailureReported; }
     [[nodiscard]] bool hasCheck() const { return m_healthCheck != nullptr; }
@@ -78,11 +77,12 @@ public:
     /// Resets the state of a promotable driver, such as a database, when this machine becomes
     /// master or stops being master. The driver then moves to another DriverChain.
     void changeSides(bool isOwnedByMasterChain);
-    /// Protects an already running service from being stopped, so that the next start can adopt it.
-    /// Does nothing if the service cannot run without clustd (DriverType::standsAlone()).
+    /// Makes the next start adopt the service if it is already running, so that the service is not
+    /// stopped first. Does nothing if the service cannot run without clustd
+    /// (DriverType::standsAlone()).
     void takeOver();
-    /// Leaves the service running for good: all later actions, including stops, report success and
-    /// do nothing. Has no effect if the service cannot run without clustd
+    /// Leaves the service running permanently. All later actions, including stops, do nothing and
+    /// report success. The call is ignored if the service cannot run without clustd
     /// (DriverType::standsAlone()).
     void letGo();
     /// Ends the health checks and clears a reported failure.
@@ -95,9 +95,8 @@ public:
         Driver::Done done);
     /// Aborts the action in progress.
     void cutShort();
-    /// Tells a starting driver that the guard process has confirmed the updated fence plan (the
-    /// steps that stop the service by force). The driver requests such an update with
-    /// Driver::runningChanged().
+    /// Tells a starting driver that the guard has confirmed the updated fence plan. The driver
+    /// requests such an update with Driver::runningChanged().
     void notePlanHeld();
     void checkNow();
     /// Stops the health checks before the service is frozen, because a frozen service would fail
@@ -134,8 +133,8 @@ public:
 Q_SIGNALS:
     /// Emitted when the driver's line in `clustd status`, which row() returns, may have changed.
     void changed();
-    /// Emitted when the driver reports that its service has exited. Also emitted when the driver
-    /// only suspects an exit (Driver::inDoubt()) and no health check can confirm it.
+    /// Emitted when the driver reports that its service has exited. A suspected exit
+    /// (Driver::inDoubt()) is reported too, unless a health check is available to verify it.
     void ended(const QString &why, const QString &output);
     void revived();
     /// Emitted when the driver's health check has passed.

@@ -93,8 +93,8 @@ Result<Suspension::End> Suspension::run(const std::vector<ManagedDriver *> &driv
         driver->suspendChecks();
     Result<End> end = freezeAndWait(drivers, cgroups, onSuspended);
     const bool resumes = end && *end == End::Resume;
-    // Unless the service resumes, kill it while it is still frozen. SIGKILL works on frozen
-    // processes, so they never run again.
+    // If the service will not resume, kill it before the cgroups are thawed. SIGKILL works on
+    // frozen processes, so they never run again.
     if (!resumes) {
         for (ManagedDriver *driver : drivers)
             driver->driver().killNow();

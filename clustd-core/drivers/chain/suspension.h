@@ -10,8 +10,8 @@
 
 namespace clustd::drivers {
 
-/// Checks whether the configured drivers allow freezing the service instead of killing it (rule
-/// U1). Returns an empty string if they do, and otherwise the reason, which names the driver.
+/// Returns the reason why the configuration forbids suspending the service (rule U1). The reason
+/// names the driver. It is empty if every driver allows suspension.
 /// Thread: any.
 [[nodiscard]] QString suspensionObstacle(const std::vector<DriverConfig> &drivers);
 
@@ -22,10 +22,10 @@ namespace clustd::drivers {
     const std::vector<ManagedDriver *> &drivers);
 
 /// Freezes the master's service while this machine has no lease, and later resumes or kills it
-/// (rule G9 in docs/RULES.md). One object serves one suspension.
+/// (rule G9 in docs/RULES.md). Each suspension uses a new object.
 ///
-/// It blocks the drivers' thread on purpose. No driver can then start a process, add an address or
-/// judge a health check while this machine has no lease.
+/// run() blocks the driver thread on purpose. This keeps the drivers from starting a process,
+/// adding an address or evaluating a health check without a lease.
 class Suspension
 {
 public:
