@@ -81,7 +81,7 @@ ProjectLock::ProjectLock(const ContainerSettings &own, const ProcessScope &scope
 }
 
 /// The lock file is in clustd's state directory, where no other user can lock it. If that directory
-/// does not exist, no daemon is running, and this function returns true without a lock.
+/// is missing, this function returns true without locking, because no daemon can be running.
 bool ProjectLock::tryLock()
 {
     if (m_file.isOpen())

@@ -21,8 +21,7 @@ struct ComposeProject
         /// True if the service has a `profiles` key in the Compose file.
         /// Compose 2 prints such a service only if one of its profiles is active.
         bool hasProfiles = false;
-        /// The name of the service whose network this service shares (`network_mode:
-        /// service:NAME`).
+        /// The NAME in `network_mode: service:NAME`: the service whose network this one shares.
         QString networkOwnerService = {};
     };
     /// A network or volume that Compose expects to exist and does not create.

@@ -54,7 +54,7 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
     connect(&m_events, &DockerEvents::changed, this, &ContainerDriver::refreshContainers);
     connect(&m_events, &DockerEvents::createdOrStarted, this, [this] { m_hasNewContainer = true; });
     connect(&m_events, &DockerEvents::disconnected, this, [this] {
-        m_manualChangeDeadline = {}; // The engine, not an operator, stopped the containers.
+        m_manualChangeDeadline = {}; // Treat the exits as an engine failure, not a manual change.
         refreshContainers();
     });
     connect(&m_events, &DockerEvents::signalled, this, [this](const QString &id, int signal) {
@@ -206,8 +206,8 @@ void ContainerDriver::prepareStart()
         }
         m_containers = *found;
         if (std::exchange(m_mustStopBeforeStart, false) && !runningContainersOf(*found).isEmpty()) {
-            // Docker is still stopping containers that were started without clustd. Wait for that
-            // stop before starting them again.
+            // The driver was still stopping containers that someone had started without clustd.
+            // Complete that stop first, and then prepare the start again.
             m_docker.stop(runningContainersOf(*found), m_startDeadline - clusterNow(),
                 m_pendingReplies.whileOn([this](const Result<void> &) { prepareStart(); }));
             return;
@@ -233,9 +233,9 @@ void ContainerDriver::prepareStart()
             m_step = Step::AwaitingGuard;
             m_lock.release();
             const bool isPlanned = std::exchange(m_idsInFirstFencePlan, {}) == idsOf(m_containers);
-            // Notify the guard (the fencing process) of the containers, unless it knows them
-            // already. Under `clustd driver test` there is no guard, and the signal is not
-            // connected.
+            // Add the containers to the guard's fence plan before they start. Start them at once if
+            // the plan already lists them, or if there is no guard: `clustd driver test` leaves the
+            // signal unconnected.
             if (!isPlanned && isSignalConnected(QMetaMethod::fromSignal(&Driver::runningChanged)))
                 Q_EMIT runningChanged();
             else
@@ -305,8 +305,8 @@ void ContainerDriver::startAll()
                         u"start: Compose refuses %1"_s.arg(own().folder), changed.error().text()));
                 if (!*changed)
                     return startAll();
-                // Prepare the start again, so that the guard (the fencing process) learns the IDs
-                // of the new containers before they run.
+                // Prepare the start again, so that the recreated containers are in the guard's
+                // fence plan before they run.
                 m_step = Step::Preparing;
                 prepareStart();
             }));
@@ -320,8 +320,9 @@ void ContainerDriver::startAll()
         }));
 }
 
-/// Starts the containers that an operator brought up with another profile or Compose file. Docker
-/// would start them itself if clustd had not disabled their restart policies.
+/// Starts the containers that `docker compose start` skipped, because an operator created them with
+/// another profile or Compose file. It normally selects only containers with a restart policy:
+/// without clustd, Docker would have started those itself.
 void ContainerDriver::startRemainingContainers(const Result<void> &started, const Containers &found)
 {
     Containers left = withoutOneOffContainers(found);
@@ -340,8 +341,8 @@ void ContainerDriver::startRemainingContainers(const Result<void> &started, cons
         onStarted(started, found);
         return;
     }
-    // Compose 1 reports a failure if it has nothing to start. Its result is therefore ignored if
-    // all the containers are started explicitly here.
+    // If all remaining containers are started explicitly here, ignore the result of the earlier
+    // `docker compose start`. Compose 1 reports a failure when it has nothing to start.
     const bool areAllSelected = others.size() == left.size();
     m_docker.startExplicitly(others, m_startDeadline - clusterNow(),
         m_pendingReplies.whileOn([this, started, areAllSelected](
@@ -363,7 +364,8 @@ void ContainerDriver::onStarted(const Result<void> &started, const Containers &f
             probe();
     } else if (!std::exchange(m_hasTriedCreatingContainers, true)) {
         m_step = Step::Preparing;
-        // Create the missing parts of the project, because its network may have been pruned.
+        // The start may have failed because the project's network was pruned. Create whatever is
+        // missing, and try once more.
         create();
     } else {
         finish(Outcome::failed(u"start: Docker cannot start it"_s, started.error().text()));
@@ -446,12 +448,14 @@ bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*acti
 {
     if (!m_processes.addFence(plan))
         return false;
-    // If the driver is stopped and not yet queued to start, this machine has just become master.
-    // Remember which containers the guard (the fencing process) is told about at this point.
+    // Record the containers in the tenure's first fence plan, so that the start can skip a second
+    // update of the plan. That first plan is built while the driver is stopped and not yet queued
+    // to start.
     m_idsInFirstFencePlan
         = m_step == Step::Down && !isAwaited() ? idsOf(m_containers) : QStringList();
-    // Add `docker stop` to the fence plan only while a start is possible. The command is needed
-    // then, because Docker completes an accepted start even if clustd dies.
+    // Add `docker stop` to the fence plan only while a start is imminent or in progress. Docker
+    // completes an accepted start even if clustd dies, so killing the known processes would not be
+    // enough.
     if (m_idsInFirstFencePlan.isEmpty() && m_step != Step::AwaitingGuard && !isStartUnderWay())
         return true;
     std::vector<std::string> argv{"docker", "stop", "-t", "0"};

@@ -20,17 +20,19 @@ namespace clustd::drivers {
 ///
 /// Docker starts and stops the containers. The driver asks the kernel whether the containers are
 /// alive, and kills them directly if Docker does not respond. Before a start, the driver disables
-/// their restart policies in Docker, so that no kill, reboot or engine restart brings a container
-/// back. The driver applies those policies itself, on the master only.
+/// their restart policies in Docker, so that Docker never restarts a container after a kill, a
+/// reboot or an engine restart. The driver applies those policies itself, on the master only.
 ///
-/// The guard is the separate process that kills the containers if clustd cannot. The guard receives
-/// the container IDs before Docker starts the containers, and their process IDs once they run.
+/// The guard kills the containers if the runner cannot. It receives the container IDs before Docker
+/// starts the containers, and their process IDs once they run.
 ///
 /// A start is complete when every container runs or has finished its work, and the configured check
-/// has succeeded once. If someone starts a container on a machine where it must not run, the driver
-/// stops it and emits intruderStopped(). If an operator stops a container on the master with a
-/// Docker command, the driver waits a moment for it to return, because `docker compose up` replaces
-/// containers that way.
+/// has succeeded once.
+///
+/// If someone starts a container on a machine where it must not run, the driver stops it and emits
+/// intruderStopped(). If an operator stops a container on the master with a Docker command, the
+/// driver waits briefly before it treats that as a failure. The operator may be running
+/// `docker compose up`, which stops a container in order to replace it.
 class ContainerDriver final : public Driver
 {
     Q_OBJECT
@@ -63,8 +65,7 @@ private:
         Unknown, ///< No action has been requested yet, or the last one failed.
         /// The driver lists the containers and creates missing ones before it starts them.
         Preparing,
-        /// The driver waits until the guard (the fencing process) confirms that it knows the
-        /// containers.
+        /// The driver waits until the guard confirms a fence plan that lists the containers.
         AwaitingGuard,
         Starting,
         /// The containers run, but the configured health check has not succeeded yet.
@@ -132,13 +133,13 @@ private:
     Docker m_docker;
     DockerEvents m_events;
     RestartPolicies m_policies;
-    /// The lock that keeps a preflight check from creating containers. The driver holds the lock
-    /// before a start and while the cluster is paused.
+    /// Keeps a preflight check from creating containers. The driver holds this lock while it
+    /// prepares a start and while the cluster is paused.
     ProjectLock m_lock;
     ContainerProcesses m_processes;
     Containers m_containers; ///< The containers as Docker last described them.
-    /// IDs of the containers that were sent to the guard (the fencing process) when this machine
-    /// became master.
+    /// IDs of the containers in the fence plan that the guard received when this machine became
+    /// master.
     mutable QStringList m_idsInFirstFencePlan;
 
     Step m_step = Step::Unknown;
@@ -148,8 +149,8 @@ private:
     PendingAction m_pendingReplies;
     Activation m_activation;
     bool m_isStartUnderWay = false; ///< True while Docker may still carry out a start command.
-    /// When the driver began its last start. The driver does not supervise containers that were
-    /// last started before this time, such as those of another Compose profile.
+    /// When the driver began its last start. The driver does not supervise containers that have not
+    /// run since then, such as those of an inactive Compose profile.
     QDateTime m_startedAt;
     /// IDs of the containers that were already running when the driver started. The driver
     /// supervises them like the containers that it started itself.

@@ -54,8 +54,9 @@ bool isInstalled(const QString &program)
     return !QStandardPaths::findExecutable(program).isEmpty();
 }
 
-/// Returns true only if the path certainly does not exist. Paths that clustd cannot see never count
-/// as missing: its systemd unit has private temporary directories and may lack access to others.
+/// Returns true only if the path certainly does not exist. Returns false if clustd is denied access
+/// to the path. Also returns false for the temporary directories, because clustd's systemd unit has
+/// private ones.
 bool isMissing(const QString &path)
 {
     return !path.startsWith("/var/tmp/"_L1)
@@ -208,8 +209,8 @@ private:
             return recordComposeFailure(
                 u"Compose refuses %1"_s.arg(m_settings.folder), u"config"_s, config.error(), since);
         m_project = ComposeProject::read(*config);
-        // Drop the services that have profiles if Compose 1 is used, because it also prints the
-        // services of inactive profiles.
+        // Compose 1 also prints the services of inactive profiles, and does not mark them. With
+        // Compose 1, therefore, drop every service that has a profile.
         m_hasProfiles = !hasCompose2()
             && m_project.services.removeIf([](const auto &one) { return one.hasProfiles; }) > 0;
         return true;
@@ -343,8 +344,8 @@ private:
 
     void recordMissing(const QString &kind, const QString &name)
     {
-        // On a Docker Swarm node the network may exist after all, because a node learns of a
-        // network only when a container needs it. The fault is marked as uncertain there.
+        // On a Docker Swarm node, mark a missing network as an uncertain fault. The network may
+        // exist in the swarm, because a node learns of it only when a container needs it.
         addFault(u"%1 %2 is missing"_s.arg(kind, name),
             u"make it as on the other machines: 'docker %1 create %2 ...'"_s.arg(kind, name))
             .isGuess
@@ -438,7 +439,7 @@ private:
     const quint16 m_clustdPort;
     const bool m_isReadOnly;
     bool m_isInSwarm = false;
-    /// The Compose project, without the services whose profile may be inactive.
+    /// The Compose project. With Compose 1, it omits all services that have a profile.
     ComposeProject m_project;
     /// True if services with profiles were removed from m_project, because Compose 1 does not say
     /// which profiles are active.

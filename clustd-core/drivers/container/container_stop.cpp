@@ -93,8 +93,8 @@ void ContainerDriver::listAndStopRunningContainers()
             disableRestartPolicies(*found, [this] {
                 if (m_isKilling)
                     m_processes.kill();
-                // Also stop containers that are still starting. Docker answers that stop only after
-                // the start has finished.
+                // If a start is in progress, also stop the containers that do not run yet. Docker
+                // replies to `docker stop` only after their start has finished.
                 const Containers affected
                     = m_isStartUnderWay ? m_containers : runningContainersOf(m_containers);
                 m_isStopListPending = !affected.isEmpty();
@@ -106,7 +106,7 @@ void ContainerDriver::listAndStopRunningContainers()
                 m_pendingReplies.whileOn([this] { listAndStopRunningContainers(); }));
         } else {
             // Docker did not answer, so find the running containers in /proc by their stored IDs.
-            // No new container can start without the engine.
+            // Those IDs are sufficient, because no new container can start while Docker is down.
             m_processes.findInProc(m_policies.ids());
             m_processes.sendStopSignal();
             m_isStopListPending = false;

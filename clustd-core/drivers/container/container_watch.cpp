@@ -55,8 +55,8 @@ void ContainerDriver::handleContainerList(const Containers &containers)
     if (isServing()) {
         if (haveProcessesChanged)
             Q_EMIT runningChanged();
-        // Disable the restart policies again, because a container that an operator has replaced has
-        // its original policy.
+        // Disable the restart policies again. An operator may have recreated a container, which
+        // restores its original policy.
         disableRestartPolicies(containers, [this] { applyRestartPolicies(); });
     } else if (m_step == Step::Ended && !running.isEmpty() && !hasUnexpectedExit()) {
         m_step = Step::Up;
@@ -149,11 +149,11 @@ bool ContainerDriver::restart(const Container &container, const QString &what)
     const std::chrono::milliseconds pause
         = kFirstRestartDelay * (1 << std::min(tries++, kRestartDoublingsMax));
     m_restartingIds += container.id;
-    // Tell the guard (the fencing process) about the coming start before the delay ends.
+    // Update the guard's fence plan now, so that it covers the restart when the delay ends.
     Q_EMIT runningChanged();
     QTimer::singleShot(pause, this, m_pendingReplies.whileOn([this, container] {
-        // Do not restart the container if the master's lease has expired. If this process was
-        // suspended, the container may have exited because it was fenced.
+        // Do not restart the container if the master's lease has expired. The guard may have killed
+        // the container while this process was stalled.
         if (!m_activation.isLeaseHeld(clusterNow()))
             return onRestarted({container.id});
         m_docker.startExitedContainer(container, config().timeouts.start,
@@ -163,8 +163,8 @@ bool ContainerDriver::restart(const Container &container, const QString &what)
     return true;
 }
 
-/// Restarts containers that share the network of a restarted container. They still use the network
-/// namespace of its previous run, which is disconnected.
+/// Restarts containers that share the network of a restarted container. Until then, they remain in
+/// that container's old network namespace, which is disconnected.
 void ContainerDriver::restartWithStaleNamespaces(const Containers &stale)
 {
     Q_EMIT output(

@@ -200,8 +200,8 @@ void Docker::runWithoutOutput(ChildSpec spec, Duration timeout, const ResultCall
 }
 
 /// Returns true if the containers should be started and stopped with Compose instead of plain
-/// Docker. For a single container, Compose 1 is only slower, but Compose 2 may add files, secrets
-/// and hooks.
+/// Docker. A project with one container uses Compose only from version 2, which may add files,
+/// secrets and hooks. Compose 1 would do the same as Docker, but more slowly.
 bool Docker::shouldUseCompose(const Containers &containers) const
 {
     return m_settings.isProject() && (containers.size() > 1 || hasCompose2());
@@ -295,9 +295,9 @@ void Docker::list(const QStringList &known, const ListCallback &then)
     });
 }
 
-/// Asks Compose which containers belong to the project. Only Compose knows the project's name,
-/// which may come from the directory, the files or `.env`. Another directory may hold a project of
-/// the same name with other services.
+/// Asks Compose which containers belong to the project. The containers' labels are not enough, for
+/// two reasons. Only Compose knows the project's name, which may come from the directory, the files
+/// or `.env`. Also, a project in another directory may have the same name.
 void Docker::queryProjectContainers(const Containers &all, const std::function<void()> &then)
 {
     run(composeListCommand(m_settings.folder, m_settings.options), kComposeListTimeout,
@@ -322,9 +322,9 @@ void Docker::queryProjectContainers(const Containers &all, const std::function<v
         });
 }
 
-/// Asks Compose again for the project's containers, this time with the additional Compose files
-/// that the containers' labels name. A container that none of the files declare still belongs to
-/// the project, but must not be started.
+/// Finds the containers that an operator created with additional Compose files. Takes the file
+/// names from the labels of the newest undeclared container, and asks Compose again with those
+/// files. A container that remains undeclared belongs to the project, but must not be started.
 void Docker::queryExtraFileContainers(const Containers &all, const std::function<void()> &then)
 {
     const auto last = std::find_if(all.rbegin(), all.rend(),
@@ -366,7 +366,7 @@ void Docker::startExplicitly(
     const auto startThem = [this, containers, timeout, then](const Result<void> &started) {
         if (started)
             then(started);
-        else // The default Compose files do not declare these services.
+        else // Compose fails for services that only additional Compose files declare.
             runWithoutOutput(
                 dockerCommand(QStringList(u"start"_s) + idsOf(containers)), timeout, then);
     };

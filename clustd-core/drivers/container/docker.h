@@ -36,8 +36,7 @@ public:
 
     explicit Docker(const ContainerSettings &settings, QObject *parent = nullptr);
 
-    /// Sets how long the Docker engine may take to answer a query. Values below 5 s are raised to 5
-    /// s.
+    /// Sets how long the Docker engine may take to answer a query. The minimum is 5 s.
     /// @param check the driver's `timeouts.check` setting
     void setTimeout(Duration check) { m_replyTimeout = std::max(check, kReplyTimeoutMin); }
     [[nodiscard]] Duration timeout() const { return m_replyTimeout; }
@@ -64,9 +63,9 @@ public:
     /// where possible.
     void reconnectNetworks(
         const Containers &containers, Duration timeout, const std::function<void()> &then);
-    /// Recreates the containers that should share another service's network but do not. Compose 1
-    /// puts a container with `network_mode: service:X` on the default network if X is not running,
-    /// so this function starts X first. The callback receives true if any container was affected.
+    /// Recreates the containers that have `network_mode: service:X` but are not on the network of
+    /// X. Compose 1 puts such a container on the default network if X is not running, so this
+    /// function starts X first. The callback receives true if any container was affected.
     void joinServiceNetworks(const Containers &containers, Duration timeout,
         const std::function<void(const Result<bool> &)> &then);
     /// Starts the stopped containers in dependency order. For a project, starts only the services

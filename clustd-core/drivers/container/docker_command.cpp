@@ -31,9 +31,9 @@ QString homeFolder()
     return user ? QFile::decodeName(user->pw_dir) : u"/"_s;
 }
 
-/// Returns true if an operator may have stopped the Docker engine on purpose. This is possible if
-/// systemd manages the engine and it has run since boot. An engine that has not run yet may be
-/// waiting for socket activation.
+/// Returns true if systemd manages the Docker engine and the engine has run since boot. If such an
+/// engine is inactive, an operator may have stopped it on purpose. An engine that has never run may
+/// just be waiting for socket activation.
 bool mayEngineBeStopped(const QByteArray &host)
 {
     return (host == "unix:///var/run/docker.sock" || host == "unix:///run/docker.sock")

@@ -19,8 +19,8 @@ namespace clustd::drivers {
 /// Whether Compose 2 or later is installed as a Docker plugin.
 [[nodiscard]] bool hasComposePlugin();
 
-// The version of a stand-alone `docker-compose` is remembered for the whole process, until its
-// file changes. Thread: any.
+// The next functions cache the version of a stand-alone `docker-compose` for the whole process. The
+// cache is valid until that program's file changes. Thread: any.
 
 /// Returns false if Compose is the stand-alone `docker-compose` program and recordComposeVersion()
 /// has not recorded its version yet.

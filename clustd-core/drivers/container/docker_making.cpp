@@ -55,9 +55,9 @@ void Docker::describe(const Containers &containers, Duration timeout, const Desc
         });
 }
 
-/// Connects the containers to the new network after Compose has recreated a missing one, because
-/// they still refer to the old network's ID. Recreating the containers instead would lose variables
-/// that were set only in the operator's shell.
+/// A container still refers to the old ID of a recreated network, so it must be connected again.
+/// Recreating the container instead would lose variables that were set only in the operator's
+/// shell.
 void Docker::reconnectNetworks(
     const Containers &containers, Duration timeout, const std::function<void()> &then)
 {
