@@ -22,12 +22,12 @@ struct Finding
     bool isOfFile = false;
     /// True if the fault is a timeout of a program that may only be busy.
     bool isSilence = false;
-    /// True if the finding does not matter when the configuration has `last_resort: reset`.
+    /// True if `last_resort: reset` is the remedy. The finding is hidden when that key is set.
     bool isForLastResort = false;
     /// If the fault is that systemd starts a unit at boot, the name of that unit.
     QString enabledUnit = {};
-    /// True if the fault is that a required resource, such as a port, is in use. The user of the
-    /// resource may be another driver, which will stop first.
+    /// True if the fault is that a required resource, such as a port, is in use. This may be
+    /// harmless if another driver has the resource and will stop first.
     bool isInUse = false;
     /// A program's output. It may contain a password, so only `clustd doctor` shows it.
     QString output = {};

@@ -11,8 +11,8 @@
 #include <variant>
 #include <vector>
 
-/// The reports that drivers send. The driver chain, the runner and the daemon forward each report
-/// unchanged, and the final receiver interprets it.
+/// The reports that drivers send. A report travels unchanged through the driver chain and the
+/// runner to the daemon. Only the component that consumes a report interprets it.
 namespace clustd::drivers {
 
 /// An event for the journal: `driver-started`, `driver-stopped` or `driver-failed`. The map
@@ -47,8 +47,8 @@ struct FreshExamined
     [[nodiscard]] auto fields() { return std::tie(lacks); }
 };
 
-/// Raises or clears an alarm of the runner, the process that runs the drivers. The alarms of a
-/// single driver are sent in its status row instead (see Rows).
+/// Raises or clears an alarm of the runner. The alarms of a single driver are sent in its status
+/// row instead (see Rows).
 struct AlarmChanged
 {
     QString code;

@@ -44,8 +44,8 @@ struct RebuildCopy
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
-/// Delays the start of the drivers with `run_on: others`, which run only on non-masters. It is on
-/// while an election may still make this machine master.
+/// Delays the start of the drivers with `run_on: others`, which run only on non-masters. `isOn` is
+/// true while an election may still make this machine master.
 struct AwaitElection
 {
     bool isOn = false;

@@ -22,8 +22,8 @@ struct Topology
     Term token; ///< The master's fencing token; 0 if not known yet.
     /// The names of all machines that keep a replica of the data, including the master.
     QStringList machines;
-    /// Non-zero if the master may commit without waiting for a replica (rule D4). The value is the
-    /// sequence number of the last CopiesSeen report that the election has received.
+    /// 0 unless the master may commit alone, without waiting for a replica (rule D4). Otherwise the
+    /// `number` of the CopiesSeen report on which the election based that permission.
     quint64 aloneSince = 0;
     /// The password with which the database servers authenticate to each other; letters and digits
     /// only.
@@ -32,11 +32,10 @@ struct Topology
     /// (control::DriverRow::writtenBytes).
     qint64 written = 0;
     /// True if the machines had unrelated databases at the first start, and an operator has chosen
-    /// to keep the master's (rule D8).
+    /// to keep the master's database (rule D8).
     bool isChosen = false;
 
-    /// The serialized fields. The password is omitted, because the process that runs the drivers
-    /// already has it.
+    /// The serialized fields. The password is omitted, because the runner already has it.
     [[nodiscard]] auto fields()
     {
         return std::tie(master, host, token, machines, aloneSince, written, isChosen);
@@ -44,9 +43,9 @@ struct Topology
     friend bool operator==(const Topology &, const Topology &) = default;
 };
 
-/// Says which replicas, and how many of them, must acknowledge a commit while this machine is
-/// master. The election derives this from the replicated voter set, so that all machines agree on
-/// it (rule J1). The driver's `synchronous` key is only a request. See election::CommitRule.
+/// Specifies which replicas, and how many of them, must acknowledge a commit while this machine is
+/// master. The election derives the rule from the voter set, so that all machines agree on it (rule
+/// J1). The driver's `synchronous` key does not set the rule directly. See election::CommitRule.
 struct CommitRule
 {
     QStringList members;
@@ -68,7 +67,9 @@ struct DataCopy
     /// Identifies the database, and is equal on all its replicas. 0 if the database is empty or its
     /// identity is unknown.
     quint64 origin = 0;
-    bool isReplicating = true; ///< See election::DataRead.
+    /// True if the server is the primary, or has received data from the current master since it
+    /// started. See election::DataRead.
+    bool isReplicating = true;
 
     friend bool operator==(const DataCopy &, const DataCopy &) = default;
 };
@@ -80,7 +81,7 @@ struct CopiesSeen
 {
     quint64 number = 0; ///< Sequence number of the report, starting at 1.
     QStringList whole; ///< The machines that have every committed write.
-    /// The replica acknowledgements that the database requires for every commit from now on.
+    /// The commit rule that the database enforces from this report onwards.
     CommitRule rule = {};
 
     friend bool operator==(const CopiesSeen &, const CopiesSeen &) = default;

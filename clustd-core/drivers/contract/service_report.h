@@ -25,8 +25,8 @@ struct DriverFailed
     /// True if the failure may cause a failover; false if the driver has `on_failure: ignore`.
     bool movesRole = true;
     RestartLimit restarts;
-    /// True if the driver is not one of the master's drivers, because its `run_on` key makes it run
-    /// on other machines too.
+    /// True if the driver runs regardless of a tenure: it has `run_on: all` or `run_on: others`,
+    /// and is not a promotable driver on the master.
     bool isOutsideRole = false;
     /// How long the last start of the service on this machine took, from the start command until
     /// all drivers worked. 0 if unknown.
@@ -69,8 +69,8 @@ struct ServiceEnded
     [[nodiscard]] auto fields() { return std::tie(token); }
 };
 
-/// Reports that the service may still be running, because even a forced stop failed (see rule M5 on
-/// handovers).
+/// Reports that the service may still be running, because even a forced stop failed. During a
+/// handover, the master then keeps its lease (rule M5).
 struct ServiceNotStopped
 {
     Term token;
@@ -82,15 +82,14 @@ struct ServiceNotStopped
 struct CleanUpEnded
 {
     bool isClean = false;
-    /// If `isClean` is false, the reason why the service may still be running on this machine. If
-    /// it is true, a description of any stop commands that failed without leaving the service
-    /// running.
+    /// If `isClean` is false: why the service may still be running on this machine.
+    /// If `isClean` is true: any stop commands that failed, although the service is not running.
     std::string why;
     [[nodiscard]] auto fields() { return std::tie(isClean, why); }
 };
 
-/// Reports that the guard process refused the fence plan (the steps that stop the service by
-/// force), or did not confirm it in time. No driver starts without that confirmation (rule M2).
+/// Reports that the guard refused the fence plan, or did not confirm it in time. No driver starts
+/// without that confirmation (rule M2).
 struct PlanRefused
 {
     std::string why;

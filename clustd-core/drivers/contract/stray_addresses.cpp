@@ -95,8 +95,8 @@ StrayAddresses::FoundAddresses StrayAddresses::find() const
         const QString text = u"%1/%2 dev %3"_s.arg(address->address.section(u'/', 0, 0))
                                  .arg(entry.prefix.length)
                                  .arg(name);
-        // Other interfaces count only if they have a MAC address. On a loopback interface, as used
-        // behind a load balancer, the virtual IP does no harm.
+        // Ignore other interfaces that have no MAC address. For example, servers behind a load
+        // balancer often have the virtual IP on the loopback interface, where it does no harm.
         if (name == address->interface)
             found.onConfiguredInterface += text;
         else if (on->mac)

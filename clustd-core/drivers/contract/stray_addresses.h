@@ -33,8 +33,9 @@ public:
 
     explicit StrayAddresses(Driver &driver);
 
-    /// Starts watching for @p addresses. Does nothing if other cluster members share this machine's
-    /// network stack (ProcessScope::sharesNetwork), because the addresses may then be theirs.
+    /// Starts watching for @p addresses. Does nothing if several cluster members run on this host,
+    /// as in tests and demos (ProcessScope::sharesNetwork). The addresses may then belong to
+    /// another member.
     void begin(const std::vector<InterfaceAddress> &addresses, const Remove &remove);
     void end();
     [[nodiscard]] bool isWatching() const { return m_netlink != nullptr; }

@@ -49,8 +49,8 @@ struct DropIn
     QStringList capabilities = {};
 };
 
-/// The information that drivers need when the last machine leaves the cluster, and the operating
-/// system must run their services again.
+/// The arguments for handing services back to the operating system, which happens when the last
+/// machine leaves the cluster.
 struct HandBackContext
 {
     ProcessScope scope;
@@ -76,8 +76,8 @@ public:
     // parameter `value` is always the value that the user gave for that option.
 
     [[nodiscard]] virtual std::optional<InitOption> initOption() const;
-    /// Returns true if the word, which contains a slash, is a valid value for this type's option.
-    /// `clustd init` uses this to pick the driver type when it asks the user what to run.
+    /// Returns true if @p word is a valid value for this type's option. When `clustd init` asks the
+    /// user what to run and the answer contains a slash, this hook selects the driver type.
     [[nodiscard]] virtual bool recognizesValue(const QString &word) const;
     /// Returns the YAML lines for the new driver's configuration entry, apart from `name` and
     /// `type`. The lines are indented by four spaces. The function does no I/O.
@@ -111,8 +111,9 @@ public:
     /// @param resolve returns the IP address of `host`, or an empty string. It may be slow.
     [[nodiscard]] virtual QList<Finding> checkOwnAddress(const DriverConfig &driver,
         const QString &host, const std::function<QString()> &resolve) const;
-    /// Checks whether the driver's virtual IPs suit the network interface that carries the
-    /// cluster's heartbeats.
+    /// Warns if the driver's virtual IPs and the cluster's heartbeats use different network
+    /// interfaces. A master that clients cannot reach might then stay master.
+    /// @param interface the interface that carries the heartbeats
     [[nodiscard]] virtual QList<Finding> checkHeartbeatInterface(
         const DriverConfig &driver, const QString &interface) const;
 
