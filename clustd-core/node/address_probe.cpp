@@ -32,9 +32,9 @@ bool isPrivateAddress(const QHostAddress &address)
     });
 }
 
-/// Returns true if this machine should be able to reach @p address. A machine outside a private
-/// network, such as a witness at another site, may have no route to it. A failed probe would then
-/// say nothing about the clients.
+/// Returns true if this machine should be able to reach @p address. A private address qualifies
+/// only if this machine is in its subnet. A witness at another site, for example, may have no route
+/// to the address, although the clients can reach it.
 bool isWithinReach(const QHostAddress &address, const QList<QNetworkInterface> &interfaces)
 {
     if (!address.isGlobal())
@@ -102,8 +102,8 @@ void AddressProbe::updateTargets()
     updateMaster();
 }
 
-/// Whether this machine is one of the few that probe the virtual IPs. The number is limited so that
-/// a large cluster does not flood its master.
+/// Whether this machine is one of the few that probe the virtual IPs. Machines with lower ids are
+/// preferred. The number is limited so that a large cluster does not flood its master.
 bool AddressProbe::isChosenToProbe() const
 {
     const auto isBefore = [this](const auto &peer) {
@@ -141,8 +141,8 @@ void AddressProbe::updateMaster()
         m_timer.stop();
         m_schedule.interrupt();
     }
-    // Defer the update to the event loop. The emitted signals trigger a step of the election, and
-    // this function may itself be running inside such a step.
+    // Defer the alarm update and resultChanged() to the event loop. Both can trigger a step of the
+    // election, and this function may itself be running inside such a step.
     QMetaObject::invokeMethod(
         this,
         [this, hasToggled] {
@@ -192,9 +192,9 @@ void AddressProbe::closeAttempts(std::size_t keepCount)
     }
 }
 
-/// Returns true if a network problem is the only explanation for a virtual IP that does not answer.
-/// That is the case if the master is alive, is configured with the same addresses, and reports that
-/// its driver works.
+/// Returns true if only a network problem can explain why a virtual IP does not answer. That is the
+/// case if the master is alive, has the same virtual IP configured, and reports its driver as
+/// healthy.
 bool AddressProbe::isNetworkPathAtFault(const Target &target, Instant silentSince) const
 {
     const HeardPeer *master = m_peers.find(m_master);

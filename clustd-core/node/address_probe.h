@@ -13,11 +13,12 @@ class QTcpSocket;
 
 namespace clustd::node {
 
-/// Checks from this machine that the master's virtual IPs answer, as a client would reach them, and
-/// raises the alarm `address-unreachable` if one does not. No decision depends on the result.
+/// Checks that the master's virtual IPs can be reached from this machine, and raises the alarm
+/// `address-unreachable` if one cannot. The result does not affect elections or failover.
 ///
 /// The probe opens a TCP connection to clustd's own port at the virtual IP, because firewalls
-/// already allow that port between the machines. A refused connection is an answer too.
+/// already allow that port between the machines. A refused connection also proves that the address
+/// is reachable.
 ///
 /// Thread: the cluster thread.
 class AddressProbe : public QObject
@@ -49,8 +50,8 @@ private:
         QString driver;
         /// The configuration key that holds the virtual IP in the driver's entry.
         QString key;
-        /// A checksum of the configured virtual IP. It shows whether the master has the same value
-        /// in its configuration.
+        /// A checksum of the configured virtual IP. It is compared with the checksum that the
+        /// master reports, to verify that both machines have the same address configured.
         QString checksum;
 
         friend bool operator==(const Target &, const Target &) = default;

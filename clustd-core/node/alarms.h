@@ -18,9 +18,8 @@ class Alarms : public QObject
 public:
     /// Raises or clears an alarm. Raising it again only updates its text and emits no signal.
     void set(bool isRaised, const QString &code, const QString &machine, const QString &what);
-    /// Raises the alarms that the drivers of a machine report in their status rows, and clears the
-    /// alarms that the drivers no longer report. If several drivers report the same code, their
-    /// reports become one alarm.
+    /// Updates the driver alarms of @p machine to match those that @p rows report. If several
+    /// drivers report the same alarm code, their reports are merged into one alarm.
     void setOfDrivers(const std::vector<control::DriverRow> &rows, const QString &machine);
     /// Clears each alarm that has the given code, if the predicate returns true for the alarm's
     /// machine.

@@ -15,8 +15,8 @@ using serving::ApprovalRequest;
 
 namespace {
 
-/// How long to keep asking the master for approval. It is shorter than the request timeout of a
-/// client or of a machine that forwards the request.
+/// How long to keep asking the master for approval. It is short enough that the reply arrives
+/// before the client, or the machine that forwarded the request, times out.
 constexpr Duration kApprovalTimeout = 3500ms;
 constexpr std::chrono::milliseconds kApprovalRetryInterval = 50ms;
 
@@ -52,9 +52,9 @@ void Approvals::requestApprovalUntil(
     });
 }
 
-/// Whether a master is likely to appear soon. That is the case if this machine can be elected and
-/// the cluster is not paused, or if the daemon has just started and may not have heard the master
-/// yet.
+/// Whether this machine is likely to know a master soon. An election is likely if this machine is
+/// eligible and the cluster is not paused. A daemon that has just started may simply not have heard
+/// from the master yet.
 bool Approvals::isMasterExpectedSoon() const
 {
     const election::View view = m_election.view();
@@ -156,9 +156,9 @@ void Approvals::decideJoin(const ApprovalRequest &request, const serving::Reply 
     reply(QCborMap());
 }
 
-/// Returns an error message if a host that joins with this role would make synchronous replication
-/// impossible, or else an empty string. The joining host cannot check this itself, because it does
-/// not know which other hosts are joining at the same time.
+/// Returns an error message if admitting host @p name with @p role would make synchronous
+/// replication impossible. Otherwise returns an empty string. The joining host cannot check this
+/// itself, because it does not know which other hosts are joining at the same time.
 QString Approvals::joiningRoleError(const QString &name, election::MachineRole role) const
 {
     const drivers::DriverConfig *driver = dataDriverOf(m_rollout.wanted());

@@ -12,13 +12,17 @@
 
 namespace clustd::node {
 
-/// Obtains the master's approval for a command that changes the membership, such as a join or a
-/// departure. The master allows one such command at a time (rule J4). While this machine is master,
-/// this class also approves or refuses the requests.
+/// Obtains the master's approval for a command that changes the membership, such as `join` or
+/// `leave`. The master allows one such command at a time (rule J4). On the master, this class also
+/// approves or refuses the requests.
+///
+/// Error codes:
+/// - `refused`: the master has rejected the request, and retrying does not help.
+/// - `busy`, `no-master`: no decision was made in time.
+/// - `unsupported`: the cluster does not use the quorum election, or the master runs an earlier
+///   release.
+///
 /// Thread: the cluster thread.
-/// Errors: `refused` is final. `busy` and `no-master` mean that no decision came in time.
-/// `unsupported` means that there is no quorum election, or that the master runs an earlier
-/// release.
 class Approvals
 {
 public:
@@ -34,8 +38,9 @@ public:
     /// Approves or refuses @p request. Fails with `no-master` unless this machine is master.
     void decide(const serving::ApprovalRequest &request, const serving::Reply &reply);
 
-    /// Returns an error message if the configuration assigns the name to a machine at another
-    /// address, or else an empty string. A replacement host must join as a new machine (rule J3).
+    /// Returns an error message if the configuration lists @p name at an address that is not among
+    /// @p addresses. Otherwise returns an empty string. A host that replaces a machine must join as
+    /// a new machine (rule J3).
     [[nodiscard]] QString nameConflictError(
         const QString &name, const QStringList &addresses) const;
     /// Whether this machine's configuration has an entry for @p name.

@@ -7,8 +7,9 @@ namespace clustd::node {
 
 namespace {
 
-/// The number of clock samples to keep. It exceeds the number of messages that can queue up while
-/// the receiver is stalled, so that at least one sample is not delayed.
+/// The number of clock samples to keep. Messages that queue up while this daemon is stalled give
+/// inaccurate samples. This number exceeds the length of such a queue, so at least one accurate
+/// sample remains.
 constexpr std::size_t kClockSamplesMax = 12;
 constexpr std::int64_t kClockToleranceMs = 1000;
 constexpr std::int64_t kWallMsMax = 253'402'300'799'000; ///< The end of the year 9999.
@@ -31,7 +32,8 @@ std::int64_t ClockOffset::offsetMs(std::int64_t wallMs, Instant now) const
 {
     if (m_samplesMs.empty())
         return 0;
-    // A delay in transit only lowers a sample, so the highest one is the most accurate.
+    // Use the highest sample. It is the most accurate, because network delay can only lower a
+    // sample.
     const std::int64_t peerMs
         = bootMs(now) + *std::max_element(m_samplesMs.begin(), m_samplesMs.end());
     return std::abs(wallMs - peerMs) < kClockToleranceMs ? 0 : wallMs - peerMs;

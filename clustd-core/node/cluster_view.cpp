@@ -265,8 +265,8 @@ void ClusterView::fillMaster(control::ClusterStatus &status, const election::Vie
     for (control::NodeRow &node : status.nodes) {
         if (node.id == status.master)
             status.active = node.state == u"active";
-        // Another machine that still appears as active must be out of date, because a master is
-        // elected only after the previous master has stopped.
+        // If another machine's row still says "active", that row is stale: a master is elected only
+        // after the previous master has stopped.
         else if (node.state == u"active" && status.election != u"naive")
             node.state = u"follower"_s;
     }
@@ -286,16 +286,16 @@ void ClusterView::fillOutage(control::ClusterStatus &status) const
     if (!status.master)
         status.hearsay = m_sources.lookout.hearsay();
     status.outage = m_sources.lookout.outage();
-    // Treat the outage as over once the master is active, because the master's report of the end of
-    // the outage arrives slightly later.
+    // Hide the outage as soon as the master is active. The master's own report that the outage has
+    // ended arrives slightly later. If the service itself had failed, wait for that report.
     const bool isOver = status.outage && status.active && status.outage->failedOn.isEmpty();
     if (isOver || control::isCutOff(status))
         status.outage.reset();
 }
 
 /// Returns how many more replicas of the driver's data may fail before commits block. A commit
-/// normally needs a majority (rule D3). If only two machines hold data, the survivor may commit
-/// without a replica (rule D4).
+/// normally needs a majority (rule D3). If only two machines store data, the survivor may commit
+/// alone (rule D4).
 static std::ptrdiff_t spareReplicaCount(
     const control::ClusterStatus &status, const election::VoterSet &set, const QString &driver)
 {
@@ -319,8 +319,8 @@ static std::ptrdiff_t spareReplicaCount(
     return machines > 2 ? usableReplicas - machines / 2 - 1 : machines;
 }
 
-/// Fills in how many more machines may fail without an outage. A majority of the voters must
-/// remain, and so must one machine on which the service has not failed.
+/// Fills in how many more machines may fail without an outage. The remaining machines must include
+/// a majority of the voters, and one machine on which the service has not failed.
 void ClusterView::fillFailureTolerance(
     control::ClusterStatus &status, const election::View &view) const
 {
@@ -337,8 +337,8 @@ void ClusterView::fillFailureTolerance(
             eligibleIds.append(text(one.id));
     }
     const std::ptrdiff_t eligibleCount = eligibleIds.size();
-    // Count the machines that can vote now. This excludes a machine that has just started (rule
-    // V3), and a learner, which is a new member that is still catching up (rule J3).
+    // Count the machines that can vote now. Exclude learners (rule J3) and machines that have just
+    // started (rule V3).
     const auto voting
         = std::count_if(view.heardVoters.begin(), view.heardVoters.end(), [&](const NodeId &id) {
               return !isDisconnected(id)
@@ -347,7 +347,8 @@ void ClusterView::fillFailureTolerance(
                           return node.id == text(id) && (node.state == u"starting" || node.learner);
                       });
           });
-    // With etcd, machines do not vote, so all but one eligible machine may fail.
+    // With etcd, no majority of machines is needed, so only the number of eligible machines limits
+    // the result.
     const std::ptrdiff_t votes
         = m_sources.fleet ? eligibleCount : voting - std::ptrdiff_t(view.set->majority());
     status.canLose = int(std::clamp<std::ptrdiff_t>(
@@ -410,21 +411,22 @@ control::ClusterStatus ClusterView::status() const
     if (view.set) {
         status.quorum.voters = int(view.set->size());
         status.quorum.needed = int(view.set->majority());
-        // During a membership change, show the old voter set as the current one and the new set as
-        // the target. Decisions still need a majority of the old set too (joint consensus, rule
-        // S3).
+        // During a membership change, show the old voter set as current and the new one as the
+        // target. The old set is still in force, because decisions need a majority of both sets
+        // (joint consensus, rule S3).
         status.set = setRow(view.oldSet ? *view.oldSet : *view.set);
         if (view.oldSet)
             status.newSet = setRow(*view.set);
-        // Update each machine's row from the voter set. A voter whose replica was lost is
-        // temporarily a witness (a voter without data) in that set (rule D4).
+        // Add a note to each machine that is configured as a voter but is a witness in the voter
+        // set. The master temporarily demotes a voter in this way when its replica is lost (rule
+        // D4).
         for (control::NodeRow &node : status.nodes) {
             const election::Member *member = view.set->find(NodeId{node.id.toStdString()});
             if (node.detail.isEmpty() && node.role == u"voter" && member && member->isWitness)
                 node.detail = u"its data lack confirmed writes"_s;
         }
     } else {
-        // There is no voter set before the first start, so the quorum is computed from the
+        // No voter set exists until the cluster has formed, so compute the quorum from the
         // configuration.
         int voters = m_sources.self.config.cluster.role == MachineRole::Standby ? 0 : 1;
         for (const config::Machine &machine : m_sources.self.config.cluster.machines)

@@ -113,9 +113,9 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , http(facts, clusterView, control, alarms, std::move(setup.httpPorts))
 {
     events.follow(election);
-    // Update the mastership policy as soon as the stored settings change. If the master learned too
-    // late that the service had failed on this machine, it would hand the master role back to this
-    // machine too early.
+    // Update the mastership policy as soon as the stored settings change. They include this
+    // machine's failure record, which the master needs promptly: without it, the master could fail
+    // back to this machine too early.
     QObject::connect(
         &settings, &KeptSettings::changed, &policy, [this] { policy.tell(suitability.now()); });
 }

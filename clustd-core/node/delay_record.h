@@ -8,9 +8,10 @@
 
 namespace clustd::node {
 
-/// Records how late heartbeats have arrived in the last seven days. On the master, it records their
-/// acknowledgements instead. A stall of the sender, the network or the receiver all appear as a
-/// longer interval between two messages. The caller supplies the time.
+/// Records how late heartbeats have arrived in the last seven days. The master records the delays
+/// of heartbeat acknowledgements instead. The delay is derived from the interval between two
+/// consecutive messages, so it includes stalls of the sender, the network and the receiver. This
+/// class reads no clock; the caller supplies the time.
 ///
 /// Thread: any single thread.
 class DelayRecord
@@ -24,9 +25,8 @@ public:
     };
 
     /// Records the arrival of a heartbeat or of a heartbeat acknowledgement.
-    /// @param pace the master's timing. A gap between two messages is ignored if it exceeds
-    /// `pace.promise`, the time for which followers promise not to vote for another machine. Such a
-    /// gap is an outage with any value of `failover_within`.
+    /// @param pace the master's timing. An interval between two messages that exceeds
+    /// `pace.promise` is not recorded, because it is an outage and not merely a delay.
     void recordHeartbeat(
         const NodeId &from, const HeartbeatArrival &beat, const election::Pace &pace);
     void recordWrite(Duration took) { m_lastWriteDuration = took; }

@@ -8,8 +8,8 @@
 
 namespace clustd::node {
 
-/// Checks that the disk of the state directory is reliable. A machine that cannot store its vote
-/// can neither continue as master in a new term nor be elected again. Thread: the cluster thread.
+/// Checks that the disk of the state directory works. A machine that cannot store its term and vote
+/// cannot be master in any later term. Thread: the cluster thread.
 class DiskHealth : public QObject
 {
     Q_OBJECT

@@ -60,8 +60,8 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
             return std::nullopt;
     }
     if (changesDatabaseLocation()) {
-        // If the master was already elected with the newly configured database, this machine can
-        // apply the new drivers immediately and follow that master.
+        // If the master was elected with the new database, this machine can apply the new drivers
+        // immediately and follow that master.
         if (masterPeer != nullptr && !masterPeer->detail.hasNewData
             && peerRunsNewDatabase(masterPeer->detail))
             return take();
@@ -84,8 +84,8 @@ bool DriverRollout::isDataDue() const
 {
     if (m_newDatabaseAgreedAt == kNever)
         return false;
-    // The master waits a few heartbeats longer than the other machines before it steps down.
-    // Otherwise a machine that has not yet heard from all peers would become a candidate with the
+    // Before it steps down, the master gives the other machines a few heartbeats to learn that all
+    // have the new configuration. A machine that has not learned this yet would campaign with the
     // previous database.
     const bool isMaster = m_election.situation().phase == election::Phase::Active;
     return !isMaster
@@ -160,9 +160,9 @@ QStringList DriverRollout::machinesWithoutNewDatabase() const
     return missing;
 }
 
-/// Returns the reason why a change of a driver's `run_on` setting cannot take effect yet, or an
-/// empty string. If the old or the new configuration restricts a driver to the master, the driver
-/// must stop on the other machines before it starts on this one.
+/// Returns why a changed `run_on` setting cannot take effect yet, or an empty string if it can.
+/// When `run_on` changes from `master` to `others` or back, the driver moves between machines. It
+/// must stop on the previous machines before it starts on this one.
 QString DriverRollout::runOnConflict() const
 {
     const std::optional<NodeId> master = m_election.situation().master;

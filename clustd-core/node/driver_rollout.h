@@ -12,10 +12,12 @@ namespace clustd::node {
 /// Decides when the drivers of a reloaded configuration take effect. Machines reload one at a time,
 /// and most changes affect only the local machine. Three kinds of change wait for the peers:
 ///
-/// - A different database or data directory (D9) waits until all machines have that configuration
-///   and there is no master.
-/// - A different `run_on` waits until the service has stopped on the conflicting machines.
-/// - A restart of the database server waits for this machine's turn (J6: one server at a time).
+/// - A different database or data directory takes effect once all machines have that configuration
+///   and the master has stepped down (rule D9).
+/// - A different `run_on` takes effect once the driver has stopped on the machines where it must no
+///   longer run.
+/// - A change that restarts the database server waits for this machine's turn in the rolling
+///   restart (rule J6).
 ///
 /// Thread: the cluster thread.
 class DriverRollout
@@ -39,15 +41,14 @@ public:
     /// Returns a message that explains why the reloaded drivers have not taken effect yet. Returns
     /// an empty string if no drivers are waiting.
     [[nodiscard]] QString waitText() const;
-    /// Checks whether the drivers of a reloaded configuration may take effect now. If so, returns
-    /// them and ends their wait. Call it when a peer's status arrives, and about once a second.
+    /// Returns the waiting drivers if they may take effect now; the caller must then apply them.
+    /// Otherwise returns nothing. Call it when a peer's status arrives, and about once a second.
     [[nodiscard]] std::optional<Drivers> look();
-    /// Returns the reloaded drivers that have not taken effect yet, and ends their wait without
-    /// checking any condition.
+    /// Removes and returns the waiting drivers, without checking whether they may take effect.
     [[nodiscard]] std::optional<Drivers> take();
 
-    /// Whether all machines are now configured with a different database or data directory, so that
-    /// a new election is due (rule D9).
+    /// Whether all machines have reloaded a configuration with the new database or data directory,
+    /// so that a new election is due (rule D9).
     [[nodiscard]] bool isDataDue() const;
     /// Whether applying the reloaded drivers would restart the database server.
     [[nodiscard]] bool isRestartDue() const;

@@ -29,9 +29,10 @@ void FailureMemory::recall(const storage::Journal &journal)
             continue;
         const EventKind kind = control::kindOf(*it);
         const QDateTime time = QDateTime::fromString(it->time, Qt::ISODateWithMs);
-        // Skip a fencing event if no failure was stored for it, so that the failure is recorded
-        // now. This happens when the guard process dies: the daemon starts fencing and may be
-        // killed before it stores the failure.
+        // Ignore a Fencing event for which no failure was stored, so that the loop reaches the
+        // preceding Active event and stores the failure now. The failure can be missing if the
+        // guard died: the daemon then starts fencing, and may be killed before it stores the
+        // failure.
         const QDateTime noted = m_settings.now().failures.until();
         if (kind == EventKind::Fencing && !(noted.isValid() && noted >= time))
             continue;

@@ -33,9 +33,9 @@ public:
     /// then presumably repaired the machine.
     void clearFailures();
 
-    /// Updates the alarm `failback-waits`, which tells users that recent failures keep this machine
-    /// from becoming master again. Without the alarm, the `failback` setting would seem to have no
-    /// effect.
+    /// Updates the alarm `failback-waits`, which tells users that failback to this machine is
+    /// delayed because of its recent failures. Without the alarm, the `failback` setting would seem
+    /// to have no effect.
     void tell(const Peers &peers, const std::optional<NodeId> &master, std::int64_t priority,
         Alarms &alarms) const;
 

@@ -99,7 +99,8 @@ QStringList FileOrders::acceptConfig(const FreshConfig &fresh)
     QStringList lines;
     bool needsRestart = false;
     m_changedKeys.clear();
-    // Compare with the drivers of the last reload, even if they have not taken effect yet.
+    // Compare the new configuration with the last accepted one, including accepted drivers that
+    // have not taken effect yet.
     config::Config accepted = m_self.config;
     accepted.drivers = m_rollout.wanted();
     for (const config::Difference &difference : config::configDifferences(accepted, fresh.config)) {

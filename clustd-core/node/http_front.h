@@ -47,8 +47,8 @@ private:
     Alarms &m_alarms;
     http::Server m_server;
     std::optional<Instant> m_dueAt; ///< When to retry listening on a port that was in use.
-    /// True from the start of the daemon until the election first reports that it is not recovering
-    /// lost state.
+    /// Whether this machine may still be recovering lost election state. It starts as true, and
+    /// stays false once the election has reported that no recovery is in progress.
     bool m_isRecovering = true;
 };
 

@@ -24,8 +24,8 @@ constexpr qsizetype kForwardedAdmissionsMax = 1024;
 constexpr std::chrono::milliseconds kPortProbeTimeout{1500};
 const QString kTokenUsedMessage = u"this join token was already used or has expired"_s;
 
-/// Returns an error message if a machine named @p id is already running, or an empty string. This
-/// happens with cloned hosts, which share a name.
+/// Returns an error message if a machine named @p id is already running. Otherwise returns an empty
+/// string. Duplicate names occur when a host has been cloned.
 QString duplicateNameRefusal(const QString &id, const control::ClusterStatus &cluster)
 {
     for (const control::NodeRow &row : cluster.nodes) {
@@ -149,7 +149,8 @@ void Joining::sendConfig(const QString &invitation, const serving::Joiner &joine
         return refuse(reply, u"forbidden"_s, kTokenUsedMessage);
     const std::string name = invitation.toStdString();
     const bool isFirst = m_invitations.find(name, m_self.clock.now())->user.empty();
-    // From now on only this host can use the join token, even if the reply is lost.
+    // Bind the join token to this host. The host can then retry if the reply is lost, but no other
+    // host can use the token.
     m_invitations.bind(name, joiner.nonce.toStdString());
     const QString address = joinerAddress(invitation);
     if (isFirst) {
@@ -214,9 +215,9 @@ void Joining::hear(const QCborMap &detail)
 {
     const QCborArray lines
         = m_forwardAdmission ? detail.value(u"admissions"_s).toArray() : QCborArray();
-    // Clear the set of already forwarded admissions (signed join and leave records) from time to
-    // time when it is full. This process does not verify admissions, so forged ones could otherwise
-    // fill the set and block valid ones forever.
+    // If the set of forwarded admissions is full, clear it, but at most once a minute. The daemon
+    // cannot verify admissions, so forged ones could otherwise fill the set and block valid ones
+    // forever.
     if (m_forwardedAdmissions.size() >= kForwardedAdmissionsMax
         && m_self.clock.now() >= m_forwardedAdmissionsClearableAt) {
         m_forwardedAdmissions.clear();

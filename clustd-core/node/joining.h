@@ -33,25 +33,22 @@ public:
     void join(const QString &invitation, const serving::Joiner &joiner,
         const control::ClusterStatus &cluster, const serving::Reply &reply);
 
-    /// Returns the admissions (signed records that a machine has joined or left) that this machine
-    /// sends to its peers.
+    /// Returns the admissions that this machine sends to its peers.
     [[nodiscard]] const QStringList &admissions() const { return m_admissions; }
-    /// Replaces this machine's admissions (signed records that a machine has joined or left).
-    /// Returns true if the list has changed.
+    /// Replaces this machine's admissions. Returns true if the list has changed.
     bool setAdmissions(const QStringList &lines, bool hasKey);
-    /// Forwards new admissions (signed join and leave records) from a peer's status to the runner,
-    /// the privileged process that verifies them. The peer need not be a member, because the runner
-    /// rejects admissions without a valid signature.
+    /// Forwards new admissions from a peer's status to the runner, which verifies them. The peer
+    /// need not be a member, because the runner rejects admissions without a valid signature.
     void hear(const QCborMap &detail);
-    /// Updates the alarm `single-voter`. The alarm warns that a cluster which is meant to grow
-    /// still has only one voter and cannot fail over (rule S7).
+    /// Updates the alarm `single-voter`. It warns that a cluster created by `clustd init` still has
+    /// only one voter, and therefore cannot fail over (rule S7).
     void tell(const election::View &view, Alarms &alarms) const;
 
 private:
     void decideJoin(const QString &invitation, const serving::Joiner &joiner,
         const control::ClusterStatus &cluster, const Handout &handout, const serving::Reply &reply);
     /// Sends the configuration to the joining machine, unless another machine has used the same
-    /// invitation in the meantime.
+    /// join token in the meantime.
     void sendConfig(const QString &invitation, const serving::Joiner &joiner, const QString &id,
         const QCborMap &data, const serving::Reply &reply);
     [[nodiscard]] bool isInvitationUsable(

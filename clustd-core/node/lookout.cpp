@@ -13,7 +13,7 @@ using election::Phase;
 
 namespace {
 
-/// After this many missed heartbeats a machine counts as silent, as it does in the election.
+/// A machine that misses this many heartbeats is treated as unreachable, as in the election.
 constexpr int kMissedHeartbeatsMax = 3;
 
 /// Converts an age in a peer's last status report to a time on this machine's clock.
@@ -69,8 +69,8 @@ bool Lookout::look()
     m_hasPassedChecks = m_hasPassedChecks && m_phase != Phase::None;
     const HeardPeer *master = situation.master ? m_peers.find(*situation.master) : nullptr;
     const bool isOtherActive = master != nullptr && master->status.state == "active";
-    // If another machine is the active master, there is no downtime to track. This also applies if
-    // this machine temporarily could not hear that master.
+    // If another machine is the active master, discard any recorded downtime. The downtime is over,
+    // or this machine was merely unable to hear that master.
     if (isOtherActive)
         m_change.recordOtherMasterActive();
     updateOutageFromRoleChange();
@@ -88,8 +88,8 @@ bool Lookout::look()
         adoptOutageFrom(peer, true);
     }
     const bool hasOutageChanged = std::exchange(m_reportedOutage, m_outage) != m_outage;
-    // Decide whether to report a changed outage to the peers. With etcd, only the master reports,
-    // because every status goes to all machines and they use only the master's report.
+    // With etcd, only the master reports a changed outage. Every status update goes to all
+    // machines, and they would ignore a follower's report.
     const bool isWorthReporting = isOfQuorum() || m_phase != Phase::None;
     return updateConnectivityReport()
         || (isWorthReporting && (hasOutageChanged || hasPhaseChanged));
@@ -141,7 +141,7 @@ void Lookout::updateOutageAsMaster(Phase phase)
         return;
     }
     // Treat the service as failing until it passes its health checks. If the master changes again
-    // before then, this time counts as part of the downtime.
+    // before then, the downtime includes the time that this machine was active.
     if (phase == Phase::Active && !isTrusted)
         m_change.noteService(true);
     // If the failed driver is not known yet, take its name from the previous master's report. That
@@ -221,8 +221,8 @@ bool Lookout::updateConnectivityReport()
     if (before.unheard != m_reportedConnectivity.unheard
         || before.master != m_reportedConnectivity.master)
         return true;
-    // Keep sending status messages while a peer cannot hear the master. The messages tell that peer
-    // how recently the master was active.
+    // Request a new status message as long as a peer cannot hear the master. The message tells that
+    // peer how recently the master was active.
     const auto missesMaster = [this](const auto &entry) {
         const std::optional<ConnectivityReport> &sight = entry.second.detail.sight;
         return sight && sight->unheard.contains(m_reportedConnectivity.master)
@@ -241,8 +241,8 @@ std::optional<NodeId> Lookout::peerThatHearsMaster() const
     const Instant now = m_self.clock.now();
     for (const auto &[id, peer] : m_peers.all()) {
         const std::optional<ConnectivityReport> &sight = peer.detail.sight;
-        // Use only a recent report. A peer that hears the master repeats its report at every
-        // heartbeat interval; see updateConnectivityReport().
+        // Use only a recent report. While this machine cannot hear the master, a peer that can hear
+        // it repeats its report at every heartbeat interval; see updateConnectivityReport().
         const bool isFresh = peer.detailReceivedAt
             && now - *peer.detailReceivedAt
                 <= kMissedHeartbeatsMax * heartbeatTimingOf(peer).heartbeat;
@@ -274,7 +274,8 @@ Reach Lookout::reach(const election::View &view) const
     for (const election::Member &member : view.set->members())
         reach.voters.insert(text(member.id));
 
-    // For each machine that this one can reach, collect the voters that it does not hear.
+    // Collect the voters that this machine does not hear, and those that each reachable peer does
+    // not hear.
     const QStringList ownUnheard = sight(view).unheard;
     std::map<QString, QStringList> unheard{{m_self.id(), ownUnheard}};
     QStringList heardIndirectly; // Machines that only the peers hear.

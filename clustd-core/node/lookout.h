@@ -8,10 +8,12 @@
 
 namespace clustd::node {
 
-/// Observes the cluster for the status display; no decision depends on the results. It tracks which
-/// machines hear each other, whether there is a master that this machine cannot hear, and since
-/// when the service has been down. If reports disagree, the master's report is preferred, and next
-/// the report of a machine that hears the master.
+/// Observes the cluster for the status display. The results do not affect elections or failover.
+///
+/// It tracks which machines hear each other, whether only other machines hear the master, and since
+/// when the service has been down. If reports of an outage disagree, the master's report takes
+/// precedence, followed by that of a machine that hears the master.
+///
 /// Thread: the cluster thread.
 class Lookout
 {

@@ -29,9 +29,9 @@ void MembershipRequests::maintenance(
 {
     if (!request.on || m_parts.sources.settings.isInMaintenance())
         return m_parts.role.maintenance(request, reply);
-    // Ask the master to approve the maintenance, but proceed on any error except `busy`, because
+    // Ask the master to approve the maintenance. Proceed after any error except `busy`, because
     // maintenance must also work without a master. RoleOrders still refuses the request if this
-    // machine is a master that has no successor.
+    // machine is master and no other machine can take over.
     m_parts.approvals.obtain({ApprovalRequest::Command::Maintenance, m_parts.sources.self.id()},
         [this, request, reply](const auto &answer) {
             if (!answer && answer.error().code == u"busy")
@@ -47,8 +47,9 @@ bool MembershipRequests::isDeparting() const
         && m_parts.sources.settings.now().maintenance.isDeparture;
 }
 
-/// Returns true if this is the cluster's last machine. The committed voter set must show that (rule
-/// J1). Even then, the result can be false if the configuration lists other machines.
+/// Returns true if this machine is the only member of the committed voter set (rule J1) and the
+/// configuration lists no other machine. With @p isForced, other machines may be listed, provided
+/// that each is unreachable or a witness.
 bool MembershipRequests::isLastMachine(bool isForced) const
 {
     const OwnMachine &self = m_parts.sources.self;
@@ -90,8 +91,8 @@ void MembershipRequests::leave(const serving::LeaveRequest &request, const servi
         return reply(departureReply({}, true));
     const ApprovalRequest asked{ApprovalRequest::Command::Leave, self.id(), request.isDryRun};
     if (isDeparting()) {
-        // This machine has already begun to leave, so the request is not refused any more. Ask the
-        // master only to find out what the departure is waiting for.
+        // This machine has already begun to leave, so a repeated request always succeeds. Send the
+        // master a dry run, only to find out what the departure is waiting for.
         m_parts.approvals.askOnce(
             {asked.command, asked.id, true}, [this, reply](const auto &answer) {
                 reply(departureReply(

@@ -30,8 +30,8 @@ public:
     /// Begins to remove this machine from the cluster. If the removal has already begun, reports
     /// its progress. See docs/PROTOCOL.md, Joining.
     void leave(const serving::LeaveRequest &request, const serving::Reply &reply);
-    /// Makes the daemon leave the services running if it is stopped shortly after this request.
-    /// Only the last machine of a cluster accepts the request.
+    /// Handles `let_go`: if clustd is stopped shortly afterwards, the services keep running. Only
+    /// the last machine of a cluster accepts the request.
     void letGo(const serving::Asker &asker, const serving::Reply &reply);
     /// Whether the daemon should leave its services running if it stops now.
     [[nodiscard]] bool releasesServices() const;

@@ -10,8 +10,7 @@
 /// Decides whether a machine has missed a `clustd apply`. Thread: any.
 namespace clustd::node {
 
-/// Describes the last change of a machine's configuration. Changes of `cluster.machines` are not
-/// counted.
+/// Describes the last change of a machine's configuration, ignoring changes of `cluster.machines`.
 struct Revision
 {
     /// A fingerprint that is equal for equal configurations. It reveals nothing about their
@@ -39,9 +38,9 @@ struct Revision
 /// The time that `clustd apply` is allowed for delivering a configuration to all machines.
 inline constexpr std::chrono::milliseconds kApplyPropagationTimeMax{15'000};
 
-/// Returns true if this machine has missed a `clustd apply`. That is the case if the other machine
-/// received a different configuration from `clustd apply` after this machine's configuration last
-/// changed. Other differences between the configurations may be intentional.
+/// Returns true if this machine has missed a `clustd apply`. That is the case if the other
+/// machine's configuration is different, is newer, and came from `clustd apply`. Other differences
+/// between the configurations may be intentional.
 [[nodiscard]] bool hasMissedApply(const Revision &own, const Revision &other);
 
 } // namespace clustd::node

@@ -17,9 +17,9 @@ void NearMiss::recordRenewal(Term token, Instant deadline, bool isSuspendable, I
     if (std::exchange(m_token, token) != token)
         return;
     const Duration stall = now - (previous - m_timing.lease) - m_timing.heartbeat;
-    // Ignore short stalls, which are harmless. Also ignore stalls that outlast the followers'
-    // promise not to vote for another machine: the master survived those only because no other
-    // machine could be elected.
+    // Ignore short stalls, which are harmless. Also ignore stalls longer than the followers'
+    // promise. Those are not near misses: a failover would have happened if another machine could
+    // have been elected.
     if (stall <= m_timing.toleratedStall(isSuspendable) / 2 || stall > m_timing.promise)
         return;
     m_worstStall = now < m_alarmUntil ? std::max(m_worstStall, stall) : stall;

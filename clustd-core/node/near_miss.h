@@ -7,8 +7,8 @@
 
 namespace clustd::node {
 
-/// Detects near misses: lease renewals of the master that came so late that a somewhat longer stall
-/// would have caused a failover. Thread: any single thread.
+/// Detects near misses. In a near miss, the master renews its lease so late that a somewhat longer
+/// stall would have caused a failover. Thread: any single thread.
 class NearMiss
 {
 public:

@@ -29,8 +29,8 @@ struct OwnMachine
     /// time (rule V3).
     Instant startedAt{};
     bool advise = false; ///< If true, the daemon runs no drivers and only logs what it would do.
-    /// True if a service manager such as systemd runs `clustd fence` as a last resort. It does so
-    /// when both processes that normally stop the services (the guard and the fencer) have died.
+    /// True if a service manager such as systemd runs `clustd fence` as a last resort, in case both
+    /// the guard and the fencer have died.
     bool hasServiceManager = false;
     /// The other clustd instances on this machine, which manage other services. Maps each
     /// instance's name to its address.

@@ -71,8 +71,8 @@ void PauseOrders::resume(const serving::Asker &asker, serving::Reply reply)
     if (const std::optional<NodeId> master = m_peers.master(view); !isMaster && master)
         return refuse(reply, master, u"the master is %1"_s.arg(text(*master)));
     // Normally only the master ends a pause. If there is no master, any machine may end it, because
-    // a paused cluster would never elect one. That machine keeps the pause's term and increments
-    // its sequence number.
+    // a paused cluster would never elect one. In that case the new pause record reuses the previous
+    // record's term, with a higher sequence number.
     m_settings.change([&](storage::Settings &settings) {
         settings.pause = settings.pause.next(isMaster ? view.token : settings.pause.term);
     });
@@ -136,8 +136,8 @@ void PauseOrders::answer()
     QCborMap answer{{u"paused"_s, m_isPaused}};
     if (!unconfirmed.isEmpty())
         answer[u"unconfirmed"_s] = unconfirmed;
-    // Delay the reply while a restart of the service is in progress. An operator who sees 'paused'
-    // may stop services by hand, and the restart must not start them again.
+    // Delay the reply while the service is being restarted. Otherwise an operator could see
+    // 'paused' and stop the service by hand, and the unfinished restart would start it again.
     const bool isBusy = m_isPaused && m_policy.policy().service().isRestarting();
     // Empty the list first, because a reply may close a link, which calls this function again.
     for (PendingReply &pending : std::exchange(m_pendingReplies, {})) {

@@ -10,9 +10,9 @@
 
 namespace clustd::node {
 
-/// Manages the pause of the cluster, during which clustd holds no elections and restarts no
-/// services (rule C4). An operator requests the pause on the master, and the machines pass it on to
-/// each other. The pause lasts until an operator resumes the cluster or the pause expires.
+/// Manages the pause of the cluster, during which clustd runs no elections and restarts no services
+/// (rule C4). An operator requests the pause on the master, and status messages propagate it to the
+/// other machines. The pause lasts until an operator resumes the cluster or the pause expires.
 /// Thread: the cluster thread.
 class PauseOrders : public QObject
 {
@@ -47,7 +47,7 @@ private:
         const serving::Reply &reply, const std::optional<NodeId> &master, const QString &why);
 
     /// A reply to a pause or resume request. It is delayed until the peers have confirmed the
-    /// change, because an operator who sees 'paused' relies on it immediately.
+    /// change, because an operator who sees 'paused' assumes that no machine will start a failover.
     struct PendingReply
     {
         serving::Reply reply;

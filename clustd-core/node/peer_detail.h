@@ -135,7 +135,7 @@ struct HeardPeer
     election::NodeStatus status;
     PeerDetail detail;
     Instant heardAt{};
-    /// The time at which the last heartbeat arrived that this peer sent as master.
+    /// The time at which the last heartbeat from this peer arrived. Only a master sends heartbeats.
     Instant heartbeatAt{};
     std::optional<Instant>
         detailReceivedAt; ///< When `detail` was received; empty if none has arrived yet.

@@ -12,8 +12,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// How long a machine stays in the status after its etcd entry has expired. Machines come and go
-/// often in clusters that use etcd, so a machine that is absent for longer is simply forgotten.
+/// How long the status still shows a machine after its etcd entry has expired. After that time the
+/// machine is forgotten, because clusters that use etcd often gain and lose machines.
 constexpr auto kExpiredPeerRetention = 1h;
 /// The time after this daemon's start within which all machines should have registered in etcd.
 constexpr auto kEtcdDiscoveryPeriod = 1min;
@@ -82,9 +82,9 @@ std::vector<mesh::PeerView> Peers::machinesOnEtcd() const
     return machines;
 }
 
-/// Recognizes a new master from its first status message, even before its first heartbeat arrives.
-/// This shortcut is not used while this machine is recovering lost election state, because it then
-/// follows no master (rule V4).
+/// If the election knows no master, falls back to a peer whose status says "active". That status
+/// can arrive before a new master's first heartbeat. There is no fallback while this machine
+/// recovers lost election state, because it then follows no master (rule V4).
 std::optional<NodeId> Peers::master(const election::View &view) const
 {
     if (view.master)
@@ -151,8 +151,9 @@ void Peers::look()
     checkNonMembers();
     checkPreferredNames();
     checkMissedApply();
-    // Clear the alarm `access-mismatch` for a machine that is down or was removed. Such a machine
-    // accepts no clients, and it sends no status that could clear the alarm.
+    // Clear the alarm `access-mismatch` for a machine that is down or was removed. Its access list
+    // no longer matters, because it accepts no clients. It also sends no status that could clear
+    // the alarm.
     m_alarms.clearWhere(u"access-mismatch"_s, [this](const QString &name) {
         const NodeId machine{name.toStdString()};
         return !(isUp(machine) && counts({machine, {}}));
@@ -160,8 +161,8 @@ void Peers::look()
 }
 
 /// Raises the alarm `missed-apply` if a peer has received a newer configuration from `clustd
-/// apply`. The last reports of peers that are down are checked too, because this machine's
-/// configuration is still out of date.
+/// apply`. Peers that are down are included, because their last status still proves that this
+/// machine's configuration is out of date.
 void Peers::checkMissedApply()
 {
     const std::optional<Revision> own = m_self.currentConfigRevision();
@@ -196,8 +197,9 @@ void Peers::compareAccess(const NodeId &machine, const PeerDetail &detail)
     }
 }
 
-/// `cluster.prefer` may contain ids that the configuration does not list. Once all machines are
-/// known, or have had enough time to appear, the master raises an alarm for names that match none.
+/// Raises `unknown-preference` on the master if a name in `cluster.prefer` matches no machine. This
+/// cannot be checked when the file is read, because the file need not list the machines' ids. The
+/// alarm waits until all machines are known or have had enough time to appear.
 void Peers::checkPreferredNames()
 {
     const QString code = u"unknown-preference"_s;
@@ -223,8 +225,8 @@ void Peers::checkPreferredNames()
         u"run 'clustd reload' on each"_s.arg(unknownNames.join(u" and "_s), ids.join(u", "_s)));
 }
 
-/// Raises an alarm for each connected non-member that has the cluster secret (S5). Such a machine
-/// is either missing from the configuration or does not belong to this cluster.
+/// Raises an alarm for each connected machine that has the cluster secret but is not a member (rule
+/// S5). Such a machine is either missing from the configuration or does not belong to this cluster.
 void Peers::checkNonMembers()
 {
     std::map<NodeId, QString> linked;

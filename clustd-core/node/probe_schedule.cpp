@@ -30,9 +30,8 @@ bool ProbeSchedule::setActiveTerm(std::uint64_t term, Instant now)
 {
     if (term == m_activeTerm)
         return false;
-    // Start to measure downtime when the active master goes away. If a measurement is already
-    // running, because the virtual IP has not answered since an earlier change, continue that
-    // measurement.
+    // Start to measure downtime when the active master's term ends. If a measurement from an
+    // earlier change of master is still running, continue it instead.
     if (std::exchange(m_activeTerm, term) != 0 && !m_answeredAt) {
         m_answeredAt = now;
         m_longestGap = {};
@@ -69,8 +68,9 @@ Duration ProbeSchedule::recordAnswer(Instant now)
     m_unansweredRetryCount = 0;
     if (m_answeredAt)
         m_longestGap = std::max(m_longestGap, now - *std::exchange(m_answeredAt, now));
-    if (m_activeTerm
-        == 0) // The previous master still has the address, or the next one has it already.
+    // An answer while no master is active does not end the measurement. It comes from the previous
+    // master, which still has the virtual IP, or from the next one, which is still starting.
+    if (m_activeTerm == 0)
         return hasMasterJustChanged(now) ? kProbeFastInterval : kProbeRetryInterval;
     if (m_answeredAt)
         m_result = {m_activeTerm, m_longestGap / 1ms};

@@ -29,9 +29,9 @@ public:
     [[nodiscard]] Duration recordAnswer(Instant now);
 
     [[nodiscard]] std::size_t addressIndex() const { return m_addressIndex; }
-    /// Returns the time since which the probed virtual IP has not answered although a master is
-    /// active. Returns nothing while a lost packet or a stall of this machine could still explain
-    /// the silence.
+    /// Returns the time since which the current virtual IP has not answered. Returns nothing if no
+    /// master is active. Also returns nothing until several probes have failed, because a lost
+    /// packet or a stall of this machine could explain fewer failures.
     [[nodiscard]] std::optional<Instant> silentSince() const;
     [[nodiscard]] const control::ProbeRow &result() const { return m_result; }
 
@@ -42,8 +42,8 @@ private:
     std::size_t m_addressIndex = 0;
     std::uint64_t m_activeTerm = 0;
     Instant m_termChangedAt{};
-    /// The start of the current interval without an answer: the time of the master change, or of
-    /// the latest answer after it. Empty unless downtime is being measured.
+    /// While downtime is being measured, the time of the last answer from the virtual IP. Before
+    /// the first answer, the time at which the master changed. Empty at other times.
     std::optional<Instant> m_answeredAt;
     Duration m_longestGap{};
     /// The number of consecutive unanswered probes, not counting the rapid probes just after a

@@ -9,8 +9,8 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// Tests whether a master can be elected after every possible combination of machine failures. The
-/// search runs on the thread that renews the lease, so it stops after a fixed number of
-/// combinations. It then assumes that no master could be elected.
+/// search must not delay lease renewal, which runs on the same thread, so it tests a limited number
+/// of combinations. If it reaches that limit, it assumes that no master could be elected.
 struct FailureSearch
 {
     const Reach &reach;
@@ -80,8 +80,8 @@ bool Reach::hasMajority(const QString &machine, const QStringList &down) const
 
 int Reach::tolerance(const QStringList &eligible, int limit) const
 {
-    // Limit the number of standbys (non-voting machines) in the search. Standbys are
-    // interchangeable, so it is enough to include one more than the number of failures to test.
+    // Include at most `limit` + 1 standbys, to keep the search small. That is enough, because
+    // standbys are interchangeable and one of them then survives any `limit` failures.
     QStringList counted;
     int standbys = 0;
     for (const QString &machine : eligible) {

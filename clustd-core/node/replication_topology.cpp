@@ -65,8 +65,8 @@ void ReplicationTopology::tell()
             topology.written = std::max(topology.written, driver.writtenBytes.value_or(0));
             hasData = hasData || driver.name == m_self.dataDriver()->name;
         }
-        // After a reload to a different database, do not start to follow a master that was elected
-        // with the previous database (rule D9).
+        // Do not start to follow a master whose reload to a different database is still pending.
+        // That master was elected with the previous database (rule D9).
         hasData = hasData && !(known->detail.hasNewData && m_sentTopology.master.isEmpty());
     }
     if (!hasData)

@@ -10,8 +10,8 @@ using election::Phase;
 
 namespace {
 
-/// How long this machine keeps reporting why it stopped being master. A later report could be
-/// mistaken for the cause of an unrelated change of master.
+/// How long this machine keeps telling its peers why it stopped being master. After that time, a
+/// peer could wrongly attribute the reason to a later change of master.
 constexpr Duration kTenureEndReportPeriod = 10s;
 
 const char *causeOf(EventKind loss)

@@ -12,8 +12,8 @@
 namespace clustd::node {
 
 /// Tracks why the master changes and since when the service has been down. The next master records
-/// both in its `active` event. A master that steps down sends both facts in its final message. If a
-/// master is lost, only the time of its last heartbeat is known.
+/// the cause and the downtime in its `active` event. A master that steps down reports both in its
+/// final message. If a master fails instead, only the time of its last heartbeat is known.
 /// Thread: the cluster thread.
 class RoleChange
 {
@@ -31,8 +31,8 @@ public:
     void note(const election::Situation &situation);
     /// Records which operator has asked this master to step down, and the operator's reason.
     void noteOrder(const QString &by, const QString &reason);
-    /// Records why the election stops or fences the service on this machine. The cause is taken
-    /// from the command.
+    /// Records the reason in @p command, with which the election stops or fences the service on
+    /// this machine.
     void noteStop(const election::ServiceCommand &command);
     /// Records that the service has failed on this machine, or works again.
     void noteService(bool isFailing);

@@ -24,8 +24,9 @@ public:
     /// Records the current master. Returns true if the master has changed or was lost. Call it
     /// after each step of the election.
     bool note(const election::Situation &situation);
-    /// Records this machine as master, and reads the time of its last election from the journal.
-    /// Does nothing if the journal has no such election.
+    /// Records this machine as master, with the time of its last election in the journal. Call it
+    /// when this daemon replaces one that was master. Does nothing if the journal has no such
+    /// election.
     void recall(const storage::Journal &journal);
 
     /// Returns the time at which the current master took over. If there is no master, returns the

@@ -69,8 +69,8 @@ void RoleOrders::handOver(
         });
         return;
     }
-    // A client that does not wait for completion still learns whether the switchover has begun,
-    // however long the drivers take to prepare.
+    // Set no timeout if the client does not wait for completion. Such a client gets its reply when
+    // the switchover begins, however long the drivers take to prepare.
     const Instant giveUpAt = request.waitMs > 0
         ? m_parts.self.clock.now() + std::chrono::milliseconds(request.waitMs)
         : Instant::max();
@@ -90,9 +90,9 @@ void RoleOrders::handOver(
 }
 
 /// Refuses the switchover and returns true if the target machine or a majority of the voters is
-/// unreachable. The election treats a machine as reachable for a short time after its connection
-/// has closed. Without this check, a switchover in that time could stop a service that no other
-/// machine can start.
+/// unreachable. The election's own check is not enough, because it treats a machine as reachable
+/// for a short time after its connection has closed. A switchover in that time could stop the
+/// service although no other machine can start it.
 bool RoleOrders::refuseIfUnreachable(
     const std::optional<NodeId> &to, const serving::Reply &reply) const
 {
@@ -116,8 +116,8 @@ bool RoleOrders::refuseIfUnreachable(
     return false;
 }
 
-/// Handles a switchover for which the operator has accepted data loss. This is needed when the
-/// newest data are lost, because no machine can be elected normally then (rule D6).
+/// Handles a switchover with `--accept-loss`. An operator needs it when the machine with the newest
+/// data is lost and the others are too far behind to be elected (rule D6).
 void RoleOrders::campaignAcceptingDataLoss(
     const serving::SwitchoverRequest &request, serving::Reply reply)
 {
@@ -135,8 +135,8 @@ void RoleOrders::campaignAcceptingDataLoss(
     }
     if (m_switchover.isUnderWay())
         return refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
-    // How long this machine may be a candidate, in multiples of `failover_within`. The time is long
-    // enough to hear from the voters again.
+    // How long the permission to campaign despite data loss lasts, in multiples of
+    // `failover_within`. It is long enough to hear from the voters again.
     constexpr int kFailoverPeriods = 10;
     const Instant now = m_parts.self.clock.now();
     const Instant until = now + kFailoverPeriods * m_parts.self.config.timing.failoverWithin;

@@ -21,8 +21,8 @@ struct Handout
 {
     /// The most recently read configuration, as the joining host would interpret it.
     config::Loaded loaded;
-    /// Signed records of the machines that have joined or left. See runner/admissions.h, which also
-    /// describes `seal`.
+    /// Signed records of the machines that have joined or left. `seal` is a MAC over these records
+    /// and the configuration; see runner/admissions.h.
     QStringList admissions = {};
     QByteArray seal = {};
 };
@@ -34,8 +34,7 @@ struct FreshConfig
 
     config::Config config;
     /// A callback that marks this configuration as accepted. Call it just before the node applies
-    /// the configuration, and before the configuration is read again. Do not call it after a dry
-    /// run.
+    /// the configuration. Do not call it after a dry run, or once the file has been read again.
     std::function<void()> accept;
 };
 
@@ -44,11 +43,12 @@ struct Setup
 {
     config::Config config;
     Incarnation incarnation;
-    /// Earlier incarnations (runs) of this machine's daemon whose services are known to have
-    /// stopped, because the guard process has fenced them (rule G3).
+    /// Earlier incarnations of this machine's daemon that the guard has fenced. Their services are
+    /// known to have stopped (rule G3).
     std::vector<Incarnation> deadIncarnations;
-    /// The saved state of a daemon that has died or hung. If it is set, this process takes over
-    /// from that daemon. Node::start() fails with a System error if the takeover is not possible.
+    /// The saved state of a daemon that has died or hung. If it is set, this process replaces that
+    /// daemon and continues from its state. If that is not possible, Node::start() fails with a
+    /// System error.
     std::optional<election::IncarnationMemory> resumed;
     /// Describes how the previous daemon process ended, if this process takes over from it.
     QString lastEnd;
@@ -82,8 +82,8 @@ struct Setup
     std::function<void(
         const config::Host &, const QString &nonce, std::function<void(const Handout &)> then)>
         handout;
-    /// A callback that passes on a peer's admission (a signed record that a machine has joined or
-    /// left) for verification. Null if no process can verify admissions.
+    /// A callback that passes an admission received from a peer to the runner for verification.
+    /// Null if no process can verify admissions.
     std::function<void(const QString &)> admit;
 };
 

@@ -27,16 +27,16 @@ public:
     [[nodiscard]] mastership::RoleSettings now() const;
     [[nodiscard]] std::int64_t priority() const;
     /// Sets whether this machine has the lowest election priority instead of its configured
-    /// priority, as `cluster.avoid` requests. Like the other setters, it returns true if the value
-    /// has changed.
+    /// priority, as `cluster.avoid` requests. This and the following setters return true if the
+    /// value has changed.
     bool setLast(bool isLastChoice);
-    /// Sets whether all machines are now configured with a different database or data directory, so
-    /// that a new election is due (rule D9).
+    /// Sets whether all machines have reloaded a configuration with a new database or data
+    /// directory, so that a new election is due (rule D9).
     bool setDataDue(bool isDue);
     /// Sets whether the database server is waiting for its turn in a rolling restart (rule J6).
     bool setRestartDue(bool isDue);
-    /// Sets whether replication is synchronous. The value comes from the committed cluster
-    /// membership, not from the local configuration (rule J1).
+    /// Sets whether replication is synchronous. The value comes from the committed voter set, not
+    /// from the local configuration (rule J1).
     bool setSynchronous(bool isSynchronous);
     /// Allows this machine to be a candidate until the given time, even if its replica lags too far
     /// behind. Call it when an operator has accepted the data loss (rule D6).
