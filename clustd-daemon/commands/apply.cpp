@@ -38,8 +38,8 @@ ExitCode serveRemoteApply(const QString &file)
     return ExitCode::Done;
 }
 
-/// Fails early if a host is down, since ssh would wait for minutes. A host on which only clustd is
-/// stopped still gets the file.
+/// Fails if a target host is down, because ssh would wait minutes for it. A host that is up passes
+/// this check even if its clustd is stopped.
 Result<void> checkHostsAreUp(const std::vector<RolloutTarget> &targets)
 {
     QStringList down;
@@ -56,9 +56,9 @@ Result<void> checkHostsAreUp(const std::vector<RolloutTarget> &targets)
             down.join(u" --without "_s)));
 }
 
-/// Asks the user to confirm the hosts that will receive the configuration. The host list comes from
-/// etcd, which others may be able to write to, and the very first request contains the cluster
-/// secret.
+/// Asks the user to confirm the hosts that will receive the configuration and its cluster secret.
+/// The host list comes from etcd, where an attacker might have added a host. Call this before the
+/// first request, which already contains the secret.
 bool confirmHosts(const std::vector<RolloutTarget> &targets, const Arguments &arguments)
 {
     QStringList hosts;
@@ -80,7 +80,8 @@ ExitCode executeApply(const Arguments &arguments)
         return serveRemoteApply(*file);
     const QString source = arguments.positional(0);
     const config::Loaded read = config::loadConfig(source.isEmpty() ? *file : source);
-    // Relative paths in the new text are resolved against the place where it will be installed.
+    // Parse the source file again as if it were already installed, so that its relative paths
+    // resolve against the installation directory.
     const config::Loaded loaded = source.isEmpty() || read.yaml.isEmpty() || read.isOfOthers
         ? read
         : config::parseConfig(read.yaml, *file);
@@ -128,7 +129,8 @@ ExitCode executeApply(const Arguments &arguments)
         check = checkRollout(targets, buildRolloutCheckRequest(loaded, true).value_or(*offer));
         check.changes += u"the join key is replaced, so earlier join commands no longer work"_s;
     }
-    // Refuse if the file was edited since it was read. FileChange detects any later edit.
+    // Refuse if the file has been edited since this command read it. FileChange detects edits that
+    // are made after this point.
     if (source.isEmpty() && config::loadConfig(path).yaml != loaded.yaml)
         check.refusals += Error{{}, path, u"was changed while apply was running"_s, {}};
     const QStringList &changes = check.changes;

@@ -18,7 +18,8 @@ QString readProcessFile(pid_t pid, const QString &name)
     return file.open(QIODevice::ReadOnly) ? QString::fromLocal8Bit(file.readAll()) : QString();
 }
 
-/// Returns the child of @p parent's main thread that is called @p name, or 0 if there is none.
+/// Returns the pid of the child process named @p name, or 0 if there is none. Only the children
+/// that the main thread of @p parent has started are searched.
 pid_t childNamed(pid_t parent, const QString &name)
 {
     const QStringList children = readProcessFile(parent, u"task/%1/children"_s.arg(parent))

@@ -33,8 +33,8 @@ QString obstacleToFasterFailover(const config::Config &config)
     return {};
 }
 
-/// Returns the advice to raise `failover_within` if the longest measured heartbeat delay exceeds
-/// half of the stall that the cluster tolerates. Otherwise returns nothing.
+/// Advises raising `failover_within` if heartbeats have been too late; otherwise returns nothing.
+/// The threshold is half of the longest stall that the cluster tolerates without a failover.
 std::optional<Finding> adviseSlowerFailover(const control::ClusterStatus &status)
 {
     std::chrono::microseconds worst{};

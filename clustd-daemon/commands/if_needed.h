@@ -12,22 +12,24 @@ namespace clustd::daemon {
 [[nodiscard]] QCommandLineOption ifNeededOption();
 
 /// Tells the user that nothing had to change, by printing "already as requested: " and @p fact.
-/// With --json, that text is printed as a note, and the output is @p reply with the additional
-/// fields `ok` and `changed`.
+/// With --json, it also prints @p reply with the fields `ok` and `changed` added. The text then
+/// goes to standard error.
 [[nodiscard]] ExitCode reportUnchanged(
     const QString &fact, const Arguments &arguments, QJsonObject reply);
 
-/// Whether an init, join or leave has begun to change this machine and has not ended.
+/// Whether an `init`, `join` or `leave` on this machine is still running or was interrupted.
 [[nodiscard]] bool isMembershipUnfinished(const QString &file);
 
-/// Returns the reasons why @p loaded is not the configuration of a cluster member, if any.
+/// Returns the reasons why this machine is not a cluster member under the configuration @p loaded.
+/// The list is empty if it is a member.
 [[nodiscard]] QStringList membershipDifferences(const config::Loaded &loaded);
 
 [[nodiscard]] ExitCode reportDifferences(
     const QStringList &differences, const QString &file, const Arguments &arguments);
 
-/// Finishes an `init` or `join` command whose requested configuration already exists. If clustd is
-/// stopped, this function starts it (unless the user wants to start it) and reports a change.
+/// Finishes an `init` or `join` that finds the requested configuration already in place. If clustd
+/// is stopped, this function starts it and reports a change, unless the user will start it
+/// manually.
 [[nodiscard]] ExitCode confirmMember(
     const config::Config &config, FirstStart &start, const Arguments &arguments, QJsonObject reply);
 

@@ -25,7 +25,8 @@ tl::unexpected<Error> failMissingOption(const QString &option, const QString &re
     return fail(ErrorCode::Usage, u"init"_s, u"--%1 is missing"_s.arg(option), remedy);
 }
 
-/// Makes @p word the value of the first option whose driver type recognizes it.
+/// Finds the first driver-specific option of `init` whose driver type recognizes @p word, and sets
+/// that option to @p word. For example, PostgreSQL recognizes "15/main".
 void assignToTypeOption(NewCluster &cluster, const QString &word)
 {
     for (const TypeOption &option : typeOptions()) {
@@ -46,7 +47,8 @@ void askForService(NewCluster &cluster, Questions &questions)
               .split(u' ', Qt::SkipEmptyParts);
     for (const QString &word : words) {
         const QString head = word.section(u'/', 0, 0);
-        // QHostAddress would also accept the "15" of "15/main" as an address.
+        // Also require dots or a colon, because QHostAddress accepts the "15" of "15/main" as an
+        // address.
         if (!QHostAddress(head).isNull() && (head.count(u'.') == 3 || head.contains(u':')))
             cluster.address = word;
         else if (!word.contains(u'/'))
@@ -106,14 +108,15 @@ Result<QString> ownAddress(const NewCluster &cluster, Questions &questions)
             + (own.isEmpty() ? QString() : u": "_s + own.join(u" or "_s)));
 }
 
-/// Returns true only if it is certain that the machines do not use the virtual IP to reach each
-/// other.
+/// Returns true if the machines are known to reach each other without the virtual IP. Returns false
+/// when in doubt.
 bool isClusterIndependentOfVip(const NewCluster &cluster)
 {
     const QList<Member> members = QList<Member>{cluster.self} + cluster.others;
     return std::all_of(members.begin(), members.end(), [&cluster](const Member &member) {
         const Result<QString> source = addressTowards(member.uri);
-        // A host name that resolves to a loopback address here may resolve to anything elsewhere.
+        // A loopback address proves nothing: the same host name may resolve to any address on the
+        // other machines.
         return source && !QHostAddress(*source).isLoopback()
             && QHostAddress(*source) != QHostAddress(cluster.address.section(u'/', 0, 0));
     });
@@ -133,7 +136,8 @@ Result<Member> readOwnMember(const QString &text, int port)
             u"%1 is not an address of this machine (%2)"_s.arg(self->uri.host(), host.text()),
             u"use one of these addresses; behind NAT, use a host name that resolves to this "
             u"machine"_s);
-    // The id is written to the file, so that hosts that are cloned from this one can be told apart.
+    // Always set an id, so that it is written to the configuration file. Hosts that are cloned from
+    // this one can then be told apart.
     if (self->id.isEmpty())
         self->id = host.id.isEmpty() ? host.shortName() : host.id;
     if (!isName(self->id))

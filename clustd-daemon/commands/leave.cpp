@@ -42,8 +42,8 @@ ExitCode printDeparture(
     return outcome->areServicesWorking ? ExitCode::Done : ExitCode::Failed;
 }
 
-/// Finishes or undoes an interrupted command that left no configuration file. Returns nothing if
-/// there is no such command.
+/// Handles `leave` when there is no configuration file. Finishes an interrupted `leave`, or undoes
+/// an interrupted `init` or `join`. Returns nothing if no command was interrupted.
 std::optional<ExitCode> leaveWithoutFile(const QString &file, const Arguments &arguments)
 {
     if (const std::optional<Departure::Outcome> outcome = Departure::finishAfterConfigRenamed(file))

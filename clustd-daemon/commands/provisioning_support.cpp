@@ -59,7 +59,7 @@ Result<void> OwnDaemonAccess::stop()
     const std::optional<OwnGuard> guard = runningGuardOf(m_config);
     if (!guard)
         return {};
-    // A deferred signal ends a single wait early, so the wait is repeated.
+    // Wait in a loop, because waitForEnd() returns early when this process receives a signal.
     if (guard->signal(SIGTERM)
         && provisioning::waitUntil([&guard] { return guard->waitForEnd(1s); }, 90s))
         return {};

@@ -4,8 +4,8 @@
 
 #include <QString>
 
-/// Computes the failover time and the tolerated stall of a configuration, for `init`, `check` and
-/// `doctor`.
+/// Computes how long a failover takes with a given configuration, and how long the master can stall
+/// without causing one. `init`, `check` and `doctor` use these figures.
 namespace clustd::daemon {
 
 /// Returns the reason why this machine must kill the service when its lease expires. Returns an
@@ -14,8 +14,8 @@ namespace clustd::daemon {
 
 [[nodiscard]] Duration toleratedStallOf(const config::Config &config);
 
-/// Returns a text such as "fails over in about 1.1 s; tolerates a stall of 960 ms". It is empty for
-/// the naive election.
+/// Returns a text such as "fails over in about 1.1 s; tolerates a stall of 960 ms". The text is
+/// empty with `election: naive`.
 [[nodiscard]] QString tradeOffOf(const config::Config &config);
 
 } // namespace clustd::daemon

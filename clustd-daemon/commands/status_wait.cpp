@@ -50,8 +50,8 @@ tl::expected<AwaitedStatus, ExitCode> awaitStatus(
     std::optional<ExitCode> failure;
     const auto isOver = [&] {
         if (!last.session || !last.answer) {
-            // Keep waiting if this user has no access yet. A user who may only use the daemon's
-            // local socket cannot connect until the daemon has started.
+            // Keep waiting while this user has no way to reach the daemon. Some users may only use
+            // the local socket, which does not exist until clustd has started.
             if (arguments.tokenFile().isEmpty() && !end.hasExpired() && whyUserMayNotAsk(arguments))
                 return false;
             auto session = ControlSession::make(arguments);
