@@ -18,11 +18,12 @@ namespace {
 constexpr std::chrono::milliseconds kProbeTimeout{2000};
 constexpr int kGreetingTimeoutMs = 300;
 constexpr qsizetype kProbedPortsMax = 8;
-/// Linux assigns ports from this number upward at random, so such a port changes with a restart.
+/// The start of Linux's ephemeral port range. A service that listens on such a port probably gets a
+/// different one after a restart.
 constexpr quint16 kEphemeralPortMin = 32768;
 
-/// Returns whether the server is known to log, count or block clients that connect without sending
-/// anything, or to start a job for each connection.
+/// Returns whether a bare TCP check is known to have side effects on this server. Such a server
+/// logs, counts or blocks clients that send nothing, or starts a job for each connection.
 bool penalizesEmptyConnections(const Listener &listener)
 {
     // FTP, SSH, Telnet, mail, BGP, printers, SQL Server, Oracle, iSCSI, MySQL, RDP, Galera, VNC
@@ -159,8 +160,9 @@ CheckChoice chooseCheck(QList<Listener> listeners, bool mayUseHttp, const PortPr
 bool startsAfterItsBackends(const QString &unit, const NewCluster &cluster)
 {
     const QStringList later = cluster.services.mid(cluster.services.indexOf(unit) + 1);
-    // An HTTP check is also ruled out if the cluster has a database. The unit may connect to the
-    // database at the virtual IP, which clustd adds only after it has started the units.
+    // Also return false if a driver-specific option, such as a database, is set. The unit may
+    // connect to the database at the virtual IP, which clustd adds only after it has started the
+    // units.
     return std::none_of(later.begin(), later.end(), isServiceUnit)
         && cluster.optionValues.isEmpty();
 }

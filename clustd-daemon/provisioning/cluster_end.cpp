@@ -29,8 +29,8 @@ Result<void> ClusterDissolution::check()
         || m_config.cluster.election == config::ElectionMode::Etcd)
         return fail(ErrorCode::Usage, u"--all"_s, u"is not for a witness, nor with etcd"_s,
             u"run it on the machine that is to keep the service, or without --all on each"_s);
-    // Start with the hosts that an interrupted run has stored. A machine whose departure was almost
-    // complete is no longer listed in the configuration.
+    // Start with the hosts in the progress file of an interrupted `leave --all`. A host that had
+    // almost finished leaving is missing from the configuration, but must still finish.
     m_idsByHost = m_record.value(u"others"_s).toObject();
     m_hosts = m_idsByHost.keys();
     const bool isLastMachine = m_record.exists() ? m_hosts.isEmpty() && !m_daemon.isRunning()
@@ -143,8 +143,8 @@ Result<Departure::Outcome> ClusterDissolution::run()
 
 Result<Departure::Outcome> ClusterDissolution::leaveAsLastMachine()
 {
-    // A read-only configuration still lists the machines that have left, so the master must
-    // disregard them.
+    // Let the master ignore unreachable machines. The machines that have just left look unreachable
+    // if a read-only configuration file still lists them.
     Departure::Options options = m_options;
     if (options.force == Departure::Force::None && !m_record.value(u"gone"_s).toArray().isEmpty())
         options.force = Departure::Force::AskMaster;

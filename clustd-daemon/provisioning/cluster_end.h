@@ -6,12 +6,13 @@
 
 namespace clustd::provisioning {
 
-/// The steps of `clustd leave --all`: all other machines leave, and then this one leaves as the
-/// last. The caller holds the CommandLock. Thread: main; blocks. Errors: as Departure.
+/// Runs `clustd leave --all`: it makes all other machines leave, and then this machine. The caller
+/// must hold the CommandLock. Thread: main; blocks. Errors: as Departure.
 class ClusterDissolution
 {
 public:
-    /// Sends a request to the RemoteDeparture on @p host, always through the same connection.
+    /// Sends a request to the RemoteDeparture on @p host. All requests to one host use the same
+    /// connection.
     using Ask = std::function<Result<QJsonObject>(const QString &host, const QJsonObject &)>;
 
     /// @p daemon must outlive this object. If `options.force` is not None, unreachable machines are
@@ -19,8 +20,8 @@ public:
     ClusterDissolution(
         config::Config config, DaemonAccess &daemon, Ask ask, Departure::Options options);
 
-    /// Checks that every machine can be reached, and that this one can keep the service. Changes
-    /// nothing.
+    /// Checks that every machine is reachable, and that the service can move to this machine.
+    /// Changes nothing.
     [[nodiscard]] Result<void> check();
     /// Makes the machines leave. Call this only after check() has succeeded.
     [[nodiscard]] Result<Departure::Outcome> run();

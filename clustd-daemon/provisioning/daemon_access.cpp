@@ -35,7 +35,8 @@ QStringList changedKeysIn(const QCborMap &reply)
 {
     if (reply.contains(u"keys"_s))
         return toStringListFromCbor(reply.value(u"keys"_s));
-    // An earlier release sends only one line per change, which begins with the key.
+    // Earlier releases send no `keys`. Extract the keys from the lines of `changes`, which have the
+    // form "key: description".
     QStringList keys = toStringListFromCbor(reply.value(u"changes"_s));
     for (QString &key : keys)
         key = key.section(u':', 0, 0);

@@ -9,7 +9,8 @@ int s_nestingDepth = 0;
 
 void recordSignal(int number)
 {
-    // SIGPIPE may come from a connection to another machine. It is not a request to stop.
+    // Do not treat SIGPIPE as a request to stop. It may only mean that a connection to another
+    // machine has closed.
     if (number != SIGPIPE)
         s_isInterrupted = 1;
 }
@@ -33,8 +34,8 @@ DeferredSignals::DeferredSignals()
 DeferredSignals::~DeferredSignals()
 {
     for (std::size_t i = 0; i < kSignals.size(); ++i) {
-        // Restore a handler only if ours is still installed. Qt sets SIGPIPE to be ignored on its
-        // first write, and relies on that setting.
+        // Restore the previous handler only if recordSignal() is still installed. Qt may have set
+        // SIGPIPE to SIG_IGN meanwhile, on its first write, and it relies on that setting.
         struct sigaction current = {};
         ::sigaction(kSignals[i], nullptr, &current);
         if (current.sa_handler == recordSignal)

@@ -15,8 +15,8 @@ class DeferredSignals
 {
 public:
     DeferredSignals();
-    /// Restores the previous handlers. A recorded signal is not raised again, so that the exit code
-    /// still says whether the command has finished.
+    /// Restores the previous handlers. A recorded signal is not raised again, so that the process
+    /// exits normally and its exit code shows whether the command finished.
     ~DeferredSignals();
     Q_DISABLE_COPY_MOVE(DeferredSignals)
 

@@ -45,7 +45,8 @@ KeepalivedRestartPolicy::Decision keepalivedDecisionFor(const config::Config &co
                                                          : KeepalivedRestartPolicy::Decision();
 }
 
-/// Returns true if @p machine cannot write a join or a departure into its configuration file.
+/// Returns whether @p machine has raised the alarm that it cannot write a join or a departure into
+/// its configuration file.
 bool hasPendingAdmission(const control::ClusterStatus &status, const QString &machine)
 {
     return std::ranges::any_of(status.alarms, [&machine](const control::AlarmRow &alarm) {
@@ -109,7 +110,8 @@ Result<Departure::Plan> Departure::plan()
           u"that only this machine has"_s;
     if (m_isRemovalRequested)
         return fail(m_record.failure(why));
-    if (why.code == ErrorCode::Timeout) // A dry run has changed nothing.
+    // Timeout would mean that the departure is unfinished, but nothing has been changed yet.
+    if (why.code == ErrorCode::Timeout)
         why.code = ErrorCode::Unreachable;
     return fail(why);
 }
@@ -125,7 +127,8 @@ std::optional<Departure::Plan> Departure::resumedPlan()
         .isStopped = stage == kStageStopped};
     if (resumed.isStopped && storedVoters(m_config).isEmpty())
         return resumed;
-    // clustd may have run since the interruption, and the voters may have changed meanwhile.
+    // Check that the stored progress is still valid. clustd may have run since the interruption,
+    // and the voter set may have changed.
     if (resumed.isLast)
         return m_daemon.isRunning() || haveVotersChanged() ? std::nullopt : std::optional(resumed);
     if (!m_daemon.isRunning())
@@ -135,7 +138,8 @@ std::optional<Departure::Plan> Departure::resumedPlan()
     return isNonMember ? std::optional(resumed) : std::nullopt;
 }
 
-/// Whether other machines have become voters since this one was found to be the last.
+/// Whether other machines have become voters since `leave` determined that this machine is the last
+/// member.
 bool Departure::haveVotersChanged() const
 {
     return !isOnlyVoter(m_config)
@@ -152,11 +156,11 @@ bool Departure::wouldBeLastMachineIfForced()
 bool Departure::isLastMachineByStoredState() const
 {
     const config::Cluster &cluster = m_config.cluster;
-    // The naive election never updates the stored voter set, so the machine list must be empty too.
+    // With `election: naive`, the stored voter set is never updated. A single stored voter
+    // therefore proves nothing unless `cluster.machines` is empty too.
     if (cluster.election == config::ElectionMode::Naive)
         return cluster.machines.empty() && storedVoters(m_config).size() == 1;
-    // A learner (a new member that is still catching up) may lack the data, so it does not count as
-    // the last machine.
+    // A learner may lack the data, so it is never treated as the last machine.
     return cluster.election == config::ElectionMode::Quorum && isOnlyVoter(m_config)
         && !storedCommitment(m_config).isLearner;
 }
@@ -199,8 +203,8 @@ Result<Departure::Plan> Departure::planWithDaemon()
     return planned;
 }
 
-/// Plans the departure for etcd and the naive election. These modes have no set of voters that
-/// could approve the departure.
+/// Plans the departure with `election: etcd` or `election: naive`. These modes have no voter set
+/// that could approve the departure.
 Result<Departure::Plan> Departure::planWithoutVoterSet()
 {
     const Result<control::ClusterStatus> status = m_daemon.status();
@@ -208,8 +212,8 @@ Result<Departure::Plan> Departure::planWithoutVoterSet()
         return fail(status.error());
     if (m_config.cluster.election == config::ElectionMode::Etcd)
         return Plan();
-    // The empty machine list is enough for now. The daemon verifies later that this machine is the
-    // last one, when it receives the request `let_go`.
+    // Assume that this machine is the last member if `cluster.machines` is empty. The daemon
+    // verifies the assumption later, when it handles the request `let_go`.
     if (m_config.cluster.machines.empty())
         return Plan{.isLast = true};
     if (!status->master)
@@ -262,7 +266,7 @@ Result<Departure::Outcome> Departure::run(Plan plan)
 {
     const DeferredSignals deferred;
     if (plan.isStopped) {
-        // clustd may have been started again since the interruption.
+        // Stop clustd again, in case it has been started since the interruption.
         if (const Result<void> stopped = stopClustd(); !stopped)
             return fail(m_record.failure(stopped.error()));
         return cleanUp(plan.isLast);
@@ -365,8 +369,9 @@ Result<void> Departure::handOver()
     return {};
 }
 
-/// Asks the other machines to remove this one from their configuration files. This machine no
-/// longer votes, so a machine that misses the announcement merely shows it as unreachable.
+/// Asks the other machines to remove this one from their configuration files. A lost announcement
+/// is harmless, because this machine no longer votes. The others would merely show it as
+/// unreachable.
 void Departure::announceDeparture()
 {
     const Result<control::ClusterStatus> before = m_daemon.status();
@@ -386,8 +391,9 @@ void Departure::announceDeparture()
         bool isListed = true;
         const auto hasReceivedAnnouncement = [&] {
             const Result<control::ClusterStatus> remote = m_daemon.status(QUrl(row.uri));
-            // If the other machine cannot be queried, assume that it has removed this one. It still
-            // receives the announcement over the connection that it opened itself.
+            // If the status request fails, assume that the other machine has removed this one. The
+            // announcement still reaches that machine over the connection that it has opened to
+            // this one.
             isListed = remote && remote->find(m_id) != nullptr;
             // Stop waiting if the other machine raises a new alarm that it cannot update its file.
             // An alarm that existed before the announcement is unrelated.
@@ -428,8 +434,8 @@ Result<void> Departure::stopAsLastMachine()
     }
     if (const Result<void> stopped = stopClustd(); !stopped)
         return fail(m_record.failure(stopped.error()));
-    // The voter set is final only once clustd has stopped. A machine that has become a voter since
-    // the plan was made could start the service while it also runs here.
+    // Check the voter set again, because it may have changed before clustd stopped. A new voter
+    // could start the service while the service also keeps running here.
     if (haveVotersChanged()) {
         const std::optional<config::Instance> instance = config::Instance::ofFile(m_config.file);
         const bool isRestarted = instance && hasSystemUnit(*instance) && startSystemUnit(*instance);
@@ -466,8 +472,8 @@ Result<void> Departure::recordStop(bool mayOtherMachineHoldLease)
 
 Result<Departure::Outcome> Departure::cleanUp(bool isLast)
 {
-    // Mark the machine as having left before anything else. If clustd is then started by mistake,
-    // it runs no service.
+    // First mark the machine as having left, so that clustd runs no service if it is started by
+    // mistake during the clean-up.
     if (const Result<void> left = markAsLeft(m_config); !left)
         return fail(m_record.failure(left.error()));
     Outcome outcome{.wasLast = isLast, .keptConfigPath = m_config.file + u".left"_s};

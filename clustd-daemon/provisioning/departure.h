@@ -21,7 +21,7 @@ public:
         None,
         /// The master must approve the departure, but it may ignore machines that are down.
         AskMaster,
-        Always ///< This host leaves even if the other machines cannot be told
+        Always ///< This host leaves even if it cannot notify the other machines.
     };
     struct Options
     {
@@ -41,7 +41,8 @@ public:
         bool isRemoved = false;
         /// Whether an earlier, interrupted `leave` has already stopped clustd.
         bool isStopped = false;
-        /// The voters that remain after this host has left. Empty with etcd or the naive election.
+        /// The voters that remain after this host has left. Empty with `election: etcd` or
+        /// `election: naive`.
         QStringList voters = {};
         QStringList down = {}; ///< Machines that are unreachable
         bool endsSynchronous = false;

@@ -67,7 +67,7 @@ bool listsMachine(const Member &member, const config::Config &config)
     });
 }
 
-/// Whether the machines of @p preferred rank above all others, and in this order.
+/// Whether @p config ranks the machines in @p preferred above all others, in the listed order.
 bool prefersMachines(const QStringList &preferred, const config::Config &config)
 {
     const config::Cluster &cluster = config.cluster;

@@ -111,7 +111,8 @@ Result<void> FileChange::put()
     Result<void> done;
     if (!isEditedInPlace()) {
         m_previousBackup = config::loadConfig(m_file + u".old"_s).yaml;
-        // A replaced file keeps its mode, and an old backup may be world-readable.
+        // Delete the old backup first. replaceTrustedFile() would preserve its mode, which may be
+        // world-readable.
         QFile::remove(m_file + u".old"_s);
         done = replaceTrustedFile(m_file + u".old"_s, m_previous.yaml);
         if (!hasSecretFile(m_proposed.yaml))
@@ -164,14 +165,15 @@ Result<void> FileChange::undo(const QByteArray &previous)
         return reloadAfter(restoreFiles());
     const QByteArray record = m_previousRevision.value_or(QByteArray());
     if (!m_daemon.isRunning() || runner::isRecordOf(record, m_proposed))
-        return {}; // `apply` has changed nothing here.
-    // Accept the previous configuration only if it matches what this machine has recorded. The text
-    // comes from another machine, which must not choose the commands that root runs here.
+        return {}; // put() had no effect on a running daemon, so there is nothing to undo.
+    // Accept `previous` only if it matches this machine's revision file from before put(). The
+    // text comes from another machine, which must not choose the commands that root runs here.
     const config::Loaded restored = config::parseConfig(previous, m_file);
     if (!restored.config || restored.config->cluster.id != m_proposed.config->cluster.id
         || !runner::isRecordOf(record, restored))
         return fail(ErrorCode::Refused, m_file, u"was edited in place, and has no previous text"_s);
-    // The daemon reloads only from the file, so the user's edit is kept in a copy meanwhile.
+    // The daemon can reload only from the configuration file. So save the user's edit as
+    // FILE.edited, write and reload the previous text, and then put the edit back.
     const QString edit = m_file + u".edited"_s;
     if (Result<void> saved = replaceTrustedFile(edit, m_proposed.yaml); !saved)
         return saved;
@@ -197,8 +199,8 @@ Result<void> FileChange::finish() const
     const auto key = runner::JoinKey::fromText(m_checkRequest[u"key"_s].toString().toLatin1());
     if (!m_isInstalled || !key)
         return {};
-    // Store the sender's admissions (signed records of joins and departures) as already applied.
-    // The installed configuration includes their changes.
+    // Store the sender's admissions as already applied, because the installed configuration
+    // includes those joins and departures.
     const runner::Admissions own = runner::Admissions::readFrom(*key, config.stateDir);
     const runner::Admissions all(
         *key, own.lines() + m_checkRequest[u"admissions"_s].toVariant().toStringList());

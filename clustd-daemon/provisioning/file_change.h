@@ -37,9 +37,9 @@ public:
     FileChange(QString file, DaemonAccess &daemon, HostCheck checkLastResort);
 
     [[nodiscard]] Result<QJsonObject> ask(const QJsonObject &question);
-    /// Stores the join key that came with the new configuration, provided that the configuration
-    /// was installed. Call this function after the last request. Machines that were set up by hand
-    /// need the key to verify that other machines may join or leave.
+    /// Stores the join key from the `check` request, if the new configuration was installed. Call
+    /// this function after the last request. The join key signs joins and departures, and a machine
+    /// that was set up by hand does not have it yet.
     [[nodiscard]] Result<void> finish() const;
 
 private:
@@ -59,7 +59,8 @@ private:
     QJsonObject m_checkRequest;
     config::Loaded m_previous;
     config::Loaded m_proposed;
-    /// The value that runner::recordApply() returned. It is needed to undo that call.
+    /// The content of the revision file before put(), as runner::recordApply() returned it. It is
+    /// needed to undo put().
     std::optional<QByteArray> m_previousRevision;
     /// The content of the backup file (FILE.old) before put() replaced it. Empty if there was none.
     QByteArray m_previousBackup;

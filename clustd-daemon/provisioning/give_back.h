@@ -3,8 +3,8 @@
 #include "config/config.h"
 #include "provisioning/programs.h"
 
-/// Hands the services back to the system after clustd has stopped for good. The functions report
-/// what they do and what the user must still do. They can be repeated. Thread: main; all block.
+/// Ends clustd's management of the services, after `leave` has stopped clustd. The functions report
+/// what they do and what the user must still do. They are idempotent. Thread: main; all block.
 namespace clustd::provisioning {
 
 /// Hands the services back to the operating system when the last machine leaves the cluster. The
@@ -12,8 +12,8 @@ namespace clustd::provisioning {
 [[nodiscard]] bool handServicesBackToSystem(
     const config::Config &config, const ProgressReport &report);
 
-/// Leaves the services stopped after this machine has left a cluster that continues to exist. The
-/// exception is enabled units with `run_on: all`, which are restarted.
+/// Leaves the services stopped after this machine has left a cluster that continues to exist. Only
+/// enabled systemd units with `run_on: all` are restarted.
 void keepServicesStopped(const config::Config &config, const ProgressReport &report);
 
 } // namespace clustd::provisioning

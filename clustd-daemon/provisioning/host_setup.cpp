@@ -52,9 +52,9 @@ HostSetup::HostSetup(const NewConfigFile &file, Unfinished::Kind kind, bool star
 
 bool HostSetup::hasWritten(const Unfinished &record, const QString &file)
 {
-    // Either the flag `written` or a matching checksum is proof. The flag is missing if the command
-    // was interrupted right after writing the file. The checksum differs if the file was edited
-    // later.
+    // Accept either the flag `written` or a matching checksum, because neither is always present.
+    // The flag is missing if the command was interrupted right after writing the file. The checksum
+    // differs if the file was edited later.
     return record.exists() && QFileInfo::exists(file)
         && (record.value(u"written"_s).toBool()
             || record.value(u"checksum"_s) == checksumOf(config::loadConfig(file).yaml));
@@ -101,8 +101,8 @@ Result<QList<Finding>> HostSetup::begin(
     if (!units.isEmpty()) {
         if (const auto done = disableUnits(units); !done)
             return fail(m_record.failure(done.error()));
-        // Repeat the preflight checks. They can detect other software that starts the units only
-        // after the units are disabled.
+        // Repeat the preflight checks. Only now that the units are disabled can the checks detect
+        // other software that would start them.
         for (const Finding &one : examineDrivers(*loaded.config)) {
             if (one.health == Health::Warning)
                 warnings += one;
@@ -141,8 +141,9 @@ Result<void> HostSetup::write(
     Result<void> done = prepareState();
     if (done)
         done = clearLeftClusterMarker(*loaded.config);
-    // When --force replaces an existing configuration, keep the stored note on whether clustd has
-    // stopped keepalived, unless this command has stopped it.
+    // Record whether this command has stopped keepalived. If --force replaces an existing
+    // configuration, do not overwrite the record with "no": an earlier command may have stopped
+    // keepalived.
     const bool hasEndedKeepalived = m_record.value(u"keepalived"_s).toBool();
     if (done && (hasEndedKeepalived || !QFileInfo::exists(m_file.path())))
         done = KeepalivedRestartPolicy::onThisHost(m_file.path())
@@ -157,7 +158,8 @@ Result<void> HostSetup::write(
 Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon)
 {
     if (m_startsClustd) {
-        // An interrupted command may have started clustd, and a restart would stop the service.
+        // Do not restart a clustd that an interrupted run of this command has started. The restart
+        // would stop the service.
         const bool isCurrent = m_record.value(u"starting"_s).toBool() && daemon.isRunning();
         Result<void> started = installDropIns(config, m_instance);
         if (started && !daemon.isRunning())

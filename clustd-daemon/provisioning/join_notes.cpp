@@ -9,8 +9,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-// The notes travel in the same list as the signed membership records, which name a machine id. Ids
-// contain no colon, so the colon in these prefixes prevents confusion.
+// The notes are sent in the same list of lines as the admissions. The colon in these prefixes tells
+// them apart: an admission names a machine id, and ids contain no colon.
 const QString kRulePrefix = u"pg_hba: "_s;
 const QString kEmptyDatabase = u"database: empty"_s;
 /// The maximum total length of the access rules. They must fit into one message together with the

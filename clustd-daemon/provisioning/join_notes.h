@@ -9,8 +9,8 @@ namespace clustd::provisioning {
 
 /// Information about the inviting host that a joining machine needs in addition to the
 /// configuration. `clustd invite` stores these notes. The runner sends them in the join reply, as
-/// extra lines in the list of admissions (signed records of membership changes). Earlier releases
-/// ignore the extra lines, because they have no signature. Thread: main.
+/// extra lines in the list of admissions. Earlier releases ignore the extra lines, because those
+/// lines have no signature. Thread: main.
 struct JoinNotes
 {
     /// The client access rules of the inviting host's database (pg_hba.conf).

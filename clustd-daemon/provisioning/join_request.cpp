@@ -47,7 +47,8 @@ Result<JoinRequest> JoinRequest::read(
 
 bool JoinRequest::isFor(const config::Config &config) const
 {
-    // The join key and the secret can each be replaced, so either one identifies the cluster.
+    // Accept a match of either the join key or the cluster secret. One of the two may have been
+    // rotated since the join command was issued.
     if (m_key == runner::JoinKey::readFrom(config.stateDir))
         return true;
     const auto token = crypto::parseToken(m_token);
@@ -95,8 +96,8 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     for (const QCborValue port : data->value(u"closed"_s).toArray())
         answer.closed += quint16(port.toInteger());
     const QStringList lines = toStringListFromCbor(data->value(u"admissions"_s));
-    // The configuration contains commands that root runs. It has passed through the inviter's
-    // daemon, which is exposed to the network, so its seal must be verified.
+    // Verify the MAC (`seal`), because the configuration contains commands that root runs. It has
+    // passed through the inviting machine's daemon, which is exposed to the network.
     if (m_key->seal(answer.yaml, lines) != data->value(u"seal"_s).toString().toLatin1())
         return tl::unexpected(wire::ResponseError{u"refused"_s,
             u"the configuration that it sent could not be verified with this token; copy the "

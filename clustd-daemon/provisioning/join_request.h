@@ -43,7 +43,8 @@ public:
     {
         QByteArray yaml;
         runner::Admissions admissions;
-        runner::Admissions pending; ///< See runner::kPendingAdmissionPrefix.
+        /// The admissions that the inviting machine has not yet applied to its configuration file.
+        runner::Admissions pending;
         JoinNotes notes;
         /// Whether the join token also admits a machine that the configuration does not list.
         bool isOpen = false;
@@ -57,8 +58,8 @@ public:
     /// the join token afterwards. Errors: those of the protocol.
     /// @param name The id for this machine, if the configuration does not list it yet.
     /// @param ports The ports of this machine that the inviting machine should try to reach.
-    /// @param isWitness If set, reserves the role for this machine. Set it only in the last request
-    /// before the configuration is written.
+    /// @param isWitness If set, asks the inviting machine to reserve that role (witness or not) for
+    /// this machine. Set it only in the last request before the configuration is written.
     [[nodiscard]] tl::expected<Answer, wire::ResponseError> ask(const QString &name,
         const QList<quint16> &ports = {}, std::optional<bool> isWitness = {}) const;
 

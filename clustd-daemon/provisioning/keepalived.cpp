@@ -49,7 +49,8 @@ QString keepalivedConfigText(const QString &directory = kKeepalivedDirectory)
     return all;
 }
 
-/// RFC 5798, 6.1: a backup takes over after less than four intervals of silence.
+/// Returns an upper bound on the time that a VRRP backup waits before it takes over. The wait is
+/// shorter than four advertisement intervals (RFC 5798, 6.1).
 std::chrono::milliseconds backupTakeoverTime()
 {
     static const QRegularExpression interval(u"\\badvert_int\\s+([0-9.]+)"_s);
@@ -116,7 +117,8 @@ Result<void> disableAndKillKeepalived()
 {
     if (const auto disabled = systemctl({u"disable"_s, kKeepalivedUnit}); !disabled)
         return fail(disabled.error());
-    // SIGSTOP comes first, because each keepalived process cleans up when it sees another one die.
+    // Freeze all keepalived processes before killing them. A process that notices the death of
+    // another would clean up, which removes the virtual IPs.
     static_cast<void>(systemctl({u"kill"_s, u"--signal=STOP"_s, kKeepalivedUnit}));
     static_cast<void>(systemctl({u"kill"_s, u"--signal=KILL"_s, kKeepalivedUnit}));
     const auto stopped = systemctl({u"stop"_s, kKeepalivedUnit});

@@ -36,8 +36,9 @@ inline const QString kKeepalivedDirectory = QStringLiteral("/etc/keepalived");
 /// time that a VRRP backup waits before it takes over.
 [[nodiscard]] bool doesBackupTakeOver(const QString &floating, int port);
 
-/// Enables and starts keepalived, and waits long enough for it to become master. keepalived first
-/// removes the virtual IP, and a clustd that is still running adds it again. Errors: System.
+/// Enables and starts keepalived, and waits long enough for it to become VRRP master. keepalived
+/// removes the virtual IP when it starts. If clustd is still running, clustd adds the address
+/// again. Errors: System.
 [[nodiscard]] Result<void> restoreKeepalived();
 
 } // namespace clustd::provisioning

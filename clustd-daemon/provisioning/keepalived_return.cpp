@@ -43,7 +43,8 @@ KeepalivedRestartPolicy::KeepalivedRestartPolicy(
 
 Result<void> KeepalivedRestartPolicy::record(const config::Config &config, bool hasEnded) const
 {
-    // The first instance stops keepalived for all instances, and the last one to leave restarts it.
+    // Also record keepalived as stopped if another clustd instance has stopped it. Only the first
+    // instance on a host stops keepalived, but whichever leaves last must restart it.
     const bool isEnded = hasEnded
         || std::any_of(m_otherInstances.begin(), m_otherInstances.end(), [this](const auto &other) {
                return !addressOfKeepalived(other, m_directory).isEmpty()

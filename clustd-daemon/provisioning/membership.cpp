@@ -27,14 +27,15 @@ Result<void> removeStateFiles(const config::Config &config, const QList<const ch
             return fail(ErrorCode::System, file.fileName(),
                 u"cannot be deleted: "_s + file.errorString(), u"run this as root"_s);
     }
-    // Sync the directory, so that a power cut cannot bring the old vote back beside a new
-    // configuration.
+    // Sync the directory. Otherwise the deleted vote file could reappear after a power cut, and be
+    // used with a new configuration.
     if (const auto folder = TrustedFolder::open(QFile::encodeName(config.stateDir).toStdString()))
         static_cast<void>(folder->sync());
     return {};
 }
 
-/// Removes all state that belongs to the cluster, except for the file `commitment`.
+/// Removes all state that belongs to the cluster, except for the file `commitment`, in which
+/// markAsLeft() stores its marker.
 Result<void> removeMembership(const config::Config &config)
 {
     if (const auto data = localDataOf(config))
@@ -53,8 +54,8 @@ Result<void> createStateDirectory(const config::Config &config)
     for (const auto &[path, missing] :
         {std::pair(QFileInfo(config.stateDir).path(), Missing::MadeWithParents),
             std::pair(config.stateDir, Missing::Made)}) {
-        // An existing directory is not checked: the parent may be sticky and world-writable, like
-        // /tmp.
+        // Skip the ownership and permission checks for an existing directory. They would reject a
+        // sticky, world-writable parent such as /tmp.
         if (QFileInfo::exists(path))
             continue;
         const auto folder = TrustedFolder::open(QFile::encodeName(path).toStdString(), missing);
@@ -157,8 +158,8 @@ Result<runner::JoinKey> joinKeyOf(const config::Config &config)
 Result<void> storeJoinKey(
     const config::Config &config, const runner::JoinKey &key, const runner::Admissions &admissions)
 {
-    // Write the admissions (signed records of joins and departures) before the key. If a crash left
-    // only the key, old admissions would be applied to the configuration again.
+    // Write the list of applied admissions before the key. If a crash left the key without that
+    // list, old admissions would be applied to the configuration again.
     const Result<void> stored = writeStateFile(config, runner::kAdmissionsName, admissions.text());
     return stored ? writeStateFile(config, runner::kJoinKeyName, key.text() + '\n') : stored;
 }

@@ -8,14 +8,15 @@
 /// and `leave`. Thread: main. Errors: System.
 namespace clustd::provisioning {
 
-/// Makes this machine a cluster with a single voter (rule S7). The daemon must not be running.
+/// Writes the state of a new cluster in which this machine is the only voter (rule S7). The daemon
+/// must not be running.
 [[nodiscard]] Result<void> beginCluster(const config::Config &config);
 
 /// Deletes this machine's membership, but keeps the journal. The daemon must not be running.
 [[nodiscard]] Result<void> forgetCluster(const config::Config &config);
 
-/// Like forgetCluster(), but also records that this machine has left, so that it never starts a
-/// cluster by itself (rule V4).
+/// Like forgetCluster(), but also records that this machine has left. Without that marker, clustd
+/// could mistake the empty state for the first start of a new cluster (rule V4).
 [[nodiscard]] Result<void> markAsLeft(const config::Config &config);
 /// Returns whether this machine has left its cluster (see markAsLeft()) and has not joined one
 /// since.
@@ -28,9 +29,9 @@ namespace clustd::provisioning {
 [[nodiscard]] QStringList storedVoters(const config::Config &config);
 /// Returns whether this machine is the only voter, according to its state directory.
 [[nodiscard]] bool isOnlyVoter(const config::Config &config);
-/// Reads two facts from the state directory. The first is the longest time for which this machine
-/// may have promised not to vote for a new master (rule V3). The second is whether it is a learner,
-/// which is a new member that may still lack the data (rule J3).
+/// Reads the file `commitment` in the state directory. It stores the duration of the longest
+/// promise not to vote that this machine may have given (rule V3). It also stores whether the
+/// machine is a learner (rule J3).
 [[nodiscard]] election::Commitment storedCommitment(const config::Config &config);
 
 /// Stores a signed statement that this machine has left the cluster. The daemon sends the statement

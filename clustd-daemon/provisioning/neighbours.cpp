@@ -56,7 +56,8 @@ QList<QNetworkAddressEntry> externalAddressEntries()
     return entries;
 }
 
-/// Sends an ARP probe (RFC 5227), which also works for an address that this machine has.
+/// Returns whether another machine answers an ARP probe (RFC 5227) for @p floating. The probe works
+/// even if this machine has the address too.
 bool isClaimedByNeighbour(const QString &floating, const QString &interfaceName)
 {
     constexpr int kProbeTimeoutMs = 300;
@@ -178,7 +179,8 @@ bool isTakenElsewhere(const QString &floating, int port)
         return false;
     if (isHostUp(address.toString(), port))
         return true;
-    // A host behind a firewall has still answered the kernel's ARP or neighbour discovery request.
+    // Check the neighbour table too. A host whose firewall dropped the connection attempt has still
+    // answered the kernel's ARP or neighbour discovery request.
     const Result<QString> neighbourEntry = runProgram(
         {u"ip"_s, u"neighbour"_s, u"show"_s, address.toString(), u"nud"_s, u"reachable"_s});
     return neighbourEntry && !neighbourEntry->isEmpty();

@@ -22,7 +22,8 @@ namespace clustd::provisioning {
 /// Returns the name of the interface that has the address @p host, or an empty string.
 [[nodiscard]] QString interfaceOf(const QString &host);
 
-/// Whether @p interface has @p floating and no other address of its family, link-local ones aside.
+/// Whether the virtual IP @p floating is the only address of its family (IPv4 or IPv6) on
+/// @p interface. Link-local addresses are ignored.
 [[nodiscard]] bool isOnlyAddressOf(const QString &interface, const QString &floating);
 
 /// Whether @p host accepts a TCP connection on @p port.

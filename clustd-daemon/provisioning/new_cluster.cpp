@@ -78,7 +78,7 @@ QString unitEntries(const NewCluster &cluster)
         text += drivers::systemdEntry(names.last(), unit, cluster.checks.value(unit));
         if (cluster.areServicesEverywhere)
             text += kRunsEverywhere;
-        else if (isServiceUnit(unit)) // Only processes can be frozen.
+        else if (isServiceUnit(unit)) // Only a .service unit has processes to suspend.
             text += drivers::suspendKeyLine();
     }
     return text;

@@ -48,8 +48,8 @@ Result<QJsonObject> buildRolloutCheckRequest(const config::Loaded &loaded, bool 
         {u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(loaded.yaml.toBase64())}};
     if (config.cluster.machines.empty())
         return offer;
-    // Do not store a newly generated join key here. Each machine stores it when it installs the
-    // file.
+    // If a join key is generated here, do not store it yet. Each machine stores the key after it
+    // has installed the configuration.
     const runner::JoinKey current
         = runner::JoinKey::readFrom(config.stateDir).value_or(runner::JoinKey::fresh());
     const runner::JoinKey key = renewsJoinKey ? runner::JoinKey::fresh() : current;

@@ -7,8 +7,8 @@
 #include <functional>
 #include <vector>
 
-/// Brings one configuration to all machines or to none: the coordinating side of `clustd apply`.
-/// FileChange is the side of each machine. Thread: main; all functions block.
+/// Coordinates `clustd apply`, which installs a configuration on all machines or on none.
+/// FileChange performs the steps on each machine. Thread: main; all functions block.
 namespace clustd::provisioning {
 
 /// A machine on which `clustd apply` installs the new configuration.
@@ -40,7 +40,8 @@ struct RolloutCheckResult
     /// names those machines.
     QStringList changes;
     QList<Error> refusals;
-    /// The current file of the last remote machine that was checked, in base64. May be empty.
+    /// The existing configuration file of the last remote machine that was checked, in base64. It
+    /// is sent with the step `undo` (see FileChange). May be empty.
     QString previous;
     QStringList changedKeys; ///< The configuration keys that change on any machine.
 };

@@ -15,7 +15,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr int kSshTimeoutMs = 300'000; ///< The user may have to type a password
-/// An answer may hold a configuration of 1 MiB in base64.
+/// The size limit of a reply. It leaves room for a configuration of 1 MiB in base64.
 constexpr qint64 kAnswerBytesMax = qint64{4} * 1024 * 1024;
 
 QString shellQuoted(const QString &word)
@@ -37,7 +37,8 @@ SshCommand::SshCommand(
         = u"%1clustd %2 %3"_s.arg(access.usesSudo ? u"sudo -n "_s : QString(), arguments.join(u' '),
             instance ? u"-i "_s + instance->name() : u"--config "_s + shellQuoted(file));
     m_process.setProcessChannelMode(QProcess::ForwardedErrorChannel);
-    // ssh stays in this session, since it may ask for a password on the terminal.
+    // Make ssh ignore the terminal's signals. It cannot be detached with setsid(), because it may
+    // need the terminal to ask for a password.
     m_process.setChildProcessModifier([] {
         for (const int number : {SIGINT, SIGHUP, SIGQUIT})
             std::signal(number, SIG_IGN);

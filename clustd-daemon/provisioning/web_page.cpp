@@ -19,7 +19,8 @@ constexpr int kPageTimeoutMs = 2000;
 constexpr qsizetype kPageBytesMax = qsizetype{64} * 1024;
 constexpr qsizetype kTitleLengthMax = 60;
 
-/// Returns the status and the title, such as `200 "Shop"`. Empty if there is no answer in HTTP.
+/// Returns the HTTP status code and the page title, such as `200 "Shop"`. Returns an empty string
+/// if the server sends no HTTP response.
 QString pageSummary(const QString &address, quint16 port, const QByteArray &request)
 {
     static const QRegularExpression status(u"^HTTP/1\\.[01] ([0-9]{3})"_s);
@@ -59,7 +60,8 @@ bool mayRunWebServer(const config::Config &config)
 
 QString webPageWarning(const WebServers &servers)
 {
-    // Both servers are asked for the same site, as they would be after a failover.
+    // Send the virtual IP as the Host header to both servers, as clients would before and after a
+    // failover.
     const QString &address = servers.virtualIp;
     const QString host = address.contains(u':') ? u"[%1]"_s.arg(address) : address;
     const QByteArray request = "GET / HTTP/1.0\r\nHost: " + host.toLatin1() + "\r\n\r\n";

@@ -11,16 +11,16 @@ struct WebServers
     quint16 port = 80;
 };
 
-/// Compares the answers of both @p servers to `GET /`. Only the status and the title count, since
-/// the rest of a page may change with every request. Thread: main; blocks for a few seconds at
-/// most.
+/// Checks that this machine's web server and the one at the virtual IP give the same response to
+/// `GET /`. Only the status code and the title are compared, since the rest of a page may change
+/// with every request. Thread: main; blocks for a few seconds at most.
 ///
-/// @return a warning with its remedy. It is empty if the answers agree, or if either server does
-/// not answer in HTTP.
+/// @return a warning that tells the user what to do. It is empty if the responses match, or if
+/// either server sends no HTTP response.
 [[nodiscard]] QString webPageWarning(const WebServers &servers);
 
-/// Returns the first webPageWarning() for a virtual IP of @p config, provided that a driver on this
-/// machine may run a web server.
+/// Calls webPageWarning() for the virtual IPs of @p config, and returns the first warning. Returns
+/// an empty string if none of this machine's drivers could be running a web server.
 [[nodiscard]] QString webPageWarningFor(const config::Config &config);
 
 } // namespace clustd::provisioning
