@@ -17,8 +17,9 @@ ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &kept
     , m_lastAcceptedRead{kept.latest(), drivers::runRecordOf(started.drivers, services.scope())}
     , m_driversInUse(started.drivers)
 {
-    // Use the configuration that was parsed at startup. KeptConfig parses the file again, which
-    // fails if a file that it refers to has been deleted in the meantime.
+    // Replace the result of kept.latest() with the configuration that was parsed at startup.
+    // kept.latest() parses the text again, which fails if a file that the configuration refers to
+    // has since been deleted.
     m_lastAcceptedRead.loaded.config = m_lastAcceptedRead.loaded.asFarAsRead = started;
 }
 

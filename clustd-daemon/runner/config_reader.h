@@ -81,8 +81,8 @@ private:
     const runner::ServiceControl &m_services;
     Worker &m_worker;
     ReadResult m_lastAcceptedRead;
-    /// The drivers that are in use. They differ from latestDrivers() while a reloaded change is
-    /// waiting for the other machines.
+    /// The drivers that are in use. After a reload, they differ from latestDrivers() until the new
+    /// drivers replace them, which may have to wait for the other machines.
     Drivers m_driversInUse;
     std::optional<ReadResult> m_readAwaitingAcceptance;
     std::optional<runner::ReadConfig> m_nextRequest;

@@ -40,8 +40,8 @@ QString socketNamePrefix(const QString &file)
     return u"control-%1-"_s.arg(QLatin1StringView(sum.toHex().first(8)));
 }
 
-/// Sets the group of files that are created during this object's lifetime. The process may lack the
-/// privilege to change a file's group afterwards.
+/// While this object exists, new files are created with the given group. This avoids a later
+/// chown(), for which the process may lack the privilege.
 class GroupOfNewFiles
 {
 public:
@@ -63,9 +63,9 @@ private:
 };
 
 /// Connects to a control socket and returns the pid of that clustd's guard process, or 0 if the
-/// guard has exited. Returns nothing if no process listens. Also returns nothing unless the
-/// listener is root, this user or the directory's owner, because an untrusted listener could name
-/// any process as the guard.
+/// guard has exited. Returns nothing if no process listens, or if the listener is untrusted and
+/// could therefore pass off any process as the guard. Trusted users are root, this user and
+/// @p directoryOwner.
 std::optional<pid_t> guardPidOfSocket(const QString &path, uid_t directoryOwner)
 {
     const Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));

@@ -30,9 +30,9 @@ std::vector<config::Config> otherInstanceConfigs(const QString &file)
     return others;
 }
 
-/// Returns true if the configuration file is in the directory of clustd instances. A file elsewhere
-/// is not checked for conflicts, because it may be a draft of an instance's file and would seem to
-/// conflict with it.
+/// Returns whether the configuration file is in the directory that contains the files of all clustd
+/// instances. A file elsewhere is not checked for conflicts. It may be a draft of an instance's
+/// file, and would then seem to conflict with that instance.
 bool isInstance(const config::Loaded &loaded)
 {
     return config::Instance::ofFile(loaded.asFarAsRead.file).has_value();

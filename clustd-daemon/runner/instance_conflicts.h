@@ -14,7 +14,7 @@ namespace clustd::daemon {
 enum class Against {
     All,
     /// The instances whose configuration file names sort before this one's. If conflicting
-    /// instances start at the same time, the earlier name wins.
+    /// instances start at the same time, the one whose name sorts first gets to run.
     Earlier,
     Running ///< Instances that are running now.
 };

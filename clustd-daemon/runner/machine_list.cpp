@@ -111,7 +111,8 @@ MachineList::UpdateResult MachineList::applyAdmissions(
 QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteArray &wantedYaml)
 {
     const config::Loaded now = config::loadConfig(m_configFilePath);
-    // Leave an edited file alone, because the reload would also apply the unfinished edits.
+    // Do not touch a file that the user has edited but not reloaded. The reload that follows this
+    // write would also apply those edits, which may be unfinished.
     if (now.yaml != loadedYaml && now.yaml != m_writtenYaml)
         return m_configFilePath + u" was changed and not reloaded, so clustd leaves it alone"_s;
     if (!QFileInfo(m_configFilePath).permission(QFile::WriteOwner))

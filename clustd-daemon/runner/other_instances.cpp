@@ -109,8 +109,8 @@ void OtherInstances::InstanceScan::listInstances()
     }
 }
 
-/// Works out which instances this one must avoid. Reads `cluster.avoid` from the files of the
-/// instances that this one names, then from the files that those name, and so on.
+/// Determines which instances this one must avoid. It follows `cluster.avoid` transitively through
+/// the configuration files of the other instances.
 void OtherInstances::InstanceScan::readAntiAffinityRules()
 {
     const QString self = QFileInfo(file).completeBaseName();

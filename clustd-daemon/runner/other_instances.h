@@ -37,9 +37,11 @@ public:
     /// Sends the daemon what is known about the other instances. Call it when a new daemon has
     /// started.
     void tell();
-    /// Recomputes whether this machine should be the last choice for master, which is the case
-    /// while an instance that it avoids is master here. A change is sent to the daemon. Call it
-    /// when this instance becomes master or steps down.
+    /// Recomputes whether this machine should be the last choice as master of this instance, and
+    /// sends any change to the daemon. It is the last choice while an instance in `avoided` is
+    /// master on this machine. While this instance is master here too, only
+    /// `higherPriorityInstances` are considered. Call this function when this instance becomes
+    /// master or steps down.
     void weigh();
 
 private:
@@ -53,8 +55,8 @@ private:
         /// The instances that should not be master on the same machine as this instance. See
         /// config::AntiAffinity::avoidedInstances().
         QStringList avoided = {};
-        /// The instances for which this instance gives way if both are master on one machine. See
-        /// config::AntiAffinity::givesWayTo().
+        /// If one of these instances is master on the same machine as this instance, this instance
+        /// moves to another machine. See config::AntiAffinity::givesWayTo().
         QStringList higherPriorityInstances = {};
         QMap<QString, QString> addresses = {}; ///< The URI of each other instance, by name.
         /// The control sockets to connect to, by instance name. Lists the running instances in
@@ -79,10 +81,9 @@ private:
     /// discarded.
     quint64 m_reloadCount = 0;
     QTimer m_scanTimer;
-    /// The connections to the instances that `cluster.avoid` keeps apart from this one, by name.
+    /// The connections to the instances in InstanceScan::avoided, by instance name.
     std::map<QString, std::unique_ptr<control::ControlClient>> m_clients;
-    /// The instances that `cluster.avoid` keeps apart from this one and that are now master on this
-    /// machine.
+    /// The instances in InstanceScan::avoided that are now master on this machine.
     QSet<QString> m_avoidedInstancesThatAreMaster;
     runner::Instances m_lastReportedInstances;
 };

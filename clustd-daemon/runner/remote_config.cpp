@@ -13,8 +13,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// The time that the runner has to read the configuration file. This time plus the preflight check
-/// of new drivers must fit into the 8 s for which a command waits.
+/// The timeout for the runner to read the configuration file. A command waits 8 s for a reload,
+/// which must cover both this timeout and the preflight check of new drivers.
 constexpr std::chrono::seconds kConfigReadTimeout{4};
 
 } // namespace

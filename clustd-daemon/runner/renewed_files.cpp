@@ -14,8 +14,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// How often the files are checked for changes. The interval is short, so that a changed password
-/// is picked up before the lease runs out.
+/// The interval at which the files are checked for changes. It is short, so that a changed password
+/// is picked up before the lease expires.
 constexpr auto kRenewalPollInterval = 1s;
 /// The number of failed reads after which changed files count as invalid. A few failures are
 /// normal, because a certificate and its key are not replaced at the same instant.
@@ -55,8 +55,9 @@ RenewedFiles::RenewedFiles(
 void RenewedFiles::follow(const config::Config &config)
 {
     ++m_reloadCount;
-    // If renewed files were sent before this reload, send the current content again. The daemon
-    // might otherwise apply the older message after the reload and keep outdated files.
+    // If a FilesRenewed message was sent before this reload, send another with the current content.
+    // The daemon might process the older message after the reload, and would then keep outdated
+    // files.
     if (std::exchange(m_hasSentRenewedFiles, false))
         m_daemonConnection.say(runner::FilesRenewed{m_keptConfig.content()});
     m_watchedFiles = config.renewed;
