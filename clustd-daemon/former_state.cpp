@@ -49,8 +49,8 @@ void recordStateDirectory(const config::Config &config)
         QFile::remove(stateDirPointerPath(config));
         return;
     }
-    // A failure to write this file is tolerated. If state_dir is changed later, clustd then behaves
-    // as if it had lost its stored vote (rule V4).
+    // A failed write is tolerated. It only matters if state_dir is changed later: clustd then
+    // cannot find its vote file, and recovers like any voter that has lost its state (rule V4).
     QSaveFile file(stateDirPointerPath(config));
     if (!QFileInfo(file.fileName()).isSymLink() && file.open(QIODevice::WriteOnly)
         && file.setPermissions(QFile::ReadOwner | QFile::WriteOwner)
@@ -65,8 +65,8 @@ bool hasRunningGuard(const QString &planFolder)
 }
 
 /// Moves the state files to a new directory. The vote file is copied last, so that the next start
-/// repeats an interrupted move. Most files are not deleted from the old directory, because it may
-/// contain a configuration too.
+/// repeats an interrupted move. The old directory is not emptied, because it may also contain a
+/// configuration file.
 bool moveState(const QDir &from, const QDir &to)
 {
     QStringList names = from.entryList(QDir::Files | QDir::NoSymLinks);
@@ -77,7 +77,8 @@ bool moveState(const QDir &from, const QDir &to)
     }
     const Descriptor folder(::open(QFile::encodeName(to.path()).constData(), O_RDONLY | O_CLOEXEC));
     ::syncfs(folder.get());
-    // Remove the old state, so that no later run can reuse the outdated vote (A2).
+    // Remove the files that mark the old directory as a state directory, so that no later run can
+    // use the outdated vote. The election assumes that a stored vote never rolls back (A2).
     QFile::remove(from.filePath(QLatin1StringView(config::kKeptName)));
     QFile::remove(from.filePath(QLatin1StringView(drivers::kRunRecordName)));
     return !hasVote || QFile::remove(from.filePath(kVoteFileName));
@@ -116,9 +117,9 @@ bool takeFormerState(const config::Config &config)
         plans += planDirectoryIn(former);
     plans.removeAll(planDirectory(config));
     for (const QString &folder : std::as_const(plans)) {
-        // If a guard process still uses the old directory, take nothing over. Either the guard
-        // belongs to another cluster member, or its clustd still holds this machine's port and this
-        // start will fail anyway.
+        // If a guard process still uses this directory, leave the old state alone. That guard may
+        // belong to another cluster member. Otherwise it belongs to a clustd that still listens on
+        // this machine's port, so this start will fail anyway.
         if (hasRunningGuard(folder))
             return true;
         if (QFileInfo(folder).isDir()

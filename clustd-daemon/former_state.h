@@ -7,8 +7,8 @@
 namespace clustd::daemon {
 
 /// Returns the state directory that this machine used before its id or `state_dir` was changed. The
-/// machine is recognised by its address. Returns an empty string if the current state directory is
-/// already in use, or if no earlier one is found.
+/// directory is recognised by the machine address that is stored in it. Returns an empty string if
+/// the current state directory already has state, or if no previous directory is found.
 [[nodiscard]] QString formerStateFolder(const config::Config &config);
 
 /// Takes over the state that a previous run left under another machine id or `state_dir`. First
