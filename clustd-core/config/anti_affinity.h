@@ -15,23 +15,23 @@ struct AntiAffinitySettings
     bool hasFailback = false;
 };
 
-/// Decides which instance moves away when instances that avoid each other are master on the same
-/// machine. If both moved, they would meet on the next machine, again and again.
+/// Resolves the conflict that arises when two instances avoid each other (`cluster.avoid`) but have
+/// their masters on the same machine. This class picks the one instance that must switch over. If
+/// both switched over, they would collide again on the next machine, indefinitely.
 ///
 /// All machines reach the same decision as long as their configuration files are the same.
 class AntiAffinity
 {
 public:
-    /// @param files the settings by instance name, including all instances that are avoided
-    /// directly or indirectly
+    /// @param files the settings by instance name. They must include every instance that
+    /// @p ownInstance avoids, directly or indirectly.
     AntiAffinity(QString ownInstance, QMap<QString, AntiAffinitySettings> files);
 
-    /// The instances that this instance avoids. A machine that is master of one of them is the last
-    /// choice as the next master of this instance.
+    /// The instances that this instance avoids. When this instance elects a master, a machine that
+    /// is already master of an avoided instance ranks last.
     [[nodiscard]] QStringList avoidedInstances() const;
-    /// The instances that this instance gives way to. If one of them is master on the same machine,
-    /// the master of this instance moves to another machine. The result is a subset of
-    /// avoidedInstances().
+    /// The subset of avoidedInstances() that takes precedence over this instance. If such an
+    /// instance has its master on the same machine, this instance switches over.
     [[nodiscard]] QStringList givesWayTo() const;
 
 private:

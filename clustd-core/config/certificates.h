@@ -7,10 +7,10 @@
 
 namespace clustd::config {
 
-/// Checks the certificates in the given files (Config::renewed) for expiry. Returns one finding,
-/// with its configuration key, for each certificate that has expired or expires soon
-/// (util/expiry.h). In a CA bundle, only the certificate that expires last is checked, because the
-/// others are being replaced.
+/// Returns a warning for each certificate in the given files (Config::renewed) that has expired or
+/// expires soon (util/expiry.h). Each warning names the configuration key of the file. In a CA
+/// bundle, only the certificate that expires last is checked: the others are assumed to be old CAs
+/// that are being phased out.
 /// Thread: any. Reads the files on each call.
 [[nodiscard]] QList<yaml::Finding> endingCertificates(
     const QList<yaml::RenewedFile> &files, const QDateTime &now);

@@ -122,7 +122,7 @@ template <auto... kPath> void copyMember(Config &config, const Config &from)
 }
 
 /// Creates a Setting whose changes are listed in the report of a configuration reload.
-/// @param key the configuration key. It is needed only if the table row covers several keys.
+/// @param key the configuration key. It is needed only if the setting's KeyRow covers several keys.
 template <auto... kPath> Setting reportedSetting(const QString &key = {})
 {
     return {key, &changeText<kPath...>, &copyMember<kPath...>};

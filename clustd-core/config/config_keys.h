@@ -7,8 +7,8 @@
 
 namespace clustd::config {
 
-/// Connects one configuration key to the member of Config that stores its value. A reload uses the
-/// two functions to compare and to copy that member.
+/// Connects one configuration key to the member of Config that stores its value. A reload compares
+/// and copies that member through the two function pointers below.
 struct Setting
 {
     QString key; ///< The configuration key, such as "cluster.name".
@@ -19,8 +19,8 @@ struct Setting
     void (*copyMember)(Config &config, const Config &from);
 };
 
-/// Describes one configuration key: its row in docs/CONFIGURATION.md and clustd.yml(5), in
-/// Markdown, and the members of Config that it sets.
+/// Describes one configuration key: its documentation, and the members of Config that it sets. The
+/// texts are in Markdown, and are used to generate docs/CONFIGURATION.md and clustd.yml(5).
 struct KeyRow
 {
     enum Applies { Live, AtStart };

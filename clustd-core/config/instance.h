@@ -19,8 +19,8 @@ public:
         : m_name(std::move(name))
     {
     }
-    /// The instance whose configuration file is @p file. Returns nothing for a file in a
-    /// non-standard location, which has no unit or directories named after it.
+    /// Returns the instance whose configuration file is @p file. Returns nothing if the file is in
+    /// a non-standard location, because no systemd unit or directory is named after such a file.
     [[nodiscard]] static std::optional<Instance> ofFile(const QString &file);
     /// All instances that have a configuration file on this machine: the default instance first,
     /// then the others by name.

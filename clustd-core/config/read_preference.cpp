@@ -54,9 +54,9 @@ void readPreferred(const Section &cluster, Config &config, Reading &reading)
     const QStringList names
         = readNameList(cluster, key, u"the id or address of a machine"_s, reading);
     const std::optional<NodeId> self = c.id.value().empty() ? std::nullopt : std::optional(c.id);
-    // An unknown machine name in `cluster.prefer` is an error only if the ids of all machines are
-    // known. They may not be: an id that the file omits is learned on the first connection, and a
-    // cluster of fewer than three machines is expected to grow.
+    // Treat an unknown name in `cluster.prefer` as an error only if the ids of all machines are
+    // known. Otherwise the name may turn out to be valid. An id that the file omits is learned on
+    // the first connection, and a cluster of fewer than three machines is expected to grow.
     const bool areAllNamed = c.election != ElectionMode::Etcd && c.machines.size() >= 2
         && reading.findings.faults.isEmpty()
         && std::all_of(c.machines.begin(), c.machines.end(),

@@ -127,8 +127,9 @@ QList<ResourceConflict> findResourceConflicts(const Loaded &loaded, const Config
                 u"list only addresses that move with the service"_s, true);
         const auto theirClaim = std::find_if(theirs.begin(), theirs.end(),
             [&own](const DriverResource &one) { return one.resource.isSame(own.resource); });
-        // Report only one kind of conflict per pair of drivers. Two drivers that share a database
-        // also share its port and its systemd unit.
+        // Report only the first kind of conflict for each pair of drivers, to avoid redundant
+        // warnings. For example, two drivers that share a database also share its port and its
+        // systemd unit.
         if (theirClaim != theirs.end()
             && reported.try_emplace({own.driver, theirClaim->driver}, own.resource.kind)
                     .first->second

@@ -2,13 +2,15 @@
 
 #include "config/config_loader.h"
 
-/// Detects exclusive resources that several configuration files on one machine claim.
+/// Detects conflicts between the clustd instances on one machine: resources that only one instance
+/// can use, but that several configuration files claim.
 namespace clustd::config {
 
 /// A resource, such as a port or a directory, that two configuration files both claim.
 struct ResourceConflict
 {
-    yaml::Finding finding; ///< The warning, located in the first of the two files.
+    /// The warning. Its location refers to the file that is being checked, not to the other file.
+    yaml::Finding finding;
     /// True if two instances would undo each other's work on the resource, so the second must not
     /// start. False if the operating system grants the resource to only one of them, as with a
     /// port.

@@ -2,9 +2,9 @@
 
 #include "config/config.h"
 
-/// A machine without a configured id uses its host name. If the host is renamed, the machine keeps
-/// its previous id, because its vote and maintenance state are stored under that id and the other
-/// machines know it by that id. Thread: any; reads the state directory.
+/// Keeps a machine's id stable when its host is renamed. The id defaults to the host name, but must
+/// not change with it. The vote and the maintenance state are stored under the old id, and the
+/// other machines know only that id. Thread: any; reads the state directory.
 namespace clustd::config {
 
 /// The file in the state directory that stores the machine's id and address.
@@ -13,9 +13,9 @@ inline constexpr auto kKeptName = "machine";
 /// Returns the text to write to the file that stores this machine's id and address (kKeptName).
 [[nodiscard]] QByteArray keptNameText(const Config &config);
 
-/// Returns the id that this machine had when it last ran, as stored in a state directory on this
-/// host. The stored address must match the configured address. The result is empty if no such id is
-/// stored, or if the id has not changed.
+/// Returns the id that this machine had before its host was renamed. The id is read from the state
+/// directory whose stored address matches the configured address. The result is empty if there is
+/// no such directory, or if the id has not changed.
 [[nodiscard]] QString keptName(const Config &config);
 
 /// All directories `state-<id>` next to the configuration file, for any id.
