@@ -6,7 +6,8 @@
 namespace clustd::control {
 
 /// The documentation of one alarm in docs/ALARMS.md and clustd-alarms(7). The texts are complete
-/// sentences in Markdown, and must be usable by a reader who knows only the code of the alarm.
+/// sentences in Markdown. They must make sense to a reader who has only the alarm code, without the
+/// alarm's message.
 struct AlarmText
 {
     QString code; ///< The alarm code. It must never change, because scripts depend on it.

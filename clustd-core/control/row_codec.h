@@ -13,8 +13,8 @@
 #include <type_traits>
 #include <vector>
 
-/// Converts status rows to and from maps, using each row's fields(): CBOR for peers and clients,
-/// JSON for users. Thread: any.
+/// Serializes and parses the structs that make up the status (rows), using the member list in each
+/// struct's fields(). CBOR is for peers and clients, and JSON is for users. Thread: any.
 namespace clustd::control {
 
 namespace detail {

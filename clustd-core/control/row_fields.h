@@ -5,8 +5,9 @@
 #include <tuple>
 #include <utility>
 
-/// Describes the fields of status rows. Each row lists its members once, in fields(), and all
-/// serialization code uses that list (row_codec.h, runner/packets.h). Thread: any.
+/// Describes the members of the structs that make up the status (rows). Each struct lists its
+/// members once, in fields(), and all serialization code uses that list (row_codec.h,
+/// runner/packets.h). Thread: any.
 namespace clustd::control {
 
 /// Controls when a field is included in CBOR and JSON output.
@@ -20,9 +21,10 @@ enum class Shown {
     Here ///< Local to this machine: never included in CBOR or JSON.
 };
 
-/// Pairs one member of a status struct (a row) with its key in CBOR and JSON. The wire format has
-/// no floats, so `--json` converts two units: a key ending in `_us` becomes `_ms`, and a key ending
-/// in `_ppm` loses the suffix and becomes a fraction from 0 to 1.
+/// Pairs one member of a status struct with its key in CBOR and JSON. The wire format has only
+/// integers, so `--json` converts two units for users:
+/// - `x_us` (microseconds) becomes `x_ms` (milliseconds).
+/// - `x_ppm` (parts per million) becomes `x`, a fraction from 0 to 1.
 template <typename Row, typename Value> struct Field
 {
     constexpr Field(const char *name, Value Row::*which, Shown when = Shown::Always)
@@ -48,7 +50,8 @@ namespace detail {
 template <typename Row, typename... Value>
 consteval bool areAll(const std::tuple<Field<Row, Value>...> & /*fields*/)
 {
-    // The list is complete if Row can be initialized with one value per field, but not with more.
+    // fields() lists every member if Row can be initialized with one value per listed field, but
+    // not with one value more.
     return requires
     {
         Row{std::declval<Value>()...};

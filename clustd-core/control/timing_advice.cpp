@@ -18,8 +18,8 @@ constexpr std::int64_t kObservedSecondsMin = 300;
 /// for hours may still stall for 100 ms in its busiest hour.
 constexpr std::int64_t kDaySeconds = 86'400;
 constexpr std::int64_t kAdvisedBeforeADayMsMin = 500;
-/// `failover_within` must be at least this many times the longest delay of a heartbeat round. A
-/// round may be late by lease - fence - heartbeat, which is a quarter of `failover_within`
+/// `failover_within` must be at least this many times the longest measured heartbeat delay. The
+/// master tolerates a delay of (lease - fence - heartbeat), which is a quarter of `failover_within`
 /// (election/timing.h).
 constexpr std::int64_t kFailoverToDelayRatio = 4;
 /// `failover_within` must be at least this many times the duration of a synchronous disk write.
@@ -47,9 +47,9 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
         const QString name = node.id.isEmpty() ? node.uri : node.id;
         if (node.state == u"unreachable")
             return {{}, u"%1 is unreachable, so its delays are not known"_s.arg(name)};
-        // Give advice only if every machine reports its delays. A release that reports delays also
-        // adopts the master's timing (T3), so `failover_within` can safely be changed one machine
-        // at a time.
+        // Give no advice if a machine reports no delays, which means that it runs an earlier
+        // release. Earlier releases do not adopt the master's timing (T3), so it would be unsafe to
+        // change `failover_within` one machine at a time.
         if (!node.delays)
             return {{},
                 u"%1 runs an earlier release, with which different values are not safe, even for a moment"_s
