@@ -26,8 +26,7 @@ public:
     void add(const DataPosition &position, Instant askedAt);
     void dropBefore(Instant time);
 
-    /// Returns the oldest recorded write position that was requested at or after the given time, if
-    /// there is one.
+    /// Returns the oldest barrier whose read was requested at or after @p time, if there is one.
     [[nodiscard]] std::optional<DataPosition> oldestPositionSince(Instant time) const;
 
 private:

@@ -23,15 +23,15 @@ struct DataPosition
 inline constexpr DataPosition kLossAccepted{
     Term{std::numeric_limits<std::int64_t>::max()}, std::numeric_limits<std::int64_t>::max()};
 
-/// The replication settings of a service that replicates its own data.
+/// The replication settings of a service with replicated data, such as PostgreSQL.
 struct DataRules
 {
-    /// True if the configuration asks for synchronous replication: a write commits only once a
-    /// majority has it (D3). This is only a request. The mode in effect is stored in the voter set
-    /// (J1).
+    /// True if the configuration asks for synchronous replication, in which a write commits only
+    /// once a majority has it (D3). The mode that is actually in effect can differ, and is stored
+    /// in the voter set (J1).
     bool isSynchronous = false;
-    /// With asynchronous replication, how far a candidate's data may lag behind the most recent
-    /// data for it still to be elected (D6). The unit is that of DataPosition::offset.
+    /// With asynchronous replication, the maximum replication lag at which a candidate can still be
+    /// elected (D6). The unit is that of DataPosition::offset.
     std::uint64_t maxLag = 0;
     /// Identifies which data the service uses, as a hash of the driver type and the data directory.
     /// If a reload changes the hash, a new election is required (D9).

@@ -1,4 +1,5 @@
-// The master approves `leave` and `maintenance on` for the whole cluster, one at a time (J4).
+// The master approves the commands `leave` and `maintenance on` for all machines, one command at a
+// time (J4).
 
 #include "election/election_engine.h"
 #include "election/quorum.h"
@@ -28,9 +29,9 @@ void ElectionEngine::on(const ApprovalAsked &event)
     peer->isEligible = false;
 }
 
-/// Marks a peer as ineligible to become master after the master has approved `leave` or
-/// `maintenance on` for it. This reservation ends when the peer's own status shows the command. If
-/// the peer never receives the command, the reservation ends after failover_within.
+/// Treats a peer as ineligible to become master while an approved `leave` or `maintenance on` has
+/// not yet taken effect there. This reservation ends when the peer's status shows that the command
+/// has taken effect, or after failover_within at the latest.
 void ElectionEngine::applyReservation(Peer &peer)
 {
     if (!m_mandate || !m_mandate->reservation
@@ -57,8 +58,9 @@ Approval ElectionEngine::decide(const ApprovalAsked &asked)
         return {Verdict::Pending,
             "a command for " + reservation->approved.machine.value() + " is in progress"};
     if (asked.machine == m_self.machine && !isDeparting(asked.machine)) {
-        // Wait two heartbeat intervals after the previous approval. Until then, a delayed status
-        // message could make the machine of that approval look eligible to become master.
+        // The command is for the master itself, which will need a successor. Wait two heartbeat
+        // intervals after the last approval for another machine. Until then, a delayed status
+        // message could wrongly show that machine as an eligible successor.
         if (m_now < m_mandate->reservedAt + 2 * m_timing.heartbeat)
             return {Verdict::Pending, "a command for another machine is in progress"};
         HandOverAsked handOver;
@@ -107,9 +109,9 @@ Approval ElectionEngine::decideDeparture(const NodeId &machine)
         return obstacle(Verdict::Refused, "no other machine could become a voter that serves");
     if (!isMajority(next, [this](const NodeId &id) { return hears(id); }))
         return obstacle(Verdict::Refused, "no majority of the remaining voters is reachable");
-    // Check that the remaining voters have all committed writes. Skip the check if the master
-    // itself leaves and one voter remains: the master hands over first, which gives that voter all
-    // writes (D7).
+    // Check that the change of voters cannot lose committed writes. Skip the check if the master
+    // itself leaves and only one voter remains. In that case the master hands over first, which
+    // sends all writes to the remaining voter (D7).
     if (next.size() > 1 || machine != m_self.machine) {
         if (std::string why = dataRefusalOfSet(next); !why.empty())
             return obstacle(Verdict::Pending, std::move(why));

@@ -10,15 +10,15 @@
 namespace clustd::election {
 
 namespace {
-/// A replica that lags by more than this many times failover_within has not caught up (Ongaro 2014,
-/// §4.2.1).
+/// The maximum age of a barrier (barriers.h), as a multiple of failover_within. A replica that lags
+/// by more than this time has not caught up (Ongaro 2014, §4.2.1).
 constexpr int kBarrierLifetimeFactor = 4;
 } // namespace
 
 // ---- Synchronous replication (J1)
 
-/// Whether commits must wait for replicas. When the cluster changes to asynchronous replication,
-/// this stays true until a majority has stored the voter set that records the change.
+/// Whether commits must wait for replicas. During a change to asynchronous replication, the result
+/// stays true until a majority has stored the voter set that records the change.
 bool ElectionEngine::isSynchronous() const
 {
     if (!m_set || !m_machine.data)
@@ -30,8 +30,8 @@ bool ElectionEngine::isSynchronous() const
 }
 
 /// Computes which replicas must acknowledge a commit, and how many. Together with the master, they
-/// must form a majority of the voter set (D3). That majority overlaps every majority of this voter
-/// set, and of any voter set that differs from it by one member.
+/// must form a majority of the voter set (D3). Any majority that elects a later master then
+/// includes a machine with the commit, even after one voter has been added or removed.
 void ElectionEngine::updateCommitRule()
 {
     if (!isSynchronous()) {
@@ -42,8 +42,9 @@ void ElectionEngine::updateCommitRule()
     CommitRule rule;
     rule.acks = std::uint32_t(m_set->majority() - (isVoter() ? 1 : 0));
     for (const Member &member : m_set->members()) {
-        // Leave out the machines that the local configuration file lists as witnesses. The file can
-        // be trusted here, because leaving a machine out of the commit rule is always safe.
+        // Do not count acknowledgements from machines that the local configuration file lists as
+        // witnesses. This is safe even if the file is wrong, because fewer members only make the
+        // rule stricter.
         if (!isWitnessByFile(member.id))
             rule.members.push_back(member.id);
     }
@@ -62,14 +63,15 @@ bool ElectionEngine::areCommitsProtected() const
         return false;
     const bool isStored = m_set->isSynchronous() && isSetOfOwnTerm()
         && (!m_oldSet || (m_oldSet->isSynchronous() && m_oldSet->epoch().term >= m_mandate->token));
-    // The database server need not have confirmed the latest commit rule. While it changes from one
-    // synchronous rule to the next, every commit obeys one of the two.
+    // It is enough that the primary has confirmed some synchronous commit rule, even if that is not
+    // the latest one. While the primary changes rules, every commit obeys either the old rule or
+    // the new one.
     return isStored && m_mandate->endsSynchronousSince == kNever && m_replication.rule.acks > 0
         && !isAlone();
 }
 
-/// Returns the value of the setting `synchronous` if all reachable machines with data have the same
-/// value. Returns nothing if their values differ, or if no other voter has reported its value.
+/// Returns the configured value of `synchronous` if all reachable machines with data agree on it.
+/// Returns nothing if they disagree, or if no other voter has reported its value.
 std::optional<bool> ElectionEngine::agreedSynchronous() const
 {
     const bool own = m_machine.data && m_machine.data->isSynchronous;
@@ -93,9 +95,10 @@ bool ElectionEngine::hearsEarlierRelease() const
         [this](const Peer &peer) { return peer.isEarlierRelease && hears(peer.id); });
 }
 
-/// Changes to asynchronous replication by issuing a new voter set. The set includes a minimum data
-/// position (the floor) that every later master must have reached. The master reads that position
-/// only after it has stopped reporting that commits are protected against loss.
+/// Changes to asynchronous replication by issuing a new voter set. The set records the primary's
+/// position as the floor: the minimum data position of every later master. The floor must cover all
+/// commits that were reported as protected against loss, so it is read only after
+/// areCommitsProtected() has become false.
 void ElectionEngine::endSynchronous()
 {
     std::optional<DataPosition> floor = DataPosition{};
@@ -117,10 +120,13 @@ void ElectionEngine::readBarrier()
         m_effects.isDataWanted = true;
 }
 
-/// Whether the replica on the given machine has caught up with the primary. It must have every
-/// write that was committed before @p since, and every write that was committed before the master
-/// first heard from its current clustd process. As a side effect, the master keeps polling its own
-/// write position, so that a later call can succeed.
+/// Whether the replica on machine @p id has caught up with the primary. The replica must have every
+/// write that was committed before the later of two times:
+/// - @p since
+/// - the master's first contact with the machine's current incarnation
+///
+/// As a side effect, the master keeps polling the primary's position, so that a later call can
+/// succeed.
 bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
 {
     if (id == m_self.machine)
@@ -162,9 +168,9 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
     };
     if (std::ranges::equal(m_set->members(), next.members(), isNoRisk))
         return {};
-    // Only older writes need to be checked. Once the primary has confirmed the commit rule, each
-    // new write reaches a majority of the current voter set, and that majority overlaps every
-    // majority of the next set.
+    // Check only the writes from before the primary confirmed the commit rule. Each later write
+    // reaches a majority of the current voter set, and that majority overlaps every majority of the
+    // next set.
     updateCommitRule();
     if (isSynchronous() && !isCommitRuleConfirmed())
         return "the primary has not confirmed yet that commits wait for replicas";
@@ -185,9 +191,9 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
 
 // ---- Learners (J3)
 
-/// Whether this machine's vote is restricted because it may lack committed writes. This applies to
-/// a learner, which is a machine whose replica has not caught up yet. With synchronous replication,
-/// it also applies to a voter that keeps no data although it is not a witness.
+/// Whether this machine's vote is restricted because the machine may lack committed writes. This
+/// applies to a learner. With synchronous replication, it also applies to a full voter (not a
+/// witness) that has no database configured.
 bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidateData) const
 {
     if (candidateData == kLossAccepted || mutated(Mutation::LearnerVotes))
@@ -196,10 +202,10 @@ bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidate
     return isLearner() || (!m_machine.data && m_set->isSynchronous() && own && !own->isWitness);
 }
 
-/// Whether this machine refuses its vote while it is a learner (a machine whose replica has not
-/// caught up yet). A learner cannot compare the candidate's data with its own. It refuses a
-/// candidate whose data are behind the minimum position stored in the voter set. It also refuses a
-/// candidate that runs an earlier release, which would count the learner's vote as a full vote.
+/// Whether this machine, as a learner, must refuse to vote for @p candidate. A learner's own data
+/// are no basis for a comparison, so it applies two other checks. It refuses a candidate:
+/// - whose data are behind the voter set's minimum data position (the floor), or
+/// - that runs an earlier release, which would count the learner's vote as a full vote.
 bool ElectionEngine::refusesAsLearner(
     const NodeId &candidate, const std::optional<DataPosition> &candidateData) const
 {
@@ -210,9 +216,9 @@ bool ElectionEngine::refusesAsLearner(
         || candidateData.value_or(DataPosition{}) < m_set->policy().floor;
 }
 
-/// Makes this machine a full voter, instead of a learner, once the master confirms that the local
-/// replica has caught up. A master that runs an earlier release never sends that confirmation. With
-/// such a master, it is enough that the local replica is replicating from it.
+/// Promotes this machine from learner to full voter once the master confirms that the local replica
+/// has caught up. A master that runs an earlier release never sends that confirmation. In that
+/// case, it is enough that the local replica is replicating from the master.
 void ElectionEngine::considerCaughtUp(const NodeId &master, const Heartbeat &heartbeat)
 {
     if (heartbeat.isCaughtUp)
@@ -226,9 +232,9 @@ void ElectionEngine::considerCaughtUp(const NodeId &master, const Heartbeat &hea
         endLearning("the data here follow " + master.value());
 }
 
-/// Returns the data position that this machine uses in elections. While it is a learner (its
-/// replica has not caught up yet), its data may come from another cluster (D8). The term in the
-/// position is then replaced with 0, so that such data cannot outrank this cluster's data.
+/// Returns the data position that this machine uses in elections. A learner's data may come from
+/// another cluster (D8). For a learner, the term in the position is therefore set to 0, so that its
+/// data cannot outrank this cluster's data.
 DataPosition ElectionEngine::countedPosition(const DataPosition &position) const
 {
     const bool isForeignData

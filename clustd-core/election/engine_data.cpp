@@ -12,10 +12,11 @@ namespace clustd::election {
 /// reads the position from the service, because the positions determine the order of candidates.
 void ElectionEngine::considerData()
 {
-    // Do not publish a position read from the service while this machine is master or has promised
-    // to support one, because the data may still change. A candidate's promise to itself is an
-    // exception: no other machine writes meanwhile. A machine that is recovering lost election
-    // state (V4) does publish its position, because the cluster's first start needs it (D8).
+    // While this machine is master or has promised to support one, its data may still change. Do
+    // not publish a position from the service during that time. There are two exceptions:
+    // - A candidate has promised only to support itself, so no master is writing.
+    // - A machine that is recovering lost election state (V4) must publish its position, because
+    //   the cluster's first start depends on it (D8).
     const bool isBound = m_mandate || (m_now < m_promise.freeForAll() && !m_candidacy);
     if (!m_machine.data || isBound) {
         m_freeSince = kNever;
@@ -24,8 +25,8 @@ void ElectionEngine::considerData()
         if (m_machine.data && m_mandate)
             now = DataPosition{m_mandate->token, 0};
         m_machine.service.origin = 0;
-        // The master's fencing token in the status tells the replicas whose writes they are
-        // receiving. Send a changed token at once, because commits may be waiting for those
+        // A master publishes only its fencing token, which tells the replicas which master's writes
+        // they are receiving. Send a new token at once, because commits may be waiting for those
         // replicas.
         if (std::exchange(m_machine.service.data, now) != now && now)
             sendToAll(ownStatus());
@@ -75,8 +76,8 @@ void ElectionEngine::on(const DataRead &event)
 std::optional<Refusal> ElectionEngine::dataRefusal(
     const NodeIncarnation &asker, const std::optional<DataPosition> &position, Instant since) const
 {
-    // Skip the comparison if this machine has already promised its support to this candidate. The
-    // candidate had the most recent data when that promise was given.
+    // Skip the comparison if this machine has already promised to support this candidate. The
+    // candidate's data passed the comparison when the promise was given.
     const bool isPromised = m_promise.holder() == asker && m_now < m_promise.until();
     if (isPromised || mutated(Mutation::DataIgnored))
         return std::nullopt;
@@ -96,16 +97,17 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
         if (theirs.origin != m_dataRead->origin)
             return Refusal::OlderData;
     }
-    // Refuse a candidate that is missing from the local configuration, if this machine has the same
-    // data and can be master itself (J1). This machine would not replicate from an unlisted master,
-    // so synchronous commits would block.
+    // Refuse a candidate that the local configuration does not list, provided that this machine has
+    // the same data and can be master instead (J1). This machine never replicates from an unlisted
+    // master, so that master's synchronous commits would block.
     const bool isListed
         = !m_wanted.complete || std::ranges::count(m_wanted.others, asker.machine) > 0;
     if (!isListed && isSynchronous() && position == own && standingRefusal().empty())
         return Refusal::OlderData;
     if (position && *position >= own)
         return std::nullopt;
-    // A machine that cannot be a candidate itself tolerates a candidate that lags by up to max_lag.
+    // Accept a candidate that lags by up to max_lag only if this machine cannot be a candidate
+    // itself.
     return position && mayLack(*position, own) && !standingRefusal().empty()
         ? std::nullopt
         : std::optional(Refusal::OlderData);
@@ -120,17 +122,18 @@ bool ElectionEngine::mayLack(const DataPosition &behind, const DataPosition &new
         && newest.offset - behind.offset <= m_machine.data->maxLag;
 }
 
-/// Whether no master of this cluster has ever written to the data at this position (D8). This is
-/// always true before the cluster's first master is elected, because any term in the data then
-/// comes from a previous cluster.
+/// Whether the data at this position contain no write from any master of this cluster (D8). Before
+/// the cluster's first election, this is true of all data: any term in them must come from a
+/// previous cluster.
 bool ElectionEngine::isUnwritten(const DataPosition &position) const
 {
     return position.token == Term{} || m_set->epoch().term == Term{};
 }
 
-/// Checks whether this machine may become the cluster's first master, with data that the cluster
-/// has never written to (D8). Returns the reason why it may not, or an empty string if it may. The
-/// check keeps a machine from winning only because the machine with the real data is down or slow.
+/// Checks whether this machine may campaign although its data contain no write from this cluster,
+/// as at the first start (D8). Returns the reason why it may not, or an empty string if it may.
+/// Without this check, an empty machine could win just because the machine with the real data is
+/// down or slow.
 std::string ElectionEngine::firstStartRefusal() const
 {
     const std::optional<DataPosition> &position = m_machine.service.data;
@@ -185,8 +188,9 @@ bool ElectionEngine::isWitnessByFile(const NodeId &id) const
     });
 }
 
-/// An error message if two machines hold unrelated databases that this cluster has never written to
-/// (D8), otherwise empty. All machines give the same message, including those without data.
+/// Detects that two machines brought unrelated databases to the cluster's first start (D8). Returns
+/// an error message, or an empty string if there is no such conflict. All machines report the
+/// conflict, including those without data.
 std::string ElectionEngine::rivalsText() const
 {
     const NodeId *first = nullptr;
@@ -213,9 +217,9 @@ std::string ElectionEngine::rivalsText() const
     return rivals;
 }
 
-/// Returns the highest fencing token (the term of the writing master) found in any machine's data.
-/// A new term must exceed it, so that old data cannot outrank future writes. The stored term is not
-/// enough, because the data may be older than the state directories (V4).
+/// Returns the highest fencing token in the data position of any machine. A new term must exceed
+/// this token, so that old data cannot outrank future writes. Exceeding the stored term is not
+/// enough: the state directories may have been lost or recreated while the data survived (V4).
 Term ElectionEngine::highestToken() const
 {
     Term highest;
@@ -227,9 +231,8 @@ Term ElectionEngine::highestToken() const
             highest = std::max(highest, data->token);
     };
     consider(m_machine.service.data);
-    // A learner (a machine whose replica has not caught up yet) publishes 0 as the fencing token of
-    // its data. Include the real token too, because as master this machine would append to those
-    // data.
+    // A learner publishes its data position with token 0. Include its real token too, because this
+    // machine would append to those data if it became master.
     if (isLearner() && m_dataRead)
         consider(m_dataRead->position);
     for (const Peer &peer : m_peers.all())
@@ -262,10 +265,11 @@ void ElectionEngine::on(const ReplicationSeen &event)
     considerSetChange();
 }
 
-/// Returns the members that the voter set should have next. These are the configured members, but a
-/// machine stays a witness (it votes but cannot be elected) until it has every committed write
-/// (D4). If only two machines have data and the replica is lost, the replica becomes a witness
-/// again. The master can then commit without waiting for it.
+/// Returns the members that the voter set should have next. They are the configured members, with
+/// two exceptions under synchronous replication (D4):
+/// - A machine is only a witness until it has every committed write, so that it cannot be elected.
+/// - If the only replica is lost, its machine is demoted to a witness. The master can then commit
+///   alone.
 std::vector<Member> ElectionEngine::aimedMembers() const
 {
     std::vector<Member> members = *m_wanted.wanted;
@@ -273,8 +277,8 @@ std::vector<Member> ElectionEngine::aimedMembers() const
         return members;
     const auto copies = std::count_if(
         members.begin(), members.end(), [](const Member &member) { return !member.isWitness; });
-    // The master may commit without replicas only if the cluster has no standbys. A standby is not
-    // in the voter set, so changing that set cannot keep the standby from being elected.
+    // The master may commit alone only if the cluster has no standbys. A standby is outside the
+    // voter set, so it cannot be demoted to a witness and could be elected with stale data.
     const bool hasStandbys = m_wanted.others.size() + 1 > members.size();
     // The master itself may still be a witness if it was elected with --accept-loss.
     const Member *own = m_set->find(m_self.machine);
@@ -293,14 +297,15 @@ std::vector<Member> ElectionEngine::aimedMembers() const
     return members;
 }
 
-/// Whether this machine is master and no other machine can be elected. Once true, this stays true
-/// until this master changes the voter set, because no voter set from another master is in effect.
+/// Whether this machine is master and no other machine can be elected. Only this master can end
+/// that state, by changing the voter set, because no other master's voter set is in effect.
 bool ElectionEngine::isAlone() const
 {
     const auto &members = m_set->members();
-    // Standbys must not be electable either. If the voter set is marked as synchronous, the voters
-    // refuse to elect a standby while all other voters are witnesses. Without that mark, as under
-    // an earlier release, the cluster must have no standbys.
+    // Standbys must not be electable either. That is guaranteed in two cases:
+    // - The voter set is marked as synchronous. Voters then refuse a standby as long as all
+    //   voters except the master are witnesses.
+    // - The cluster has no standbys. This case covers earlier releases, which do not mark the set.
     return isLeading() && (m_set->isSynchronous() || m_wanted.others.size() + 1 == members.size())
         && std::all_of(members.begin(), members.end(), [this](const Member &member) {
                return member.isWitness || member.id == m_self.machine;

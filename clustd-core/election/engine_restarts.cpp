@@ -1,4 +1,4 @@
-// J6: planned restarts take one database server down at a time, the primary last.
+// Rolling restarts of the database servers: one server at a time, and the primary last (J6).
 
 #include "election/election_engine.h"
 
@@ -6,9 +6,9 @@
 
 namespace clustd::election {
 
-/// Records when a planned restart of the local database server becomes due, and when it begins. The
-/// restart begins when the flag SelfChanged::isRestartDue is cleared. Call this whenever that flag
-/// may have changed.
+/// Records when a planned restart of the local database server becomes due
+/// (SelfChanged::isRestartDue is set), and when it begins (the flag is cleared). Call this whenever
+/// that flag may have changed.
 void ElectionEngine::trackRestart(bool wasDue)
 {
     if (m_machine.isRestartDue && !wasDue) {
@@ -38,9 +38,9 @@ bool ElectionEngine::isServerDown() const
     return m_now >= m_restartDueSince + 2 * m_timing.failoverWithin;
 }
 
-/// Marks the planned restart as finished once the local database server replicates again. A replica
-/// that is running but not replicating may need the primary to restart with the new settings first.
-/// Its restart therefore counts as finished after a timeout.
+/// Marks the planned restart as finished once the local database server replicates again. If the
+/// server runs but does not replicate, the restart is marked as finished after a timeout. Such a
+/// replica may be unable to replicate until the primary has also restarted with the new settings.
 void ElectionEngine::trackRestart(const DataRead &read)
 {
     constexpr Duration kReplicationTimeout = std::chrono::seconds(30);
@@ -95,8 +95,9 @@ void ElectionEngine::assignRestartTurn()
     }
     if (turn || m_restartDueSince == kNever)
         return;
-    // Delay the primary's restart by failover_within if there are replicas. They must restart
-    // first, and their configuration may be reloaded a moment later than the primary's.
+    // If there are replicas, delay the primary's restart by failover_within. The replicas must
+    // restart first, but they may reload their configuration, and ask for their turn, a moment
+    // later than the primary.
     const bool hasReplicas = std::ranges::any_of(m_peers.all(),
         [this](const Peer &peer) { return hears(peer.id) && peer.membership.wantsSynchronous; });
     if (!hasReplicas || m_now >= m_restartDueSince + m_timing.failoverWithin)

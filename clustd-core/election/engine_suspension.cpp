@@ -13,10 +13,10 @@ using namespace std::chrono_literals;
 
 // ---- On the master
 
-/// Whether a master whose lease runs out may suspend its service instead of fencing it (U1). It may
-/// not while it campaigns for a higher term (M4). During such a campaign, voters acknowledge
-/// heartbeats of a term below their own. A majority of acknowledgements would then not prove that
-/// no other master was elected.
+/// Whether this master may suspend its service, instead of fencing it, when the lease runs out
+/// (U1). Suspension is forbidden while the master campaigns for a higher term (M4). During that
+/// campaign, voters acknowledge heartbeats even if they have seen a higher term. Their
+/// acknowledgements would therefore not prove that no other master was elected (U3).
 bool ElectionEngine::maySuspend() const
 {
     return m_machine.isSuspendable && m_mandate->phase == Phase::Active && !m_mandate->renewal;
@@ -49,9 +49,9 @@ void ElectionEngine::considerSuspension()
 }
 
 /// Tests whether the voters are reachable while the service is suspended (U2). The probe is a
-/// pre-vote, because answering one commits a voter to nothing. A heartbeat would renew the voter's
-/// promise to this master, and could block an election. The nonce is the time of sending, so that
-/// the answer gives the round-trip time.
+/// pre-vote, because a voter promises nothing by answering it. A heartbeat would renew the voter's
+/// promise to this master, and could block an election. The probe's nonce is its send time, from
+/// which the round-trip time is computed.
 void ElectionEngine::sendProbe()
 {
     Suspension &suspension = *m_mandate->suspension;
@@ -66,9 +66,9 @@ void ElectionEngine::sendProbe()
 void ElectionEngine::onProbeAnswered(const NodeId &voter, const PreVoteReply &reply)
 {
     if (reply.term > m_term)
-        return; // seeNumber() ends the suspension.
-    // Ignore slow answers. Over such a link, a heartbeat would renew the voter's promise but be
-    // acknowledged too late to resume the service.
+        return; // The voter has a higher term, so seeNumber() ends the suspension.
+    // Ignore slow answers. Over a slow link, a heartbeat would renew the voter's promise and block
+    // elections, but its acknowledgement would arrive too late to resume the service.
     const Instant sentAt{Duration(Duration::rep(reply.nonce))};
     if (sentAt > m_now || sentAt < m_now - m_timing.resumeRoundTripMax())
         return;
@@ -89,9 +89,9 @@ void ElectionEngine::onProbeAnswered(const NodeId &voter, const PreVoteReply &re
     sendHeartbeats();
 }
 
-/// Resumes the service once a majority has acknowledged a heartbeat of this master's term (U3). An
-/// election needs a majority with a higher term, and two majorities intersect, so no election has
-/// succeeded.
+/// Resumes the service once a majority has acknowledged a heartbeat of this master's term (U3).
+/// Those acknowledgements prove that no other master was elected. An election would have moved a
+/// majority to a higher term, and any two majorities share a voter.
 void ElectionEngine::considerResuming()
 {
     Lease &lease = m_mandate->lease;
@@ -111,19 +111,23 @@ void ElectionEngine::considerResuming()
         "a majority acknowledged term " + number(m_term) + " -> the service resumes after "
             + milliseconds(span));
     command(ServiceCommand::Kind::Resume, "a majority answers again");
-    // Send the next heartbeat at once. The voters that have not acknowledged a heartbeat yet have
-    // timed out, or soon will.
+    // Send the next heartbeat at once. Voters that missed the last heartbeat may be about to start
+    // an election, because their timeout has expired or soon will.
     m_tickAt = m_now;
 }
 
 // ---- On the other machines
 
-/// Returns the deadline for winning an election whose pre-vote was sent at the given time (U5). The
-/// deadline keeps a candidate from winning after a suspended master has resumed. The voters may
-/// have read their data positions while that master was committing, so those positions would be
-/// stale (D2). The voters that let the master resume refuse other candidates for one promise
-/// duration after its heartbeat. That heartbeat was sent at most a quarter of a lease before the
-/// pre-vote.
+/// Returns the deadline by which a candidate must win, given the time of its pre-vote (U5).
+///
+/// The deadline prevents the loss of commits when a suspended master resumes during the campaign.
+/// That master could commit writes after the voters have read their data positions (D2), and the
+/// candidate could then win without those writes.
+///
+/// To resume, a master needs a majority to acknowledge a heartbeat within a quarter of a lease. If
+/// it resumes after the pre-vote, that heartbeat was therefore sent at most a quarter of a lease
+/// before the pre-vote. The majority refuses other candidates for one promise duration after the
+/// heartbeat, and the deadline comes before those promises expire.
 Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
 {
     if (!isSynchronous())
@@ -131,13 +135,15 @@ Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
     const Duration promise = m_commitment.promise > 0ms
         ? std::min(m_commitment.promise, m_timing.promise)
         : m_timing.promise;
-    // The previous master's lease is at most the promise duration minus the clock error.
+    // Subtract a quarter of a lease and the clock error from the promise duration. The previous
+    // master's lease is not known here, but is at most the promise minus the clock error.
     return preVoteAt + promise * (75 - 2 * kClockErrorPercent) / 100;
 }
 
 /// Whether this machine has lost contact with the master and with a majority at the same time (U6).
-/// If so, the whole network has probably failed. If only the master had failed, the other followers
-/// would be heard, because they send a status as soon as a heartbeat is late (V7).
+/// If so, the whole network has probably failed. If only the master had failed, this machine would
+/// still receive messages from the other followers, which send their status as soon as a heartbeat
+/// is late (V7).
 bool ElectionEngine::isIsolated() const
 {
     if (!m_lastMaster || !m_set || m_now < m_masterHeardAt + m_timing.promise * 2 / 3

@@ -6,8 +6,9 @@
 #include <optional>
 #include <string>
 
-/// Decides whether a master can hand over, and to which machine (M5). All election modes share
-/// these functions, and differ only in how long a silent machine counts as reachable.
+/// Decides whether a master can hand over, and to which machine (M5). All election modes use these
+/// functions. The modes differ only in the argument `reach`: how long a machine is considered
+/// reachable after its last message.
 namespace clustd::election {
 
 /// Checks whether this machine can begin the requested handover of the master role. Returns the
@@ -16,8 +17,9 @@ namespace clustd::election {
 [[nodiscard]] std::string mandateRefusal(
     const HandOverAsked &asked, const Situation &here, const NodeId &self, bool isPaused);
 
-/// Whether a master that steps down asks another machine to succeed it. It always does, except when
-/// clustd is stopped while the cluster is paused: that is not a request for a switchover (C4).
+/// Whether a master that steps down asks another machine to succeed it. The only case in which it
+/// does not is a shutdown of clustd while the cluster is paused. During a pause, only an explicit
+/// switchover may move the master (C4).
 [[nodiscard]] constexpr bool callsSuccessor(HandOverReason reason, bool isPaused)
 {
     return !isPaused || reason != HandOverReason::Shutdown;

@@ -7,16 +7,17 @@
 
 namespace clustd::election {
 
-/// Estimates the lease of a master that runs an earlier release of clustd, which does not send its
-/// timing settings (T3). A voter needs the estimate because its promise not to vote for another
-/// machine must outlast that lease. By default the lease is six heartbeat intervals, so this class
-/// measures the interval.
+/// Estimates the master's lease duration from the interval between its heartbeats. By default, the
+/// lease is six intervals long. The estimate is needed when the master runs an earlier release,
+/// which does not send its timing settings (T3). A voter's promise must still outlast that master's
+/// lease.
 class HeartbeatPace
 {
 public:
-    /// Records the arrival of a heartbeat, and returns how long this voter must promise not to vote
-    /// for another machine. The result is the locally configured duration, doubled until it covers
-    /// the master's estimated lease. Such coarse steps avoid a disk write for each bit of jitter.
+    /// Records the arrival of a heartbeat, and returns the duration of the promise that this voter
+    /// must give. The result is the locally configured promise, doubled until it covers the
+    /// master's estimated lease. The duration is stored on disk, so these coarse steps keep jitter
+    /// from causing disk writes.
     [[nodiscard]] Duration promiseAfter(
         const NodeIncarnation &master, std::uint64_t seq, Instant now, const Timing &own)
     {

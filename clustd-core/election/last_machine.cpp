@@ -10,9 +10,8 @@ bool isLastMachine(const View &view, const NodeId &self, bool isListedAlone)
 {
     if (mutated(Mutation::LastByFile))
         return isListedAlone;
-    // Check the previous voter set as well as the current one. Even a set with one member can be in
-    // the middle of a change, for example while the cluster's identifying number is being
-    // committed.
+    // Check the previous voter set as well as the current one. Even a cluster of one machine can be
+    // changing its voter set, for example to record the cluster's identity.
     const auto isOnlySelf = [&self](const SharedVoterSet &set) {
         return set && set->size() == 1 && set->contains(self);
     };

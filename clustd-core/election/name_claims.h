@@ -10,8 +10,8 @@
 namespace clustd::election {
 
 /// The machine names that the master has reserved for joining hosts, so that two hosts cannot join
-/// under one name (J3). A reservation covers the time until the configuration lists the new
-/// machine. Names are compared without regard to case, as host names are.
+/// under one name (J3). A reservation protects the name until the configuration lists the new
+/// machine. Names are case-insensitive, like host names.
 class NameClaims
 {
 public:
@@ -20,12 +20,12 @@ public:
     static constexpr Duration kLifetime = std::chrono::minutes(5);
 
     /// Reserves a machine name for the joining host at the given address.
-    /// @return nothing on success. If another host has already reserved the name, that host's
-    /// address.
+    /// @return nothing on success, or the address of another host that has already reserved the
+    /// name
     [[nodiscard]] std::optional<std::string> claim(
         const std::string &name, const std::string &address, Instant now);
-    /// Records that the joining host that reserved this name is about to write its configuration
-    /// file, and which role it will have.
+    /// Records the role of the joining host that reserved @p name. Call this when the host is about
+    /// to write its configuration file.
     void commit(const std::string &name, MachineRole role);
     /// Frees the name and the reserved role of a machine that leaves the cluster.
     void release(const std::string &name);

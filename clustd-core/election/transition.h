@@ -9,9 +9,11 @@
 namespace clustd::election {
 
 /// Tracks a change of the election method, such as from quorum to etcd (T4). A machine that still
-/// uses the previous method may be master, so this machine neither votes nor serves until the
-/// others have switched too. After a quorum election a majority is enough, because the rest cannot
-/// elect a master. Otherwise all machines must switch.
+/// uses the previous method could be master. This machine therefore neither votes nor runs the
+/// service until enough other machines have switched too:
+/// - If the previous method was quorum, a majority is enough, because the rest cannot elect a
+///   master.
+/// - For any other previous method, all machines must switch.
 class Transition
 {
 public:
@@ -25,8 +27,8 @@ public:
     void noteHere(const NodeId &id);
     /// Records that machine @p id may have returned to the previous election method.
     void noteGone(const NodeId &id);
-    /// Ends the transition. Call this once a master has been elected by the current method, because
-    /// the machines that elected it have already waited.
+    /// Ends the transition. Call this once the new method has elected a master. The machines that
+    /// elected that master have already completed their own transition.
     void end() { m_previousMethod.clear(); }
     /// Stops waiting for the given machines to switch to the new election method, because an
     /// operator has declared them permanently gone.
