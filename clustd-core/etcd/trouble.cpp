@@ -23,8 +23,10 @@ bool isForServersOnly(const QSslCertificate &certificate)
     return x509 != nullptr && (X509_get_extended_key_usage(x509) & XKU_SSL_CLIENT) == 0;
 }
 
-/// Suggests a remedy for an error from etcd. Its JSON gateway is itself a gRPC client of the etcd
-/// server, and answers in plain text when it rejects a request without forwarding it.
+/// Suggests a remedy for an error from etcd. Requests go through etcd's JSON gateway, which
+/// forwards them to the etcd server as a gRPC client.
+/// @param isPlainText true if the reply is not JSON, which means that the gateway rejected the
+/// request without forwarding it
 QString remedyFor(int code, const QNetworkReply &reply, bool isPlainText)
 {
     const int status = reply.attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();

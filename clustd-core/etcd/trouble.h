@@ -13,7 +13,7 @@ namespace clustd::etcd {
 /// The gRPC status codes that etcd's JSON gateway passes on.
 enum Code : int {
     /// etcd also returns this code for a wrong user name or password, and for an authentication
-    /// token that was issued before its users changed.
+    /// token that a change to etcd's user accounts has invalidated.
     kInvalidArgument = 3,
     kPermissionDenied = 7,
     kResourceExhausted = 8,
@@ -31,8 +31,9 @@ struct Trouble
     QString remedy; ///< What the operator of etcd can do. Empty if no remedy is known.
 };
 
-/// Extracts the error from etcd's JSON @p answer, or returns nothing if there is none. Streaming
-/// calls nest the error one level deeper, and its field names differ between etcd releases.
+/// Extracts the error from etcd's JSON @p answer, or returns nothing if there is none. In streaming
+/// calls, the error is nested one level deeper. The error's field names differ between etcd
+/// releases.
 [[nodiscard]] std::optional<Trouble> errorInAnswer(const QJsonObject &answer);
 
 /// Returns the error of a finished HTTP request to etcd, or nothing if the request succeeded.
