@@ -22,9 +22,10 @@ void Link::watchProgress(std::shared_ptr<LossMeter> loss)
     markAsControlTraffic(socketDescriptor());
 }
 
-/// Checks whether the network still delivers data to the peer. It is called before each write. The
-/// peer's kernel acknowledges data even while the peer's process is stalled. A write that is still
-/// unacknowledged at the next check has therefore been lost in the network.
+/// Checks whether the network still delivers data to the peer. Link calls this before sending a
+/// message. If data are outstanding and TCP has acknowledged nothing since the previous check, the
+/// network is dropping packets. A stalled peer process is not the cause, because its kernel would
+/// still acknowledge the data.
 void Link::checkProgress()
 {
     const Instant now = m_clock.now();

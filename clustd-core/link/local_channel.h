@@ -13,8 +13,9 @@ QT_END_NAMESPACE
 
 namespace clustd::link {
 
-/// The address of a Unix socket whose path may have any length. The kernel accepts only 107 bytes,
-/// so the socket is addressed through a descriptor of its directory in /proc/self/fd.
+/// The address of a Unix socket whose path may have any length. The kernel limits socket paths to
+/// 107 bytes. This class therefore opens the socket's directory, and uses the short path
+/// /proc/self/fd/<descriptor>/<name>.
 class LocalAddress
 {
 public:

@@ -8,8 +8,9 @@
 
 namespace clustd::link {
 
-/// The fraction of TCP segments to one machine that had to be retransmitted in the last 30 to 60 s.
-/// The meter outlives the links to that machine, because a lossy link is often replaced.
+/// Measures the fraction of TCP segments to one machine that were retransmitted in the last 30 to
+/// 60 s. One meter is shared by successive links to that machine, because a lossy link is often
+/// replaced.
 /// Thread: any, but only one at a time.
 class LossMeter
 {

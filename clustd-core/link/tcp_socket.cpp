@@ -10,7 +10,7 @@
 #include <net/if.h>
 
 #include <linux/sockios.h>
-#include <linux/tcp.h> // glibc's tcp_info ends before the counter
+#include <linux/tcp.h> // glibc's tcp_info lacks the newer counters.
 #include <netinet/in.h>
 #include <netinet/ip.h>
 #include <sys/ioctl.h>
@@ -20,8 +20,9 @@ namespace clustd::link {
 
 void limitSegments(qintptr socket)
 {
-    // TCP_MAXSEG limits both directions: the announced value binds the peer, which may be an older
-    // release, and the local kernel applies it to outgoing segments.
+    // Setting TCP_MAXSEG on one end limits both directions. The local kernel applies the limit to
+    // outgoing segments, and announces it to the peer's kernel. The limit therefore also applies to
+    // a peer that runs an earlier release.
     if (setsockopt(
             static_cast<int>(socket), IPPROTO_TCP, TCP_MAXSEG, &kSegmentMax, sizeof kSegmentMax)
         != 0)
@@ -64,8 +65,8 @@ void markAsControlTraffic(qintptr socket)
     // IPv4 socket, the IPv6 option has no effect.
     set(IPPROTO_IP, IP_TOS, IPTOS_CLASS_CS6);
     set(IPPROTO_IPV6, IPV6_TCLASS, IPTOS_CLASS_CS6);
-    // TC_PRIO_INTERACTIVE is the highest priority that needs no privileges. Set it last, because
-    // IP_TOS overwrites it.
+    // TC_PRIO_INTERACTIVE is the highest priority that needs no privileges. Set SO_PRIORITY last,
+    // because setting IP_TOS overwrites it.
     constexpr int kInteractive = 6;
     set(SOL_SOCKET, SO_PRIORITY, kInteractive);
 }

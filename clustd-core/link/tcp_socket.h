@@ -7,9 +7,9 @@
 namespace clustd::link {
 
 /// The maximum TCP segment size of a link in bytes, in both directions. With headers, a packet then
-/// has 576 bytes, which every network path must carry (RFC 791). Links therefore work through
-/// tunnels that silently drop larger packets, as many do when ICMP is filtered. The small segments
-/// cost 8 ms of CPU time per MB, and nothing for a message of typical size.
+/// has 576 bytes, which every network path must carry (RFC 791). Links therefore work even where
+/// path MTU discovery fails, as in tunnels with ICMP filtered. The small segments cost 8 ms of CPU
+/// time per MB, and nothing extra for a message of typical size.
 inline constexpr int kSegmentMax = 536;
 
 /// Limits the segment size to kSegmentMax. Call this before @p socket connects, or on a listening
