@@ -77,8 +77,9 @@ void Mesh::Private::redial(Target &target, const Peer &peer)
             std::move(settings.credentials[peer.keyIndex]), settings.ready, settings.liveness, {}},
         this, clock, this);
     watch(attempt, nullptr);
-    // If the peer refuses the connection, the network works again, so stop these rapid attempts.
-    // The regular dialer then reports the refusal and retries with back-off.
+    // Stop the rapid reconnection attempts if the peer refuses one, because a refusal shows that
+    // the network works again. The regular dialer then reports the refusal and retries with
+    // back-off.
     connect(
         attempt, &Link::lost, target.dialer.get(), [&target](const link::Disconnection &ending) {
             if (ending.isRefusal())
