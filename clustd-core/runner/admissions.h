@@ -21,8 +21,9 @@ inline constexpr const char *kJoinKeyName = "join-key";
 inline constexpr const char *kAdmissionsName = "admissions";
 /// The file in which `clustd leave` stores the signed message that this machine has left.
 inline constexpr const char *kDepartureName = "departure";
-/// The file in which `clustd invite` stores additional lines for joining machines. A joining
-/// machine receives them, authenticated, together with the configuration.
+/// The file in which `clustd invite` stores information for joining machines, such as the
+/// database's access rules (provisioning::JoinNotes). A joining machine receives this information
+/// in the signed join reply, together with the configuration.
 inline constexpr const char *kJoinNotesName = "join-notes";
 
 /// A signed message that adds, changes or removes one machine's entry in `cluster.machines`.
@@ -34,7 +35,8 @@ struct Admission
     QString line;
 };
 
-/// The signing key that the root users of all machines in a cluster share.
+/// The key that signs joins and departures. All machines of a cluster have the same key, and only
+/// root can read it.
 class JoinKey
 {
 public:
@@ -84,14 +86,14 @@ private:
     QMap<QString, Admission> m_admissionsByMachineId; ///< Keyed by the machine id in lower case.
 };
 
-/// Marks a line in the answer to a joining machine. The line is a join or departure that the
-/// inviting machine has received, but not yet applied to its configuration file. The joining
-/// machine needs the line's sequence number, because it must sign a higher one.
+/// In the reply to a joining machine, this prefix marks an admission that the inviting machine has
+/// received but not yet applied to its configuration file. The joining machine needs the sequence
+/// number of that admission, because its own admission must have a higher number.
 inline constexpr QLatin1StringView kPendingAdmissionPrefix("pending: ");
 
-/// Returns the line that carries a joining machine's nonce in the signed answer, so that the answer
-/// cannot be replayed to another machine. The nonce is hex-encoded, so that the daemon cannot use
-/// it to inject further lines.
+/// Formats a joining machine's nonce as a line of the signed join reply. The nonce prevents the
+/// reply from being replayed to another machine. It is hex-encoded, so that a compromised daemon
+/// cannot inject further lines through it.
 [[nodiscard]] QString nonceLine(const QString &nonce);
 
 /// Returns the trimmed content of a small file in the state directory; empty if it cannot be read.

@@ -37,9 +37,9 @@ void writeValues(QDataStream &out, const yaml::YamlNode &node)
 }
 
 /// Returns a fingerprint of all configuration keys and values except `cluster.machines`. Comments
-/// and layout do not affect it. The file may contain passwords, so the fingerprint is a MAC whose
-/// key is derived from the cluster secret. Without the secret, nobody can use it to test password
-/// guesses. Returns an empty string if there is no such key.
+/// and layout do not affect it. The fingerprint is a MAC, keyed from the cluster secret, because a
+/// plain hash would allow offline guessing of the passwords in the file. Returns an empty string if
+/// no key can be derived from the secret.
 QString fingerprintOf(const config::Loaded &loaded)
 {
     const config::Cluster &cluster = loaded.config->cluster;

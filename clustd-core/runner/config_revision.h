@@ -4,11 +4,11 @@
 #include "runner/messages.h"
 
 /// Records when this machine's configuration last changed, and whether `clustd apply` changed it.
-/// The machines compare these records to find one that has missed an apply (node/missed_apply.h).
+/// The machines compare these records to detect a machine that has missed a `clustd apply`
+/// (node/missed_apply.h).
 ///
 /// Thread: any; the functions block.
-/// Errors: a failed write is not returned. Its only effect is that a missed apply may raise no
-/// alarm.
+/// Errors: write errors are not returned. At worst, a missed `clustd apply` then raises no alarm.
 namespace clustd::runner {
 
 /// The file, in the state directory, that says when and how the configuration last changed.
@@ -22,13 +22,13 @@ QByteArray recordApply(const config::Loaded &loaded);
 /// Restores the revision file to the previous content that recordApply() returned.
 void undoApplyRecord(const config::Loaded &loaded, const QByteArray &previous);
 
-/// Returns true if the content of a revision file, as recordApply() returns it, describes the given
-/// configuration. `loaded.config` must be set.
+/// Whether @p record describes the configuration in @p loaded. `loaded.config` must be set.
+/// @param record the content of a revision file, as recordApply() returns it
 [[nodiscard]] bool isRecordOf(const QByteArray &record, const config::Loaded &loaded);
 
-/// Returns when and how the configuration last changed. If the configuration differs from the one
-/// in the revision file, the file is first updated to say that it was edited just now, without
-/// `clustd apply`. `loaded.config` must be set.
+/// Returns when and how the configuration last changed. If the revision file describes a different
+/// configuration, someone has edited the configuration without `clustd apply`. The function then
+/// first records that edit, with the current time. `loaded.config` must be set.
 [[nodiscard]] ConfigRevision updateRevision(const config::Loaded &loaded);
 
 } // namespace clustd::runner

@@ -12,21 +12,19 @@
 
 namespace clustd::runner {
 
-/// The runner's connection to the guard, the process that fences the service when the lease runs
-/// out. This class pings the guard regularly, because a stopped or hung guard keeps its pipe open
-/// but would not fence in time.
+/// The runner's connection to the guard. This class pings the guard regularly, because a stopped or
+/// hung guard keeps its pipe open but would not fence in time.
 /// Thread: the runner's main thread. Owner: the runner, as a plain member; outlives the services.
 class GuardPort final : public QObject
 {
     Q_OBJECT
 public:
-    /// @param fence the time allowed for fencing (D in docs/RULES.md). The constructor sends it and
-    /// the incarnation to the guard.
+    /// Sends @p incarnation and @p fence to the guard.
+    /// @param fence the time allowed for fencing (`timing.fence`)
     GuardPort(guard::GuardClient client, Incarnation incarnation, Duration fence);
 
-    /// Sends the guard the fence plan: the steps that stop the service by force. No driver may
-    /// start before the guard has confirmed the plan (rule G1). The answer arrives as planHeld() or
-    /// planRefused().
+    /// Sends the fence plan to the guard. No driver may start before the guard has confirmed the
+    /// plan (rule G1). The answer arrives as planHeld() or planRefused().
     void givePlan(Term token, Instant deadline, const guard::FencePlan &plan);
     /// Sends the new deadline of the lease to the guard (rule G2). For the same fencing token, the
     /// deadline must never move earlier.
@@ -63,7 +61,7 @@ private:
 
     guard::GuardClient m_client;
     QSocketNotifier m_notifier;
-    /// The time allowed for fencing the service (D in docs/RULES.md).
+    /// The time allowed for fencing the service (`timing.fence`).
     const Duration m_fence;
     /// The interval between pings, which is also the time that the guard has to answer.
     const std::chrono::milliseconds m_askInterval;

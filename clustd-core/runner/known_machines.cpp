@@ -23,9 +23,10 @@ std::optional<drivers::Topology> KnownMachines::confirm(drivers::Topology report
             [](const QString &name) { return isName(name); });
     if (!areNamesValid || reported.machines.size() > m_machineCountMax)
         return std::nullopt;
-    // Check the reported master by its address, because the configuration need not list the ids of
-    // the other machines. Accept this machine's own address only together with its own id.
-    // Otherwise a compromised daemon could listen there and pose as the master.
+    // Identify the reported master by its address, because the configuration need not list the ids
+    // of the other machines. If the address is this machine's own, the id must be this machine's
+    // too. Otherwise a compromised daemon could listen on the local address and pose as a remote
+    // master.
     const bool isKnown = reported.master == m_ownMachineId ? reported.host == m_ownHost
                                                            : m_peerHosts.contains(reported.host);
     if (reported.host.isEmpty() || !isKnown) {

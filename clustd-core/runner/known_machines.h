@@ -9,9 +9,9 @@
 
 namespace clustd::runner {
 
-/// Validates the replication topology that the daemon reports against the machines in the
-/// configuration. This prevents a compromised daemon from choosing the host from which a database
-/// is copied. Thread: any single thread.
+/// Checks the replication topology that the daemon reports: its master must be a machine in the
+/// configuration. Without this check, a compromised daemon could make the database replicate from
+/// an arbitrary host. Thread: any single thread.
 class KnownMachines
 {
 public:
@@ -26,8 +26,8 @@ private:
     QString m_ownMachineId;
     QString m_ownHost;
     QStringList m_peerHosts; ///< The host addresses of the other machines.
-    /// The largest number of machines that any loaded configuration has listed. The maximum is kept
-    /// because the daemon still reports a departed machine until it has reloaded too.
+    /// The largest number of machines in any configuration loaded so far. The value never shrinks,
+    /// because the daemon reloads after the runner, and reports a departed machine until then.
     qsizetype m_machineCountMax = 1;
 };
 

@@ -12,8 +12,8 @@ void ServiceControl::suspend(Term token)
 {
     if (m_token != token)
         return;
-    // If the service is still suspended, the lease ran out again before it was thawed. Cancel the
-    // resumption and extend the suspension.
+    // An existing suspension means that the lease ran out again while the service was about to be
+    // thawed. Cancel the thaw and extend the suspension.
     if (m_suspended) {
         m_suspended->isResuming = false;
         m_suspended->deadline = m_clock.now() + m_config.timing.suspension + m_config.timing.lease;
@@ -22,8 +22,8 @@ void ServiceControl::suspend(Term token)
         return;
     }
     const auto control = std::make_shared<Suspension>();
-    // Give the guard a deadline one lease later than the suspension limit. The daemon then normally
-    // ends the suspension, and the guard acts only if the daemon fails to.
+    // Set the guard's deadline one lease duration after the end of `timing.suspension`. This margin
+    // lets the daemon end the suspension first. The guard acts only if the daemon fails to.
     m_suspended = {control, m_clock.now() + m_config.timing.suspension + m_config.timing.lease};
     const auto reportFrozen = [this, control] {
         QMetaObject::invokeMethod(
