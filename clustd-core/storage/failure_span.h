@@ -9,8 +9,8 @@ inline constexpr std::chrono::hours kLongestFailureSpan{24};
 /// The number of failures at which failureSpan() reaches its maximum.
 inline constexpr int kFailuresMost = 6;
 
-/// How long failback to a machine is delayed after the service has failed there @p count times
-/// (R6): 1 minute, 5 minutes, 25 minutes and so on, up to a day.
+/// How long a failback to a machine is delayed after the service has failed on that machine
+/// @p count times (R6). The delay is 1 minute, 5 minutes, 25 minutes and so on, up to a day.
 [[nodiscard]] constexpr std::chrono::seconds failureSpan(int count)
 {
     std::chrono::seconds span{count > 0 ? 60 : 0};

@@ -32,8 +32,8 @@ using MachineNames = std::vector<MachineName>;
 [[nodiscard]] QByteArray formatNames(const MachineNames &names);
 [[nodiscard]] MachineNames parseNames(const QByteArray &text);
 
-/// Merges two lists of machines. The result is the present list, followed by each machine of the
-/// earlier list whose id is not in the present list.
+/// Merges two lists of machines. Returns @p present, followed by the machines of @p before whose
+/// ids are not in @p present.
 [[nodiscard]] MachineNames withEarlier(MachineNames present, const MachineNames &before);
 
 /// Returns the stored election state with each old machine id replaced by the machine's current id.
