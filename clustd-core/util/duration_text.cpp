@@ -59,7 +59,8 @@ Meaning meaningOf(QStringView text, Duration span, const Unitless &unitless)
 
 QString durationText(Duration span)
 {
-    // Round before choosing the unit, so that parsing and printing the result gives the same text.
+    // Round before choosing the unit. Otherwise 1.0000001 s would print as "1000ms", but as "1s"
+    // after that text is parsed and printed again.
     span = std::chrono::round<std::chrono::microseconds>(span);
     for (auto unit = kUnits.rbegin(); unit != kUnits.rend(); ++unit) {
         if (span >= unit->span && span % unit->span == Duration::zero())

@@ -9,17 +9,18 @@
 namespace clustd {
 
 /// Parses a duration such as "200ms", "2s", "1.5m" or "2h". A bare number means milliseconds. The
-/// result is in whole nanoseconds, from 0 to 10000 hours.
-/// Errors: Config, quoting the text and the accepted forms; `where` is left empty.
+/// result has nanosecond resolution, and ranges from 0 to 10000 hours.
+/// Errors: ErrorCode::Config. The message quotes @p text and lists the accepted forms. The error's
+/// `where` is empty.
 [[nodiscard]] Result<Duration> parseDuration(QStringView text);
 
-/// Plausibility limits for a duration without a unit. clustd reads it as milliseconds, but users
+/// Thresholds for detecting a forgotten unit. clustd reads a bare number as milliseconds, but users
 /// often mean seconds, as in most other programs.
 struct Unitless
 {
-    /// A number without a unit is certainly a mistake if it gives a shorter duration than this.
+    /// A bare number below this duration is certainly a mistake (Meaning::Impossible).
     Duration least = std::chrono::milliseconds(100);
-    /// A number without a unit certainly means milliseconds if it gives at least this duration.
+    /// A bare number of at least this duration certainly means milliseconds (Meaning::Clear).
     Duration clear = std::chrono::seconds(1);
 };
 enum class Meaning { Clear, Doubtful, Impossible };

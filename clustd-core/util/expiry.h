@@ -7,8 +7,8 @@
 namespace clustd {
 
 /// Whether a credential has expired or expires within two weeks. A credential with a lifetime under
-/// three days is assumed to be renewed automatically. For such a credential, the result is true
-/// only from the last quarter of its lifetime on.
+/// three days is assumed to be renewed automatically. For such a credential, the warning period is
+/// the last quarter of its lifetime instead of two weeks.
 /// @param begin, end the period in which the credential is valid
 [[nodiscard]] bool endsSoon(const QDateTime &begin, const QDateTime &end, const QDateTime &now);
 

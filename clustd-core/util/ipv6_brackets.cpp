@@ -8,8 +8,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// The minimum number of digits after the last colon for them to be read as a port. A shorter group
-/// is read as part of the IPv6 address.
+/// In an IPv6 address without brackets, the digits after the last colon are ambiguous. They are
+/// read as a port if there are at least this many, or if they equal the default port.
 constexpr qsizetype kPortDigitsMin = 3;
 
 bool isIpv6(const QString &text)

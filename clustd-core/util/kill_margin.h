@@ -6,9 +6,9 @@
 
 namespace clustd {
 
-/// Returns how long before the lease expires a service is killed if an attempt to suspend it has
-/// not succeeded (G9). The margin can be short because a suspendable service needs no stop command:
-/// SIGKILL and the removal of its virtual IPs are enough.
+/// Returns the time reserved at the end of the lease for killing a service that could not be
+/// suspended in time (G9). The margin can be short because a suspendable service needs no stop
+/// command: SIGKILL and the removal of its virtual IPs are enough.
 /// @param fence the time reserved for ordinary fencing (`timing.fence`)
 [[nodiscard]] constexpr Duration killMargin(Duration fence)
 {

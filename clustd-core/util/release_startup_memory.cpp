@@ -11,8 +11,9 @@
 namespace clustd {
 namespace {
 
-/// Drops the pages of read-only segments, which the kernel can reload from the file. Relocated data
-/// are safe: they are in a writable segment, even if the loader made them read-only afterwards.
+/// Drops the pages of read-only segments, which the kernel can reload from the file. Pages that the
+/// loader has relocated could not be reloaded, but they are never dropped. Their segment is flagged
+/// as writable, even if the loader has write-protected it since (RELRO).
 int releaseReadOnlySegments(dl_phdr_info *object, std::size_t, void *keep)
 {
     const std::string_view name = object->dlpi_name; // The name is empty for the executable itself.
