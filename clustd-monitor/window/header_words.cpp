@@ -110,8 +110,8 @@ QStringList sublineParts(const Cluster &cluster, const QPalette &colors)
         parts << HeaderView::tr("failover within %1").arg(spanWords(status.failoverWithinMs));
     if (!status.election.isEmpty() && status.election != u"naive")
         parts << electionWord(status.election);
-    // Show the reason why there is no master only if the cluster has a quorum. Without a quorum,
-    // the voter counts in the header already explain it.
+    // Explain why there is no master only if the cluster has a quorum. Without a quorum, the
+    // voter counts in the header already show the reason.
     if (!status.master && !status.why.isEmpty() && control::hasQuorum(status))
         parts.prepend(escaped(status.why));
     for (QString &part : parts)
