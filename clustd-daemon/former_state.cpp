@@ -101,7 +101,7 @@ QString formerStateFolder(const config::Config &config)
         = readTrustedFile(stateDirPointerPath(config), kPathMax).value_or(QByteArray());
     for (const QString &folder : QStringList{QFile::decodeName(recorded), unitStateDirectory()}
             + config::defaultStateDirectories(config)) {
-        if (!folder.isEmpty() && config::isStateFolderOf(config, folder)
+        if (!folder.isEmpty() && config::isThisMachinesStateDirectory(config, folder)
             && (QFileInfo::exists(folder + u'/' + kVoteFileName)
                 || (hasRunIn(folder) && !hasRunIn(config.stateDir))))
             return folder;

@@ -6,8 +6,8 @@
 namespace clustd::config {
 
 AntiAffinity::AntiAffinity(QString ownInstance, QMap<QString, AntiAffinitySettings> files)
-    : m_ownInstance(std::move(ownInstance))
-    , m_filesByInstance(std::move(files))
+    : m_thisInstanceName(std::move(ownInstance))
+    , m_settingsByInstance(std::move(files))
 {
 }
 
@@ -15,7 +15,7 @@ bool AntiAffinity::avoidsTransitively(const QString &from, const QString &to) co
 {
     QStringList seen{from};
     for (qsizetype i = 0; i < seen.size(); ++i) {
-        for (const QString &next : m_filesByInstance.value(seen[i]).avoid) {
+        for (const QString &next : m_settingsByInstance.value(seen[i]).avoidedInstances) {
             if (next == to)
                 return true;
             if (!seen.contains(next))
@@ -27,27 +27,30 @@ bool AntiAffinity::avoidsTransitively(const QString &from, const QString &to) co
 
 QStringList AntiAffinity::avoidedInstances() const
 {
-    QStringList names = m_filesByInstance.value(m_ownInstance).avoid;
+    QStringList names = m_settingsByInstance.value(m_thisInstanceName).avoidedInstances;
     // If the `avoid` settings form a cycle, every instance in the cycle avoids all the others,
     // including those that it does not name directly.
-    for (auto file = m_filesByInstance.keyBegin(); file != m_filesByInstance.keyEnd(); ++file) {
+    for (auto file = m_settingsByInstance.keyBegin(); file != m_settingsByInstance.keyEnd();
+         ++file) {
         const QString &other = *file;
-        if (avoidsTransitively(m_ownInstance, other) && avoidsTransitively(other, m_ownInstance))
+        if (avoidsTransitively(m_thisInstanceName, other)
+            && avoidsTransitively(other, m_thisInstanceName))
             names += other;
     }
-    names.removeAll(m_ownInstance);
+    names.removeAll(m_thisInstanceName);
     names.removeDuplicates();
     return names;
 }
 
-QStringList AntiAffinity::givesWayTo() const
+QStringList AntiAffinity::higherPriorityInstances() const
 {
     const auto rank = [this](const QString &name) {
-        return std::pair(m_filesByInstance.value(name).hasFailback, name);
+        return std::pair(m_settingsByInstance.value(name).isFailbackEnabled, name);
     };
     QStringList names = avoidedInstances();
     names.removeIf([&](const QString &other) {
-        return avoidsTransitively(other, m_ownInstance) && rank(m_ownInstance) < rank(other);
+        return avoidsTransitively(other, m_thisInstanceName)
+            && rank(m_thisInstanceName) < rank(other);
     });
     return names;
 }

@@ -9,10 +9,10 @@ namespace clustd::config {
 /// The anti-affinity settings from the configuration file of one instance.
 struct AntiAffinitySettings
 {
-    QStringList avoid; ///< The instances named in `cluster.avoid`.
+    QStringList avoidedInstances; ///< The instances named in `cluster.avoid`.
     /// True if the instance sets `failback`, which allows a healthy master to hand over to another
     /// machine.
-    bool hasFailback = false;
+    bool isFailbackEnabled = false;
 };
 
 /// Resolves the conflict that arises when two instances avoid each other (`cluster.avoid`) but have
@@ -32,14 +32,14 @@ public:
     [[nodiscard]] QStringList avoidedInstances() const;
     /// The subset of avoidedInstances() that takes precedence over this instance. If such an
     /// instance has its master on the same machine, this instance switches over.
-    [[nodiscard]] QStringList givesWayTo() const;
+    [[nodiscard]] QStringList higherPriorityInstances() const;
 
 private:
     /// Whether instance @p from avoids instance @p to, directly or through a chain of others.
     [[nodiscard]] bool avoidsTransitively(const QString &from, const QString &to) const;
 
-    QString m_ownInstance;
-    QMap<QString, AntiAffinitySettings> m_filesByInstance;
+    QString m_thisInstanceName;
+    QMap<QString, AntiAffinitySettings> m_settingsByInstance;
 };
 
 } // namespace clustd::config

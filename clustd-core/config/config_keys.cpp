@@ -10,62 +10,62 @@ using namespace Qt::Literals::StringLiterals;
 using election::MachineRole;
 using election::Timing;
 
-QString text(const QString &value)
+QString formatSettingValue(const QString &value)
 {
     return value.isEmpty() ? u"none"_s : value;
 }
 
-QString text(const QStringList &values)
+QString formatSettingValue(const QStringList &values)
 {
-    return text(values.join(u", "_s));
+    return formatSettingValue(values.join(u", "_s));
 }
 
-QString text(const QUrl &value)
+QString formatSettingValue(const QUrl &value)
 {
     return value.toString();
 }
 
-QString text(const NodeId &value)
+QString formatSettingValue(const NodeId &value)
 {
     return QString::fromStdString(value.value());
 }
 
-QString text(std::uint16_t value)
+QString formatSettingValue(std::uint16_t value)
 {
     return QString::number(value);
 }
 
-QString text(std::int64_t value)
+QString formatSettingValue(std::int64_t value)
 {
     return QString::number(value);
 }
 
-QString text(Duration value)
+QString formatSettingValue(Duration value)
 {
     return durationText(value);
 }
 
-QString text(const std::optional<Duration> &value)
+QString formatSettingValue(const std::optional<Duration> &value)
 {
     return value ? durationText(*value) : u"never"_s;
 }
 
-QString text(MachineRole role)
+QString formatSettingValue(MachineRole role)
 {
     return toText(role);
 }
 
-QString text(ElectionMode mode)
+QString formatSettingValue(ElectionMode mode)
 {
     return toText(mode);
 }
 
-QString text(LastResort resort)
+QString formatSettingValue(LastResort resort)
 {
     return resort == LastResort::Reset ? u"reset"_s : u"alarm"_s;
 }
 
-QString text(LogLevel level)
+QString formatSettingValue(LogLevel level)
 {
     switch (level) {
     case LogLevel::Debug:
@@ -80,62 +80,63 @@ QString text(LogLevel level)
     return {};
 }
 
-QString text(const std::optional<HttpBind> &bind)
+QString formatSettingValue(const std::optional<HttpBind> &bind)
 {
     return bind ? u"%1 port %2"_s.arg(bind->address).arg(bind->port) : u"off"_s;
 }
 
-QString text(const std::vector<Machine> &machines)
+QString formatSettingValue(const std::vector<Machine> &machines)
 {
     QStringList shown;
     for (const Machine &machine : machines) {
         const QString id
             = machine.id ? QString::fromStdString(machine.id->value()) + u' ' : QString();
         shown += id + machine.uri.toString()
-            + (machine.role == MachineRole::Voter ? QString() : u' ' + text(machine.role));
+            + (machine.role == MachineRole::Voter ? QString()
+                                                  : u' ' + formatSettingValue(machine.role));
     }
     return u'[' + shown.join(u", "_s) + u']';
 }
 
 /// Returns a nested member of the configuration. kPath is the chain of member pointers that leads
 /// to it.
-template <auto... kPath> auto &memberOf(auto &config)
+template <auto... kPath> auto &nestedMember(auto &config)
 {
     return (config.*....*kPath);
 }
 
-template <auto... kPath> QString changeText(const Config &old, const Config &updated)
+template <auto... kPath> QString describeSettingChange(const Config &old, const Config &updated)
 {
-    const auto &before = memberOf<kPath...>(old);
-    const auto &after = memberOf<kPath...>(updated);
+    const auto &before = nestedMember<kPath...>(old);
+    const auto &after = nestedMember<kPath...>(updated);
     if (before == after)
         return {};
-    if constexpr (requires { text(before); })
-        return text(before) + u" -> "_s + text(after);
+    if constexpr (requires { formatSettingValue(before); })
+        return formatSettingValue(before) + u" -> "_s + formatSettingValue(after);
     else
         return u"changed"_s; // The value may be secret, or too long for one line.
 }
 
 template <auto... kPath> void copyMember(Config &config, const Config &from)
 {
-    memberOf<kPath...>(config) = memberOf<kPath...>(from);
+    nestedMember<kPath...>(config) = nestedMember<kPath...>(from);
 }
 
 /// Creates a Setting whose changes are listed in the report of a configuration reload.
 /// @param key the configuration key. It is needed only if the setting's KeyRow covers several keys.
-template <auto... kPath> Setting reportedSetting(const QString &key = {})
+template <auto... kPath> Setting settingWithChangeReport(const QString &key = {})
 {
-    return {key, &changeText<kPath...>, &copyMember<kPath...>};
+    return {key, &describeSettingChange<kPath...>, &copyMember<kPath...>};
 }
 
 /// Creates a Setting that adds no line of its own to the report of a configuration reload. Its
 /// changes are reported under other keys, or by the code that applies them.
-template <auto... kPath> Setting unreportedSetting()
+template <auto... kPath> Setting settingWithoutChangeReport()
 {
     return {{}, nullptr, &copyMember<kPath...>};
 }
 
-template <auto kMember> Setting etcd()
+template <auto kMember> Setting etcdSetting()
 {
     return {u"cluster.etcd"_s,
         [](const Config &old, const Config &updated) {
@@ -145,7 +146,7 @@ template <auto kMember> Setting etcd()
         &copyMember<&Config::cluster, &Cluster::etcd, kMember>};
 }
 
-QList<KeyRow> withSettingKeys(QList<KeyRow> rows)
+QList<KeyRow> fillMissingSettingKeys(QList<KeyRow> rows)
 {
     for (KeyRow &row : rows) {
         for (Setting &setting : row.settings) {
@@ -162,137 +163,139 @@ const QList<KeyRow> &keyTable()
 {
     constexpr auto Live = KeyRow::Live;
     constexpr auto AtStart = KeyRow::AtStart;
-    static const QList<KeyRow> rows = withSettingKeys({
+    static const QList<KeyRow> rows = fillMissingSettingKeys({
         {u"`cluster.name`"_s, AtStart, u"`clustd`"_s,
             u"the name of the cluster. Machines with a different name are refused"_s,
-            {reportedSetting<&Config::cluster, &Cluster::name>()}},
+            {settingWithChangeReport<&Config::cluster, &Cluster::name>()}},
         {u"`cluster.secret` or `secret_file`"_s, Live, u"required"_s,
             u"the shared secret, or a file that contains it. Generate it with `clustd "
             u"keygen`"_s,
-            {reportedSetting<&Config::cluster, &Cluster::secret>()}},
+            {settingWithChangeReport<&Config::cluster, &Cluster::secret>()}},
         {u"`cluster.previous_secrets`"_s, Live, u"`[]`"_s,
             u"up to two previous secrets that are still accepted while you rotate the "
             u"secret"_s,
-            {reportedSetting<&Config::cluster, &Cluster::previousSecrets>()}},
+            {settingWithChangeReport<&Config::cluster, &Cluster::previousSecrets>()}},
         {u"`cluster.machines`"_s, Live, u"required"_s,
             u"all machines, each as `ws://host:port` or `{uri, id, role, priority}`. Not "
             u"used with etcd"_s,
-            {reportedSetting<&Config::cluster, &Cluster::machines>()}},
+            {settingWithChangeReport<&Config::cluster, &Cluster::machines>()}},
         {u"`cluster.id`"_s, AtStart, u"from `machines`, else the short host name"_s,
             u"the unique name of this machine: `[A-Za-z0-9._-]{1,64}`"_s,
-            {reportedSetting<&Config::cluster, &Cluster::id>()}},
+            {settingWithChangeReport<&Config::cluster, &Cluster::id>()}},
         {u"`cluster.role`"_s, Live, u"from `machines`, else `voter`"_s,
             u"`voter` (votes and can be master), `witness` (only votes) or `standby` (can "
             u"be master, but does not vote)"_s,
-            {reportedSetting<&Config::cluster, &Cluster::role>()}},
+            {settingWithChangeReport<&Config::cluster, &Cluster::role>()}},
         {u"`cluster.priority`"_s, Live, u"from `machines`, else `100`"_s,
             u"-1000000 to 1000000. A machine with a higher priority is preferred as master"_s,
-            {reportedSetting<&Config::cluster, &Cluster::priority>()}},
+            {settingWithChangeReport<&Config::cluster, &Cluster::priority>()}},
         {u"`cluster.prefer`"_s, Live, u"none"_s,
             u"the preferred masters in order, by id or address, such as `[cm-2, cm-3]`. An "
             u"alternative to `priority`"_s,
-            {unreportedSetting<&Config::cluster, &Cluster::preferredUnseen>()}},
+            {settingWithoutChangeReport<&Config::cluster, &Cluster::preferredUnseen>()}},
         {u"`cluster.avoid`"_s, Live, u"none"_s,
             u"other instances, such as `[db]`, whose master is the last choice for this "
             u"instance"_s,
-            {reportedSetting<&Config::cluster, &Cluster::avoid>()}},
+            {settingWithChangeReport<&Config::cluster, &Cluster::avoid>()}},
         {u"`cluster.failover_within`"_s, AtStart, u"`2s`; `10s` with etcd"_s,
             u"the longest time from losing the master until the next master starts its "
             u"drivers: 200ms to 60s"_s,
-            {reportedSetting<&Config::timing, &Timing::failoverWithin>()}},
+            {settingWithChangeReport<&Config::timing, &Timing::failoverWithin>()}},
         {u"`cluster.failback`"_s, Live, u"`never`"_s,
             u"how long a preferred machine must be healthy before clustd switches back to "
             u"it, which causes brief downtime"_s,
-            {reportedSetting<&Config::cluster, &Cluster::failback>()}},
+            {settingWithChangeReport<&Config::cluster, &Cluster::failback>()}},
         {u"`cluster.election`"_s, AtStart, u"`quorum`"_s,
             u"`quorum` (majority vote), `etcd` (an existing etcd decides) or `naive` "
             u"(exactly two machines; allows split brain)"_s,
-            {reportedSetting<&Config::cluster, &Cluster::election>()}},
+            {settingWithChangeReport<&Config::cluster, &Cluster::election>()}},
         {u"`cluster.etcd.endpoints`"_s, AtStart, u"required with etcd"_s,
             u"all etcd members, each as `https://host:port`. The default port is 2379"_s,
-            {etcd<&Etcd::endpoints>()}},
+            {etcdSetting<&Etcd::endpoints>()}},
         {u"`cluster.etcd.prefix`"_s, AtStart, u"`/clustd`"_s,
-            u"the prefix of clustd's keys in etcd"_s, {etcd<&Etcd::prefix>()}},
+            u"the prefix of clustd's keys in etcd"_s, {etcdSetting<&Etcd::prefix>()}},
         {u"`cluster.etcd.ca_file`, `cert_file`, `key_file`"_s, Live,
             u"the system's CAs; no client certificate"_s,
             u"PEM files with etcd's CA, clustd's client certificate and its private key"_s,
-            {etcd<&Etcd::authority>(), etcd<&Etcd::certificate>(), etcd<&Etcd::key>()}},
+            {etcdSetting<&Etcd::authority>(), etcdSetting<&Etcd::certificate>(),
+                etcdSetting<&Etcd::key>()}},
         {u"`cluster.etcd.user`, `password_file`"_s, Live, u"none"_s,
             u"the user name and the password file with which clustd logs in to etcd"_s,
-            {etcd<&Etcd::user>(), etcd<&Etcd::password>()}},
+            {etcdSetting<&Etcd::user>(), etcdSetting<&Etcd::password>()}},
         {u"`server.bind_address`"_s, AtStart, u"`0.0.0.0`"_s,
             u"the IP address to listen on. Use `'::'` for both IPv6 and IPv4"_s,
-            {reportedSetting<&Config::server, &Server::bindAddress>()}},
+            {settingWithChangeReport<&Config::server, &Server::bindAddress>()}},
         {u"`server.bind_port`"_s, AtStart, u"the port of `remote_address`"_s,
             u"the TCP port to listen on"_s,
-            {reportedSetting<&Config::server, &Server::bindPort>()}},
+            {settingWithChangeReport<&Config::server, &Server::bindPort>()}},
         {u"`server.remote_address`"_s, AtStart, u"from `machines`"_s,
             u"this machine's URI, `ws://host:port`. Required only if `machines` lists just "
             u"the other machines"_s,
-            {reportedSetting<&Config::server, &Server::remoteAddress>()}},
+            {settingWithChangeReport<&Config::server, &Server::remoteAddress>()}},
         {u"`state_dir`"_s, AtStart, u"`state-<id>` next to the configuration file"_s,
             u"the directory for this machine's state, on a persistent local disk. Never "
             u"share it or restore it from a backup"_s,
-            {reportedSetting<&Config::stateDir>()}},
+            {settingWithChangeReport<&Config::stateDir>()}},
         {u"`drivers`"_s, Live, u"`[]`"_s,
             u"the services and virtual IPs that the master runs, in start order"_s,
-            {unreportedSetting<&Config::drivers>()}},
+            {settingWithoutChangeReport<&Config::drivers>()}},
         {u"`last_resort`"_s, AtStart, u"`alarm`"_s,
             u"what to do if SIGKILL does not stop the service in time: `alarm` (risks "
             u"split brain) or `reset` (reboots the machine)"_s,
-            {reportedSetting<&Config::lastResort>()}},
+            {settingWithChangeReport<&Config::lastResort>()}},
         {u"`watchdog`"_s, AtStart, u"`none`"_s,
             u"a device, such as `/dev/watchdog`, that resets a hung machine. Requires a "
             u"`failover_within` of at least 2.2s"_s,
-            {reportedSetting<&Config::watchdog>()}},
+            {settingWithChangeReport<&Config::watchdog>()}},
         {u"`notify`"_s, Live, u"none"_s,
             u"where to send notifications: by mail, to a webhook or to a command"_s,
-            {reportedSetting<&Config::notify>()}},
+            {settingWithChangeReport<&Config::notify>()}},
         {u"`http.bind`"_s, Live, u"off"_s,
             u"the HTTP address and port for load balancers, Prometheus and scripts, such "
             u"as `127.0.0.1:3080` for local access only"_s,
-            {reportedSetting<&Config::http, &Http::bind>()}},
+            {settingWithChangeReport<&Config::http, &Http::bind>()}},
         {u"`http.agent`"_s, Live, u"off"_s,
             u"the address and port for HAProxy's agent-check, such as `10.0.0.1:3081`"_s,
-            {reportedSetting<&Config::http, &Http::agent>()}},
+            {settingWithChangeReport<&Config::http, &Http::agent>()}},
         {u"`http.token_file`"_s, Live, u"none"_s,
             u"a file with the token that protects `/cluster`, `/events` and `/metrics`: at "
             u"least 16 characters, from `clustd keygen`"_s,
-            {reportedSetting<&Config::http, &Http::token>()}},
+            {settingWithChangeReport<&Config::http, &Http::token>()}},
         {u"`access.revoked`"_s, Live, u"`[]`"_s,
             u"revoked tokens, each as `role/name` or `role/name+serial`. Use the same list "
             u"on all machines"_s,
-            {reportedSetting<&Config::revoked>()}},
+            {settingWithChangeReport<&Config::revoked>()}},
         {u"`log.level`"_s, Live, u"`info`"_s,
             u"`debug`, `info`, `warning` or `critical`. `$DEBUG` turns on debug output for "
             u"individual categories"_s,
-            {reportedSetting<&Config::log, &Log::level>()}},
+            {settingWithChangeReport<&Config::log, &Log::level>()}},
         {u"`log.journal`"_s, AtStart, u"`events.jsonl` in `state_dir`"_s,
             u"the file for the event log, or `none` to keep events in memory only"_s,
-            {reportedSetting<&Config::log, &Log::journal>()}},
+            {settingWithChangeReport<&Config::log, &Log::journal>()}},
         {u"`timing.suspension`"_s, AtStart, u"`30s`, or `failover_within` if that is longer"_s,
             u"how long a master without a lease keeps its service suspended before it "
             u"kills the service"_s,
-            {reportedSetting<&Config::timing, &Timing::suspension>(u"timing.suspension"_s)}},
+            {settingWithChangeReport<&Config::timing, &Timing::suspension>(
+                u"timing.suspension"_s)}},
         {u"`timing.heartbeat`, `lease`, `fence`, `promise`, `stagger`, `campaign`, `rtt`, "
          u"`write`"_s,
             AtStart, u"derived from `failover_within`"_s,
             u"the election's internal times. Change them only if `clustd check` or the "
             u"alarm `slow-disk` recommends it"_s,
-            {unreportedSetting<&Config::timingOverrides>(),
-                reportedSetting<&Config::timing, &Timing::heartbeat>(u"timing.heartbeat"_s),
-                reportedSetting<&Config::timing, &Timing::lease>(u"timing.lease"_s),
-                reportedSetting<&Config::timing, &Timing::fence>(u"timing.fence"_s),
-                reportedSetting<&Config::timing, &Timing::promise>(u"timing.promise"_s),
-                reportedSetting<&Config::timing, &Timing::stagger>(u"timing.stagger"_s),
-                reportedSetting<&Config::timing, &Timing::campaign>(u"timing.campaign"_s),
-                reportedSetting<&Config::timing, &Timing::rtt>(u"timing.rtt"_s),
-                reportedSetting<&Config::timing, &Timing::write>(u"timing.write"_s)}},
+            {settingWithoutChangeReport<&Config::timingOverrides>(),
+                settingWithChangeReport<&Config::timing, &Timing::heartbeat>(u"timing.heartbeat"_s),
+                settingWithChangeReport<&Config::timing, &Timing::lease>(u"timing.lease"_s),
+                settingWithChangeReport<&Config::timing, &Timing::fence>(u"timing.fence"_s),
+                settingWithChangeReport<&Config::timing, &Timing::promise>(u"timing.promise"_s),
+                settingWithChangeReport<&Config::timing, &Timing::stagger>(u"timing.stagger"_s),
+                settingWithChangeReport<&Config::timing, &Timing::campaign>(u"timing.campaign"_s),
+                settingWithChangeReport<&Config::timing, &Timing::rtt>(u"timing.rtt"_s),
+                settingWithChangeReport<&Config::timing, &Timing::write>(u"timing.write"_s)}},
     });
     return rows;
 }
 
-void takeKeys(KeyRow::Applies applies, Config &config, const Config &from)
+void takeKeys(KeyRow::TakesEffect applies, Config &config, const Config &from)
 {
     for (const KeyRow &row : keyTable()) {
         if (row.applies == applies) {

@@ -23,10 +23,10 @@ struct Setting
 /// texts are in Markdown, and are used to generate docs/CONFIGURATION.md and clustd.yml(5).
 struct KeyRow
 {
-    enum Applies { Live, AtStart };
+    enum TakesEffect { Live, AtStart };
     QString key; ///< A key such as "`http.bind`", or several related keys.
     /// Whether a change takes effect on reload (Live) or needs a restart (AtStart).
-    Applies applies;
+    TakesEffect applies;
     QString byDefault; ///< The default value, or "required".
     QString meaning; ///< The description of the key, without the final full stop.
     QList<Setting> settings;
@@ -38,6 +38,6 @@ struct KeyRow
 /// Copies one group of settings from one configuration into another.
 /// @param applies selects the group: Live for the keys that a reload applies, or AtStart for the
 /// keys that need a restart
-void takeKeys(KeyRow::Applies applies, Config &config, const Config &from);
+void takeKeys(KeyRow::TakesEffect applies, Config &config, const Config &from);
 
 } // namespace clustd::config

@@ -51,7 +51,7 @@ QString Instance::file() const
     return kConfigDirectory + u'/' + m_name + kConfigSuffix;
 }
 
-QString Instance::unit() const
+QString Instance::systemdUnitName() const
 {
     return isUsual() ? u"clustd.service"_s : u"clustd@%1.service"_s.arg(m_name);
 }

@@ -30,7 +30,7 @@ public:
     /// Whether this is the default instance, which uses /etc/clustd/config.yml.
     [[nodiscard]] bool isUsual() const { return *this == Instance(); }
     [[nodiscard]] QString file() const;
-    [[nodiscard]] QString unit() const;
+    [[nodiscard]] QString systemdUnitName() const;
     /// The command-line option that selects this instance, such as " -i db". Empty for the default
     /// instance.
     [[nodiscard]] QString option() const;

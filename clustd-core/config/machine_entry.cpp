@@ -14,7 +14,7 @@ using yaml::YamlNode;
 
 namespace {
 
-const YamlNode *childOf(const YamlNode *map, QStringView key)
+const YamlNode *findYamlChild(const YamlNode *map, QStringView key)
 {
     if (map == nullptr)
         return nullptr;
@@ -24,25 +24,25 @@ const YamlNode *childOf(const YamlNode *map, QStringView key)
 }
 
 /// The fields of one entry of `cluster.machines`, as they are written in the file.
-struct EntryFields
+struct MachineEntryFields
 {
     QString uri;
     QString id = {};
     QString role = {};
     QString priority = {};
 
-    [[nodiscard]] static EntryFields of(const YamlNode &node)
+    [[nodiscard]] static MachineEntryFields from(const YamlNode &node)
     {
         if (node.kind != YamlNode::Kind::Map)
             return {node.text};
         const auto text = [&node](QStringView key) {
-            const YamlNode *value = childOf(&node, key);
+            const YamlNode *value = findYamlChild(&node, key);
             return value != nullptr ? value->text : QString();
         };
         return {text(u"uri"), text(u"id"), text(u"role").toLower(), text(u"priority")};
     }
 
-    [[nodiscard]] static EntryFields of(const MachineEntry &entry)
+    [[nodiscard]] static MachineEntryFields from(const MachineEntry &entry)
     {
         const bool hasDefaultRole = !entry.role || entry.role == election::MachineRole::Voter;
         return {entry.uri.toString(), entry.id, hasDefaultRole ? QString() : toText(*entry.role)};
@@ -54,7 +54,7 @@ struct EntryFields
         return own.host() == other.host() && own.port() == other.port();
     }
 
-    [[nodiscard]] QString text() const
+    [[nodiscard]] QString toYaml() const
     {
         QString keys = u"uri: '%1'"_s.arg(uri);
         keys += id.isEmpty() ? QString() : u", id: '%1'"_s.arg(id);
@@ -63,7 +63,7 @@ struct EntryFields
         return u'{' + keys + u'}';
     }
 
-    friend bool operator==(const EntryFields &, const EntryFields &) = default;
+    friend bool operator==(const MachineEntryFields &, const MachineEntryFields &) = default;
 };
 
 /// Edits the list `cluster.machines` in the text of a configuration file, line by line.
@@ -72,16 +72,17 @@ class MachineListEditor
 public:
     explicit MachineListEditor(const QByteArray &yaml)
         : m_lines(QString::fromUtf8(yaml).split(u'\n'))
-        , m_carriageReturn(yaml.contains("\r\n") ? u"\r"_s : QString())
+        , m_carriageReturnIfCrlf(yaml.contains("\r\n") ? u"\r"_s : QString())
     {
         const yaml::YamlDocument document = yaml::parseYaml(yaml);
-        const YamlNode *list = childOf(childOf(&document.root, u"cluster"), u"machines");
+        const YamlNode *list
+            = findYamlChild(findYamlChild(&document.root, u"cluster"), u"machines");
         if (list == nullptr || !document.faults.empty())
             return;
-        m_keyLine = list->line - 1;
+        m_machinesKeyLineIndex = list->line - 1;
         for (const YamlNode &node : list->children) {
-            entries += EntryFields::of(node);
-            m_entryLines += node.line - 1;
+            entries += MachineEntryFields::from(node);
+            m_entryStartLineIndexes += node.line - 1;
         }
     }
 
@@ -89,52 +90,54 @@ public:
     /// @param index the entry to change, or the number of entries to append one
     /// @param entry the new entry, or nothing to remove the existing one
     /// @return nothing if the layout of the list is not supported
-    [[nodiscard]] std::optional<QByteArray> withEntryAt(
-        qsizetype index, const std::optional<EntryFields> &entry)
+    [[nodiscard]] std::optional<QByteArray> replaceOrRemoveEntry(
+        qsizetype index, const std::optional<MachineEntryFields> &entry)
     {
-        if (m_keyLine < 0 || m_keyLine >= m_lines.size()
+        if (m_machinesKeyLineIndex < 0 || m_machinesKeyLineIndex >= m_lines.size()
             || (!isBlockStyle() && !convertToBlockStyle()))
             return std::nullopt;
-        const qsizetype first = m_entryLines.value(index, m_entryLines.value(index - 1, m_keyLine));
+        const qsizetype first = m_entryStartLineIndexes.value(
+            index, m_entryStartLineIndexes.value(index - 1, m_machinesKeyLineIndex));
         const QString &line = m_lines.at(first);
-        const qsizetype indent = m_entryLines.isEmpty() ? indentOf(line) + 2 : indentOf(line);
+        const qsizetype indent
+            = m_entryStartLineIndexes.isEmpty() ? indentWidth(line) + 2 : indentWidth(line);
         qsizetype end = first + 1;
         // Comments and empty lines belong to the entry only if more lines of the entry follow.
         for (qsizetype next = end; next < m_lines.size(); ++next) {
             const QString text = m_lines.at(next).trimmed();
             if (text.isEmpty() || text.startsWith(u'#'))
                 continue;
-            if (indentOf(m_lines.at(next)) <= indent)
+            if (indentWidth(m_lines.at(next)) <= indent)
                 break;
             end = next + 1;
         }
-        if (index < m_entryLines.size())
+        if (index < m_entryStartLineIndexes.size())
             m_lines.remove(first, end - first);
-        const qsizetype place = index < m_entryLines.size() ? first : end;
+        const qsizetype place = index < m_entryStartLineIndexes.size() ? first : end;
         if (entry)
-            m_lines.insert(place, lineOf(*entry, indent));
+            m_lines.insert(place, formatEntryLine(*entry, indent));
         return m_lines.join(u'\n').toUtf8();
     }
 
-    QList<EntryFields> entries;
+    QList<MachineEntryFields> entries;
 
 private:
     /// The number of leading blanks, or -1 for an empty line.
-    [[nodiscard]] static qsizetype indentOf(const QString &line)
+    [[nodiscard]] static qsizetype indentWidth(const QString &line)
     {
         static const QRegularExpression letter(u"\\S"_s);
         return line.indexOf(letter);
     }
 
-    [[nodiscard]] QString lineOf(const EntryFields &entry, qsizetype indent) const
+    [[nodiscard]] QString formatEntryLine(const MachineEntryFields &entry, qsizetype indent) const
     {
-        return QString(indent, u' ') + u"- "_s + entry.text() + m_carriageReturn;
+        return QString(indent, u' ') + u"- "_s + entry.toYaml() + m_carriageReturnIfCrlf;
     }
 
     [[nodiscard]] bool isBlockStyle() const
     {
-        return !m_entryLines.isEmpty()
-            && std::all_of(m_entryLines.begin(), m_entryLines.end(),
+        return !m_entryStartLineIndexes.isEmpty()
+            && std::all_of(m_entryStartLineIndexes.begin(), m_entryStartLineIndexes.end(),
                 [this](auto i) { return m_lines.value(i).trimmed().startsWith(u"- "); });
     }
 
@@ -142,31 +145,32 @@ private:
     [[nodiscard]] bool convertToBlockStyle()
     {
         static const QRegularExpression form(u"^( *machines:) *\\[.*\\]( +#.*?)?\\s*$"_s);
-        const QRegularExpressionMatch match = form.match(m_lines.at(m_keyLine));
+        const QRegularExpressionMatch match = form.match(m_lines.at(m_machinesKeyLineIndex));
         if (!match.hasMatch())
             return false;
-        m_lines[m_keyLine] = match.captured(1) + match.captured(2) + m_carriageReturn;
+        m_lines[m_machinesKeyLineIndex]
+            = match.captured(1) + match.captured(2) + m_carriageReturnIfCrlf;
         for (qsizetype i = 0; i < entries.size(); ++i) {
-            m_entryLines[i] = m_keyLine + 1 + i;
-            m_lines.insert(
-                m_entryLines[i], lineOf(entries[i], indentOf(m_lines.at(m_keyLine)) + 2));
+            m_entryStartLineIndexes[i] = m_machinesKeyLineIndex + 1 + i;
+            m_lines.insert(m_entryStartLineIndexes[i],
+                formatEntryLine(entries[i], indentWidth(m_lines.at(m_machinesKeyLineIndex)) + 2));
         }
         return true;
     }
 
     QStringList m_lines;
-    QString m_carriageReturn; ///< "\r" if the file has CRLF line endings, otherwise empty.
+    QString m_carriageReturnIfCrlf; ///< "\r" if the file has CRLF line endings, otherwise empty.
     /// The zero-based line of the key `machines`, or -1 if there is none.
-    qsizetype m_keyLine = -1;
-    QList<qsizetype> m_entryLines; ///< The zero-based first line of each entry.
+    qsizetype m_machinesKeyLineIndex = -1;
+    QList<qsizetype> m_entryStartLineIndexes; ///< The zero-based first line of each entry.
 };
 
 /// Returns the entries of `cluster.prefer` in the YAML text, and the line number of the key
 /// `prefer`.
-std::pair<std::vector<YamlNode>, int> preferredIn(const QByteArray &yaml)
+std::pair<std::vector<YamlNode>, int> parsePreferListAndLine(const QByteArray &yaml)
 {
     const yaml::YamlDocument document = yaml::parseYaml(yaml);
-    const YamlNode *list = childOf(childOf(&document.root, u"cluster"), u"prefer");
+    const YamlNode *list = findYamlChild(findYamlChild(&document.root, u"cluster"), u"prefer");
     if (list == nullptr)
         return {};
     return {list->kind == YamlNode::Kind::Scalar ? std::vector{*list} : list->children, list->line};
@@ -174,11 +178,11 @@ std::pair<std::vector<YamlNode>, int> preferredIn(const QByteArray &yaml)
 
 /// Removes the machine of @p entry from `cluster.prefer`, because a file that prefers an unknown
 /// machine is invalid. Returns @p yaml unchanged if the list cannot be edited line by line.
-QByteArray withoutPreference(const QByteArray &yaml, const MachineEntry &entry)
+QByteArray removeFromPreferList(const QByteArray &yaml, const MachineEntry &entry)
 {
     static const QRegularExpression oneLine(
         u"^( *prefer:) *(?:\\[.*\\]|[^\\s\\[#]+)(\\s*(?:#.*)?)$"_s);
-    const auto [preferred, keyLine] = preferredIn(yaml);
+    const auto [preferred, keyLine] = parsePreferListAndLine(yaml);
     QStringList lines = QString::fromUtf8(yaml).split(u'\n');
     QStringList kept;
     for (auto one = preferred.rbegin(); one != preferred.rend(); ++one) {
@@ -197,26 +201,27 @@ QByteArray withoutPreference(const QByteArray &yaml, const MachineEntry &entry)
         lines[keyLine - 1]
             = u"%1 [%2]%3"_s.arg(match.captured(1), kept.join(u", "_s), match.captured(2));
     const QByteArray changed = lines.join(u'\n').toUtf8();
-    const bool isEditCorrect = preferredIn(changed).first.size() == std::size_t(kept.size())
+    const bool isEditCorrect
+        = parsePreferListAndLine(changed).first.size() == std::size_t(kept.size())
         && MachineListEditor(changed).entries == MachineListEditor(yaml).entries;
     return isEditCorrect ? changed : yaml;
 }
 
 } // namespace
 
-QString entryText(const MachineEntry &entry)
+QString formatMachineEntry(const MachineEntry &entry)
 {
-    return EntryFields::of(entry).text();
+    return MachineEntryFields::from(entry).toYaml();
 }
 
 Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry)
 {
     const QString key = u"cluster.machines"_s;
     MachineListEditor list(yaml);
-    QList<EntryFields> expected = list.entries;
+    QList<MachineEntryFields> expected = list.entries;
     qsizetype index = expected.size();
     for (qsizetype i = 0; i < expected.size(); ++i) {
-        const EntryFields &one = expected[i];
+        const MachineEntryFields &one = expected[i];
         const bool hasSameId = one.id.compare(entry.id, Qt::CaseInsensitive) == 0;
         if (one.hasAddress(entry.uri) && !one.id.isEmpty() && !hasSameId && entry.role)
             return fail(ErrorCode::Refused, key,
@@ -225,11 +230,11 @@ Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry)
         if (hasSameId || (one.id.isEmpty() && one.hasAddress(entry.uri)))
             index = i;
     }
-    std::optional<EntryFields> newEntry
-        = entry.role ? std::optional(EntryFields::of(entry)) : std::nullopt;
+    std::optional<MachineEntryFields> newEntry
+        = entry.role ? std::optional(MachineEntryFields::from(entry)) : std::nullopt;
     const bool isListed = index < expected.size();
     if (isListed && newEntry) {
-        const EntryFields &old = expected[index];
+        const MachineEntryFields &old = expected[index];
         if (old.hasAddress(entry.uri)
             && (old.role == u"voter" ? QString() : old.role) == newEntry->role)
             return yaml;
@@ -243,11 +248,11 @@ Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry)
         expected.insert(index, *newEntry);
     const bool isUtf8 = QString::fromUtf8(yaml).toUtf8().endsWith(yaml.mid(3));
     const std::optional<QByteArray> changed
-        = isUtf8 ? list.withEntryAt(index, newEntry) : std::nullopt;
+        = isUtf8 ? list.replaceOrRemoveEntry(index, newEntry) : std::nullopt;
     if (!changed || MachineListEditor(*changed).entries != expected)
         return fail(ErrorCode::Refused, key, u"is written in a way that clustd cannot change"_s,
             u"write each machine on a line of its own that begins with '- ', in UTF-8"_s);
-    return newEntry ? *changed : withoutPreference(*changed, entry);
+    return newEntry ? *changed : removeFromPreferList(*changed, entry);
 }
 
 } // namespace clustd::config

@@ -24,7 +24,7 @@ struct MachineEntry
 };
 
 /// Formats @p entry as YAML: "{uri: 'ws://10.0.0.3:3001', id: 'cm-3', role: witness}".
-[[nodiscard]] QString entryText(const MachineEntry &entry);
+[[nodiscard]] QString formatMachineEntry(const MachineEntry &entry);
 
 /// Returns the text of a configuration file with one entry of `cluster.machines` changed. The new
 /// entry replaces the entry that has the same id or address, or is appended if there is none. If

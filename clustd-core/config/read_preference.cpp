@@ -33,7 +33,7 @@ bool matchesMachine(const QString &name, const std::optional<NodeId> &id, const 
 
 /// The priority of a machine according to `cluster.prefer`. The earlier it is listed, the higher
 /// its priority. Unlisted machines have the default priority.
-std::int64_t priorityOf(
+std::int64_t priorityFromPreferList(
     const QStringList &preferred, const std::optional<NodeId> &id, const QUrl &uri)
 {
     const auto found = std::find_if(preferred.begin(), preferred.end(),
@@ -41,7 +41,7 @@ std::int64_t priorityOf(
     return kDefaultMachinePriority + (preferred.end() - found);
 }
 
-void readPreferred(const Section &cluster, Config &config, Reading &reading)
+void readPreferredMachines(const Section &cluster, Config &config, Reading &reading)
 {
     Cluster &c = config.cluster;
     const QString key = u"prefer"_s;
@@ -74,9 +74,9 @@ void readPreferred(const Section &cluster, Config &config, Reading &reading)
         else
             c.preferredUnseen += name;
     }
-    c.priority = priorityOf(names, self, config.server.remoteAddress);
+    c.priority = priorityFromPreferList(names, self, config.server.remoteAddress);
     for (Machine &machine : c.machines) {
-        const std::int64_t priority = priorityOf(names, machine.id, machine.uri);
+        const std::int64_t priority = priorityFromPreferList(names, machine.id, machine.uri);
         if (machine.id || priority != kDefaultMachinePriority)
             machine.priority = priority;
     }
@@ -87,7 +87,7 @@ void readPreferred(const Section &cluster, Config &config, Reading &reading)
 void readPreference(const Section &cluster, Config &config, Reading &reading)
 {
     if (cluster.has(u"prefer"_s))
-        readPreferred(cluster, config, reading);
+        readPreferredMachines(cluster, config, reading);
     for (const QString &name :
         readNameList(cluster, u"avoid"_s, u"the name of an instance, such as db"_s, reading)) {
         if (isName(name))

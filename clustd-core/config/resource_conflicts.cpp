@@ -17,28 +17,28 @@ using drivers::RunOn;
 
 namespace {
 
-struct OwnedPort
+struct ListeningPort
 {
-    QString key;
-    HttpBind bind;
+    QString configKey;
+    HttpBind endpoint;
 };
 
-std::vector<OwnedPort> portsOf(const Config &config)
+std::vector<ListeningPort> listeningPortsOf(const Config &config)
 {
-    std::vector<OwnedPort> ports{
+    std::vector<ListeningPort> ports{
         {u"server.bind_port"_s, {config.server.bindAddress, config.server.bindPort}}};
     if (config.http.bind)
         ports.push_back({u"http.bind"_s, *config.http.bind});
     if (config.http.agent)
         ports.push_back({u"http.agent"_s, *config.http.agent});
-    std::erase_if(ports, [](const OwnedPort &one) { return one.bind.port == 0; });
+    std::erase_if(ports, [](const ListeningPort &one) { return one.endpoint.port == 0; });
     return ports;
 }
 
 struct DriverResource
 {
     ExclusiveResource resource;
-    QString key; ///< The path of the configuration key that names the resource.
+    QString configKey; ///< The path of the configuration key that names the resource.
     const DriverConfig *driver = nullptr;
 };
 
@@ -67,7 +67,7 @@ QString canonicalWatchdogPath(const QString &watchdog)
     return watchdog == u"/dev/watchdog0" ? u"/dev/watchdog"_s : watchdog;
 }
 
-QString textOf(const ExclusiveResource &resource)
+QString describeResource(const ExclusiveResource &resource)
 {
     return resource.kind == ExclusiveResource::Kind::Port ? u"port "_s + resource.name
                                                           : resource.name;
@@ -85,11 +85,12 @@ QList<ResourceConflict> findResourceConflicts(const Loaded &loaded, const Config
               yaml::KeyReport(loaded.lines, findings).warn(key, what, remedy);
               claimed += {findings.warnings.first(), isHarmful};
           };
-    for (const OwnedPort &own : portsOf(config)) {
-        for (const OwnedPort &theirClaim : portsOf(other)) {
-            if (!canBothListen(own.bind, theirClaim.bind))
-                claim(own.key, u"%1 belongs to %2 too"_s.arg(own.bind.port).arg(other.file),
-                    own.key == u"server.bind_port"
+    for (const ListeningPort &own : listeningPortsOf(config)) {
+        for (const ListeningPort &theirClaim : listeningPortsOf(other)) {
+            if (!canBothListen(own.endpoint, theirClaim.endpoint))
+                claim(own.configKey,
+                    u"%1 belongs to %2 too"_s.arg(own.endpoint.port).arg(other.file),
+                    own.configKey == u"server.bind_port"
                         ? u"use another port in cluster.machines, on all machines"_s
                         : u"use another port"_s,
                     false);
@@ -122,7 +123,7 @@ QList<ResourceConflict> findResourceConflicts(const Loaded &loaded, const Config
                    return drivers::ownedAddress(host, {}).isSame(own.resource);
                });
         if (isMachineAddress)
-            claim(own.key,
+            claim(own.configKey,
                 u"%1 is the own address of a machine in %2"_s.arg(own.resource.name, other.file),
                 u"list only addresses that move with the service"_s, true);
         const auto theirClaim = std::find_if(theirs.begin(), theirs.end(),
@@ -134,9 +135,9 @@ QList<ResourceConflict> findResourceConflicts(const Loaded &loaded, const Config
             && reported.try_emplace({own.driver, theirClaim->driver}, own.resource.kind)
                     .first->second
                 == own.resource.kind)
-            claim(own.key,
+            claim(own.configKey,
                 u"%1 belongs to %2 (%3) too, and two clustds undo each other's work"_s.arg(
-                    textOf(own.resource), other.file, theirClaim->key),
+                    describeResource(own.resource), other.file, theirClaim->configKey),
                 u"remove it from one of the two; delete a file that is no longer used"_s,
                 own.resource.kind != ExclusiveResource::Kind::Port
                     && (own.driver->runOn != RunOn::All

@@ -10,11 +10,11 @@ namespace clustd::config {
 struct ResourceConflict
 {
     /// The warning. Its location refers to the file that is being checked, not to the other file.
-    yaml::Finding finding;
+    yaml::Finding warning;
     /// True if two instances would undo each other's work on the resource, so the second must not
     /// start. False if the operating system grants the resource to only one of them, as with a
     /// port.
-    bool isHarmful = false;
+    bool shouldPreventStart = false;
 };
 
 /// Returns the exclusive resources, such as ports and directories, that both configurations claim.

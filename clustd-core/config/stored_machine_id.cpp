@@ -63,7 +63,7 @@ QStringList defaultStateDirectories(const Config &config)
     return paths;
 }
 
-bool isStateFolderOf(const Config &config, const QString &folder)
+bool isThisMachinesStateDirectory(const Config &config, const QString &folder)
 {
     const QByteArray address = config.server.remoteAddress.toEncoded();
     return !address.isEmpty() && readStoredIdAndAddress(folder).value(1) == address;

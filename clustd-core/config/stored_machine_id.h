@@ -23,6 +23,6 @@ inline constexpr auto kKeptName = "machine";
 
 /// Whether the state directory @p folder belongs to this machine. It does if the address stored in
 /// it matches the configured address.
-[[nodiscard]] bool isStateFolderOf(const Config &config, const QString &folder);
+[[nodiscard]] bool isThisMachinesStateDirectory(const Config &config, const QString &folder);
 
 } // namespace clustd::config

@@ -498,7 +498,7 @@ QList<AlarmText> electionAlarms()
     };
 }
 
-QList<AlarmText> inGroup(const QString &group, QList<AlarmText> alarms)
+QList<AlarmText> assignAlarmGroup(const QString &group, QList<AlarmText> alarms)
 {
     for (AlarmText &alarm : alarms)
         alarm.group = group;
@@ -509,13 +509,13 @@ QList<AlarmText> inGroup(const QString &group, QList<AlarmText> alarms)
 
 const QList<AlarmText> &alarmTable()
 {
-    static const QList<AlarmText> alarms = inGroup(u"The service"_s, serviceAlarms())
-        + inGroup(u"The virtual IP"_s, virtualIpAlarms())
-        + inGroup(u"PostgreSQL and PgBouncer"_s, databaseAlarms())
-        + inGroup(u"The machine"_s, machineAlarms())
-        + inGroup(u"The configuration"_s, configurationAlarms())
-        + inGroup(u"Connections to other machines"_s, connectionAlarms())
-        + inGroup(u"The election"_s, electionAlarms());
+    static const QList<AlarmText> alarms = assignAlarmGroup(u"The service"_s, serviceAlarms())
+        + assignAlarmGroup(u"The virtual IP"_s, virtualIpAlarms())
+        + assignAlarmGroup(u"PostgreSQL and PgBouncer"_s, databaseAlarms())
+        + assignAlarmGroup(u"The machine"_s, machineAlarms())
+        + assignAlarmGroup(u"The configuration"_s, configurationAlarms())
+        + assignAlarmGroup(u"Connections to other machines"_s, connectionAlarms())
+        + assignAlarmGroup(u"The election"_s, electionAlarms());
     return alarms;
 }
 

@@ -28,32 +28,32 @@ template <typename T> inline constexpr bool kIsVector<std::vector<T>> = true;
 template <typename T>
 inline constexpr bool kIsNumber = std::is_integral_v<T> && !std::is_same_v<T, bool>;
 
-struct Cbor
+struct CborFormat
 {
     using Map = QCborMap;
     using Array = QCborArray;
     using Value = QCborValue;
 };
 
-struct Json
+struct JsonFormat
 {
     using Map = QJsonObject;
     using Array = QJsonArray;
     using Value = QJsonValue;
 };
 
-template <typename Format, typename Row> typename Format::Map mapOf(const Row &row);
+template <typename Format, typename Row> typename Format::Map encodeRow(const Row &row);
 
-template <typename Format, typename T> typename Format::Value valueOf(const T &value)
+template <typename Format, typename T> typename Format::Value encodeValue(const T &value)
 {
     if constexpr (IsRow<T>) {
-        return mapOf<Format>(value);
+        return encodeRow<Format>(value);
     } else if constexpr (kIsOptional<T>) {
-        return value ? valueOf<Format>(*value) : typename Format::Value(Format::Value::Null);
+        return value ? encodeValue<Format>(*value) : typename Format::Value(Format::Value::Null);
     } else if constexpr (kIsVector<T>) {
         typename Format::Array array;
         for (const auto &one : value)
-            array.append(valueOf<Format>(one));
+            array.append(encodeValue<Format>(one));
         return array;
     } else if constexpr (std::is_same_v<T, std::map<QString, QString>>) {
         typename Format::Map map;
@@ -69,19 +69,20 @@ template <typename Format, typename T> typename Format::Value valueOf(const T &v
     }
 }
 
-template <typename Format, typename Row> typename Format::Map mapOf(const Row &row)
+template <typename Format, typename Row> typename Format::Map encodeRow(const Row &row)
 {
-    constexpr bool kIsJson = std::is_same_v<Format, Json>;
+    constexpr bool kIsJson = std::is_same_v<Format, JsonFormat>;
     typename Format::Map map;
     const auto add = [&map, &row]<typename T>(const Field<Row, T> &field) {
         const T &value = row.*field.member;
-        const bool isIncluded
-            = field.shown != Shown::Here && !(kIsJson && field.shown == Shown::ToMachines);
-        const bool isOptional = field.shown == Shown::IfSet || field.shown == Shown::ToMachines;
+        const bool isIncluded = field.visibility != Shown::Here
+            && !(kIsJson && field.visibility == Shown::ToMachines);
+        const bool isOptional
+            = field.visibility == Shown::IfSet || field.visibility == Shown::ToMachines;
         if (!isIncluded || (isOptional && value == Row().*field.member))
             return;
         QString key = field.key;
-        typename Format::Value shown = valueOf<Format>(value);
+        typename Format::Value shown = encodeValue<Format>(value);
         if constexpr (kIsJson && kIsNumber<T>) {
             if (key.endsWith(u"_us")) {
                 key.replace(key.size() - 2, 1, u'm');
@@ -91,7 +92,7 @@ template <typename Format, typename Row> typename Format::Map mapOf(const Row &r
                 shown = static_cast<double>(value) / 1'000'000.0;
             }
         } else if constexpr (kIsJson && std::is_same_v<T, QString>) {
-            if (field.shown == Shown::NullIfEmpty && value.isEmpty())
+            if (field.visibility == Shown::NullIfEmpty && value.isEmpty())
                 shown = {};
         }
         map.insert(key, shown);
@@ -156,12 +157,12 @@ template <typename Row> void readRow(MapReader &reader, Row &row)
 
 template <IsRow Row> [[nodiscard]] QCborMap cborOf(const Row &row)
 {
-    return detail::mapOf<detail::Cbor>(row);
+    return detail::encodeRow<detail::CborFormat>(row);
 }
 
 template <IsRow Row> [[nodiscard]] QJsonObject jsonOf(const Row &row)
 {
-    return detail::mapOf<detail::Json>(row);
+    return detail::encodeRow<detail::JsonFormat>(row);
 }
 
 /// Reads a row leniently: fields that are missing or have the wrong type keep their defaults.

@@ -30,13 +30,13 @@ template <typename Row, typename Value> struct Field
     constexpr Field(const char *name, Value Row::*which, Shown when = Shown::Always)
         : key(name)
         , member(which)
-        , shown(when)
+        , visibility(when)
     {
     }
 
     QLatin1StringView key;
     Value Row::*member;
-    Shown shown;
+    Shown visibility;
 };
 
 template <typename T>
@@ -48,7 +48,7 @@ concept IsRow = requires
 namespace detail {
 
 template <typename Row, typename... Value>
-consteval bool areAll(const std::tuple<Field<Row, Value>...> & /*fields*/)
+consteval bool coversAllMembers(const std::tuple<Field<Row, Value>...> & /*fields*/)
 {
     // fields() lists every member if Row can be initialized with one value per listed field, but
     // not with one value more.
@@ -65,6 +65,7 @@ consteval bool areAll(const std::tuple<Field<Row, Value>...> & /*fields*/)
 } // namespace detail
 
 /// True if the fields() of @p Row list all of its members, in declaration order.
-template <typename Row> inline constexpr bool kNamesAllMembers = detail::areAll(Row::fields());
+template <typename Row>
+inline constexpr bool kFieldsCoverAllMembers = detail::coversAllMembers(Row::fields());
 
 } // namespace clustd::control

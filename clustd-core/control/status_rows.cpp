@@ -6,13 +6,12 @@ namespace clustd::control {
 
 using namespace Qt::Literals::StringLiterals;
 
-static_assert(kNamesAllMembers<
-                  CopyRow> && kNamesAllMembers<DriverRow> && kNamesAllMembers<AlarmRow> && kNamesAllMembers<LinkRow> && kNamesAllMembers<OrderRow> && kNamesAllMembers<NodeRow> && kNamesAllMembers<Quorum> && kNamesAllMembers<SetRow> && kNamesAllMembers<DelayRow> && kNamesAllMembers<OutageRow> && kNamesAllMembers<HearsayRow> && kNamesAllMembers<ClusterStatus>,
-    "a member is missing in fields(): nobody would be told of it");
+static_assert(
+    kFieldsCoverAllMembers<CopyRow> && kFieldsCoverAllMembers<DriverRow> && kFieldsCoverAllMembers<AlarmRow> && kFieldsCoverAllMembers<LinkRow> && kFieldsCoverAllMembers<OrderRow> && kFieldsCoverAllMembers<NodeRow> && kFieldsCoverAllMembers<Quorum> && kFieldsCoverAllMembers<SetRow> && kFieldsCoverAllMembers<DelayRow> && kFieldsCoverAllMembers<OutageRow> && kFieldsCoverAllMembers<HearsayRow> && kFieldsCoverAllMembers<ClusterStatus>, "a member is missing in fields(): nobody would be told of it");
 
 namespace {
 
-template <typename Row> Result<Row> parseStrictly(const QCborMap &map)
+template <typename Row> Result<Row> parseRowStrictly(const QCborMap &map)
 {
     MapReader reader(map);
     Row row;
@@ -41,12 +40,12 @@ QCborMap toCbor(const ClusterStatus &status)
 
 Result<ClusterStatus> statusFromCbor(const QCborMap &map)
 {
-    return parseStrictly<ClusterStatus>(map);
+    return parseRowStrictly<ClusterStatus>(map);
 }
 
 Result<LinkRow> linkFromCbor(const QCborMap &map)
 {
-    return parseStrictly<LinkRow>(map);
+    return parseRowStrictly<LinkRow>(map);
 }
 
 QJsonObject toJson(const LinkRow &row)

@@ -11,28 +11,28 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr std::array<std::int64_t, 12> kAdvisedMs{
+constexpr std::array<std::int64_t, 12> kFailoverWithinChoicesMs{
     200, 300, 500, 750, 1000, 1500, 2000, 3000, 5000, 10'000, 20'000, 30'000};
-constexpr std::int64_t kObservedSecondsMin = 300;
+constexpr std::int64_t kObservationSecondsMin = 300;
 /// Very short timeouts are advised only after a full day of observation. A machine that is quiet
 /// for hours may still stall for 100 ms in its busiest hour.
-constexpr std::int64_t kDaySeconds = 86'400;
-constexpr std::int64_t kAdvisedBeforeADayMsMin = 500;
+constexpr std::int64_t kSecondsPerDay = 86'400;
+constexpr std::int64_t kFirstDayFailoverWithinMsMin = 500;
 /// `failover_within` must be at least this many times the longest measured heartbeat delay. The
 /// master tolerates a delay of (lease - fence - heartbeat), which is a quarter of `failover_within`
 /// (election/timing.h).
-constexpr std::int64_t kFailoverToDelayRatio = 4;
+constexpr std::int64_t kFailoverToHeartbeatDelayRatio = 4;
 /// `failover_within` must be at least this many times the duration of a synchronous disk write.
-constexpr std::int64_t kFailoverToWriteRatio = 30;
+constexpr std::int64_t kFailoverToDiskWriteRatio = 30;
 
 /// Returns the safety factor for delays that were measured over the given number of seconds. A
 /// shorter observation misses more of the rare delays, so it needs a larger factor.
-std::int64_t safetyFactorAfter(std::int64_t seconds)
+std::int64_t safetyFactorForObservation(std::int64_t seconds)
 {
-    return seconds < 3600 ? 5 : seconds < kDaySeconds ? 3 : 2;
+    return seconds < 3600 ? 5 : seconds < kSecondsPerDay ? 3 : 2;
 }
 
-QString delayText(std::int64_t us)
+QString formatMicroseconds(std::int64_t us)
 {
     return durationText((us + 999) / 1000);
 }
@@ -65,29 +65,30 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
     const NodeRow &mostDelayed = extreme(&DelayRow::worstUs, 1);
     const NodeRow &slowestWriter = extreme(&DelayRow::writeUs, 1);
     const std::int64_t seconds = leastObserved.delays->observedS;
-    if (seconds < kObservedSecondsMin)
+    if (seconds < kObservationSecondsMin)
         return {{},
             u"%1 has seen heartbeats for %2 s only; ask again after 5 minutes, better after a day"_s
                 .arg(leastObserved.id, QString::number(seconds))};
 
-    const std::int64_t safetyFactor = safetyFactorAfter(seconds);
+    const std::int64_t safetyFactor = safetyFactorForObservation(seconds);
     const auto toleratesDelays = [&](std::int64_t ms) {
-        return (seconds >= kDaySeconds || ms >= kAdvisedBeforeADayMsMin)
-            && mostDelayed.delays->worstUs <= ms * 1000 / (kFailoverToDelayRatio * safetyFactor)
-            && slowestWriter.delays->writeUs <= ms * 1000 / kFailoverToWriteRatio;
+        return (seconds >= kSecondsPerDay || ms >= kFirstDayFailoverWithinMsMin)
+            && mostDelayed.delays->worstUs
+            <= ms * 1000 / (kFailoverToHeartbeatDelayRatio * safetyFactor)
+            && slowestWriter.delays->writeUs <= ms * 1000 / kFailoverToDiskWriteRatio;
     };
     const QString seen
         = u"in %1, heartbeats were at most %2 late (on %3), and storing a vote took %4 (on %5)"_s
               .arg(durationText(std::min<std::int64_t>(seconds, 86'400'000) * 1000),
-                  delayText(mostDelayed.delays->worstUs), mostDelayed.id,
-                  delayText(slowestWriter.delays->writeUs), slowestWriter.id);
-    const auto *const smallest
-        = std::find_if(kAdvisedMs.begin(), kAdvisedMs.end(), toleratesDelays);
-    if (smallest == kAdvisedMs.end() || *smallest >= status.failoverWithinMs)
+                  formatMicroseconds(mostDelayed.delays->worstUs), mostDelayed.id,
+                  formatMicroseconds(slowestWriter.delays->writeUs), slowestWriter.id);
+    const auto *const smallest = std::find_if(
+        kFailoverWithinChoicesMs.begin(), kFailoverWithinChoicesMs.end(), toleratesDelays);
+    if (smallest == kFailoverWithinChoicesMs.end() || *smallest >= status.failoverWithinMs)
         return {{}, seen + u", which leaves no room for a smaller value"_s};
     return {*smallest,
         u"%1; it bears %2 times that delay%3"_s.arg(seen, QString::number(safetyFactor),
-            seconds < kDaySeconds ? u" (ask again after a busy day)"_s : QString())};
+            seconds < kSecondsPerDay ? u" (ask again after a busy day)"_s : QString())};
 }
 
 QString tradeOffText(std::int64_t failoverMs, std::int64_t toleratedStallMs)

@@ -9,8 +9,9 @@ struct TimingAdvice
 {
     /// The recommended `failover_within` in milliseconds, which is always below the current
     /// setting. Empty if the current setting should be kept.
-    std::optional<std::int64_t> withinMs;
-    QString why; ///< The measurements behind the advice, or the reason why there is no advice.
+    std::optional<std::int64_t> recommendedFailoverWithinMs;
+    QString
+        explanation; ///< The measurements behind the advice, or the reason why there is no advice.
 };
 
 /// Recommends a value for `failover_within` from the delays that the machines have measured. The

@@ -70,7 +70,7 @@ void ServiceControl::thawIfGuarded()
 void ServiceControl::endSuspension(Suspension::End how)
 {
     if (m_suspended)
-        m_suspended->control->end(how);
+        m_suspended->control->requestEnd(how);
     m_suspended.reset();
 }
 

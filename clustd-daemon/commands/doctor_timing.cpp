@@ -67,15 +67,16 @@ Finding examineDelays(const config::Config &config, const control::ClusterStatus
     const control::TimingAdvice advice
         = obstacle.isEmpty() ? control::adviseTiming(status) : control::TimingAdvice{{}, obstacle};
     const Timing current = Timing::derive(std::chrono::milliseconds(status.failoverWithinMs));
-    if (!advice.withinMs)
+    if (!advice.recommendedFailoverWithinMs)
         return {subject, Health::Ok,
             u"keep failover_within at %1: %2"_s.arg(
-                durationText(current.failoverWithin), advice.why),
+                durationText(current.failoverWithin), advice.explanation),
             {}};
-    const Timing advised = Timing::derive(std::chrono::milliseconds(*advice.withinMs));
+    const Timing advised
+        = Timing::derive(std::chrono::milliseconds(*advice.recommendedFailoverWithinMs));
     return {subject, Health::Ok,
         u"failover_within: %1 would do: %2. After a power cut another machine would take over in about %3 instead of %4, but a forced stop would have %5 instead of %6"_s
-            .arg(durationText(advised.failoverWithin), advice.why,
+            .arg(durationText(advised.failoverWithin), advice.explanation,
                 roundedDurationText(advised.promise), roundedDurationText(current.promise),
                 roundedDurationText(advised.fence), roundedDurationText(current.fence)),
         u"if that is enough to end your service, set it in every file and restart clustd on one machine after the other, the master last"_s};

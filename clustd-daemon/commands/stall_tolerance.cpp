@@ -27,7 +27,7 @@ QString whyNotSuspended(const config::Config &config)
 {
     if (config.cluster.election != config::ElectionMode::Quorum)
         return u"only election: quorum can suspend a service"_s;
-    if (QString why = drivers::suspensionObstacle(config.drivers); !why.isEmpty())
+    if (QString why = drivers::whyDriversCannotSuspend(config.drivers); !why.isEmpty())
         return why;
     const auto frozen = std::ranges::find_if(config.drivers, [](const drivers::DriverConfig &one) {
         return one.needsLease() && one.type->hasProcesses();

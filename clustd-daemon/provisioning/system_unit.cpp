@@ -31,12 +31,12 @@ bool hasSystemUnit(const config::Instance &instance)
 {
     // Detect systemd in the same way as sd_booted(3).
     return ::geteuid() == 0 && QFileInfo(u"/run/systemd/system"_s).isDir()
-        && systemctl({u"cat"_s, instance.unit()}).has_value();
+        && systemctl({u"cat"_s, instance.systemdUnitName()}).has_value();
 }
 
 Result<void> installDropIn(const config::Instance &instance, const drivers::DropIn &dropIn)
 {
-    const QString unit = instance.unit();
+    const QString unit = instance.systemdUnitName();
     const QString granted
         = systemctl({u"show"_s, u"-P"_s, u"CapabilityBoundingSet"_s, unit}).value_or(QString());
     const auto isGranted
@@ -76,12 +76,13 @@ Result<void> disableUnits(const QStringList &units, const QString &directory)
 
 Result<void> stopSystemUnit(const config::Instance &instance)
 {
-    return controlUnit(instance.unit(), {u"disable"_s, u"--quiet"_s, u"--now"_s, instance.unit()});
+    return controlUnit(instance.systemdUnitName(),
+        {u"disable"_s, u"--quiet"_s, u"--now"_s, instance.systemdUnitName()});
 }
 
 Result<void> startSystemUnit(const config::Instance &instance, Restart restart)
 {
-    const QString unit = instance.unit();
+    const QString unit = instance.systemdUnitName();
     if (Result<void> enabled = controlUnit(unit, {u"enable"_s, u"--quiet"_s, unit}); !enabled)
         return enabled;
     return controlUnit(unit, {restart == Restart::Yes ? u"restart"_s : u"start"_s, unit});

@@ -14,7 +14,8 @@ ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &kept
     , m_keptConfig(kept)
     , m_services(services)
     , m_worker(worker)
-    , m_lastAcceptedRead{kept.latest(), drivers::runRecordOf(started.drivers, services.scope())}
+    , m_lastAcceptedRead{kept.latest(),
+          drivers::serializeRunRecord(started.drivers, services.scope())}
     , m_driversInUse(started.drivers)
 {
     // Replace the result of kept.latest() with the configuration that was parsed at startup.
@@ -77,7 +78,7 @@ ConfigReader::ReadResult ConfigReader::readFile(const runner::ReadConfig &reques
     if (request.isDryRun)
         return reading;
     loaded.findings.warnings += conflictsWithOtherInstances(loaded);
-    reading.runRecord = drivers::runRecordOf(loaded.config->drivers, scope);
+    reading.runRecord = drivers::serializeRunRecord(loaded.config->drivers, scope);
     for (const Drivers &old : replaced) {
         if (const Result<void> fits = runner::canReplace(old, loaded.config->drivers, scope); !fits)
             answer.driversRefusal = fits.error().what;

@@ -50,7 +50,7 @@ public:
     /// replace the running drivers, because the guard's fence plan has no room for both sets.
     [[nodiscard]] std::optional<Drivers> latestDrivers() const;
     /// Returns the content of drivers.json for the last accepted configuration. The next run uses
-    /// that file to find this run's processes; see drivers::runRecordOf().
+    /// that file to find this run's processes; see drivers::serializeRunRecord().
     [[nodiscard]] const QByteArray &runRecord() const { return m_lastAcceptedRead.runRecord; }
     /// Returns the drivers of the configuration that was read but not yet accepted, if there is
     /// one.

@@ -70,7 +70,7 @@ QList<yaml::Finding> conflictsWithOtherInstances(const config::Loaded &loaded)
     if (isInstance(loaded)) {
         for (const config::Config &other : otherInstanceConfigs(loaded.asFarAsRead.file)) {
             for (const config::ResourceConflict &one : config::findResourceConflicts(loaded, other))
-                findings.warn(one.finding);
+                findings.warn(one.warning);
         }
     }
     findUnknownInstances(loaded, findings);
@@ -86,12 +86,12 @@ std::optional<yaml::Finding> harmfulConflict(const config::Loaded &loaded, Again
         const QList<config::ResourceConflict> claimed
             = config::findResourceConflicts(loaded, other);
         const auto harmful = std::find_if(claimed.begin(), claimed.end(),
-            [](const config::ResourceConflict &one) { return one.isHarmful; });
+            [](const config::ResourceConflict &one) { return one.shouldPreventStart; });
         const bool isSelected = against == Against::All
             || (against == Against::Earlier && other.file < own)
             || (against == Against::Running && ControlSocket::find(other));
         if (harmful != claimed.end() && isSelected)
-            return harmful->finding;
+            return harmful->warning;
     }
     return std::nullopt;
 }

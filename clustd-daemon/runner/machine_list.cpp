@@ -90,7 +90,7 @@ MachineList::UpdateResult MachineList::applyAdmissions(
             applied.add(one);
             continue;
         }
-        changes += one.entry.role ? u"write '- %1'"_s.arg(config::entryText(one.entry))
+        changes += one.entry.role ? u"write '- %1'"_s.arg(config::formatMachineEntry(one.entry))
                                   : u"remove "_s + one.entry.id;
         problem = changed ? problem : changed.error().text();
         wantedYaml = changed.value_or(wantedYaml);

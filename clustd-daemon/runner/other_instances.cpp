@@ -115,7 +115,7 @@ void OtherInstances::InstanceScan::readAntiAffinityRules()
 {
     const QString self = QFileInfo(file).completeBaseName();
     QMap<QString, config::AntiAffinitySettings> files{{self, own}};
-    QStringList names = own.avoid;
+    QStringList names = own.avoidedInstances;
     while (!names.isEmpty()) {
         const QString name = names.takeFirst();
         if (files.contains(name))
@@ -127,7 +127,7 @@ void OtherInstances::InstanceScan::readAntiAffinityRules()
     }
     const config::AntiAffinity avoidance(self, files);
     avoided = avoidance.avoidedInstances();
-    higherPriorityInstances = avoidance.givesWayTo();
+    higherPriorityInstances = avoidance.higherPriorityInstances();
 }
 
 QString OtherInstances::InstanceScan::configFileOfInstance(const QString &name) const

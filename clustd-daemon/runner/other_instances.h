@@ -56,7 +56,7 @@ private:
         /// config::AntiAffinity::avoidedInstances().
         QStringList avoided = {};
         /// If one of these instances is master on the same machine as this instance, this instance
-        /// moves to another machine. See config::AntiAffinity::givesWayTo().
+        /// moves to another machine. See config::AntiAffinity::higherPriorityInstances().
         QStringList higherPriorityInstances = {};
         QMap<QString, QString> addresses = {}; ///< The URI of each other instance, by name.
         /// The control sockets to connect to, by instance name. Lists the running instances in

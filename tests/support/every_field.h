@@ -20,7 +20,7 @@ template <control::IsRow Row> [[nodiscard]] Row filledRow(bool isHere = false)
 {
     Row row;
     const auto fillOne = [&row, isHere](const auto &field) {
-        if (isHere || field.shown != control::Shown::Here)
+        if (isHere || field.visibility != control::Shown::Here)
             fill(row.*field.member);
     };
     std::apply([&fillOne](const auto &...field) { (fillOne(field), ...); }, Row::fields());

@@ -19,8 +19,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration kFenceTimeoutMin = 1ms;
-constexpr std::chrono::milliseconds kRetryPauseMin = 10ms;
-constexpr std::chrono::milliseconds kRetryPauseMax = 100ms;
+constexpr std::chrono::milliseconds kStopRetryDelayMin = 10ms;
+constexpr std::chrono::milliseconds kStopRetryDelayMax = 100ms;
 
 } // namespace
 
@@ -103,7 +103,7 @@ void DriverChain::fence(Term token, const QString &reason, Duration within)
     m_descent->within = within;
     m_descent->failures.clear();
     for (ManagedDriver *driver : drivers()) {
-        if (driver->part != Part::Done || driver->isActive())
+        if (driver->part != Part::StopFinished || driver->isActive())
             driver->part = Part::ToStop;
     }
     m_killTimer.start(timerSpan(within / 4));
@@ -145,7 +145,7 @@ void DriverChain::shutdown()
     m_retryTimer.stop();
     m_pending.forget();
     if (ManagedDriver *busy = std::exchange(m_busy, nullptr))
-        busy->cutShort();
+        busy->abortAction();
     Q_EMIT shutDown();
 }
 
@@ -189,15 +189,15 @@ void DriverChain::endRestart()
     m_descent->failures.clear();
     for (ManagedDriver *driver : drivers()) {
         if (driver->part == Part::None)
-            driver->endChecks(false);
-        if (driver->part != Part::Done || driver->isActive())
+            driver->stopHealthChecks(false);
+        if (driver->part != Part::StopFinished || driver->isActive())
             driver->part = Part::ToStop;
     }
     if (!m_busy) {
         advance();
     } else if (m_action == Action::Start) {
         m_isCut = true;
-        m_busy->cutShort();
+        m_busy->abortAction();
     }
 }
 
@@ -205,7 +205,7 @@ void DriverChain::interrupt()
 {
     for (ManagedDriver *driver : drivers()) {
         if (driver->part != Part::None)
-            driver->endChecks(true);
+            driver->stopHealthChecks(true);
     }
     m_retryTimer.stop();
     if (!m_busy) {
@@ -214,7 +214,7 @@ void DriverChain::interrupt()
         // Abort a running start. Abort any other action, such as a graceful stop, only if the
         // driver must be fenced.
         m_isCut = true;
-        m_busy->cutShort();
+        m_busy->abortAction();
     }
 }
 
@@ -223,8 +223,8 @@ void DriverChain::advanceDown()
     if (ManagedDriver *driver = nextDown()) {
         if (m_descent->isForced)
             begin(*driver, Action::Fence);
-        else if (!driver->isActive() && !driver->isStateUnknown())
-            begin(*driver, driver->hasCheck() ? Action::Check : Action::Sweep);
+        else if (!driver->isActive() && !driver->isServiceStateUnknown())
+            begin(*driver, driver->hasHealthCheck() ? Action::Check : Action::KillLeftovers);
         else
             begin(*driver, Action::Stop);
         return;
@@ -244,7 +244,7 @@ void DriverChain::advanceDown()
             driver->part = Part::ToStop;
     }
     m_retryTimer.start(
-        std::clamp(timerSpan(m_descent->within / 16), kRetryPauseMin, kRetryPauseMax));
+        std::clamp(timerSpan(m_descent->within / 16), kStopRetryDelayMin, kStopRetryDelayMax));
 }
 
 QList<FoundProcess> DriverChain::straysOfRole() const
@@ -278,7 +278,7 @@ bool DriverChain::killStrays()
         return false;
     }
     DriverProcesses::signal(strays, SIGKILL);
-    m_retryTimer.start(kRetryPauseMin);
+    m_retryTimer.start(kStopRetryDelayMin);
     return true;
 }
 
@@ -286,8 +286,8 @@ QString DriverChain::brokenStops() const
 {
     QStringList broken;
     for (const ManagedDriver *driver : drivers()) {
-        if (!driver->lastStopError().isEmpty())
-            broken += driver->name() + u": "_s + driver->lastStopError();
+        if (!driver->lastStopAttemptError().isEmpty())
+            broken += driver->name() + u": "_s + driver->lastStopAttemptError();
     }
     return broken.join(u"; "_s);
 }
@@ -298,8 +298,9 @@ ManagedDriver *DriverChain::nextDown() const
     const auto next = std::find_if(all.rbegin(), all.rend(), [this](const ManagedDriver *driver) {
         const bool isCleanUp = m_descent->kind == DescentKind::CleanUp;
         return driver->part == Part::ToStop
-            && (driver->isAwaitingAdoption() ? !isCleanUp
-                                             : driver->isActive() || driver->isNew() || isCleanUp);
+            && (driver->shouldAdoptRunningService()
+                    ? !isCleanUp
+                    : driver->isActive() || driver->isNew() || isCleanUp);
     });
     return next == all.rend() ? nullptr : *next;
 }
@@ -311,7 +312,7 @@ Duration DriverChain::forcedSlice() const
     const Instant end = now < quarter ? quarter : m_descent->forcedAt + m_descent->within / 2;
     const std::vector<ManagedDriver *> all = drivers();
     const auto waiting = std::count_if(all.begin(), all.end(), [](const ManagedDriver *driver) {
-        return driver->isActive() && driver->part != Part::Done;
+        return driver->isActive() && driver->part != Part::StopFinished;
     });
     return std::max<Duration>((end - now) / std::max<std::ptrdiff_t>(waiting, 1), kFenceTimeoutMin);
 }
@@ -329,7 +330,7 @@ void DriverChain::onDescended(ManagedDriver &driver, Action action, const Outcom
                 << u"%1: %2 -> stop by force"_s.arg(driver.name(), outcome.why);
             begin(driver, Action::Fence);
         } else if (toleratesStopFailure) {
-            begin(driver, Action::Sweep);
+            begin(driver, Action::KillLeftovers);
         } else {
             settle(driver, {});
         }
@@ -337,23 +338,25 @@ void DriverChain::onDescended(ManagedDriver &driver, Action action, const Outcom
     case Action::Fence:
         driver.recordStopAttempt(outcome);
         if (toleratesStopFailure)
-            begin(driver, !outcome.isOk && driver.hasCheck() ? Action::Check : Action::Sweep);
+            begin(driver,
+                !outcome.isOk && driver.hasHealthCheck() ? Action::Check : Action::KillLeftovers);
         else
             settle(driver, outcome.why, outcome.output);
         return;
     case Action::Check:
         if (!outcome.isOk)
-            begin(driver, Action::Sweep);
-        else if (driver.currentStopError().isEmpty())
+            begin(driver, Action::KillLeftovers);
+        else if (driver.errorDuringCurrentStop().isEmpty())
             begin(driver, Action::Stop);
         else
-            settle(driver, u"is running although it must not; "_s + driver.currentStopError());
+            settle(
+                driver, u"is running although it must not; "_s + driver.errorDuringCurrentStop());
         return;
-    case Action::Sweep:
-        if (outcome.isOk && !driver.currentStopError().isEmpty())
+    case Action::KillLeftovers:
+        if (outcome.isOk && !driver.errorDuringCurrentStop().isEmpty())
             qCWarning(lcDrivers).noquote()
                 << u"%1: %2; none of its processes is left -> considered stopped"_s.arg(
-                       driver.name(), driver.currentStopError());
+                       driver.name(), driver.errorDuringCurrentStop());
         settle(driver, outcome.why, outcome.output);
         return;
     }
@@ -361,7 +364,7 @@ void DriverChain::onDescended(ManagedDriver &driver, Action action, const Outcom
 
 void DriverChain::settle(ManagedDriver &driver, const QString &failure, const QString &output)
 {
-    driver.part = Part::Done;
+    driver.part = Part::StopFinished;
     if (failure.isEmpty()) {
         driver.recordStopped(m_descent->kind == DescentKind::Restart);
     } else {
@@ -403,7 +406,7 @@ void DriverChain::finishDescent()
         // A driver that failed to stop may still be running, so report a failed start instead of
         // starting it. A later restart() tries the stop again first.
         for (ManagedDriver *driver : stuck) {
-            driver->recordBlockedStart();
+            driver->recordStartBlockedByFailedStop();
             m_isHalted = m_isHalted || driver->isVital();
         }
         for (const ManagedDriver *driver : stuck)
@@ -431,7 +434,7 @@ bool DriverChain::isAnyToStop() const
 {
     const std::vector<ManagedDriver *> all = drivers();
     return isAnyActive() || std::any_of(all.begin(), all.end(), [](const ManagedDriver *driver) {
-        return driver->isNew() || driver->isAwaitingAdoption();
+        return driver->isNew() || driver->shouldAdoptRunningService();
     }) || !straysOfRole().isEmpty();
 }
 

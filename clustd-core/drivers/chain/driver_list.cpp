@@ -17,7 +17,7 @@ DriverList::DriverList(
 {
     for (std::unique_ptr<Driver> &driver : drivers) {
         m_configuredDrivers.push_back(driver->config());
-        m_scope = driver->scope();
+        m_processScope = driver->scope();
         add(std::move(driver));
     }
 }
@@ -32,7 +32,7 @@ RunOn DriverList::placeOf(const DriverConfig &driver) const
 {
     if (driver.runOn != RunOn::Promotable)
         return driver.runOn;
-    return m_isMasterHere ? RunOn::Master : RunOn::All;
+    return m_isMaster ? RunOn::Master : RunOn::All;
 }
 
 std::vector<ManagedDriver *> DriverList::at(RunOn place) const
@@ -55,11 +55,12 @@ ManagedDriver *DriverList::find(const QString &name) const
 bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &scope)
 {
     m_configuredDrivers = std::move(drivers);
-    m_scope = scope;
+    m_processScope = scope;
     for (const std::unique_ptr<ManagedDriver> &driver : m_drivers)
-        driver->setLeaving(std::none_of(m_configuredDrivers.begin(), m_configuredDrivers.end(),
-            [&driver](
-                const DriverConfig &configured) { return goesOn(driver->config(), configured); }));
+        driver->setRemovedByReload(std::none_of(m_configuredDrivers.begin(),
+            m_configuredDrivers.end(), [&driver](const DriverConfig &configured) {
+                return goesOn(driver->config(), configured);
+            }));
     return std::any_of(m_configuredDrivers.begin(), m_configuredDrivers.end(),
         [this](const DriverConfig &configured) {
             const ManagedDriver *existing = find(configured.name);
@@ -100,11 +101,11 @@ bool DriverList::change(RunOn place)
     for (const DriverConfig &configured : driversConfiguredFor(place)) {
         ManagedDriver *existing = find(configured.name);
         if (existing != nullptr && !existing->isLeaving()) {
-            existing->adjust(configured);
+            existing->applyConfigWithoutRestart(configured);
             continue;
         }
         added.push_back(configured);
-        isKnownStopped.push_back(existing != nullptr && !existing->isStateUnknown()
+        isKnownStopped.push_back(existing != nullptr && !existing->isServiceStateUnknown()
             && !configured.type->isAlsoStartedByOthers());
     }
     const auto isRemoved = [this, place](const std::unique_ptr<ManagedDriver> &driver) {
@@ -115,12 +116,12 @@ bool DriverList::change(RunOn place)
             continue;
         driver->prepareForDeletion();
         for (const DriverConfig &configured : added)
-            transferNotes(driver->config(), configured, m_scope);
+            transferDriverStateFiles(driver->config(), configured, m_processScope);
     }
     std::erase_if(m_drivers, isRemoved);
     for (std::size_t i = 0; i < added.size(); ++i) {
-        ManagedDriver &driver = add(added[i].type->make(added[i], m_scope));
-        driver.setNew(isKnownStopped[i]);
+        ManagedDriver &driver = add(added[i].type->make(added[i], m_processScope));
+        driver.markAddedByReload(isKnownStopped[i]);
         Q_EMIT this->added(&driver);
     }
     sortByConfiguration();
@@ -144,7 +145,7 @@ Result<guard::FencePlan> DriverList::fencePlan(const Activation &activation) con
     for (const std::unique_ptr<ManagedDriver> &driver : m_drivers)
         drivers.push_back(driver->config());
     Result<guard::FencePlan> result = fencePlanOf(both(std::move(drivers), m_configuredDrivers),
-        m_scope, activation, [this](const DriverConfig &driver) -> const Driver * {
+        m_processScope, activation, [this](const DriverConfig &driver) -> const Driver * {
             const ManagedDriver *existing = find(driver.name);
             return existing != nullptr && existing->config() == driver ? &existing->driver()
                                                                        : nullptr;

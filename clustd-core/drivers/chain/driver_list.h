@@ -29,10 +29,10 @@ public:
     }
     [[nodiscard]] std::vector<ManagedDriver *> at(RunOn place) const;
     [[nodiscard]] RunOn placeOf(const DriverConfig &driver) const;
-    [[nodiscard]] const ProcessScope &scope() const { return m_scope; }
+    [[nodiscard]] const ProcessScope &scope() const { return m_processScope; }
     /// Records whether this machine is master, which decides the group of the promotable drivers.
-    void moveRole(bool isHere) { m_isMasterHere = isHere; }
-    [[nodiscard]] bool isRoleHere() const { return m_isMasterHere; }
+    void moveRole(bool isHere) { m_isMaster = isHere; }
+    [[nodiscard]] bool isRoleHere() const { return m_isMaster; }
 
     /// Stores a reloaded driver configuration. The drivers change only when change() is called for
     /// their group. Returns true if a driver must be started for the first time or restarted.
@@ -61,9 +61,9 @@ private:
 
     const Clock &m_clock;
     std::vector<DriverConfig> m_configuredDrivers;
-    ProcessScope m_scope;
+    ProcessScope m_processScope;
     std::vector<std::unique_ptr<ManagedDriver>> m_drivers;
-    bool m_isMasterHere = false;
+    bool m_isMaster = false;
 };
 
 } // namespace clustd::drivers

@@ -24,13 +24,13 @@ constexpr int kKillRoundsMax = 100; ///< Processes may fork while they are being
 /// Returns a key that identifies a driver even after it is renamed. The key consists of the
 /// driver's type and its first exclusive resource, such as a data directory. It is empty if there
 /// is no such resource.
-QString identityOf(const DriverConfig &driver)
+QString driverResourceIdentity(const DriverConfig &driver)
 {
     const QList<ExclusiveResource> resources = driver.type->owned(driver.own);
     return resources.isEmpty() ? QString() : driver.type->name() + u' ' + resources.first().name;
 }
 
-void killProcessesOf(const ProcessScope &scope, const QString &driver)
+void killLeftoverProcesses(const ProcessScope &scope, const QString &driver)
 {
     DriverProcesses processes(scope, driver, {});
     for (int round = 0; round < kKillRoundsMax; ++round) {
@@ -47,11 +47,11 @@ void killProcessesOf(const ProcessScope &scope, const QString &driver)
 
 } // namespace
 
-QByteArray runRecordOf(const std::vector<DriverConfig> &drivers, const ProcessScope &scope)
+QByteArray serializeRunRecord(const std::vector<DriverConfig> &drivers, const ProcessScope &scope)
 {
     QJsonObject names;
     for (const DriverConfig &driver : drivers)
-        names[driver.name] = identityOf(driver);
+        names[driver.name] = driverResourceIdentity(driver);
     return QJsonDocument(QJsonObject{{u"cluster"_s, scope.cluster}, {u"machine"_s, scope.node},
                              {u"state_dir"_s, scope.place},
                              {u"salt"_s, QString::fromLatin1(scope.salt)}, {u"drivers"_s, names}})
@@ -67,7 +67,7 @@ void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessSc
     const auto text = readTrustedFile(
         scope.place + u'/' + QLatin1StringView(kRunRecordName), kRunRecordBytesMax);
     const QJsonObject record
-        = QJsonDocument::fromJson(text.value_or(runRecordOf(drivers, former))).object();
+        = QJsonDocument::fromJson(text.value_or(serializeRunRecord(drivers, former))).object();
     former.cluster = record[u"cluster"_s].toString();
     former.node = record[u"machine"_s].toString();
     former.place = record[u"state_dir"_s].toString();
@@ -77,19 +77,21 @@ void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessSc
         const bool isStillConfigured = std::any_of(drivers.begin(), drivers.end(),
             [&name](const DriverConfig &driver) { return driver.name == name; });
         if (!isStillConfigured || former.mark(name) != scope.mark(name))
-            killProcessesOf(former, name);
+            killLeftoverProcesses(former, name);
         for (const DriverConfig &driver : drivers) {
-            const QString identity = identityOf(driver);
+            const QString identity = driverResourceIdentity(driver);
             if (!isStillConfigured && !identity.isEmpty() && identity == names[name].toString())
                 DriverNote::moveAll(scope, name, driver.name);
         }
     }
 }
 
-void transferNotes(const DriverConfig &former, const DriverConfig &fresh, const ProcessScope &scope)
+void transferDriverStateFiles(
+    const DriverConfig &former, const DriverConfig &fresh, const ProcessScope &scope)
 {
-    const QString identity = identityOf(fresh);
-    if (former.name != fresh.name && !identity.isEmpty() && identity == identityOf(former))
+    const QString identity = driverResourceIdentity(fresh);
+    if (former.name != fresh.name && !identity.isEmpty()
+        && identity == driverResourceIdentity(former))
         DriverNote::moveAll(scope, former.name, fresh.name);
 }
 

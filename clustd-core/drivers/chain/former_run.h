@@ -20,7 +20,7 @@ inline constexpr auto kRunRecordName = "drivers.json";
 
 /// Returns the JSON for this run's record: the names of the cluster, the machine, the state
 /// directory and the drivers.
-[[nodiscard]] QByteArray runRecordOf(
+[[nodiscard]] QByteArray serializeRunRecord(
     const std::vector<DriverConfig> &drivers, const ProcessScope &scope);
 
 /// Cleans up after the previous run of clustd, using its run record. Kills leftover processes that
@@ -30,7 +30,7 @@ void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessSc
 
 /// Hands the state files (DriverNote) of a removed driver to an added driver. Does nothing unless
 /// both drivers manage the same resource, such as a database.
-void transferNotes(
+void transferDriverStateFiles(
     const DriverConfig &former, const DriverConfig &fresh, const ProcessScope &scope);
 
 } // namespace clustd::drivers

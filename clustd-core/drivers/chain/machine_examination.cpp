@@ -18,7 +18,7 @@ namespace {
 constexpr Duration kPreflightIntervalMin = 10s;
 /// The interval between preflight checks is the duration of the last check times this factor. This
 /// limits the load, because checks may run costly scripts.
-constexpr int kPreflightIntervalFactor = 500;
+constexpr int kPreflightIntervalToRunTimeRatio = 500;
 constexpr Duration kPreflightIntervalMax = 60s;
 constexpr std::chrono::milliseconds kPreflightRecheckDelay = 3s;
 constexpr int kUnansweredChecksMax = 5;
@@ -50,18 +50,18 @@ MissingPrerequisites lackingFor(
     return {faults.join(u"; "_s), isSilence && !faults.isEmpty()};
 }
 
-Duration pauseAfter(bool hasFault, Duration took)
+Duration nextPreflightDelay(bool hasFault, Duration took)
 {
     return hasFault ? kPreflightIntervalMin
-                    : std::clamp<Duration>(kPreflightIntervalFactor * took, kPreflightIntervalMin,
-                        kPreflightIntervalMax);
+                    : std::clamp<Duration>(kPreflightIntervalToRunTimeRatio * took,
+                        kPreflightIntervalMin, kPreflightIntervalMax);
 }
 
 MachineExamination::MachineExamination(std::vector<DriverConfig> drivers, ProcessScope scope,
     std::function<QString()> additionalCheck, QObject *parent)
     : QObject(parent)
     , m_drivers(std::move(drivers))
-    , m_scope(std::move(scope))
+    , m_processScope(std::move(scope))
     , m_additionalCheck(std::move(additionalCheck))
     , m_pendingCheck(this)
     , m_nextCheckTimer(this)
@@ -110,7 +110,7 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
     const bool isAnyLeaving = fresh.size() + m_drivers.size() > drivers.size();
     checkOnWorker(
         fresh, isAnyLeaving, false, [this, fresh, isAnyLeaving](const MissingPrerequisites &first) {
-            if (!first.isSilence) {
+            if (!first.isOnlyUnansweredQueries) {
                 Q_EMIT freshExamined(first.what);
                 return;
             }
@@ -137,16 +137,17 @@ void MachineExamination::startCheck()
 
 void MachineExamination::handleResult(const MissingPrerequisites &lacks, Duration took)
 {
-    m_unansweredChecks = lacks.isSilence ? m_unansweredChecks + 1 : 0;
+    m_consecutiveUnansweredChecks
+        = lacks.isOnlyUnansweredQueries ? m_consecutiveUnansweredChecks + 1 : 0;
     const bool isNewFault = !lacks.what.isEmpty() && m_reportedFaults == QString();
-    const bool isTolerated = lacks.isSilence && m_unansweredChecks < kUnansweredChecksMax
-        && m_reportedFaults != lacks.what;
+    const bool isTolerated = lacks.isOnlyUnansweredQueries
+        && m_consecutiveUnansweredChecks < kUnansweredChecksMax && m_reportedFaults != lacks.what;
     if (isTolerated || (isNewFault && !std::exchange(m_isFaultUnconfirmed, true))) {
         m_nextCheckTimer.start(kPreflightRecheckDelay);
         return;
     }
     m_isFaultUnconfirmed = false;
-    m_nextCheckTimer.start(timerSpan(pauseAfter(!lacks.what.isEmpty(), took)));
+    m_nextCheckTimer.start(timerSpan(nextPreflightDelay(!lacks.what.isEmpty(), took)));
     if (m_reportedFaults != lacks.what) {
         m_reportedFaults = lacks.what;
         Q_EMIT examined(lacks.what);
@@ -156,7 +157,7 @@ void MachineExamination::handleResult(const MissingPrerequisites &lacks, Duratio
 void MachineExamination::checkOnWorker(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
     bool areDriversInUse, std::function<void(const MissingPrerequisites &)> then)
 {
-    ProcessScope scope = m_scope;
+    ProcessScope scope = m_processScope;
     scope.isReadOnly = !areDriversInUse;
     m_workerPool.start([this, drivers, scope, mayOthersStop, then = std::move(then)] {
         const MissingPrerequisites lacks = lackingFor(drivers, scope, mayOthersStop);

@@ -19,7 +19,7 @@ struct MissingPrerequisites
 {
     QString what; ///< The faults and their remedies; empty if none was found.
     /// True if the only faults are unanswered queries, for example to a busy systemd.
-    bool isSilence = false;
+    bool isOnlyUnansweredQueries = false;
 };
 /// Runs the drivers' preflight checks and returns the missing prerequisites. This may take seconds.
 /// The result omits:
@@ -32,7 +32,7 @@ struct MissingPrerequisites
 
 /// Returns the delay until the next preflight check. The longer the last check took, the longer the
 /// delay, which limits the load. After a fault the delay is always the minimum.
-[[nodiscard]] Duration pauseAfter(bool hasFault, Duration took);
+[[nodiscard]] Duration nextPreflightDelay(bool hasFault, Duration took);
 
 /// Periodically checks, on a worker thread, whether this machine could run the service.
 ///
@@ -73,7 +73,7 @@ private:
         bool areDriversInUse, std::function<void(const MissingPrerequisites &)> then);
 
     std::vector<DriverConfig> m_drivers;
-    const ProcessScope m_scope;
+    const ProcessScope m_processScope;
     const std::function<QString()> m_additionalCheck;
     /// Tracks the running preflight check, so that the results of older checks are discarded.
     PendingAction m_pendingCheck;
@@ -81,7 +81,7 @@ private:
     /// True if the last preflight check found a new fault, which a second check must confirm.
     bool m_isFaultUnconfirmed = false;
     /// The number of consecutive preflight checks that failed only because a query got no answer.
-    int m_unansweredChecks = 0;
+    int m_consecutiveUnansweredChecks = 0;
     std::optional<QString> m_reportedFaults;
     QTimer m_nextCheckTimer;
     /// Runs the checks. It is the last member, so that its destructor waits for a running check

@@ -46,7 +46,7 @@ ManagedDriver::ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock,
         qCInfo(lcOutput).noquote() << name() + u": "_s + line;
         Q_EMIT output(name(), line);
     });
-    updateHealthCheck();
+    createOrRemoveHealthCheck();
 }
 
 ManagedDriver::~ManagedDriver()
@@ -55,9 +55,9 @@ ManagedDriver::~ManagedDriver()
 }
 
 /// Creates or removes the HealthCheck, depending on whether the driver has a check.
-void ManagedDriver::updateHealthCheck()
+void ManagedDriver::createOrRemoveHealthCheck()
 {
-    if (m_driver->hasCheck() == hasCheck())
+    if (m_driver->hasCheck() == hasHealthCheck())
         return;
     if (m_healthCheck) {
         m_healthCheck->end();
@@ -78,7 +78,7 @@ void ManagedDriver::updateHealthCheck()
         Q_EMIT passed();
     });
     connect(m_healthCheck.get(), &HealthCheck::passed, this, [this] {
-        m_hasPassedCheck = true;
+        m_hasPassedCheckSinceStart = true;
         if (!m_isHealthy)
             setHealth(true);
         Q_EMIT passed();
@@ -92,14 +92,14 @@ void ManagedDriver::updateHealthCheck()
 
 // ---- Status and reports
 
-bool ManagedDriver::isPromoted() const
+bool ManagedDriver::isPromotableOnMaster() const
 {
     return config().runOn == RunOn::Promotable && m_activation.isOfMaster();
 }
 
 control::DriverRow ManagedDriver::row() const
 {
-    const bool isUpPromoted = m_phase == Phase::Started && isPromoted();
+    const bool isUpPromoted = m_phase == Phase::Started && isPromotableOnMaster();
     control::DriverRow row{name(), m_driver->typeName(),
         toText(isUpPromoted ? Phase::Promoted : m_phase), m_isHealthy, m_statusDetail,
         m_failureOutput};
@@ -111,7 +111,8 @@ control::DriverRow ManagedDriver::row() const
 
 bool ManagedDriver::isWorking() const
 {
-    return m_phase == Phase::Started && m_isHealthy && (m_hasPassedCheck || !hasCheck());
+    return m_phase == Phase::Started && m_isHealthy
+        && (m_hasPassedCheckSinceStart || !hasHealthCheck());
 }
 
 void ManagedDriver::setPhase(Phase phase, const QString &detail, const QString &output)
@@ -134,7 +135,8 @@ void ManagedDriver::setHealth(bool isHealthy, const QString &why, const QString 
         return;
     if (isHealthy != std::exchange(m_isFailureReported, !isHealthy))
         return;
-    const bool hasWorked = m_hasPassedCheck || !hasCheck() || m_phase == Phase::Failed;
+    const bool hasWorked
+        = m_hasPassedCheckSinceStart || !hasHealthCheck() || m_phase == Phase::Failed;
     if (isHealthy)
         Q_EMIT recovered(name());
     else
@@ -156,10 +158,10 @@ void ManagedDriver::reportEvent(const QString &event, Action action, const QStri
     QString verb;
     switch (action) {
     case Action::Start:
-        verb = isPromoted() ? u"promote"_s : u"start"_s;
+        verb = isPromotableOnMaster() ? u"promote"_s : u"start"_s;
         break;
     case Action::Stop:
-        verb = isPromoted() && m_activation.isRoleEnding ? u"demote"_s : u"stop"_s;
+        verb = isPromotableOnMaster() && m_activation.isRoleEnding ? u"demote"_s : u"stop"_s;
         break;
     case Action::Fence:
         verb = u"fence"_s;
@@ -167,7 +169,7 @@ void ManagedDriver::reportEvent(const QString &event, Action action, const QStri
     case Action::Check:
         verb = u"check"_s;
         break;
-    case Action::Sweep:
+    case Action::KillLeftovers:
         verb = u"sweep"_s;
         break;
     }
@@ -197,7 +199,7 @@ void ManagedDriver::carryOut(
     m_lastAction = action;
     m_activation = activation;
     m_actionStartedAt = m_clock.now();
-    m_isAwaitingAdoption = false;
+    m_shouldAdoptRunningService = false;
     if (m_shouldLeaveServiceRunning) {
         QMetaObject::invokeMethod(
             this, [done = std::move(done)] { done(Outcome::ok()); }, Qt::QueuedConnection);
@@ -207,9 +209,9 @@ void ManagedDriver::carryOut(
         setPhase(Phase::Stopping, m_statusDetail, m_failureOutput);
     switch (action) {
     case Action::Start:
-        m_wasStartTried = true;
+        m_wasStartAttempted = true;
         m_isActive = true;
-        m_hasPassedCheck = false;
+        m_hasPassedCheckSinceStart = false;
         setPhase(Phase::Starting);
         if (config().waitFor.empty()) {
             m_driver->start(activation, std::move(done));
@@ -236,13 +238,13 @@ void ManagedDriver::carryOut(
     case Action::Check:
         m_driver->check(activation, std::move(done));
         return;
-    case Action::Sweep:
+    case Action::KillLeftovers:
         m_driver->sweep(kKillWithin, std::move(done));
         return;
     }
 }
 
-void ManagedDriver::cutShort()
+void ManagedDriver::abortAction()
 {
     if (m_readinessWaiter.isWaiting())
         m_readinessWaiter.cutShort();
@@ -262,7 +264,7 @@ void ManagedDriver::checkNow()
         m_healthCheck->checkNow();
 }
 
-void ManagedDriver::suspendChecks()
+void ManagedDriver::suspendHealthChecks()
 {
     if (!m_healthCheck || !m_healthCheck->isOn())
         return;
@@ -270,7 +272,7 @@ void ManagedDriver::suspendChecks()
     m_driver->cutShort();
 }
 
-void ManagedDriver::resume()
+void ManagedDriver::resumeAfterSuspension()
 {
     if (m_phase != Phase::Started)
         return;
@@ -279,12 +281,12 @@ void ManagedDriver::resume()
         m_healthCheck->begin(m_activation);
 }
 
-void ManagedDriver::adjust(const DriverConfig &config)
+void ManagedDriver::applyConfigWithoutRestart(const DriverConfig &config)
 {
     m_driver->adjust(config);
     Q_EMIT changed();
-    updateHealthCheck();
-    if (m_healthCheck && m_phase == Phase::Started && m_wasStartTried && !m_healthCheck->isOn())
+    createOrRemoveHealthCheck();
+    if (m_healthCheck && m_phase == Phase::Started && m_wasStartAttempted && !m_healthCheck->isOn())
         m_healthCheck->begin(m_activation);
 }
 
@@ -298,17 +300,17 @@ void ManagedDriver::changeSides(bool isOwnedByMasterChain)
     // On a new master, the service is still running as a replica. The driver becomes active only
     // when its next start promotes the service.
     m_isActive = !isOwnedByMasterChain;
-    m_isStateUnknown = true;
-    m_wasStartTried = m_hasPassedCheck = m_isFailureReported = false;
+    m_isServiceStateUnknown = true;
+    m_wasStartAttempted = m_hasPassedCheckSinceStart = m_isFailureReported = false;
     m_isHealthy = true;
-    m_currentStopError.clear();
-    m_lastStopError.clear();
+    m_errorDuringCurrentStop.clear();
+    m_lastStopAttemptError.clear();
     Q_EMIT changed();
 }
 
 void ManagedDriver::takeOver()
 {
-    m_isAwaitingAdoption = config().type->standsAlone();
+    m_shouldAdoptRunningService = config().type->standsAlone();
 }
 
 void ManagedDriver::letGo()
@@ -326,10 +328,10 @@ void ManagedDriver::prepareForDeletion()
         m_healthCheck->end();
 }
 
-void ManagedDriver::endChecks(bool isStopDue)
+void ManagedDriver::stopHealthChecks(bool isStopDue)
 {
     if (isStopDue)
-        m_currentStopError.clear();
+        m_errorDuringCurrentStop.clear();
     if (m_healthCheck)
         m_healthCheck->end();
 }
@@ -338,10 +340,10 @@ void ManagedDriver::endChecks(bool isStopDue)
 
 void ManagedDriver::noteStarted()
 {
-    m_hasPassedCheck = m_driver->isCheckedByStart();
+    m_hasPassedCheckSinceStart = m_driver->isCheckedByStart();
     setPhase(Phase::Started);
     reportEvent(u"driver-started"_s, Action::Start, {});
-    if (m_isFailureReported && hasCheck() && !m_hasPassedCheck)
+    if (m_isFailureReported && hasHealthCheck() && !m_hasPassedCheckSinceStart)
         m_statusDetail = u"restarted, but its check has not succeeded yet"_s;
     else
         setHealth(true);
@@ -368,9 +370,9 @@ void ManagedDriver::noteOvertaken(const Outcome &outcome)
 
 void ManagedDriver::recordStopAttempt(const Outcome &outcome)
 {
-    m_lastStopError = outcome.why;
+    m_lastStopAttemptError = outcome.why;
     if (!outcome.isOk)
-        m_currentStopError = outcome.why;
+        m_errorDuringCurrentStop = outcome.why;
 }
 
 void ManagedDriver::recordStopped(bool isRestart)
@@ -379,8 +381,8 @@ void ManagedDriver::recordStopped(bool isRestart)
     const bool wasActive = std::exchange(m_isActive, false);
     // If the stop command failed, treat the service's state as unknown. The next clean-up then runs
     // the command again.
-    m_isStateUnknown = !m_lastStopError.isEmpty();
-    m_wasStartTried = false;
+    m_isServiceStateUnknown = !m_lastStopAttemptError.isEmpty();
+    m_wasStartAttempted = false;
     setPhase(Phase::Stopped, isRestart ? m_statusDetail : QString(),
         isRestart ? m_failureOutput : QString());
     if (wasActive)
@@ -418,9 +420,9 @@ void ManagedDriver::noteRevived(const Activation &activation)
         m_healthCheck->begin(activation);
 }
 
-void ManagedDriver::recordBlockedStart()
+void ManagedDriver::recordStartBlockedByFailedStop()
 {
-    m_wasStartTried = true;
+    m_wasStartAttempted = true;
     m_isHealthy = false;
     m_isFailureReported = true;
 }

@@ -23,12 +23,12 @@ class ManagedDriver : public QObject
 {
     Q_OBJECT
 public:
-    enum class Action { Start, Stop, Fence, Check, Sweep };
+    enum class Action { Start, Stop, Fence, Check, KillLeftovers };
     /// The progress of this driver while its DriverChain is stopping drivers one by one.
     enum class Part {
         None, ///< The driver is not affected and keeps running.
         ToStop,
-        Done ///< The driver has stopped, or even fencing it has failed.
+        StopFinished ///< The driver has stopped, or even fencing it has failed.
     };
 
     ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock, QObject *parent);
@@ -48,32 +48,35 @@ public:
     [[nodiscard]] bool isNew() const { return m_isAddedByReload; }
     /// Returns true if it is not yet known whether a previous run of clustd left the driver's
     /// service running.
-    [[nodiscard]] bool isStateUnknown() const { return m_isStateUnknown; }
+    [[nodiscard]] bool isServiceStateUnknown() const { return m_isServiceStateUnknown; }
     /// Returns true if a service that is already running must not be stopped, because the driver's
     /// next start will adopt it.
-    [[nodiscard]] bool isAwaitingAdoption() const { return m_isAwaitingAdoption; }
+    [[nodiscard]] bool shouldAdoptRunningService() const { return m_shouldAdoptRunningService; }
     /// Returns true once a start has been attempted. A completed stop or changeSides() resets it.
-    [[nodiscard]] bool isTried() const { return m_wasStartTried; }
+    [[nodiscard]] bool isTried() const { return m_wasStartAttempted; }
     [[nodiscard]] bool isFailureTold() const { return m_isFailureReported; }
-    [[nodiscard]] bool hasCheck() const { return m_healthCheck != nullptr; }
+    [[nodiscard]] bool hasHealthCheck() const { return m_healthCheck != nullptr; }
     /// True if the driver is started and healthy, and its check (if any) has passed since the
     /// start.
     [[nodiscard]] bool isWorking() const;
     /// The error of the most recent stop or fence attempt; empty if that attempt succeeded.
-    [[nodiscard]] const QString &lastStopError() const { return m_lastStopError; }
+    [[nodiscard]] const QString &lastStopAttemptError() const { return m_lastStopAttemptError; }
     /// The most recent error while the chain has been stopping this driver; empty if there was
-    /// none. Unlike lastStopError(), it is kept when a later attempt succeeds.
-    [[nodiscard]] const QString &currentStopError() const { return m_currentStopError; }
+    /// none. Unlike lastStopAttemptError(), it is kept when a later attempt succeeds.
+    [[nodiscard]] const QString &errorDuringCurrentStop() const { return m_errorDuringCurrentStop; }
 
     /// Returns true if a reload has removed or replaced this driver. A failure of such a driver no
     /// longer causes a failover.
     [[nodiscard]] bool isLeaving() const { return m_isRemovedByReload; }
-    void setLeaving(bool isLeaving) { m_isRemovedByReload = isLeaving; }
+    void setRemovedByReload(bool isLeaving) { m_isRemovedByReload = isLeaving; }
     /// Applies reloaded settings that need no restart, such as timeouts, the check and limits.
-    void adjust(const DriverConfig &config);
+    void applyConfigWithoutRestart(const DriverConfig &config);
     /// Marks the driver as added by a reload.
     /// @param isKnownStopped true if its service cannot be running
-    void setNew(bool isKnownStopped) { m_isAddedByReload = m_isStateUnknown = !isKnownStopped; }
+    void markAddedByReload(bool isKnownStopped)
+    {
+        m_isAddedByReload = m_isServiceStateUnknown = !isKnownStopped;
+    }
     /// Resets the state of a promotable driver, such as a database, when this machine becomes
     /// master or stops being master. The driver then moves to another DriverChain.
     void changeSides(bool isOwnedByMasterChain);
@@ -94,15 +97,15 @@ public:
     void carryOut(Action action, const Activation &activation, std::optional<Duration> timeout,
         Driver::Done done);
     /// Aborts the action in progress.
-    void cutShort();
+    void abortAction();
     /// Tells a starting driver that the guard has confirmed the updated fence plan. The driver
     /// requests such an update with Driver::runningChanged().
     void notePlanHeld();
     void checkNow();
     /// Stops the health checks before the service is frozen, because a frozen service would fail
     /// them.
-    void suspendChecks();
-    void resume();
+    void suspendHealthChecks();
+    void resumeAfterSuspension();
 
     void noteStarted();
     void noteNotStarted(const Outcome &outcome);
@@ -118,14 +121,15 @@ public:
     /// Records that something other than clustd has started the service again.
     void noteRevived(const Activation &activation);
     /// Marks the start as failed because the previous instance of the service could not be stopped.
-    void recordBlockedStart();
+    void recordStartBlockedByFailedStop();
     /// Marks the driver as healthy again if its start failed and it has since been stopped. Called
     /// when this machine stops being master.
     void clearStartFailure();
 
     /// Stops the periodic health checks.
-    /// @param isStopDue true if the driver is about to be stopped; this clears currentStopError()
-    void endChecks(bool isStopDue);
+    /// @param isStopDue true if the driver is about to be stopped; this clears
+    /// errorDuringCurrentStop()
+    void stopHealthChecks(bool isStopDue);
 
     /// The driver's progress while its chain is stopping drivers. Only DriverChain sets it.
     Part part = Part::None;
@@ -150,7 +154,7 @@ Q_SIGNALS:
     void output(const QString &driver, const QString &line);
 
 private:
-    void updateHealthCheck();
+    void createOrRemoveHealthCheck();
     void setPhase(Phase phase, const QString &detail = {}, const QString &output = {});
     void setHealth(bool isHealthy, const QString &why = {}, const QString &output = {});
     void setAlarm(const QString &code, const QString &what);
@@ -158,7 +162,7 @@ private:
         const QString &output = {}, std::optional<Duration> took = {});
     /// Returns true if the driver is promotable and acts for the master, so that a start means
     /// promoting the running service.
-    [[nodiscard]] bool isPromoted() const;
+    [[nodiscard]] bool isPromotableOnMaster() const;
 
     const Clock &m_clock;
     std::unique_ptr<Driver> m_driver;
@@ -176,16 +180,16 @@ private:
     std::map<QString, QString> m_alarms; ///< The text of each active alarm, by alarm code.
     bool m_isActive = false;
     bool m_isAddedByReload = false;
-    bool m_isStateUnknown = true;
-    bool m_isAwaitingAdoption = false;
+    bool m_isServiceStateUnknown = true;
+    bool m_shouldAdoptRunningService = false;
     bool m_shouldLeaveServiceRunning = false;
-    bool m_wasStartTried = false;
-    bool m_hasPassedCheck = false; ///< The health check has passed since the last start.
+    bool m_wasStartAttempted = false;
+    bool m_hasPassedCheckSinceStart = false; ///< The health check has passed since the last start.
     bool m_isHealthy = true;
     bool m_isFailureReported = false;
     bool m_isRemovedByReload = false;
-    QString m_currentStopError;
-    QString m_lastStopError;
+    QString m_errorDuringCurrentStop;
+    QString m_lastStopAttemptError;
 };
 
 } // namespace clustd::drivers

@@ -19,10 +19,10 @@ namespace {
 constexpr std::chrono::milliseconds kFreezePollInterval = 1ms;
 /// How often to check that the service is still frozen. If another program thaws the service, it
 /// runs without a lease for at most this long.
-constexpr std::chrono::milliseconds kThawPollInterval = 5ms;
-constexpr int kPollsPerVerification = 50;
+constexpr std::chrono::milliseconds kThawDetectionInterval = 5ms;
+constexpr int kPollsPerDriverSuspendCheck = 50;
 
-QString obstacleOf(const DriverConfig &driver)
+QString whyDriverCannotSuspend(const DriverConfig &driver)
 {
     const QString why = driver.type->suspensionObstacle(driver.own);
     if (!why.isEmpty())
@@ -30,14 +30,14 @@ QString obstacleOf(const DriverConfig &driver)
     return driver.suspends ? QString() : driver.name + u" does not have 'suspend: true'"_s;
 }
 
-bool areFrozen(const QList<QByteArray> &cgroups)
+bool areCgroupsFrozen(const QList<QByteArray> &cgroups)
 {
     return std::all_of(cgroups.begin(), cgroups.end(), [](const QByteArray &directory) {
         return guard::isCgroupFrozen({directory.constData(), std::size_t(directory.size())});
     });
 }
 
-Result<void> suspendAll(const std::vector<ManagedDriver *> &drivers)
+Result<void> suspendDrivers(const std::vector<ManagedDriver *> &drivers)
 {
     for (auto driver = drivers.rbegin(); driver != drivers.rend(); ++driver) {
         if (const Outcome outcome = (*driver)->driver().suspend(); !outcome.isOk)
@@ -48,10 +48,11 @@ Result<void> suspendAll(const std::vector<ManagedDriver *> &drivers)
 
 } // namespace
 
-QString suspensionObstacle(const std::vector<DriverConfig> &drivers)
+QString whyDriversCannotSuspend(const std::vector<DriverConfig> &drivers)
 {
     for (const DriverConfig &driver : drivers) {
-        if (QString why = driver.needsLease() ? obstacleOf(driver) : QString(); !why.isEmpty())
+        if (QString why = driver.needsLease() ? whyDriverCannotSuspend(driver) : QString();
+            !why.isEmpty())
             return why;
     }
     return {};
@@ -61,7 +62,7 @@ Result<QList<QByteArray>> cgroupsToFreeze(const std::vector<ManagedDriver *> &dr
 {
     QList<QByteArray> all;
     for (const ManagedDriver *driver : drivers) {
-        if (const QString why = obstacleOf(driver->config()); !why.isEmpty())
+        if (const QString why = whyDriverCannotSuspend(driver->config()); !why.isEmpty())
             return fail(ErrorCode::Config, {}, why);
         const Result<QList<QByteArray>> own = driver->driver().cgroupsToFreeze();
         if (!own)
@@ -72,14 +73,14 @@ Result<QList<QByteArray>> cgroupsToFreeze(const std::vector<ManagedDriver *> &dr
     return all;
 }
 
-void Suspension::end(End how)
+void Suspension::requestEnd(End how)
 {
     const std::lock_guard lock(m_mutex);
     m_requestedEnd = m_requestedEnd.value_or(how);
     m_endRequestedCondition.notify_one();
 }
 
-std::optional<Suspension::End> Suspension::waitForEnd(std::chrono::milliseconds timeout)
+std::optional<Suspension::End> Suspension::waitForEndRequest(std::chrono::milliseconds timeout)
 {
     std::unique_lock lock(m_mutex);
     m_endRequestedCondition.wait_for(lock, timeout, [this] { return m_requestedEnd.has_value(); });
@@ -90,7 +91,7 @@ Result<Suspension::End> Suspension::run(const std::vector<ManagedDriver *> &driv
     const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended)
 {
     for (ManagedDriver *driver : drivers)
-        driver->suspendChecks();
+        driver->suspendHealthChecks();
     Result<End> end = freezeAndWait(drivers, cgroups, onSuspended);
     const bool resumes = end && *end == End::Resume;
     // If the service will not resume, kill it before the cgroups are thawed. SIGKILL works on
@@ -103,7 +104,7 @@ Result<Suspension::End> Suspension::run(const std::vector<ManagedDriver *> &driv
         setCgroupFrozen(directory, false);
     if (resumes) {
         for (ManagedDriver *driver : drivers)
-            driver->resume();
+            driver->resumeAfterSuspension();
     }
     return end;
 }
@@ -111,7 +112,7 @@ Result<Suspension::End> Suspension::run(const std::vector<ManagedDriver *> &driv
 Result<Suspension::End> Suspension::freezeAndWait(const std::vector<ManagedDriver *> &drivers,
     const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended)
 {
-    if (const std::optional<End> end = waitForEnd(0ms))
+    if (const std::optional<End> end = waitForEndRequest(0ms))
         return *end;
     for (const QByteArray &directory : cgroups) {
         if (!setCgroupFrozen(directory, true))
@@ -120,19 +121,19 @@ Result<Suspension::End> Suspension::freezeAndWait(const std::vector<ManagedDrive
     }
     // Wait until all cgroups are frozen. If that takes too long, the guard process kills the
     // service (rule G3).
-    while (!areFrozen(cgroups)) {
-        if (const std::optional<End> end = waitForEnd(kFreezePollInterval))
+    while (!areCgroupsFrozen(cgroups)) {
+        if (const std::optional<End> end = waitForEndRequest(kFreezePollInterval))
             return *end;
     }
     for (int polls = 0;; ++polls) {
-        if (polls % kPollsPerVerification == 0) {
-            if (const Result<void> suspended = suspendAll(drivers); !suspended)
+        if (polls % kPollsPerDriverSuspendCheck == 0) {
+            if (const Result<void> suspended = suspendDrivers(drivers); !suspended)
                 return fail(suspended.error());
         }
         if (polls == 0)
             onSuspended();
-        const std::optional<End> end = waitForEnd(kThawPollInterval);
-        if (!areFrozen(cgroups))
+        const std::optional<End> end = waitForEndRequest(kThawDetectionInterval);
+        if (!areCgroupsFrozen(cgroups))
             return fail(ErrorCode::System, {}, u"another program has thawed or stopped it"_s);
         if (end)
             return *end;

@@ -13,7 +13,7 @@ namespace clustd::drivers {
 /// Returns the reason why the configuration forbids suspending the service (rule U1). The reason
 /// names the driver. It is empty if every driver allows suspension.
 /// Thread: any.
-[[nodiscard]] QString suspensionObstacle(const std::vector<DriverConfig> &drivers);
+[[nodiscard]] QString whyDriversCannotSuspend(const std::vector<DriverConfig> &drivers);
 
 /// Returns the cgroups that must be frozen to suspend the drivers' processes.
 /// Errors: the service cannot be suspended at present; the text names the driver.
@@ -33,20 +33,19 @@ public:
 
     /// Ends the suspension by resuming or killing the service, which makes run() return. Only the
     /// first call has an effect. Thread: any.
-    void end(End how);
+    void requestEnd(End how);
 
     /// Freezes the cgroups, suspends the drivers and calls `onSuspended`. Then blocks until another
-    /// thread calls end(). On return, the service either runs again or has been sent SIGKILL.
-    /// Thread: the driver thread.
-    /// Errors: the service could not be frozen, or another program thawed it. The service is then
-    /// killed.
+    /// thread calls requestEnd(). On return, the service either runs again or has been sent
+    /// SIGKILL. Thread: the driver thread. Errors: the service could not be frozen, or another
+    /// program thawed it. The service is then killed.
     [[nodiscard]] Result<End> run(const std::vector<ManagedDriver *> &drivers,
         const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended);
 
 private:
     [[nodiscard]] Result<End> freezeAndWait(const std::vector<ManagedDriver *> &drivers,
         const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended);
-    [[nodiscard]] std::optional<End> waitForEnd(std::chrono::milliseconds timeout);
+    [[nodiscard]] std::optional<End> waitForEndRequest(std::chrono::milliseconds timeout);
 
     std::mutex m_mutex;
     std::condition_variable m_endRequestedCondition;

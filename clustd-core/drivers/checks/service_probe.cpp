@@ -10,7 +10,7 @@ using namespace Qt::Literals::StringLiterals;
 
 ServiceProbe::ServiceProbe(QObject *parent)
     : QObject(parent)
-    , m_address(this)
+    , m_addressCheck(this)
 {
 }
 
@@ -18,27 +18,27 @@ void ServiceProbe::start(
     const ServiceCheck &check, ChildSpec spec, Duration timeout, Driver::Done done)
 {
     if (!check.address.isEmpty()) {
-        m_address.start(check.address, timeout, std::move(done));
+        m_addressCheck.start(check.address, timeout, std::move(done));
         return;
     }
     // Discard the previous check command, which may still be running after it was aborted.
-    delete m_command;
-    m_command = new CommandRun(this);
+    delete m_runningCommand;
+    m_runningCommand = new CommandRun(this);
     spec.argv = check.command.argv;
-    m_command->start(spec, u"check"_s, {timeout, Duration::zero(), kKillWithin},
+    m_runningCommand->start(spec, u"check"_s, {timeout, Duration::zero(), kKillWithin},
         [this, done = std::move(done)](const Outcome &outcome) {
-            std::exchange(m_command, nullptr)->deleteLater();
+            std::exchange(m_runningCommand, nullptr)->deleteLater();
             done(outcome);
         });
-    if (OutputReader *reader = m_command->output())
+    if (OutputReader *reader = m_runningCommand->output())
         connect(reader, &OutputReader::line, this, &ServiceProbe::output);
 }
 
 void ServiceProbe::cutShort()
 {
-    m_address.cutShort();
-    if (m_command)
-        m_command->cutShort(u"was interrupted"_s);
+    m_addressCheck.cutShort();
+    if (m_runningCommand)
+        m_runningCommand->cutShort(u"was interrupted"_s);
 }
 
 } // namespace clustd::drivers

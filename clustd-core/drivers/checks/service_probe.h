@@ -32,8 +32,8 @@ Q_SIGNALS:
     void output(const QString &line);
 
 private:
-    AddressCheck m_address;
-    CommandRun *m_command = nullptr;
+    AddressCheck m_addressCheck;
+    CommandRun *m_runningCommand = nullptr;
 };
 
 } // namespace clustd::drivers

@@ -17,14 +17,15 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-using Keys = QMap<QString, QString>;
+using ComposeEntryProperties = QMap<QString, QString>;
 
 /// Returns the entries of one top-level section of the `docker compose config` output, each with
 /// its keys. Compose always indents an entry by two spaces and its keys by four.
-QMap<QString, Keys> entriesOf(const QString &section, const QStringList &lines)
+QMap<QString, ComposeEntryProperties> parseComposeSection(
+    const QString &section, const QStringList &lines)
 {
     static const QRegularExpression form(u"^( *)[\"']?([\\w.-]+)[\"']?:(?: [\"']?(.*?)[\"']?)?$"_s);
-    QMap<QString, Keys> entries;
+    QMap<QString, ComposeEntryProperties> entries;
     bool isInside = false;
     QString entry;
     for (const QString &line : lines) {
@@ -47,24 +48,26 @@ QMap<QString, Keys> entriesOf(const QString &section, const QStringList &lines)
 
 } // namespace
 
-ComposeProject ComposeProject::read(const QStringList &lines)
+ComposeProject ComposeProject::parse(const QStringList &lines)
 {
     ComposeProject project;
-    const QMap<QString, Keys> services = entriesOf(u"services"_s, lines);
+    const QMap<QString, ComposeEntryProperties> services
+        = parseComposeSection(u"services"_s, lines);
     for (const auto &[name, keys] : services.asKeyValueRange()) {
         project.services += Service{
             name, keys.value(u"image"_s), keys.contains(u"build"_s), keys.contains(u"profiles"_s)};
         if (const QString mode = keys.value(u"network_mode"_s); mode.startsWith(u"service:"))
-            project.services.last().networkOwnerService = mode.section(u':', 1);
-        project.mayShareVolumes |= keys.contains(u"volume_driver"_s);
+            project.services.last().networkModeServiceName = mode.section(u':', 1);
+        project.mayUseSharedStorage |= keys.contains(u"volume_driver"_s);
     }
     for (const QString &kind : {u"network"_s, u"volume"_s}) {
-        const QMap<QString, Keys> entries = entriesOf(kind + u's', lines);
+        const QMap<QString, ComposeEntryProperties> entries
+            = parseComposeSection(kind + u's', lines);
         for (const auto &[name, keys] : entries.asKeyValueRange()) {
             const bool isExternal = keys.value(u"external"_s, u"false"_s) != u"false";
             if (isExternal)
-                project.externals += External{kind, keys.value(u"name"_s, name)};
-            project.mayShareVolumes |= kind == u"volume"
+                project.externalResources += ExternalResource{kind, keys.value(u"name"_s, name)};
+            project.mayUseSharedStorage |= kind == u"volume"
                 && (isExternal || keys.contains(u"driver_opts"_s)
                     || keys.value(u"driver"_s, u"local"_s) != u"local");
         }
@@ -72,7 +75,7 @@ ComposeProject ComposeProject::read(const QStringList &lines)
     return project;
 }
 
-ProjectLock::ProjectLock(const ContainerSettings &own, const ProcessScope &scope)
+ComposeProjectLock::ComposeProjectLock(const ContainerSettings &own, const ProcessScope &scope)
 {
     const QByteArray hash = QCryptographicHash::hash(
         (own.folder + own.container).toUtf8(), QCryptographicHash::Sha256);
@@ -82,7 +85,7 @@ ProjectLock::ProjectLock(const ContainerSettings &own, const ProcessScope &scope
 
 /// The lock file is in clustd's state directory, where no other user can lock it. If that directory
 /// is missing, this function returns true without locking, because no daemon can be running.
-bool ProjectLock::tryLock()
+bool ComposeProjectLock::tryLock()
 {
     if (m_file.isOpen())
         return true;

@@ -17,38 +17,38 @@ struct ComposeProject
         QString name;
         /// The service's image name. Empty if Compose builds the image and chooses its name.
         QString image;
-        bool isBuilt = false;
+        bool hasBuildSection = false;
         /// True if the service has a `profiles` key in the Compose file.
         /// Compose 2 prints such a service only if one of its profiles is active.
-        bool hasProfiles = false;
+        bool belongsToProfile = false;
         /// The NAME in `network_mode: service:NAME`: the service whose network this one shares.
-        QString networkOwnerService = {};
+        QString networkModeServiceName = {};
     };
     /// A network or volume that Compose expects to exist and does not create.
-    struct External
+    struct ExternalResource
     {
         QString kind; ///< The Docker subcommand: "network" or "volume".
         QString name;
     };
 
     QList<Service> services;
-    QList<External> externals;
+    QList<ExternalResource> externalResources;
     /// True if one of the project's volumes may be a shared disk that the master is using. Creating
     /// a container on another machine is then unsafe, because Docker mounts the volumes at
     /// creation.
-    bool mayShareVolumes = false;
+    bool mayUseSharedStorage = false;
 
     /// Parses the configuration of a Compose project.
     /// @param lines the output of `docker compose config`, which may include warnings
-    [[nodiscard]] static ComposeProject read(const QStringList &lines);
+    [[nodiscard]] static ComposeProject parse(const QStringList &lines);
 };
 
 /// A machine-wide file lock that lets only one thread or process at a time create a project's
 /// containers. Compose fails if two do so at once. The lock is released when its process exits.
-class ProjectLock
+class ComposeProjectLock
 {
 public:
-    ProjectLock(const ContainerSettings &own, const ProcessScope &scope);
+    ComposeProjectLock(const ContainerSettings &own, const ProcessScope &scope);
 
     /// Takes the lock without blocking. May be called again while the lock is held.
     /// @return false if another thread or process holds the lock

@@ -12,7 +12,7 @@ QStringList idsOf(const Containers &containers)
     return ids;
 }
 
-QString namesOf(const Containers &containers)
+QString joinContainerNames(const Containers &containers)
 {
     QStringList names;
     for (const Container &one : containers)
@@ -37,7 +37,7 @@ Containers containersWithStaleNamespaces(const Containers &containers)
     Containers stranded = runningContainersOf(containers);
     stranded.removeIf([&containers](const Container &one) {
         return std::none_of(containers.begin(), containers.end(), [&one](const Container &host) {
-            return host.isRunning() && one.namespaceOwners.contains(host.id)
+            return host.isRunning() && one.namespaceOwnerIds.contains(host.id)
                 && host.startedAt > one.startedAt;
         });
     });

@@ -31,7 +31,7 @@ constexpr std::chrono::milliseconds kStartPollInterval = 50ms;
 constexpr std::chrono::milliseconds kProcessPollInterval = 1s;
 /// How long the driver waits for a container to return after an operator has stopped it. `docker
 /// compose up` stops a container in order to replace it.
-constexpr Duration kManualChangeTimeout = 10s;
+constexpr Duration kContainerReplacementTimeout = 10s;
 
 } // namespace
 
@@ -63,7 +63,7 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
                 return one.id == id && (signal == SIGKILL || signal == one.stopSignal);
             });
         if (isStopSignal && isServing() && !m_restartingIds.contains(id))
-            m_manualChangeDeadline = clusterNow() + kManualChangeTimeout;
+            m_manualChangeDeadline = clusterNow() + kContainerReplacementTimeout;
     });
     connect(&m_bus, &SystemdBus::ready, this, &ContainerDriver::makeDockerStopAfterClustd);
 }
@@ -123,8 +123,8 @@ void ContainerDriver::onTimeout()
     }
     if (!std::exchange(m_isKilling, true)) {
         if (m_processes.isAnyAlive())
-            Q_EMIT output(
-                u"%1 not stopped yet -> SIGKILL"_s.arg(namesOf(runningContainersOf(m_containers))));
+            Q_EMIT output(u"%1 not stopped yet -> SIGKILL"_s.arg(
+                joinContainerNames(runningContainersOf(m_containers))));
         m_processes.kill();
         setActionTimeout(m_killTimeout);
         return;
@@ -276,10 +276,10 @@ void ContainerDriver::disableRestartPolicies(
         affected, m_pendingReplies.whileOn([this, affected, then](const Result<void> &disabled) {
             if (disabled)
                 Q_EMIT output(u"restart policy of %1 taken off -> clustd restarts them"_s.arg(
-                    namesOf(affected)));
+                    joinContainerNames(affected)));
             else if (m_step == Step::Preparing)
-                return finish(Outcome::failed(
-                    u"the restart policy of %1 cannot be taken off"_s.arg(namesOf(affected)),
+                return finish(Outcome::failed(u"the restart policy of %1 cannot be taken off"_s.arg(
+                                                  joinContainerNames(affected)),
                     disabled.error().text()));
             then();
         }));

@@ -135,7 +135,7 @@ private:
     RestartPolicies m_policies;
     /// Keeps a preflight check from creating containers. The driver holds this lock while it
     /// prepares a start and while the cluster is paused.
-    ProjectLock m_lock;
+    ComposeProjectLock m_lock;
     ContainerProcesses m_processes;
     Containers m_containers; ///< The containers as Docker last described them.
     /// IDs of the containers in the fence plan that the guard received when this machine became

@@ -26,7 +26,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kProjectCommandTimeout = 20s;
+constexpr Duration kComposeCommandTimeout = 20s;
 
 /// Runs an asynchronous request synchronously. Calls the given function with a callback, and runs
 /// an event loop until the callback receives the reply.
@@ -49,7 +49,7 @@ Result<QStringList> runAndWait(const ChildSpec &command, Duration timeout)
         [&](const auto &then) { tool.start(command, u"docker"_s, timeout, then); });
 }
 
-bool isInstalled(const QString &program)
+bool isProgramInstalled(const QString &program)
 {
     return !QStandardPaths::findExecutable(program).isEmpty();
 }
@@ -57,7 +57,7 @@ bool isInstalled(const QString &program)
 /// Returns true only if the path certainly does not exist. Returns false if clustd is denied access
 /// to the path. Also returns false for the temporary directories, because clustd's systemd unit has
 /// private ones.
-bool isMissing(const QString &path)
+bool isPathDefinitelyMissing(const QString &path)
 {
     return !path.startsWith("/var/tmp/"_L1)
         && !(path.startsWith("/tmp/"_L1) && qEnvironmentVariableIsSet("INVOCATION_ID"))
@@ -73,8 +73,8 @@ public:
         : m_driverName(driver.name)
         , m_settings(driver.own.as<ContainerSettings>())
         , m_docker(m_settings)
-        , m_policies(scope, driver.name)
-        , m_lock(m_settings, scope)
+        , m_restartPolicies(scope, driver.name)
+        , m_projectLock(m_settings, scope)
         , m_clustdPort(scope.port)
         , m_isReadOnly(scope.isReadOnly)
     {
@@ -83,14 +83,15 @@ public:
 
     QList<Finding> run()
     {
-        if (!checkEngine() || (m_settings.isProject() && !checkFolder()) || !list()
-            || !(m_settings.isProject() ? readProject() : checkContainer()))
+        if (!checkDockerEngine() || (m_settings.isProject() && !checkComposeAndProjectDirectory())
+            || !loadContainerList()
+            || !(m_settings.isProject() ? loadComposeProject() : checkStandaloneContainer()))
             return m_findings;
         // Check the requirements only if no container is running. Running containers already have
         // their ports and other resources, and must not be disturbed.
         if (runningContainersOf(m_containers).isEmpty()
             && (!m_settings.isProject() || (createMissingContainers() && areContainersUpToDate())))
-            checkRequirements();
+            checkHostRequirements();
         if (std::none_of(m_findings.cbegin(), m_findings.cend(),
                 [](const Finding &one) { return one.health == Health::Fault; }))
             m_findings.prepend(
@@ -105,7 +106,7 @@ private:
         return m_findings.last();
     }
 
-    bool recordNoResponse(const Error &error)
+    bool recordDockerUnresponsive(const Error &error)
     {
         Finding &silent = addFault(u"Docker does not respond"_s, u"run 'systemctl start docker'"_s);
         silent.isSilence = true;
@@ -129,13 +130,13 @@ private:
             = addFault(what, u"see what '%1' says there"_s.arg(composeCommandLine(command)));
         refused.output = error.text();
         refused.isOfFile = true;
-        refused.isSilence = clusterNow() - since >= kProjectCommandTimeout;
+        refused.isSilence = clusterNow() - since >= kComposeCommandTimeout;
         return false;
     }
 
-    bool checkEngine()
+    bool checkDockerEngine()
     {
-        if (!isInstalled(u"docker"_s)) {
+        if (!isProgramInstalled(u"docker"_s)) {
             addFault(u"Docker is not installed"_s,
                 u"install it, such as with apt-get install docker.io"_s);
             return false;
@@ -147,7 +148,7 @@ private:
                 {}),
             m_docker.timeout());
         if (!versionOutput)
-            return recordNoResponse(versionOutput.error());
+            return recordDockerUnresponsive(versionOutput.error());
         // Some releases of `docker info` succeed even if no engine runs. The later call of
         // Docker::list() detects a missing engine.
         const QString text = versionOutput->join(u'\n');
@@ -161,10 +162,10 @@ private:
         return m_findings.isEmpty();
     }
 
-    bool checkFolder()
+    bool checkComposeAndProjectDirectory()
     {
         const QFileInfo folderInfo(m_settings.folder);
-        if (!hasComposePlugin() && !isInstalled(u"docker-compose"_s))
+        if (!hasComposePlugin() && !isProgramInstalled(u"docker-compose"_s))
             addFault(u"Compose is not installed for the user of clustd"_s,
                 u"install it, such as with apt-get install docker-compose"_s);
         else if (!folderInfo.isDir() || !folderInfo.isReadable())
@@ -176,21 +177,21 @@ private:
         return m_findings.isEmpty();
     }
 
-    bool list()
+    bool loadContainerList()
     {
-        // Errors are ignored here, because readProject() reports a broken Compose.
+        // Errors are ignored here, because loadComposeProject() reports a broken Compose.
         if (m_docker.needsComposeVersion())
             std::ignore = waitForReply<Result<void>>(
                 [this](const auto &then) { m_docker.askComposeVersion(then); });
         const auto found = waitForReply<Result<Containers>>(
             [this](const auto &then) { m_docker.list({}, then); });
         if (!found)
-            return recordNoResponse(found.error());
+            return recordDockerUnresponsive(found.error());
         m_containers = withoutOneOffContainers(*found);
         return true;
     }
 
-    bool checkContainer()
+    bool checkStandaloneContainer()
     {
         if (m_containers.isEmpty() || m_containers.constFirst().isAutoRemoved)
             addFault(
@@ -200,26 +201,27 @@ private:
         return m_findings.isEmpty();
     }
 
-    bool readProject()
+    bool loadComposeProject()
     {
         const Instant since = clusterNow();
         const Result<QStringList> config
-            = runAndWait(m_docker.compose({u"config"_s}), kProjectCommandTimeout);
+            = runAndWait(m_docker.compose({u"config"_s}), kComposeCommandTimeout);
         if (!config)
             return recordComposeFailure(
                 u"Compose refuses %1"_s.arg(m_settings.folder), u"config"_s, config.error(), since);
-        m_project = ComposeProject::read(*config);
+        m_project = ComposeProject::parse(*config);
         // Compose 1 also prints the services of inactive profiles, and does not mark them. With
         // Compose 1, therefore, drop every service that has a profile.
-        m_hasProfiles = !hasCompose2()
-            && m_project.services.removeIf([](const auto &one) { return one.hasProfiles; }) > 0;
+        m_wereProfileServicesOmitted = !hasCompose2()
+            && m_project.services.removeIf([](const auto &one) { return one.belongsToProfile; })
+                > 0;
         return true;
     }
 
-    [[nodiscard]] bool isCreated(const ComposeProject::Service &service) const
+    [[nodiscard]] bool hasContainerForService(const ComposeProject::Service &service) const
     {
         return std::any_of(m_containers.begin(), m_containers.end(),
-            [&service](const Container &one) { return one.service == service.name; });
+            [&service](const Container &one) { return one.composeService == service.name; });
     }
 
     /// Creates the project's missing containers.
@@ -228,26 +230,28 @@ private:
         const QList<ComposeProject::Service> &services = m_project.services;
         if (!m_containers.isEmpty()
             && std::all_of(services.begin(), services.end(),
-                [this](const auto &one) { return isCreated(one); }))
+                [this](const auto &one) { return hasContainerForService(one); }))
             return true;
-        if (!checkImages())
+        if (!checkNamedImagesExist())
             return false;
-        const bool mayCreate = !m_isReadOnly && !m_project.mayShareVolumes && m_lock.tryLock();
+        const bool mayCreate
+            = !m_isReadOnly && !m_project.mayUseSharedStorage && m_projectLock.tryLock();
         const Instant since = clusterNow();
         Result<void> created;
         if (mayCreate)
             created = waitForReply<Result<void>>([this](const auto &then) {
-                m_docker.create(Docker::ImagePolicy::LocalOnly, kProjectCommandTimeout, then);
+                m_docker.create(Docker::ImagePolicy::LocalOnly, kComposeCommandTimeout, then);
             });
-        if ((!mayCreate || !created) && !(checkBuiltImages() && checkExternals()))
+        if ((!mayCreate || !created) && !(checkBuiltImagesExist() && checkExternalResourcesExist()))
             return false;
         if (!created)
             return recordComposeFailure(
                 u"Compose cannot make the containers of %1"_s.arg(m_settings.folder),
                 u"up --no-start"_s, created.error(), since);
-        if (mayCreate && !list())
+        if (mayCreate && !loadContainerList())
             return false;
-        if (m_containers.isEmpty() && services.isEmpty() && (mayCreate || !m_hasProfiles))
+        if (m_containers.isEmpty() && services.isEmpty()
+            && (mayCreate || !m_wereProfileServicesOmitted))
             addFault(u"the project in %1 has no service"_s.arg(m_settings.folder),
                 u"if they belong to profiles, name those in its .env: COMPOSE_PROFILES=..."_s);
         return m_findings.isEmpty();
@@ -262,7 +266,7 @@ private:
         if (m_containers.isEmpty() || !areProjectFilesNewer(m_settings.folder, m_containers))
             return true;
         const Result<QStringList> wanted
-            = runAndWait(m_docker.compose({u"config"_s, u"--hash=*"_s}), kProjectCommandTimeout);
+            = runAndWait(m_docker.compose({u"config"_s, u"--hash=*"_s}), kComposeCommandTimeout);
         const QString format = u"{{index .Config.Labels \"com.docker.compose.service\"}} "
                                u"{{index .Config.Labels \"com.docker.compose.config-hash\"}}"_s;
         const QStringList inspect{u"container"_s, u"inspect"_s, u"--format"_s, format};
@@ -303,7 +307,7 @@ private:
 
     /// Checks that the images exist locally, because Compose 1 has no option to forbid pulling
     /// them.
-    bool checkImages()
+    bool checkNamedImagesExist()
     {
         for (const ComposeProject::Service &one : std::as_const(m_project.services)) {
             if (!one.image.isEmpty() && !dockerObjectExists(u"image"_s, one.image)) {
@@ -316,10 +320,10 @@ private:
 
     /// Checks that the images that Compose builds exist locally. Compose names such an image
     /// PROJECT_SERVICE or PROJECT-SERVICE.
-    bool checkBuiltImages()
+    bool checkBuiltImagesExist()
     {
         for (const ComposeProject::Service &one : std::as_const(m_project.services)) {
-            if (!one.isBuilt || !one.image.isEmpty() || isCreated(one))
+            if (!one.hasBuildSection || !one.image.isEmpty() || hasContainerForService(one))
                 continue;
             const Result<QStringList> ids = runAndWait(
                 dockerCommand({u"images"_s, u"-q"_s, u"*[_\\-]"_s + one.name.toLower()}),
@@ -333,16 +337,17 @@ private:
         return true;
     }
 
-    bool checkExternals()
+    bool checkExternalResourcesExist()
     {
-        for (const ComposeProject::External &one : std::as_const(m_project.externals)) {
+        for (const ComposeProject::ExternalResource &one :
+            std::as_const(m_project.externalResources)) {
             if (!dockerObjectExists(one.kind, one.name))
-                recordMissing(one.kind, one.name);
+                recordMissingDockerObject(one.kind, one.name);
         }
         return m_findings.isEmpty();
     }
 
-    void recordMissing(const QString &kind, const QString &name)
+    void recordMissingDockerObject(const QString &kind, const QString &name)
     {
         // On a Docker Swarm node, mark a missing network as an uncertain fault. The network may
         // exist in the swarm, because a node learns of it only when a container needs it.
@@ -360,14 +365,14 @@ private:
         declared.removeIf([](const Container &one) { return !one.isDeclaredInComposeFiles; });
         Containers selected = declared;
         selected.removeIf([this](const Container &one) {
-            return !m_policies.wouldRestart(one)
+            return !m_restartPolicies.wouldRestart(one)
                 && std::none_of(m_project.services.begin(), m_project.services.end(),
-                    [&one](const auto &service) { return service.name == one.service; });
+                    [&one](const auto &service) { return service.name == one.composeService; });
         });
         return selected.isEmpty() ? declared : selected;
     }
 
-    void checkRequirements()
+    void checkHostRequirements()
     {
         const Containers containers = containersToStart();
         const auto describe = [&] {
@@ -378,28 +383,28 @@ private:
         const bool isAnyLost = all
             && std::any_of(all->cbegin(), all->cend(),
                 [](const ContainerRequirements &one) { return !one.lostNetworks.isEmpty(); });
-        const bool isReconnecting = isAnyLost && !m_isReadOnly && m_lock.tryLock();
+        const bool isReconnecting = isAnyLost && !m_isReadOnly && m_projectLock.tryLock();
         if (isReconnecting) {
             QEventLoop loop;
             m_docker.reconnectNetworks(
-                containers, kProjectCommandTimeout, [&loop] { loop.quit(); });
+                containers, kComposeCommandTimeout, [&loop] { loop.quit(); });
             loop.exec();
             all = describe();
         }
         if (!all) {
-            recordNoResponse(all.error());
+            recordDockerUnresponsive(all.error());
             return;
         }
         for (const ContainerRequirements &one : std::as_const(*all)) {
             for (const ContainerRequirements::LostNetwork &network : one.lostNetworks) {
                 if (isReconnecting && !network.isRecreated)
-                    recordMissing(u"network"_s, network.name);
+                    recordMissingDockerObject(u"network"_s, network.name);
             }
-            checkRequirements(one);
+            checkHostRequirements(one);
         }
     }
 
-    void checkRequirements(const ContainerRequirements &needs)
+    void checkHostRequirements(const ContainerRequirements &needs)
     {
         for (const ContainerRequirements::Port &port : needs.ports) {
             if (port.protocol == u"tcp" && port.number == m_clustdPort)
@@ -413,20 +418,20 @@ private:
                     = true;
         }
         for (const QString &file : needs.files) {
-            if (isMissing(file))
+            if (isPathDefinitelyMissing(file))
                 addFault(u"%1 is missing"_s.arg(file), u"a container has it as a device or mount"_s)
                     .isOfFile
                     = true;
         }
         for (const QString &folder : needs.folders) {
-            if (isMissing(folder))
+            if (isPathDefinitelyMissing(folder))
                 addFault(u"%1 is missing, so Docker will mount an empty folder"_s.arg(folder),
                     u"copy it to this machine"_s)
                     .health
                     = Health::Warning;
         }
-        if (needs.needsNvidia && !isInstalled(u"nvidia-container-runtime-hook"_s)
-            && !isInstalled(u"nvidia-cdi-hook"_s))
+        if (needs.needsNvidia && !isProgramInstalled(u"nvidia-container-runtime-hook"_s)
+            && !isProgramInstalled(u"nvidia-cdi-hook"_s))
             addFault(u"Docker cannot give a container a GPU here"_s,
                 u"install nvidia-container-toolkit"_s);
     }
@@ -434,8 +439,8 @@ private:
     const QString m_driverName;
     const ContainerSettings m_settings;
     Docker m_docker;
-    const RestartPolicies m_policies;
-    ProjectLock m_lock;
+    const RestartPolicies m_restartPolicies;
+    ComposeProjectLock m_projectLock;
     const quint16 m_clustdPort;
     const bool m_isReadOnly;
     bool m_isInSwarm = false;
@@ -443,14 +448,14 @@ private:
     ComposeProject m_project;
     /// True if services with profiles were removed from m_project, because Compose 1 does not say
     /// which profiles are active.
-    bool m_hasProfiles = false;
+    bool m_wereProfileServicesOmitted = false;
     Containers m_containers;
     QList<Finding> m_findings;
 };
 
 } // namespace
 
-QStringList composeOptionsIn(const QString &folder)
+QStringList detectComposeOptions(const QString &folder)
 {
     ContainerSettings settings;
     settings.folder = QDir::cleanPath(folder);
@@ -458,7 +463,7 @@ QStringList composeOptionsIn(const QString &folder)
     return waitForReply<QStringList>([&docker](const auto &then) { docker.findOptions(then); });
 }
 
-QList<Finding> examineContainers(const DriverConfig &driver, const ProcessScope &scope)
+QList<Finding> runContainerPreflight(const DriverConfig &driver, const ProcessScope &scope)
 {
     QList<Finding> found;
     // Several containers may produce the same finding; report it once.

@@ -11,11 +11,11 @@ namespace clustd::drivers {
 /// Checks whether Docker could start the driver's containers now, without pulling or building an
 /// image. The check creates missing containers and networks, because there is no other way to test
 /// their creation. The call blocks, for several seconds with Compose 1.
-[[nodiscard]] QList<Finding> examineContainers(
+[[nodiscard]] QList<Finding> runContainerPreflight(
     const DriverConfig &driver, const ProcessScope &scope);
 
 /// Returns the Compose command-line options that were used to start the project in a directory. The
 /// options are derived from the labels of the project's containers. The call blocks.
-[[nodiscard]] QStringList composeOptionsIn(const QString &folder);
+[[nodiscard]] QStringList detectComposeOptions(const QString &folder);
 
 } // namespace clustd::drivers

@@ -41,7 +41,7 @@ public:
 
     [[nodiscard]] QString detectEntryKeys(const QString &value) const override
     {
-        QStringList options = composeOptionsIn(value);
+        QStringList options = detectComposeOptions(value);
         for (QString &option : options)
             option = yamlQuoted(option);
         return options.isEmpty() ? QString() : u"    options: [%1]\n"_s.arg(options.join(u", "_s));

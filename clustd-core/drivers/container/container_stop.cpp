@@ -38,7 +38,7 @@ Duration ContainerDriver::stopTimeout() const
 {
     Duration within = config().timeouts.stop;
     for (const Container &one : m_containers) {
-        if (!own().isStopTimeGiven && one.isRunning() && one.health != u"unhealthy")
+        if (!own().isStopTimeGiven && one.isRunning() && one.healthStatus != u"unhealthy")
             within += one.stopGracePeriod.value_or(Duration::zero());
     }
     return within;

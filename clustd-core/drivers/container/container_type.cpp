@@ -99,7 +99,7 @@ public:
     [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope &scope) const override
     {
-        return examineContainers(driver, scope);
+        return runContainerPreflight(driver, scope);
     }
 
     [[nodiscard]] const TypeProvisioning &provisioning() const override

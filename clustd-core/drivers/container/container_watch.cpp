@@ -116,8 +116,8 @@ void ContainerDriver::applyRestartPolicies()
     if (!stale.isEmpty() && !isPaused())
         restartWithStaleNamespaces(stale);
     if (!isAnyRunning && m_restartingIds.isEmpty())
-        reportEnded(
-            ended.isEmpty() ? u"its containers are gone"_s : u"%1 ended"_s.arg(namesOf(ended)));
+        reportEnded(ended.isEmpty() ? u"its containers are gone"_s
+                                    : u"%1 ended"_s.arg(joinContainerNames(ended)));
 }
 
 /// Restarts a container after a back-off delay. Restarts within the start timeout do not count
@@ -169,7 +169,7 @@ void ContainerDriver::restartWithStaleNamespaces(const Containers &stale)
 {
     Q_EMIT output(
         u"%1 shares the network of another container, which was started again -> restarted, too"_s
-            .arg(namesOf(stale)));
+            .arg(joinContainerNames(stale)));
     const QStringList ids = idsOf(stale);
     m_restartingIds += QSet<QString>(ids.begin(), ids.end());
     Q_EMIT runningChanged();
@@ -203,8 +203,8 @@ void ContainerDriver::reportEnded(const QString &why)
 
 void ContainerDriver::stopUnauthorizedContainers(const Containers &running)
 {
-    const QString what
-        = u"%1 was started here by somebody else, although it must not run"_s.arg(namesOf(running));
+    const QString what = u"%1 was started here by somebody else, although it must not run"_s.arg(
+        joinContainerNames(running));
     beginStop(stopTimeout(), kKillWithin, [this, what](const Outcome &outcome) {
         Q_EMIT intruderStopped(outcome.isOk ? what + u" -> stopped"_s
                                             : what + u"; it does not stop: "_s + outcome.why);
@@ -223,11 +223,12 @@ void ContainerDriver::check(const Activation &activation, Done done)
         // If Docker does not respond, use the last known state. pollProcesses() detects exits
         // without Docker.
         const Containers known = found ? *found : m_containers;
-        const auto unhealthy = std::find_if(known.begin(), known.end(),
-            [](const Container &one) { return one.isRunning() && one.health == u"unhealthy"; });
+        const auto unhealthy = std::find_if(known.begin(), known.end(), [](const Container &one) {
+            return one.isRunning() && one.healthStatus == u"unhealthy";
+        });
         if (unhealthy != known.end())
-            m_check.answer(
-                Outcome::failed(unhealthy->name + u" is unhealthy"_s, unhealthy->healthOutput));
+            m_check.answer(Outcome::failed(
+                unhealthy->name + u" is unhealthy"_s, unhealthy->healthCheckOutput));
         else if (own().check.isEmpty())
             m_check.answer(Outcome::ok());
         else

@@ -75,24 +75,24 @@ Container readContainer(const QStringList &fields)
     one.pid = fields[2].toInt();
     one.exitCode = fields[3].toInt();
     one.startedAt = readTime(fields[4]);
-    one.health = fields[5];
-    one.healthOutput = lastLine(fields[6]);
+    one.healthStatus = fields[5];
+    one.healthCheckOutput = lastLine(fields[6]);
     one.restartPolicy = fields[7].isEmpty() ? u"no"_s : fields[7];
     one.isAutoRemoved = fields[8] == u"true";
     one.isOneOff = fields[9].compare(u"true", Qt::CaseInsensitive) == 0;
-    one.created = readTime(fields[10]);
-    one.project = fields[11];
-    one.folder = fields[12];
-    one.environmentFiles = fields[18];
-    one.service = fields[13];
-    one.files = fields[14];
+    one.createdAt = readTime(fields[10]);
+    one.composeProject = fields[11];
+    one.composeWorkingDirectory = fields[12];
+    one.composeEnvFiles = fields[18];
+    one.composeService = fields[13];
+    one.composeFiles = fields[14];
     if (const int seconds = fields[15].toInt(); !fields[15].isEmpty() && seconds >= 0)
         one.stopGracePeriod = std::chrono::seconds(seconds);
     one.stopSignal = readSignal(fields[16]);
     const QStringList modes = fields[17].split(u' ');
     for (const QString &mode : modes) {
         if (mode.startsWith("container:"_L1))
-            one.namespaceOwners += mode.section(u':', 1);
+            one.namespaceOwnerIds += mode.section(u':', 1);
     }
     return one;
 }
@@ -112,7 +112,7 @@ Containers readContainers(const QStringList &lines)
             all += readContainer(fields);
     }
     std::stable_sort(all.begin(), all.end(),
-        [](const Container &a, const Container &b) { return a.created < b.created; });
+        [](const Container &a, const Container &b) { return a.createdAt < b.createdAt; });
     return all;
 }
 
@@ -131,8 +131,8 @@ QStringList filesOf(const Container &one, const QString &named)
 {
     QStringList files = named.split(u',', Qt::SkipEmptyParts);
     for (QString &file : files) {
-        if (file.startsWith(one.folder + u'/'))
-            file.remove(0, one.folder.size() + 1);
+        if (file.startsWith(one.composeWorkingDirectory + u'/'))
+            file.remove(0, one.composeWorkingDirectory.size() + 1);
     }
     return files;
 }
@@ -141,10 +141,10 @@ QStringList filesOf(const Container &one, const QString &named)
 /// container was created.
 QStringList composeOptionsOf(const Container &one)
 {
-    QStringList options{u"-p"_s, one.project};
-    for (const QString &file : filesOf(one, one.files))
+    QStringList options{u"-p"_s, one.composeProject};
+    for (const QString &file : filesOf(one, one.composeFiles))
         options += {u"-f"_s, file};
-    for (const QString &file : filesOf(one, one.environmentFiles))
+    for (const QString &file : filesOf(one, one.composeEnvFiles))
         options += {u"--env-file"_s, file};
     return options;
 }
@@ -155,8 +155,8 @@ bool usesNonDefaultFiles(const Container &one, const QString &folder)
 {
     static const QRegularExpression usual(
         u"^(\\./)?((docker-)?compose(\\.override)?\\.ya?ml|\\.env)$"_s);
-    const QStringList files = filesOf(one, one.files) + filesOf(one, one.environmentFiles);
-    return isSameFolder(one.folder, folder) && files.filter(usual) != files
+    const QStringList files = filesOf(one, one.composeFiles) + filesOf(one, one.composeEnvFiles);
+    return isSameFolder(one.composeWorkingDirectory, folder) && files.filter(usual) != files
         && std::all_of(files.begin(), files.end(),
             [&folder](const QString &file) { return QDir(folder).exists(file); });
 }
@@ -219,17 +219,18 @@ bool Docker::belongsToDriver(const Container &one, const QStringList &known) con
 /// not declare its service.
 bool Docker::hasUndeclaredService(const Container &one) const
 {
-    return !m_project.isEmpty() && one.project == m_project
-        && !m_declaredContainerIds.contains(one.id) && isSameFolder(one.folder, m_settings.folder);
+    return !m_project.isEmpty() && one.composeProject == m_project
+        && !m_declaredContainerIds.contains(one.id)
+        && isSameFolder(one.composeWorkingDirectory, m_settings.folder);
 }
 
 /// Returns true if the container runs a `pre_start` hook. Compose 5.3 omits such containers from
 /// `compose ps`. They have project and service labels, but no directory label.
 bool Docker::isHookContainer(const Container &one) const
 {
-    return !m_project.isEmpty() && one.project == m_project
-        && !m_declaredContainerIds.contains(one.id) && one.folder.isEmpty()
-        && m_services.contains(one.service);
+    return !m_project.isEmpty() && one.composeProject == m_project
+        && !m_declaredContainerIds.contains(one.id) && one.composeWorkingDirectory.isEmpty()
+        && m_services.contains(one.composeService);
 }
 
 bool Docker::needsComposeVersion() const
@@ -251,8 +252,9 @@ void Docker::findOptions(const std::function<void(const QStringList &)> &then)
 {
     run(listCommand(), m_replyTimeout, [this, then](const Result<QStringList> &lines) {
         Containers here = withoutOneOffContainers(readContainers(lines.value_or(QStringList())));
-        here.removeIf(
-            [this](const Container &one) { return !isSameFolder(one.folder, m_settings.folder); });
+        here.removeIf([this](const Container &one) {
+            return !isSameFolder(one.composeWorkingDirectory, m_settings.folder);
+        });
         if (const Containers running = runningContainersOf(here); !running.isEmpty())
             here = running;
         const bool hasAny
@@ -286,7 +288,7 @@ void Docker::list(const QStringList &known, const ListCallback &then)
             then(ours);
         };
         const bool isAnyNew = std::any_of(all.begin(), all.end(), [this](const Container &one) {
-            return !one.project.isEmpty() && !m_membershipCheckedIds.contains(one.id);
+            return !one.composeProject.isEmpty() && !m_membershipCheckedIds.contains(one.id);
         });
         if (m_settings.isProject() && isAnyNew)
             queryProjectContainers(all, answer);
@@ -314,8 +316,8 @@ void Docker::queryProjectContainers(const Containers &all, const std::function<v
             for (const Container &one : all) {
                 m_membershipCheckedIds += one.id;
                 if (m_declaredContainerIds.contains(one.id)) {
-                    m_project = one.project;
-                    m_services += one.service;
+                    m_project = one.composeProject;
+                    m_services += one.composeService;
                 }
             }
             queryExtraFileContainers(all, then);
@@ -362,7 +364,7 @@ void Docker::startExplicitly(
 {
     QStringList services;
     for (const Container &one : containers)
-        services += one.service;
+        services += one.composeService;
     const auto startThem = [this, containers, timeout, then](const Result<void> &started) {
         if (started)
             then(started);
@@ -408,7 +410,8 @@ bool areProjectFilesNewer(const QString &folder, const Containers &containers)
     const QFileInfoList files = QDir(folder).entryInfoList(
         {u"compose*.y*ml"_s, u"docker-compose*.y*ml"_s, u".env"_s}, QDir::Files | QDir::Hidden);
     return std::any_of(files.begin(), files.end(), [&](const QFileInfo &file) {
-        return file.fileTime(QFile::FileMetadataChangeTime) > containers.last().created.addSecs(1);
+        return file.fileTime(QFile::FileMetadataChangeTime)
+            > containers.last().createdAt.addSecs(1);
     });
 }
 

@@ -36,7 +36,7 @@ void Docker::create(ImagePolicy images, Duration timeout, const ResultCallback &
             // to do. That is not an error here.
             run(compose({u"config"_s}), timeout,
                 [created, then](const Result<QStringList> &config) {
-                    const bool isIdle = config && ComposeProject::read(*config).services.isEmpty();
+                    const bool isIdle = config && ComposeProject::parse(*config).services.isEmpty();
                     then(isIdle ? Result<void>() : created);
                 });
         });
@@ -85,17 +85,17 @@ void Docker::joinServiceNetworks(const Containers &containers, Duration timeout,
     run(compose({u"config"_s}), timeout, [=, this](const Result<QStringList> &config) {
         QStringList misplaced;
         QStringList providers;
-        const ComposeProject project = ComposeProject::read(config.value_or(QStringList()));
+        const ComposeProject project = ComposeProject::parse(config.value_or(QStringList()));
         for (const ComposeProject::Service &service : project.services) {
             const auto isMisplaced = [&service](const Container &one) {
-                return one.service == service.name && !one.isRunning()
-                    && one.namespaceOwners.isEmpty();
+                return one.composeService == service.name && !one.isRunning()
+                    && one.namespaceOwnerIds.isEmpty();
             };
-            if (service.networkOwnerService.isEmpty()
+            if (service.networkModeServiceName.isEmpty()
                 || std::ranges::none_of(containers, isMisplaced))
                 continue;
             misplaced += service.name;
-            providers += service.networkOwnerService;
+            providers += service.networkModeServiceName;
         }
         if (misplaced.isEmpty())
             return then(false);

@@ -29,7 +29,8 @@ private:
         Places after = before;
         for (auto it = before.begin(); it != before.end(); ++it) {
             const AntiAffinity own(it.key(), files);
-            if (!files[it.key()].hasFailback || !isBeside(own.givesWayTo(), before, it.value()))
+            if (!files[it.key()].isFailbackEnabled
+                || !isBeside(own.higherPriorityInstances(), before, it.value()))
                 continue;
             for (int machine = machines - 1; machine >= 0; --machine) {
                 if (machine != it.value() && !isBeside(own.avoidedInstances(), before, machine))

@@ -94,13 +94,13 @@ private Q_SLOTS:
         there.cluster.machines.emplace_back().uri = QUrl(u"ws://10.9.9.9:3001"_s);
         const QList<ResourceConflict> claimed = findResourceConflicts(loaded, there);
         const auto found = std::find_if(claimed.begin(), claimed.end(),
-            [&](const ResourceConflict &one) { return one.finding.what.contains(thing); });
+            [&](const ResourceConflict &one) { return one.warning.what.contains(thing); });
         QVERIFY2(found != claimed.end(), qPrintable(loaded.faultText()));
-        QCOMPARE(found->finding.key, key);
-        QVERIFY(found->finding.line > 0);
-        QVERIFY(found->finding.what.contains(u"/etc/clustd/web.yml"_s));
-        QVERIFY(!found->finding.remedy.isEmpty());
-        QCOMPARE(found->isHarmful, isHarmful);
+        QCOMPARE(found->warning.key, key);
+        QVERIFY(found->warning.line > 0);
+        QVERIFY(found->warning.what.contains(u"/etc/clustd/web.yml"_s));
+        QVERIFY(!found->warning.remedy.isEmpty());
+        QCOMPARE(found->shouldPreventStart, isHarmful);
     }
 
     void aDatabaseIsNamedOnce()

@@ -39,17 +39,17 @@ private Q_SLOTS:
         QFETCH(DelayRow, third);
         QFETCH(int, advisedMs);
         const TimingAdvice advice = adviseTiming(withThird(third));
-        QCOMPARE(advice.withinMs.value_or(0), advisedMs);
-        QVERIFY2(advice.why.contains(u"cm-3"), qPrintable(advice.why));
+        QCOMPARE(advice.recommendedFailoverWithinMs.value_or(0), advisedMs);
+        QVERIFY2(advice.explanation.contains(u"cm-3"), qPrintable(advice.explanation));
     }
 
     void nothingIsAdvisedWithoutEveryMachine()
     {
         ClusterStatus status = withThird({});
-        QVERIFY(!adviseTiming(status).withinMs);
-        QVERIFY(adviseTiming(status).why.startsWith(u"cm-3 runs an earlier release"));
+        QVERIFY(!adviseTiming(status).recommendedFailoverWithinMs);
+        QVERIFY(adviseTiming(status).explanation.startsWith(u"cm-3 runs an earlier release"));
         status.nodes[2].state = u"unreachable"_s;
-        QVERIFY(adviseTiming(status).why.startsWith(u"cm-3 is unreachable"));
+        QVERIFY(adviseTiming(status).explanation.startsWith(u"cm-3 is unreachable"));
     }
 };
 

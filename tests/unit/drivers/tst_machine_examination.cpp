@@ -141,9 +141,9 @@ private Q_SLOTS:
 
     void aFaultIsLookedAtAgainSoon()
     {
-        QCOMPARE(pauseAfter(true, 2s), Duration(10s));
-        QCOMPARE(pauseAfter(false, 1ms), Duration(10s));
-        QCOMPARE(pauseAfter(false, 2s), Duration(60s));
+        QCOMPARE(nextPreflightDelay(true, 2s), Duration(10s));
+        QCOMPARE(nextPreflightDelay(false, 1ms), Duration(10s));
+        QCOMPARE(nextPreflightDelay(false, 2s), Duration(60s));
     }
 
     /// Only what a reload would start anew; the rest runs.

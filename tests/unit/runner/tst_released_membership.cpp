@@ -92,7 +92,7 @@ private Q_SLOTS:
         config::Config config;
         config.stateDir = folder.path();
         config.server.remoteAddress = QUrl(uriOf(id));
-        QVERIFY(config::isStateFolderOf(config, folder.path()));
+        QVERIFY(config::isThisMachinesStateDirectory(config, folder.path()));
 
         const storage::MachineNames names
             = storage::parseNames(readStateFile(folder.path(), storage::kNamesName));

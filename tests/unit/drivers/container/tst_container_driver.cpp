@@ -235,7 +235,7 @@ private Q_SLOTS:
         QCOMPARE(m_hand->stop(), u"ok"_s);
         m_hand->driver->setPaused(true);
         QTRY_VERIFY(
-            !ProjectLock(m_hand->config.own.as<ContainerSettings>(), m_hand->driver->scope())
+            !ComposeProjectLock(m_hand->config.own.as<ContainerSettings>(), m_hand->driver->scope())
                  .tryLock());
         QCOMPARE(lacking(), QString());
         QVERIFY(!QFile::exists(path(u"all/web-app-1"_s)));
