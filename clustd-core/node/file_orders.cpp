@@ -31,7 +31,7 @@ FileOrders::FileOrders(const OwnMachine &self, const DriverRollout &rollout,
 {
     connect(&services, &mastership::Services::said, this, [this](const drivers::News &news) {
         if (const auto *examined = drivers::newsOf<drivers::FreshExamined>(news))
-            handlePreflightResult(examined->lacks);
+            handlePreflightResult(examined->missingPrerequisites);
     });
 }
 

@@ -19,8 +19,8 @@ bool ReplicationTopology::note(const election::Situation &situation)
 {
     m_hasSeenConflictingDatabases = m_hasSeenConflictingDatabases || situation.hasRivals;
     const bool hasTokenChanged
-        = situation.masterToken != Term{} && situation.masterToken != m_sentTopology.token;
-    return hasTokenChanged || situation.aloneSince != m_sentTopology.aloneSince;
+        = situation.masterToken != Term{} && situation.masterToken != m_sentTopology.fencingToken;
+    return hasTokenChanged || situation.aloneSince != m_sentTopology.commitAloneReportSequence;
 }
 
 void ReplicationTopology::sendCommitRule(const election::Situation &situation)
@@ -32,7 +32,7 @@ void ReplicationTopology::sendCommitRule(const election::Situation &situation)
     if (situation.commitRule) {
         for (const NodeId &id : situation.commitRule->members)
             rule.members += text(id);
-        rule.acks = situation.commitRule->acks;
+        rule.requiredAckCount = situation.commitRule->acks;
     }
     m_services.tell(rule);
 }
@@ -56,13 +56,14 @@ void ReplicationTopology::tell()
             topology.host = peer.uri.host();
     }
     const election::Situation situation = m_election.situation();
-    topology.token = situation.masterToken;
-    topology.aloneSince = situation.aloneSince;
-    topology.isChosen = m_hasSeenConflictingDatabases;
-    bool hasData = master == m_self.nodeId() || topology.token != Term{};
+    topology.fencingToken = situation.masterToken;
+    topology.commitAloneReportSequence = situation.aloneSince;
+    topology.isMasterDataChosenByOperator = m_hasSeenConflictingDatabases;
+    bool hasData = master == m_self.nodeId() || topology.fencingToken != Term{};
     if (const HeardPeer *known = m_peers.find(master)) {
         for (const control::DriverRow &driver : known->detail.drivers) {
-            topology.written = std::max(topology.written, driver.writtenBytes.value_or(0));
+            topology.masterWritePosition
+                = std::max(topology.masterWritePosition, driver.writtenBytes.value_or(0));
             hasData = hasData || driver.name == m_self.dataDriver()->name;
         }
         // Do not start to follow a master whose reload to a different database is still pending.

@@ -21,7 +21,7 @@ void rebuild(const Collaborators &parts, const std::optional<QString> &master,
 {
     const OwnMachine &self = parts.sources.self;
     const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
-    if (driver == nullptr || !driver->type->data(driver->own)->canRebuild)
+    if (driver == nullptr || !driver->type->data(driver->own)->canRebuildReplica)
         return refuse(
             reply, u"refused"_s, u"%1 keeps no data that clustd could fetch anew"_s.arg(self.id()));
     if (master == self.id())
@@ -30,7 +30,7 @@ void rebuild(const Collaborators &parts, const std::optional<QString> &master,
                 self.id()));
     if (!master)
         return refuse(reply, u"refused"_s, u"there is no master from which to fetch a copy now"_s);
-    parts.services.tell(drivers::RebuildCopy{});
+    parts.services.tell(drivers::RebuildReplica{});
     reply(QCborMap{{u"id"_s, self.id()}, {u"from"_s, *master}, {u"by"_s, asker}});
 }
 

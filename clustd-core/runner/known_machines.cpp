@@ -32,7 +32,7 @@ std::optional<drivers::Topology> KnownMachines::confirm(drivers::Topology report
     if (reported.host.isEmpty() || !isKnown) {
         reported.master.clear();
         reported.host.clear();
-        reported.token = {};
+        reported.fencingToken = {};
     }
     return reported;
 }

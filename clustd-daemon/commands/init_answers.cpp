@@ -30,7 +30,7 @@ tl::unexpected<Error> failMissingOption(const QString &option, const QString &re
 void assignToTypeOption(NewCluster &cluster, const QString &word)
 {
     for (const TypeOption &option : typeOptions()) {
-        if (option.type->provisioning().recognizesValue(word)) {
+        if (option.type->provisioning().isValidInitOptionValue(word)) {
             cluster.optionValues.insert(option.name, word);
             return;
         }
@@ -70,7 +70,7 @@ Result<void> readService(NewCluster &cluster, const Arguments &arguments, Questi
     for (const TypeOption &option : typeOptions()) {
         if (const QString value = cluster.optionValues.value(option.name); !value.isEmpty())
             cluster.detectedKeys.insert(
-                option.name, option.type->provisioning().detectEntryKeys(value));
+                option.name, option.type->provisioning().detectDriverConfigYaml(value));
     }
     if (!cluster.services.isEmpty() && !cluster.address.isEmpty() && !cluster.areServicesEverywhere
         && !arguments.isSet(u"once"_s))

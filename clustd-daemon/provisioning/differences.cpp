@@ -52,10 +52,11 @@ QString serviceDifference(
     const TypeOption &option, const QString &value, const config::Config &config)
 {
     for (const drivers::DriverConfig &driver : config.drivers) {
-        if (driver.type == option.type && driver.type->provisioning().runsService(driver, value))
+        if (driver.type == option.type
+            && driver.type->provisioning().runsServiceNamedByOption(driver, value))
             return {};
     }
-    return u"no driver runs the %1 %2"_s.arg(option.serviceKind, value);
+    return u"no driver runs the %1 %2"_s.arg(option.serviceKindLabel, value);
 }
 
 bool listsMachine(const Member &member, const config::Config &config)

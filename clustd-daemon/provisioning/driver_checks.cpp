@@ -20,7 +20,8 @@ bool movesVirtualIp(const drivers::DriverConfig &driver)
 
 QString factOf(const Finding &finding)
 {
-    return finding.output.isEmpty() ? finding.what : u"%1 (%2)"_s.arg(finding.what, finding.output);
+    return finding.programOutput.isEmpty() ? finding.what
+                                           : u"%1 (%2)"_s.arg(finding.what, finding.programOutput);
 }
 
 QList<Finding> examineDrivers(const config::Config &config)
@@ -34,7 +35,7 @@ QList<Finding> examineDrivers(const config::Config &config)
     const auto resolve = [&self] { return addressTowards(self).value_or(QString()); };
     for (const drivers::DriverConfig &driver : config.drivers)
         findings += driver.type->examine(driver, scope)
-            + driver.type->provisioning().checkOwnAddress(driver, self.host(), resolve);
+            + driver.type->provisioning().checkClusterAddressConflict(driver, self.host(), resolve);
     if (config.lastResort == config::LastResort::Reset)
         findings.removeIf([](const Finding &finding) { return finding.isForLastResort; });
     return findings;

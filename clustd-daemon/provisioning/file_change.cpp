@@ -65,7 +65,8 @@ Result<QJsonObject> FileChange::check()
             u"remove cluster.id; to rename a machine, copy the file yourself"_s);
     if (proposed.drivers != previous.drivers) {
         for (const Finding &one : examineDrivers(proposed)) {
-            if (one.health == Health::Fault && !one.isGuess && !one.isOfFile && !one.isInUse)
+            if (one.health == Health::Fault && !one.isUncertain && !one.isMissingFile
+                && !one.isResourceInUse)
                 return fail(ErrorCode::Refused, {}, one.what, one.remedy);
         }
     }

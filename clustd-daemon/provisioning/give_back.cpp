@@ -13,13 +13,14 @@ bool handServicesBackToSystem(const config::Config &config, const ProgressReport
     const drivers::HandBackContext context{.scope = config::scopeOf(config),
         .clientHost = virtualIps.empty() ? config.server.remoteAddress.host()
                                          : virtualIps.front().address.section(u'/', 0, 0),
-        .doesKeepalivedMoveAddresses = !addressOfKeepalived(config).isEmpty() && isKeepalivedOn()};
+        .doesKeepalivedManageVirtualIps
+        = !addressOfKeepalived(config).isEmpty() && isKeepalivedOn()};
     std::vector<Result<QString>> results;
     results.reserve(config.drivers.size());
     for (const drivers::DriverConfig &driver : config.drivers)
         results.push_back(driver.runOn == drivers::RunOn::Others
                 ? Result<QString>(u"stays stopped"_s)
-                : driver.type->provisioning().handBack(driver, context));
+                : driver.type->provisioning().handBackToSystem(driver, context));
     bool haveAllSucceeded = true;
     for (std::size_t i = 0; i < results.size(); ++i) {
         const drivers::DriverConfig &driver = config.drivers[i];
@@ -44,7 +45,7 @@ void keepServicesStopped(const config::Config &config, const ProgressReport &rep
         return;
     for (const drivers::DriverConfig &driver : config.drivers) {
         const bool runs = driver.runOn == drivers::RunOn::All
-            && driver.type->provisioning().restartAfterLeaving(driver);
+            && driver.type->provisioning().restartAfterLeavingCluster(driver);
         report(driver.type->describe(driver)
             + (runs ? u" keeps running"_s
                     : u" stays down here, since another machine may have it"_s));

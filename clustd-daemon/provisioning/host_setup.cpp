@@ -31,7 +31,8 @@ Result<void> installDropIns(const config::Config &config, const config::Instance
     if (config.cluster.role == election::MachineRole::Witness)
         return {};
     for (const drivers::DriverConfig &driver : config.drivers) {
-        const std::optional<drivers::DropIn> dropIn = driver.type->provisioning().dropIn();
+        const std::optional<drivers::SystemdDropIn> dropIn
+            = driver.type->provisioning().systemdDropIn();
         if (!dropIn)
             continue;
         if (Result<void> installed = installDropIn(instance, *dropIn); !installed)
@@ -170,7 +171,7 @@ Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon
             return fail(m_record.failure(started.error()));
         if (config.cluster.role != election::MachineRole::Witness) {
             for (const drivers::DriverConfig &driver : config.drivers)
-                driver.type->provisioning().finishTakeover(driver);
+                driver.type->provisioning().cleanUpAfterTakingControl(driver);
         }
     }
     Unfinished::removeAllOf(m_file.path());

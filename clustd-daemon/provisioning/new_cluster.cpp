@@ -61,7 +61,8 @@ QString optionEntries(const NewCluster &cluster, TypeOption::StartOrder order)
     for (const TypeOption &option : typeOptions()) {
         if (option.startOrder == order && cluster.optionValues.contains(option.name))
             text += u"  - name: %1\n    type: %2\n"_s.arg(option.driverName, option.type->name())
-                + option.type->provisioning().entryKeys(cluster.optionValues.value(option.name))
+                + option.type->provisioning().driverConfigYaml(
+                    cluster.optionValues.value(option.name))
                 + cluster.detectedKeys.value(option.name);
     }
     return text;
@@ -79,7 +80,7 @@ QString unitEntries(const NewCluster &cluster)
         if (cluster.areServicesEverywhere)
             text += kRunsEverywhere;
         else if (isServiceUnit(unit)) // Only a .service unit has processes to suspend.
-            text += drivers::suspendKeyLine();
+            text += drivers::suspendSettingYaml();
     }
     return text;
 }

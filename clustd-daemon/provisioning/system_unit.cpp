@@ -34,27 +34,28 @@ bool hasSystemUnit(const config::Instance &instance)
         && systemctl({u"cat"_s, instance.systemdUnitName()}).has_value();
 }
 
-Result<void> installDropIn(const config::Instance &instance, const drivers::DropIn &dropIn)
+Result<void> installDropIn(const config::Instance &instance, const drivers::SystemdDropIn &dropIn)
 {
     const QString unit = instance.systemdUnitName();
     const QString granted
         = systemctl({u"show"_s, u"-P"_s, u"CapabilityBoundingSet"_s, unit}).value_or(QString());
     const auto isGranted
         = [&granted](const QString &capability) { return granted.contains(capability); };
-    if (!dropIn.capabilities.isEmpty() && std::ranges::all_of(dropIn.capabilities, isGranted))
+    if (!dropIn.requiredCapabilities.isEmpty()
+        && std::ranges::all_of(dropIn.requiredCapabilities, isGranted))
         return {};
     const QString folder = u"/etc/systemd/system/%1.d"_s.arg(unit);
-    const QString path = folder + u'/' + QFileInfo(dropIn.source).fileName();
+    const QString path = folder + u'/' + QFileInfo(dropIn.sourceTreePath).fileName();
     // If the drop-in is a symbolic link, replace the link instead of writing to its target.
     // Administrators disable a drop-in by linking it to /dev/null.
     if (QFileInfo(path).isSymLink())
         QFile::remove(path);
     QSaveFile file(path);
-    if (!QDir().mkpath(folder) || !file.open(QIODevice::WriteOnly) || file.write(dropIn.text) < 0
+    if (!QDir().mkpath(folder) || !file.open(QIODevice::WriteOnly) || file.write(dropIn.content) < 0
         || !file.commit())
         return fail(ErrorCode::System, file.fileName(),
             u"cannot be written: "_s + file.errorString(),
-            u"the drivers need it: copy %1 there"_s.arg(dropIn.source));
+            u"the drivers need it: copy %1 there"_s.arg(dropIn.sourceTreePath));
     return controlUnit(unit, {u"daemon-reload"_s});
 }
 

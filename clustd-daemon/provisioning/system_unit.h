@@ -15,7 +15,7 @@ namespace clustd::provisioning {
 /// Installs the systemd drop-in file @p dropIn for clustd's unit. Does nothing if the unit already
 /// has the Linux capabilities that the file grants. Errors: System.
 [[nodiscard]] Result<void> installDropIn(
-    const config::Instance &instance, const drivers::DropIn &dropIn);
+    const config::Instance &instance, const drivers::SystemdDropIn &dropIn);
 enum class Restart { No, Yes };
 /// Enables and starts the unit. If it is already running, @p restart decides whether it is
 /// restarted. Returns when the daemon is ready. Errors: System.

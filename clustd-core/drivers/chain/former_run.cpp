@@ -81,7 +81,7 @@ void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessSc
         for (const DriverConfig &driver : drivers) {
             const QString identity = driverResourceIdentity(driver);
             if (!isStillConfigured && !identity.isEmpty() && identity == names[name].toString())
-                DriverNote::moveAll(scope, name, driver.name);
+                DriverStateFile::renameAllForDriver(scope, name, driver.name);
         }
     }
 }
@@ -92,7 +92,7 @@ void transferDriverStateFiles(
     const QString identity = driverResourceIdentity(fresh);
     if (former.name != fresh.name && !identity.isEmpty()
         && identity == driverResourceIdentity(former))
-        DriverNote::moveAll(scope, former.name, fresh.name);
+        DriverStateFile::renameAllForDriver(scope, former.name, fresh.name);
 }
 
 } // namespace clustd::drivers

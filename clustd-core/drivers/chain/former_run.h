@@ -7,10 +7,10 @@
 
 /// Functions that clean up after the previous run of clustd.
 ///
-/// A driver finds its processes and its state files (DriverNote) by four names: the cluster, the
-/// machine, the state directory and the driver. If an operator edits these names between two runs,
-/// the driver would no longer find them. Each run therefore writes its names to a file, the *run
-/// record*.
+/// A driver finds its processes and its state files (DriverStateFile) by four names: the cluster,
+/// the machine, the state directory and the driver. If an operator edits these names between two
+/// runs, the driver would no longer find them. Each run therefore writes its names to a file, the
+/// *run record*.
 ///
 /// Thread: any, before the drivers are created.
 namespace clustd::drivers {
@@ -28,8 +28,8 @@ inline constexpr auto kRunRecordName = "drivers.json";
 /// drivers.
 void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessScope &scope);
 
-/// Hands the state files (DriverNote) of a removed driver to an added driver. Does nothing unless
-/// both drivers manage the same resource, such as a database.
+/// Hands the state files (DriverStateFile) of a removed driver to an added driver. Does nothing
+/// unless both drivers manage the same resource, such as a database.
 void transferDriverStateFiles(
     const DriverConfig &former, const DriverConfig &fresh, const ProcessScope &scope);
 

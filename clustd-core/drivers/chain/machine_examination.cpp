@@ -38,9 +38,9 @@ MissingPrerequisites lackingFor(
         for (const Finding &one :
             isNeeded ? driver.type->examine(driver, scope) : QList<Finding>()) {
             const bool mayResolveAtStart
-                = (one.isOfFile && (mayFilesAppear || !driver.waitFor.empty()))
-                || (one.isInUse && mayOthersStop);
-            if (one.health != Health::Fault || one.isGuess || mayResolveAtStart)
+                = (one.isMissingFile && (mayFilesAppear || !driver.waitFor.empty()))
+                || (one.isResourceInUse && mayOthersStop);
+            if (one.health != Health::Fault || one.isUncertain || mayResolveAtStart)
                 continue;
             faults += one.remedy.isEmpty() ? one.what : one.what + u"; "_s + one.remedy;
             isSilence = isSilence && one.isSilence;

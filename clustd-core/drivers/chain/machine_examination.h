@@ -23,7 +23,7 @@ struct MissingPrerequisites
 };
 /// Runs the drivers' preflight checks and returns the missing prerequisites. This may take seconds.
 /// The result omits:
-/// - uncertain faults (Finding::isGuess);
+/// - uncertain faults (Finding::isUncertain);
 /// - missing files that may appear when an earlier driver mounts a file system;
 /// - faults of drivers with `on_failure: ignore`.
 /// @param mayOthersStop true if running drivers will first stop and free their ports

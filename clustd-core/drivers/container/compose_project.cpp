@@ -78,7 +78,7 @@ ComposeProject ComposeProject::parse(const QStringList &lines)
 ComposeProjectLock::ComposeProjectLock(const ContainerSettings &own, const ProcessScope &scope)
 {
     const QByteArray hash = QCryptographicHash::hash(
-        (own.folder + own.container).toUtf8(), QCryptographicHash::Sha256);
+        (own.projectDirectory + own.containerName).toUtf8(), QCryptographicHash::Sha256);
     if (!scope.place.isEmpty())
         m_path = QFile::encodeName(scope.place) + "/compose-" + hash.toHex().left(16) + ".lock";
 }

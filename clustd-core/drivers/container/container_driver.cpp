@@ -181,7 +181,7 @@ void ContainerDriver::makeDockerStopAfterClustd()
 void ContainerDriver::list(const Docker::ListCallback &then)
 {
     m_docker.setTimeout(config().timeouts.check);
-    m_docker.list(m_policies.ids(), m_pendingReplies.whileOn(then));
+    m_docker.list(m_policies.containerIds(), m_pendingReplies.whileOn(then));
 }
 
 void ContainerDriver::prepareStart()
@@ -212,10 +212,10 @@ void ContainerDriver::prepareStart()
                 m_pendingReplies.whileOn([this](const Result<void> &) { prepareStart(); }));
             return;
         }
-        const bool isProject = own().isProject();
+        const bool isProject = own().isComposeProject();
         m_alreadyRunningIds += idsOf(runningContainersOf(*found));
         const bool needsCreate = isProject && m_alreadyRunningIds.isEmpty()
-            && (found->isEmpty() || areProjectFilesNewer(own().folder, *found));
+            && (found->isEmpty() || areProjectFilesNewer(own().projectDirectory, *found));
         if (needsCreate && !std::exchange(m_hasTriedCreatingContainers, true)) {
             create();
             return;
@@ -224,9 +224,10 @@ void ContainerDriver::prepareStart()
         if (services.isEmpty() || (!isProject && services.first().isAutoRemoved)) {
             finish(Outcome::failed(isProject
                     ? u"start: the project in %1 has no service; remedy: if they belong to "
-                      u"profiles, name those in its .env: COMPOSE_PROFILES=..."_s.arg(own().folder)
+                      u"profiles, name those in its .env: COMPOSE_PROFILES=..."_s.arg(
+                          own().projectDirectory)
                     : u"start: there is no container %1 that can be started again; remedy: "
-                      u"'docker create --name %1 ...'"_s.arg(own().container)));
+                      u"'docker create --name %1 ...'"_s.arg(own().containerName)));
             return;
         }
         disableRestartPolicies(m_containers, [this] {
@@ -253,10 +254,10 @@ void ContainerDriver::create()
                   m_docker.reconnectNetworks(withoutOneOffContainers(m_containers), within,
                       m_pendingReplies.whileOn([this] { prepareStart(); }));
               else
-                  finish(Outcome::failed(
-                      u"start: Compose refuses %1"_s.arg(own().folder), created.error().text()));
+                  finish(Outcome::failed(u"start: Compose refuses %1"_s.arg(own().projectDirectory),
+                      created.error().text()));
           });
-    if (own().isProject())
+    if (own().isComposeProject())
         m_docker.create(Docker::ImagePolicy::PullOrBuild, within, reconnectNetworks);
     else
         reconnectNetworks(Result<void>());
@@ -296,13 +297,14 @@ void ContainerDriver::startAll()
     m_step = Step::Starting;
     m_isStartUnderWay = true;
     const Duration left = m_startDeadline - clusterNow();
-    if (own().isProject() && !std::exchange(m_areNetworksChecked, true)
-        && mayHaveServiceNetworks(own().folder)) {
+    if (own().isComposeProject() && !std::exchange(m_areNetworksChecked, true)
+        && mayHaveServiceNetworks(own().projectDirectory)) {
         m_docker.joinServiceNetworks(withoutOneOffContainers(m_containers), left,
             m_pendingReplies.whileOn([this](const Result<bool> &changed) {
                 if (!changed)
-                    return finish(Outcome::failed(
-                        u"start: Compose refuses %1"_s.arg(own().folder), changed.error().text()));
+                    return finish(
+                        Outcome::failed(u"start: Compose refuses %1"_s.arg(own().projectDirectory),
+                            changed.error().text()));
                 if (!*changed)
                     return startAll();
                 // Prepare the start again, so that the recreated containers are in the guard's
@@ -337,7 +339,7 @@ void ContainerDriver::startRemainingContainers(const Result<void> &started, cons
             return hasBeenStarted(one);
         }))
         others = left;
-    if (!own().isProject() || others.isEmpty()) {
+    if (!own().isComposeProject() || others.isEmpty()) {
         onStarted(started, found);
         return;
     }
@@ -357,7 +359,7 @@ void ContainerDriver::onStarted(const Result<void> &started, const Containers &f
     if (started) {
         m_step = Step::Probing;
         m_isStartUnderWay = false;
-        m_processes.update(found);
+        m_processes.setTrackedContainers(found);
         Q_EMIT runningChanged();
         handleContainerList(found);
         if (m_step == Step::Probing)
@@ -446,7 +448,7 @@ Result<QList<QByteArray>> ContainerDriver::cgroupsToFreeze() const
 
 bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*activation*/) const
 {
-    if (!m_processes.addFence(plan))
+    if (!m_processes.addToFencePlan(plan))
         return false;
     // Record the containers in the tenure's first fence plan, so that the start can skip a second
     // update of the plan. That first plan is built while the driver is stopped and not yet queued

@@ -132,7 +132,7 @@ private:
 
     Docker m_docker;
     DockerEvents m_events;
-    RestartPolicies m_policies;
+    OriginalRestartPolicies m_policies;
     /// Keeps a preflight check from creating containers. The driver holds this lock while it
     /// prepares a start and while the cluster is paused.
     ComposeProjectLock m_lock;

@@ -83,14 +83,16 @@ public:
 
     QList<Finding> run()
     {
-        if (!checkDockerEngine() || (m_settings.isProject() && !checkComposeAndProjectDirectory())
+        if (!checkDockerEngine()
+            || (m_settings.isComposeProject() && !checkComposeAndProjectDirectory())
             || !loadContainerList()
-            || !(m_settings.isProject() ? loadComposeProject() : checkStandaloneContainer()))
+            || !(m_settings.isComposeProject() ? loadComposeProject() : checkStandaloneContainer()))
             return m_findings;
         // Check the requirements only if no container is running. Running containers already have
         // their ports and other resources, and must not be disturbed.
         if (runningContainersOf(m_containers).isEmpty()
-            && (!m_settings.isProject() || (createMissingContainers() && areContainersUpToDate())))
+            && (!m_settings.isComposeProject()
+                || (createMissingContainers() && areContainersUpToDate())))
             checkHostRequirements();
         if (std::none_of(m_findings.cbegin(), m_findings.cend(),
                 [](const Finding &one) { return one.health == Health::Fault; }))
@@ -110,7 +112,7 @@ private:
     {
         Finding &silent = addFault(u"Docker does not respond"_s, u"run 'systemctl start docker'"_s);
         silent.isSilence = true;
-        silent.output = error.text();
+        silent.programOutput = error.text();
         return false;
     }
 
@@ -118,7 +120,7 @@ private:
     [[nodiscard]] QString composeCommandLine(const QString &command) const
     {
         const QStringList compose{hasComposePlugin() ? u"docker compose"_s : u"docker-compose"_s};
-        return (compose + m_settings.options + QStringList{command}).join(u' ');
+        return (compose + m_settings.composeOptions + QStringList{command}).join(u' ');
     }
 
     /// Records that a Compose command failed. The fault text omits Compose's output, because
@@ -128,8 +130,8 @@ private:
     {
         Finding &refused
             = addFault(what, u"see what '%1' says there"_s.arg(composeCommandLine(command)));
-        refused.output = error.text();
-        refused.isOfFile = true;
+        refused.programOutput = error.text();
+        refused.isMissingFile = true;
         refused.isSilence = clusterNow() - since >= kComposeCommandTimeout;
         return false;
     }
@@ -142,9 +144,9 @@ private:
             return false;
         }
         const Result<QStringList> versionOutput = runAndWait(
-            dockerScript(u"docker --version; docker info --format '{{.SecurityOptions}} "
-                         u"{{.Swarm.LocalNodeState}}' "
-                         u"|| true"_s,
+            dockerScriptCommand(u"docker --version; docker info --format '{{.SecurityOptions}} "
+                                u"{{.Swarm.LocalNodeState}}' "
+                                u"|| true"_s,
                 {}),
             m_docker.timeout());
         if (!versionOutput)
@@ -164,15 +166,15 @@ private:
 
     bool checkComposeAndProjectDirectory()
     {
-        const QFileInfo folderInfo(m_settings.folder);
+        const QFileInfo folderInfo(m_settings.projectDirectory);
         if (!hasComposePlugin() && !isProgramInstalled(u"docker-compose"_s))
             addFault(u"Compose is not installed for the user of clustd"_s,
                 u"install it, such as with apt-get install docker-compose"_s);
         else if (!folderInfo.isDir() || !folderInfo.isReadable())
-            addFault(u"clustd cannot read the folder %1"_s.arg(m_settings.folder),
+            addFault(u"clustd cannot read the folder %1"_s.arg(m_settings.projectDirectory),
                 u"copy it to this machine; if it is there, add container.conf to clustd's unit "
                 u"(/usr/share/doc/clustd/SYSTEMD.md)"_s)
-                .isOfFile
+                .isMissingFile
                 = true;
         return m_findings.isEmpty();
     }
@@ -194,10 +196,10 @@ private:
     bool checkStandaloneContainer()
     {
         if (m_containers.isEmpty() || m_containers.constFirst().isAutoRemoved)
-            addFault(
-                u"there is no container %1 that can be started again"_s.arg(m_settings.container),
+            addFault(u"there is no container %1 that can be started again"_s.arg(
+                         m_settings.containerName),
                 u"make it with 'docker create --name %1 ...', without --rm"_s.arg(
-                    m_settings.container));
+                    m_settings.containerName));
         return m_findings.isEmpty();
     }
 
@@ -207,12 +209,12 @@ private:
         const Result<QStringList> config
             = runAndWait(m_docker.compose({u"config"_s}), kComposeCommandTimeout);
         if (!config)
-            return recordComposeFailure(
-                u"Compose refuses %1"_s.arg(m_settings.folder), u"config"_s, config.error(), since);
+            return recordComposeFailure(u"Compose refuses %1"_s.arg(m_settings.projectDirectory),
+                u"config"_s, config.error(), since);
         m_project = ComposeProject::parse(*config);
         // Compose 1 also prints the services of inactive profiles, and does not mark them. With
         // Compose 1, therefore, drop every service that has a profile.
-        m_wereProfileServicesOmitted = !hasCompose2()
+        m_wereProfileServicesOmitted = !hasComposeV2OrLater()
             && m_project.services.removeIf([](const auto &one) { return one.belongsToProfile; })
                 > 0;
         return true;
@@ -246,13 +248,13 @@ private:
             return false;
         if (!created)
             return recordComposeFailure(
-                u"Compose cannot make the containers of %1"_s.arg(m_settings.folder),
+                u"Compose cannot make the containers of %1"_s.arg(m_settings.projectDirectory),
                 u"up --no-start"_s, created.error(), since);
         if (mayCreate && !loadContainerList())
             return false;
         if (m_containers.isEmpty() && services.isEmpty()
             && (mayCreate || !m_wereProfileServicesOmitted))
-            addFault(u"the project in %1 has no service"_s.arg(m_settings.folder),
+            addFault(u"the project in %1 has no service"_s.arg(m_settings.projectDirectory),
                 u"if they belong to profiles, name those in its .env: COMPOSE_PROFILES=..."_s);
         return m_findings.isEmpty();
     }
@@ -263,7 +265,8 @@ private:
     /// operator's shell.
     bool areContainersUpToDate()
     {
-        if (m_containers.isEmpty() || !areProjectFilesNewer(m_settings.folder, m_containers))
+        if (m_containers.isEmpty()
+            || !areProjectFilesNewer(m_settings.projectDirectory, m_containers))
             return true;
         const Result<QStringList> wanted
             = runAndWait(m_docker.compose({u"config"_s, u"--hash=*"_s}), kComposeCommandTimeout);
@@ -285,9 +288,9 @@ private:
         }
         if (!outdated.isEmpty())
             addFault(u"the containers of %1 are older than the files in %2"_s.arg(
-                         outdated.join(u", "_s), m_settings.folder),
+                         outdated.join(u", "_s), m_settings.projectDirectory),
                 u"run '%1' there"_s.arg(composeCommandLine(u"up --no-start --force-recreate"_s)))
-                .isOfFile
+                .isMissingFile
                 = true;
         return outdated.isEmpty();
     }
@@ -302,7 +305,7 @@ private:
     [[nodiscard]] QString missingImageRemedy() const
     {
         return u"run '%1' in %2, or bring it with 'docker save'"_s.arg(
-            composeCommandLine(u"up --no-start"_s), m_settings.folder);
+            composeCommandLine(u"up --no-start"_s), m_settings.projectDirectory);
     }
 
     /// Checks that the images exist locally, because Compose 1 has no option to forbid pulling
@@ -353,7 +356,7 @@ private:
         // exist in the swarm, because a node learns of it only when a container needs it.
         addFault(u"%1 %2 is missing"_s.arg(kind, name),
             u"make it as on the other machines: 'docker %1 create %2 ...'"_s.arg(kind, name))
-            .isGuess
+            .isUncertain
             = m_isInSwarm && kind == u"network";
     }
 
@@ -382,7 +385,7 @@ private:
         Result<QList<ContainerRequirements>> all = describe();
         const bool isAnyLost = all
             && std::any_of(all->cbegin(), all->cend(),
-                [](const ContainerRequirements &one) { return !one.lostNetworks.isEmpty(); });
+                [](const ContainerRequirements &one) { return !one.missingNetworks.isEmpty(); });
         const bool isReconnecting = isAnyLost && !m_isReadOnly && m_projectLock.tryLock();
         if (isReconnecting) {
             QEventLoop loop;
@@ -396,7 +399,7 @@ private:
             return;
         }
         for (const ContainerRequirements &one : std::as_const(*all)) {
-            for (const ContainerRequirements::LostNetwork &network : one.lostNetworks) {
+            for (const ContainerRequirements::MissingNetwork &network : one.missingNetworks) {
                 if (isReconnecting && !network.isRecreated)
                     recordMissingDockerObject(u"network"_s, network.name);
             }
@@ -406,7 +409,7 @@ private:
 
     void checkHostRequirements(const ContainerRequirements &needs)
     {
-        for (const ContainerRequirements::Port &port : needs.ports) {
+        for (const ContainerRequirements::PublishedPort &port : needs.publishedPorts) {
             if (port.protocol == u"tcp" && port.number == m_clustdPort)
                 addFault(u"port %1/tcp is that of clustd itself"_s.arg(port.number),
                     u"publish another one, or change the port in cluster.machines"_s);
@@ -414,16 +417,16 @@ private:
                 addFault(u"port %1/%2 is already in use"_s.arg(port.number).arg(port.protocol),
                     u"stop what 'ss -lp --%1 sport = %2' shows"_s.arg(port.protocol)
                         .arg(port.number))
-                    .isInUse
+                    .isResourceInUse
                     = true;
         }
-        for (const QString &file : needs.files) {
+        for (const QString &file : needs.requiredHostPaths) {
             if (isPathDefinitelyMissing(file))
                 addFault(u"%1 is missing"_s.arg(file), u"a container has it as a device or mount"_s)
-                    .isOfFile
+                    .isMissingFile
                     = true;
         }
-        for (const QString &folder : needs.folders) {
+        for (const QString &folder : needs.autoCreatedMountSources) {
             if (isPathDefinitelyMissing(folder))
                 addFault(u"%1 is missing, so Docker will mount an empty folder"_s.arg(folder),
                     u"copy it to this machine"_s)
@@ -439,7 +442,7 @@ private:
     const QString m_driverName;
     const ContainerSettings m_settings;
     Docker m_docker;
-    const RestartPolicies m_restartPolicies;
+    const OriginalRestartPolicies m_restartPolicies;
     ComposeProjectLock m_projectLock;
     const quint16 m_clustdPort;
     const bool m_isReadOnly;
@@ -458,7 +461,7 @@ private:
 QStringList detectComposeOptions(const QString &folder)
 {
     ContainerSettings settings;
-    settings.folder = QDir::cleanPath(folder);
+    settings.projectDirectory = QDir::cleanPath(folder);
     Docker docker(settings);
     return waitForReply<QStringList>([&docker](const auto &then) { docker.findOptions(then); });
 }
@@ -474,12 +477,12 @@ QList<Finding> runContainerPreflight(const DriverConfig &driver, const ProcessSc
     }
     const auto &own = driver.own.as<ContainerSettings>();
     QStringList files;
-    const QDir folder(own.folder);
-    for (const QString &name : own.isProject()
+    const QDir folder(own.projectDirectory);
+    for (const QString &name : own.isComposeProject()
             ? folder.entryList({u"*compose*.y*ml"_s, u".env"_s}, QDir::Files | QDir::Hidden)
             : QStringList())
         files += folder.filePath(name);
-    for (const QString &option : own.options) {
+    for (const QString &option : own.composeOptions) {
         if (const QFileInfo named(folder, option.section(u'=', -1)); named.isFile())
             files += named.filePath();
     }

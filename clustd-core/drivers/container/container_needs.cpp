@@ -18,7 +18,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// Parses an address from /proc/net/tcp: 32-bit words in hexadecimal, each in host byte order.
-QHostAddress readAddress(const QByteArray &hex)
+QHostAddress parseProcNetAddress(const QByteArray &hex)
 {
     std::array<quint32, 4> words{};
     for (std::size_t i = 0; i < words.size(); ++i)
@@ -32,7 +32,7 @@ bool isWildcardAddress(const QHostAddress &address)
     return address.isNull() || address == QHostAddress::AnyIPv4 || address == QHostAddress::AnyIPv6;
 }
 
-QStringList connectOptionsOf(const QJsonValue &endpoint)
+QStringList networkConnectOptions(const QJsonValue &endpoint)
 {
     QStringList options;
     const auto addEach = [&options](const QString &option, const QJsonArray &values) {
@@ -52,10 +52,10 @@ QStringList connectOptionsOf(const QJsonValue &endpoint)
 
 /// Returns the networks of a container that have been removed or recreated.
 /// @param existing the IDs of the existing networks, by name
-QList<ContainerRequirements::LostNetwork> lostNetworksOf(
+QList<ContainerRequirements::MissingNetwork> findMissingNetworks(
     const QJsonObject &networks, const QHash<QString, QString> &existing)
 {
-    QList<ContainerRequirements::LostNetwork> lost;
+    QList<ContainerRequirements::MissingNetwork> lost;
     for (auto one = networks.begin(); one != networks.end(); ++one) {
         const QString name = one.key();
         const QJsonValue endpoint = one.value();
@@ -69,42 +69,43 @@ QList<ContainerRequirements::LostNetwork> lostNetworksOf(
                   })
             || (existing.contains(name) && (id.isEmpty() || id == name));
         if (!isBuiltIn && !exists)
-            lost += ContainerRequirements::LostNetwork{
-                name, existing.contains(name), connectOptionsOf(endpoint)};
+            lost += ContainerRequirements::MissingNetwork{
+                name, existing.contains(name), networkConnectOptions(endpoint)};
     }
     return lost;
 }
 
-QList<ContainerRequirements::Port> portsOf(const QJsonObject &bindings)
+QList<ContainerRequirements::PublishedPort> parsePortBindings(const QJsonObject &bindings)
 {
-    QList<ContainerRequirements::Port> ports;
+    QList<ContainerRequirements::PublishedPort> ports;
     for (auto inner = bindings.begin(); inner != bindings.end(); ++inner) {
         const QJsonArray outer = inner.value().toArray();
         for (const QJsonValue one : outer) {
             // For a port range or no port, Docker picks a free port, so there is nothing to check.
             if (const quint16 number = one[u"HostPort"].toString().toUShort(); number > 0)
-                ports += ContainerRequirements::Port{
+                ports += ContainerRequirements::PublishedPort{
                     inner.key().section(u'/', 1), one[u"HostIp"].toString(), number};
         }
     }
     return ports;
 }
 
-void readHostPaths(const QJsonValue &host, ContainerRequirements &needs)
+void addDeviceAndMountRequirements(const QJsonValue &host, ContainerRequirements &needs)
 {
     const QJsonArray devices = host[u"Devices"].toArray();
     for (const QJsonValue one : devices)
-        needs.files += one[u"PathOnHost"].toString();
+        needs.requiredHostPaths += one[u"PathOnHost"].toString();
     const QJsonArray mounts = host[u"Mounts"].toArray();
     for (const QJsonValue one : mounts) {
         const bool isAutoCreated = one[u"BindOptions"][u"CreateMountpoint"].toBool();
         if (one[u"Type"].toString() == u"bind")
-            (isAutoCreated ? needs.folders : needs.files) += one[u"Source"].toString();
+            (isAutoCreated ? needs.autoCreatedMountSources : needs.requiredHostPaths)
+                += one[u"Source"].toString();
     }
     const QJsonArray binds = host[u"Binds"].toArray();
     for (const QJsonValue one : binds) {
         if (one.toString().startsWith(u'/'))
-            needs.folders += one.toString().section(u':', 0, 0);
+            needs.autoCreatedMountSources += one.toString().section(u':', 0, 0);
     }
     const QJsonArray requests = host[u"DeviceRequests"].toArray();
     for (const QJsonValue one : requests)
@@ -115,10 +116,10 @@ void readHostPaths(const QJsonValue &host, ContainerRequirements &needs)
 
 /// Looks for a listener in /proc/net instead of trying to bind the port. Binding may need
 /// privileges, and could make a container fail that starts at the same moment.
-bool ContainerRequirements::Port::isInUse() const
+bool ContainerRequirements::PublishedPort::isInUse() const
 {
     const QByteArray listening = protocol == u"tcp" ? "0A" : "07";
-    const QHostAddress wanted(address);
+    const QHostAddress wanted(bindAddress);
     for (const QString &table : {protocol, protocol + u'6'}) {
         QFile file(u"/proc/net/"_s + table);
         const QByteArrayList lines
@@ -129,7 +130,7 @@ bool ContainerRequirements::Port::isInUse() const
             const QByteArrayList local = fields.value(1).split(':');
             if (fields.value(3) != listening || local.value(1).toUShort(nullptr, 16) != number)
                 continue;
-            const QHostAddress held = readAddress(local.first());
+            const QHostAddress held = parseProcNetAddress(local.first());
             if (isWildcardAddress(wanted) || isWildcardAddress(held) || wanted.isEqual(held))
                 return true;
         }
@@ -137,7 +138,7 @@ bool ContainerRequirements::Port::isInUse() const
     return false;
 }
 
-QList<ContainerRequirements> ContainerRequirements::read(const QStringList &lines)
+QList<ContainerRequirements> ContainerRequirements::parseInspectOutput(const QStringList &lines)
 {
     QHash<QString, QString> networks;
     QList<ContainerRequirements> all;
@@ -148,12 +149,12 @@ QList<ContainerRequirements> ContainerRequirements::read(const QStringList &line
         if (!one.isObject())
             continue;
         ContainerRequirements needs;
-        needs.id = one[u"Id"].toString();
-        needs.service = one[u"Config"][u"Labels"][u"com.docker.compose.service"].toString();
-        needs.lostNetworks
-            = lostNetworksOf(one[u"NetworkSettings"][u"Networks"].toObject(), networks);
-        needs.ports = portsOf(one[u"HostConfig"][u"PortBindings"].toObject());
-        readHostPaths(one[u"HostConfig"], needs);
+        needs.containerId = one[u"Id"].toString();
+        needs.composeService = one[u"Config"][u"Labels"][u"com.docker.compose.service"].toString();
+        needs.missingNetworks
+            = findMissingNetworks(one[u"NetworkSettings"][u"Networks"].toObject(), networks);
+        needs.publishedPorts = parsePortBindings(one[u"HostConfig"][u"PortBindings"].toObject());
+        addDeviceAndMountRequirements(one[u"HostConfig"], needs);
         all += needs;
     }
     return all;

@@ -10,7 +10,7 @@ namespace clustd::drivers {
 struct ContainerRequirements
 {
     /// A network that was removed after the container was created or last ran.
-    struct LostNetwork
+    struct MissingNetwork
     {
         QString name;
         /// True if a network of the same name was created again. The container still refers to the
@@ -18,31 +18,32 @@ struct ContainerRequirements
         bool isRecreated = false;
         /// Options for `docker network connect` that restore the container's settings on this
         /// network.
-        QStringList options;
+        QStringList connectOptions;
     };
-    struct Port
+    struct PublishedPort
     {
         QString protocol; ///< "tcp" or "udp".
-        QString address; ///< The host address to bind; empty for all addresses.
+        QString bindAddress; ///< The host address to bind; empty for all addresses.
         quint16 number = 0;
 
         /// True if a process on this machine listens on the port.
         [[nodiscard]] bool isInUse() const;
     };
 
-    QString id;
-    QString service;
-    QList<LostNetwork> lostNetworks;
-    QList<Port> ports;
-    QStringList files; ///< Devices and mount sources without which the container cannot start.
+    QString containerId;
+    QString composeService;
+    QList<MissingNetwork> missingNetworks;
+    QList<PublishedPort> publishedPorts;
+    QStringList
+        requiredHostPaths; ///< Devices and mount sources without which the container cannot start.
     /// Mount sources that Docker creates as empty directories if they are missing.
-    QStringList folders;
+    QStringList autoCreatedMountSources;
     bool needsNvidia = false;
 
     /// Parses Docker's description of networks and containers, and returns each container's
     /// requirements.
     /// @param lines one line "network NAME ID" per network, then one line of JSON per container
-    [[nodiscard]] static QList<ContainerRequirements> read(const QStringList &lines);
+    [[nodiscard]] static QList<ContainerRequirements> parseInspectOutput(const QStringList &lines);
 };
 
 } // namespace clustd::drivers

@@ -8,7 +8,7 @@
 
 namespace clustd::drivers {
 
-void ContainerProcesses::add(const QString &id, pid_t pid, int stopSignal)
+void ContainerProcesses::trackInitProcess(const QString &id, pid_t pid, int stopSignal)
 {
     const std::optional<Process> process = readProcess(pid);
     if (!process || process->isDead())
@@ -21,17 +21,17 @@ void ContainerProcesses::add(const QString &id, pid_t pid, int stopSignal)
         isOurs ? controlGroupDirectory(QString::fromUtf8(group)) : QByteArray(), stopSignal};
 }
 
-bool ContainerProcesses::update(const Containers &containers)
+bool ContainerProcesses::setTrackedContainers(const Containers &containers)
 {
     const QList<InitProcess> before = std::exchange(m_initProcesses, {});
     for (const Container &one : containers) {
         if (one.isRunning())
-            add(one.id, one.pid, one.stopSignal);
+            trackInitProcess(one.id, one.pid, one.stopSignal);
     }
     return m_initProcesses != before;
 }
 
-void ContainerProcesses::findInProc(const QStringList &ids)
+void ContainerProcesses::findAndTrackInProc(const QStringList &ids)
 {
     m_initProcesses.clear();
     const Processes all = readAllProcesses();
@@ -39,7 +39,7 @@ void ContainerProcesses::findInProc(const QStringList &ids)
         const QByteArray group = controlGroupOf(process.pid);
         for (const QString &id : ids) {
             if (group.contains(id.toLatin1()) && !isContainerAlive(id))
-                add(id, process.pid);
+                trackInitProcess(id, process.pid);
         }
     }
 }
@@ -48,7 +48,7 @@ bool ContainerProcesses::isAlive(const InitProcess &init)
 {
     const std::optional<Process> now = readProcess(init.pid);
     return (now && now->startTicks == init.startTicks && !now->isDead())
-        || isControlGroupUsed(init.group);
+        || isControlGroupUsed(init.cgroupPath);
 }
 
 bool ContainerProcesses::isAnyAlive() const
@@ -59,10 +59,10 @@ bool ContainerProcesses::isAnyAlive() const
 bool ContainerProcesses::isContainerAlive(const QString &id) const
 {
     return std::any_of(m_initProcesses.begin(), m_initProcesses.end(),
-        [&id](const InitProcess &init) { return init.id == id && isAlive(init); });
+        [&id](const InitProcess &init) { return init.containerId == id && isAlive(init); });
 }
 
-void ContainerProcesses::signal(const InitProcess &init, int signal)
+void ContainerProcesses::sendSignal(const InitProcess &init, int signal)
 {
     const std::optional<Process> now = readProcess(init.pid);
     if (now && now->startTicks == init.startTicks)
@@ -72,16 +72,16 @@ void ContainerProcesses::signal(const InitProcess &init, int signal)
 void ContainerProcesses::sendStopSignal() const
 {
     for (const InitProcess &init : m_initProcesses)
-        signal(init, init.stopSignal);
+        sendSignal(init, init.stopSignal);
 }
 
 void ContainerProcesses::kill() const
 {
     for (const InitProcess &init : m_initProcesses)
-        signal(init, SIGKILL);
+        sendSignal(init, SIGKILL);
     for (const InitProcess &init : m_initProcesses) {
-        if (!init.group.isEmpty())
-            killControlGroup(init.group);
+        if (!init.cgroupPath.isEmpty())
+            killControlGroup(init.cgroupPath);
     }
 }
 
@@ -90,16 +90,16 @@ QList<QByteArray> ContainerProcesses::cgroups() const
     QList<QByteArray> groups;
     for (const InitProcess &init : m_initProcesses) {
         if (isAlive(init))
-            groups += init.group;
+            groups += init.cgroupPath;
     }
     return groups;
 }
 
-bool ContainerProcesses::addFence(guard::FencePlan &plan) const
+bool ContainerProcesses::addToFencePlan(guard::FencePlan &plan) const
 {
     return std::all_of(
         m_initProcesses.begin(), m_initProcesses.end(), [&plan](const InitProcess &init) {
-            return (init.group.isEmpty() || plan.killCgroup(init.group.toStdString()))
+            return (init.cgroupPath.isEmpty() || plan.killCgroup(init.cgroupPath.toStdString()))
                 && plan.killProcess(init.pid, init.startTicks);
         });
 }

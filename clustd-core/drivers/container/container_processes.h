@@ -18,9 +18,9 @@ class ContainerProcesses
 public:
     /// Replaces the tracked processes with those of the given containers that are running.
     /// @return true if the set of processes has changed
-    bool update(const Containers &containers);
+    bool setTrackedContainers(const Containers &containers);
     /// Searches /proc for the processes of the containers with the given IDs, and tracks them.
-    void findInProc(const QStringList &ids);
+    void findAndTrackInProc(const QStringList &ids);
 
     [[nodiscard]] bool isAnyAlive() const;
     [[nodiscard]] bool isContainerAlive(const QString &id) const;
@@ -32,21 +32,21 @@ public:
     [[nodiscard]] QList<QByteArray> cgroups() const;
     /// Adds steps that kill the containers to the fence plan, the list of actions that the guard
     /// process runs to fence this machine. Returns false if the plan is full.
-    [[nodiscard]] bool addFence(guard::FencePlan &plan) const;
+    [[nodiscard]] bool addToFencePlan(guard::FencePlan &plan) const;
 
 private:
     struct InitProcess
     {
-        QString id; ///< The container's ID.
+        QString containerId; ///< The container's ID.
         pid_t pid = 0;
         quint64 startTicks = 0;
-        QByteArray group; ///< The cgroup's directory; empty if unknown.
+        QByteArray cgroupPath; ///< The cgroup's directory; empty if unknown.
         int stopSignal = SIGTERM;
 
         friend bool operator==(const InitProcess &, const InitProcess &) = default;
     };
-    void add(const QString &id, pid_t pid, int stopSignal = SIGTERM);
-    static void signal(const InitProcess &init, int signal);
+    void trackInitProcess(const QString &id, pid_t pid, int stopSignal = SIGTERM);
+    static void sendSignal(const InitProcess &init, int signal);
     [[nodiscard]] static bool isAlive(const InitProcess &init);
 
     QList<InitProcess> m_initProcesses;

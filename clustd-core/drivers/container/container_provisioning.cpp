@@ -24,22 +24,22 @@ public:
             = u"The directory of a Docker Compose project to manage, e.g. /srv/web. clustd "
               u"does not replicate its data."_s,
             .valueName = u"FOLDER"_s,
-            .serviceKind = u"Compose project"_s,
+            .serviceKindLabel = u"Compose project"_s,
             .driverName = u"containers"_s,
             .startOrder = InitOption::StartOrder::Last};
     }
 
-    [[nodiscard]] bool recognizesValue(const QString &word) const override
+    [[nodiscard]] bool isValidInitOptionValue(const QString &word) const override
     {
         return word.startsWith(u'/');
     }
 
-    [[nodiscard]] QString entryKeys(const QString &value) const override
+    [[nodiscard]] QString driverConfigYaml(const QString &value) const override
     {
-        return u"    compose: %1\n"_s.arg(yamlQuoted(value)) + suspendKeyLine();
+        return u"    compose: %1\n"_s.arg(yamlQuoted(value)) + suspendSettingYaml();
     }
 
-    [[nodiscard]] QString detectEntryKeys(const QString &value) const override
+    [[nodiscard]] QString detectDriverConfigYaml(const QString &value) const override
     {
         QStringList options = detectComposeOptions(value);
         for (QString &option : options)
@@ -47,25 +47,27 @@ public:
         return options.isEmpty() ? QString() : u"    options: [%1]\n"_s.arg(options.join(u", "_s));
     }
 
-    [[nodiscard]] bool runsService(const DriverConfig &driver, const QString &value) const override
+    [[nodiscard]] bool runsServiceNamedByOption(
+        const DriverConfig &driver, const QString &value) const override
     {
-        return driver.own.as<ContainerSettings>().folder == QDir::cleanPath(value);
+        return driver.own.as<ContainerSettings>().projectDirectory == QDir::cleanPath(value);
     }
 
     [[nodiscard]] bool mayRunWebServer() const override { return true; }
 
-    [[nodiscard]] std::optional<DropIn> dropIn() const override
+    [[nodiscard]] std::optional<SystemdDropIn> systemdDropIn() const override
     {
-        return DropIn{QString::fromLatin1(kDropInSource), kDropInText, {u"cap_dac_read_search"_s}};
+        return SystemdDropIn{
+            QString::fromLatin1(kDropInSource), kDropInText, {u"cap_dac_read_search"_s}};
     }
 
-    /// Restores the restart policies that RestartPolicies has recorded.
-    [[nodiscard]] Result<QString> handBack(
+    /// Restores the restart policies that OriginalRestartPolicies has recorded.
+    [[nodiscard]] Result<QString> handBackToSystem(
         const DriverConfig &driver, const HandBackContext &context) const override
     {
-        const DriverNote policies(context.scope, driver.name, u"containers"_s);
+        const DriverStateFile policies(context.scope, driver.name, u"containers"_s);
         const QStringList lines
-            = QString::fromUtf8(policies.text()).split(u'\n', Qt::SkipEmptyParts);
+            = QString::fromUtf8(policies.readAll()).split(u'\n', Qt::SkipEmptyParts);
         for (const QString &line : lines) {
             const QString id = line.section(u' ', 0, 0);
             const QString policy = line.section(u' ', 1, 1);

@@ -9,18 +9,18 @@ namespace clustd::drivers {
 /// The settings of `type: container`. Exactly one of `folder` and `container` is set.
 struct ContainerSettings
 {
-    QString folder; ///< Absolute path of the Compose project's directory.
+    QString projectDirectory; ///< Absolute path of the Compose project's directory.
     /// Command-line options for every Compose command. If the list is empty, the options are
     /// derived from the labels of the project's newest container.
-    QStringList options;
+    QStringList composeOptions;
     /// The name of the container, if the driver runs a single container and not a Compose project.
-    QString container;
+    QString containerName;
     ServiceCheck check;
     /// True if the configuration sets `timeouts.stop`. If it does not, the stop timeout is the
     /// default plus the containers' own grace periods.
-    bool isStopTimeGiven = false;
+    bool isStopTimeoutConfigured = false;
 
-    [[nodiscard]] bool isProject() const { return !folder.isEmpty(); }
+    [[nodiscard]] bool isComposeProject() const { return !projectDirectory.isEmpty(); }
     friend bool operator==(const ContainerSettings &, const ContainerSettings &) = default;
 };
 

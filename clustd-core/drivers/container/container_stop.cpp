@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kStopSignalGraceMax = 2s;
+constexpr Duration kForcedStopGracePeriodMax = 2s;
 constexpr std::chrono::milliseconds kStopPollInterval = 10ms;
 
 } // namespace
@@ -38,7 +38,7 @@ Duration ContainerDriver::stopTimeout() const
 {
     Duration within = config().timeouts.stop;
     for (const Container &one : m_containers) {
-        if (!own().isStopTimeGiven && one.isRunning() && one.healthStatus != u"unhealthy")
+        if (!own().isStopTimeoutConfigured && one.isRunning() && one.healthStatus != u"unhealthy")
             within += one.stopGracePeriod.value_or(Duration::zero());
     }
     return within;
@@ -50,7 +50,7 @@ void ContainerDriver::fence(
     m_activation = activation;
     m_isStoppingUnauthorized = false;
     const bool isManualChange = clusterNow() < m_manualChangeDeadline;
-    const Duration killAfter = std::min(within / 2, kStopSignalGraceMax);
+    const Duration killAfter = std::min(within / 2, kForcedStopGracePeriodMax);
     beginStop(killAfter, within - killAfter + killWithin, std::move(done));
     m_isStopForced = true;
     m_processes.sendStopSignal();
@@ -62,7 +62,7 @@ void ContainerDriver::sweep(Duration killWithin, Done done)
 {
     m_isStoppingUnauthorized = false;
     m_events.open();
-    beginStop(std::min(killWithin / 2, kStopSignalGraceMax), killWithin, std::move(done));
+    beginStop(std::min(killWithin / 2, kForcedStopGracePeriodMax), killWithin, std::move(done));
     m_isStopForced = true;
     listAndStopRunningContainers();
 }
@@ -87,7 +87,7 @@ void ContainerDriver::listAndStopRunningContainers()
     list([this](const Result<Containers> &found) {
         if (found) {
             m_containers = *found;
-            m_processes.update(*found);
+            m_processes.setTrackedContainers(*found);
             if (!m_isStopForced && !m_isKilling)
                 setActionTimeout(stopTimeout());
             disableRestartPolicies(*found, [this] {
@@ -107,7 +107,7 @@ void ContainerDriver::listAndStopRunningContainers()
         } else {
             // Docker did not answer, so find the running containers in /proc by their stored IDs.
             // Those IDs are sufficient, because no new container can start while Docker is down.
-            m_processes.findInProc(m_policies.ids());
+            m_processes.findAndTrackInProc(m_policies.containerIds());
             m_processes.sendStopSignal();
             m_isStopListPending = false;
         }
@@ -136,7 +136,7 @@ void ContainerDriver::stopNewlyStartedContainers()
         if (!found)
             return;
         m_containers = *found;
-        m_processes.update(*found);
+        m_processes.setTrackedContainers(*found);
         if (const Containers running = runningContainersOf(*found); !running.isEmpty())
             disableRestartPolicies(*found, [this, running] { stopContainers(running); });
     });

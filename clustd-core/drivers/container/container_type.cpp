@@ -41,11 +41,11 @@ public:
     {
         ContainerSettings own;
         if (const std::optional<QString> folder = section.text(u"compose"_s))
-            own.folder = readFolder(section, *folder);
-        own.options = readOptions(section, reading);
+            own.projectDirectory = checkedProjectDirectory(section, *folder);
+        own.composeOptions = readComposeOptions(section, reading);
         if (const std::optional<QString> container = section.text(u"container"_s)) {
             static const QRegularExpression form(u"^[a-zA-Z0-9][a-zA-Z0-9_.-]*$"_s);
-            own.container = *container;
+            own.containerName = *container;
             if (!form.match(*container).hasMatch())
                 section.fault(u"container"_s, u"'%1' is no name of a container"_s.arg(*container),
                     u"'docker ps -a' shows them in its last column"_s);
@@ -57,7 +57,7 @@ public:
             section.fault(u"container"_s, u"stands beside compose"_s,
                 u"make two drivers of them, or remove one line"_s);
         own.check = readServiceCheck(section, reading);
-        own.isStopTimeGiven = reading.lines.contains(section.path(u"timeouts.stop"_s));
+        own.isStopTimeoutConfigured = reading.lines.contains(section.path(u"timeouts.stop"_s));
         return Settings(own);
     }
 
@@ -76,16 +76,18 @@ public:
     {
         const auto &before = running.as<ContainerSettings>();
         const auto &after = fresh.as<ContainerSettings>();
-        return before.folder == after.folder && before.options == after.options
-            && before.container == after.container;
+        return before.projectDirectory == after.projectDirectory
+            && before.composeOptions == after.composeOptions
+            && before.containerName == after.containerName;
     }
 
     [[nodiscard]] QList<ExclusiveResource> owned(const Settings &settings) const override
     {
         const auto &own = settings.as<ContainerSettings>();
-        if (own.isProject())
-            return {ownedPath(own.folder, u"compose"_s)};
-        return {{ExclusiveResource::Kind::Unit, u"container "_s + own.container, u"container"_s}};
+        if (own.isComposeProject())
+            return {ownedPath(own.projectDirectory, u"compose"_s)};
+        return {
+            {ExclusiveResource::Kind::Unit, u"container "_s + own.containerName, u"container"_s}};
     }
 
     [[nodiscard]] QString suspensionObstacle(const Settings & /*own*/) const override { return {}; }
@@ -93,7 +95,7 @@ public:
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
         const auto &own = driver.own.as<ContainerSettings>();
-        return own.isProject() ? own.folder : own.container;
+        return own.isComposeProject() ? own.projectDirectory : own.containerName;
     }
 
     [[nodiscard]] QList<Finding> examine(
@@ -122,7 +124,7 @@ public:
     }
 
 private:
-    static QStringList readOptions(const yaml::Section &section, yaml::Reading &reading)
+    static QStringList readComposeOptions(const yaml::Section &section, yaml::Reading &reading)
     {
         const QString key = u"options"_s;
         const QString remedy = u"write each word by itself: [--env-file, prod.env]"_s;
@@ -140,7 +142,7 @@ private:
         return words;
     }
 
-    static QString readFolder(const yaml::Section &section, const QString &text)
+    static QString checkedProjectDirectory(const yaml::Section &section, const QString &text)
     {
         const QFileInfo file(text);
         if (text.endsWith(u".yml"_s) || text.endsWith(u".yaml"_s) || file.isFile())

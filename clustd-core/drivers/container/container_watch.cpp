@@ -20,10 +20,10 @@ namespace {
 
 /// The delay before the first restart of a container. Docker uses the same value.
 constexpr std::chrono::milliseconds kFirstRestartDelay = 100ms;
-constexpr int kRestartDoublingsMax = 7;
+constexpr int kBackOffExponentMax = 7;
 /// If a container has run for this many seconds, its restart back-off is reset to the shortest
 /// delay.
-constexpr qint64 kBackOffResetSeconds = 10;
+constexpr qint64 kBackOffResetUptimeSeconds = 10;
 
 } // namespace
 
@@ -50,7 +50,7 @@ void ContainerDriver::refreshContainers()
 void ContainerDriver::handleContainerList(const Containers &containers)
 {
     m_containers = containers;
-    const bool haveProcessesChanged = m_processes.update(containers);
+    const bool haveProcessesChanged = m_processes.setTrackedContainers(containers);
     const Containers running = runningContainersOf(containers);
     if (isServing()) {
         if (haveProcessesChanged)
@@ -143,11 +143,11 @@ bool ContainerDriver::restart(const Container &container, const QString &what)
                     .arg(spanText(limit.within));
     }
     Q_EMIT output(u"%1 -> started again%2"_s.arg(what, count));
-    if (container.startedAt.secsTo(QDateTime::currentDateTimeUtc()) >= kBackOffResetSeconds)
+    if (container.startedAt.secsTo(QDateTime::currentDateTimeUtc()) >= kBackOffResetUptimeSeconds)
         m_restartCounts.remove(container.id);
     int &tries = m_restartCounts[container.id];
     const std::chrono::milliseconds pause
-        = kFirstRestartDelay * (1 << std::min(tries++, kRestartDoublingsMax));
+        = kFirstRestartDelay * (1 << std::min(tries++, kBackOffExponentMax));
     m_restartingIds += container.id;
     // Update the guard's fence plan now, so that it covers the restart when the delay ends.
     Q_EMIT runningChanged();
@@ -181,7 +181,7 @@ void ContainerDriver::onRestarted(const QStringList &ids)
 {
     list([this, ids](const Result<Containers> &found) {
         if (found)
-            m_processes.update(*found);
+            m_processes.setTrackedContainers(*found);
         m_restartingIds -= QSet<QString>(ids.begin(), ids.end());
         Q_EMIT runningChanged();
         if (found)

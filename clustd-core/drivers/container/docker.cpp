@@ -17,9 +17,9 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration kComposeListTimeout = 20s;
-constexpr std::chrono::milliseconds kListRetryDelay = 10s;
+constexpr std::chrono::milliseconds kContainerListRetryDelay = 10s;
 
-/// The Go template that makes `docker inspect` print the fields that readContainer() parses. The
+/// The Go template that makes `docker inspect` print the fields that parseContainer() parses. The
 /// template uses `with` and `range` so that missing values cause no error.
 const QString kInspectFormat
     = QStringList{u"{{.ID}}"_s, u"{{.Name}}"_s, u"{{.State.Pid}}"_s, u"{{.State.ExitCode}}"_s,
@@ -39,7 +39,7 @@ const QString kInspectFormat
 constexpr qsizetype kInspectFieldCount = 19;
 
 /// Returns the last line of a text that Go's `%q` has quoted.
-QString lastLine(QString quoted)
+QString lastLineOfGoQuotedText(QString quoted)
 {
     quoted = quoted.mid(1, quoted.size() - 2);
     quoted.replace("\\t"_L1, " "_L1).replace("\\r"_L1, ""_L1).replace("\\\""_L1, "\""_L1);
@@ -48,14 +48,14 @@ QString lastLine(QString quoted)
 }
 
 /// Parses a timestamp to the millisecond. Docker omits trailing zeros of the fraction.
-QDateTime readTime(const QString &text)
+QDateTime parseDockerTimestamp(const QString &text)
 {
     return QDateTime::fromString(text.left(23).remove(u'Z') + u'Z', Qt::ISODateWithMs);
 }
 
 /// Parses a stop signal such as "SIGQUIT", "QUIT", "3" or "RTMIN+3". Returns SIGTERM for an empty
 /// or unknown name.
-int readSignal(const QString &text)
+int parseStopSignal(const QString &text)
 {
     static const QHash<QString, int> names{{u"HUP"_s, SIGHUP}, {u"INT"_s, SIGINT},
         {u"QUIT"_s, SIGQUIT}, {u"ABRT"_s, SIGABRT}, {u"KILL"_s, SIGKILL}, {u"USR1"_s, SIGUSR1},
@@ -67,20 +67,20 @@ int readSignal(const QString &text)
     return number > 0 ? number : names.value(name, SIGTERM);
 }
 
-Container readContainer(const QStringList &fields)
+Container parseContainer(const QStringList &fields)
 {
     Container one;
     one.id = fields[0];
     one.name = fields[1].mid(fields[1].startsWith(u'/') ? 1 : 0);
     one.pid = fields[2].toInt();
     one.exitCode = fields[3].toInt();
-    one.startedAt = readTime(fields[4]);
+    one.startedAt = parseDockerTimestamp(fields[4]);
     one.healthStatus = fields[5];
-    one.healthCheckOutput = lastLine(fields[6]);
+    one.healthCheckOutput = lastLineOfGoQuotedText(fields[6]);
     one.restartPolicy = fields[7].isEmpty() ? u"no"_s : fields[7];
     one.isAutoRemoved = fields[8] == u"true";
     one.isOneOff = fields[9].compare(u"true", Qt::CaseInsensitive) == 0;
-    one.createdAt = readTime(fields[10]);
+    one.createdAt = parseDockerTimestamp(fields[10]);
     one.composeProject = fields[11];
     one.composeWorkingDirectory = fields[12];
     one.composeEnvFiles = fields[18];
@@ -88,7 +88,7 @@ Container readContainer(const QStringList &fields)
     one.composeFiles = fields[14];
     if (const int seconds = fields[15].toInt(); !fields[15].isEmpty() && seconds >= 0)
         one.stopGracePeriod = std::chrono::seconds(seconds);
-    one.stopSignal = readSignal(fields[16]);
+    one.stopSignal = parseStopSignal(fields[16]);
     const QStringList modes = fields[17].split(u' ');
     for (const QString &mode : modes) {
         if (mode.startsWith("container:"_L1))
@@ -97,19 +97,19 @@ Container readContainer(const QStringList &fields)
     return one;
 }
 
-bool isSameFolder(const QString &one, const QString &other)
+bool isSameDirectory(const QString &one, const QString &other)
 {
     const QString canonical = QFileInfo(one).canonicalFilePath();
     return one == other
         || (!canonical.isEmpty() && canonical == QFileInfo(other).canonicalFilePath());
 }
 
-Containers readContainers(const QStringList &lines)
+Containers parseContainers(const QStringList &lines)
 {
     Containers all;
     for (const QString &line : lines) {
         if (const QStringList fields = line.split(u'\t'); fields.size() == kInspectFieldCount)
-            all += readContainer(fields);
+            all += parseContainer(fields);
     }
     std::stable_sort(all.begin(), all.end(),
         [](const Container &a, const Container &b) { return a.createdAt < b.createdAt; });
@@ -118,16 +118,17 @@ Containers readContainers(const QStringList &lines)
 
 /// Builds the command that lists and inspects all containers. The command tolerates a container
 /// that is removed in the meantime, but fails if the Docker engine does not respond.
-ChildSpec listCommand()
+ChildSpec inspectAllContainersCommand()
 {
-    return dockerScript(u"ids=$(docker ps -aq --no-trunc) || exit\n"
-                        u"[ -z \"$ids\" ] || docker inspect --format \"$1\" $ids || docker ps -q"_s,
+    return dockerScriptCommand(
+        u"ids=$(docker ps -aq --no-trunc) || exit\n"
+        u"[ -z \"$ids\" ] || docker inspect --format \"$1\" $ids || docker ps -q"_s,
         {kInspectFormat});
 }
 
 /// Splits the value of a container's label into file names. The names are made relative to the
 /// project's directory, because the directory may have moved since the container was created.
-QStringList filesOf(const Container &one, const QString &named)
+QStringList projectRelativePaths(const Container &one, const QString &named)
 {
     QStringList files = named.split(u',', Qt::SkipEmptyParts);
     for (QString &file : files) {
@@ -139,24 +140,25 @@ QStringList filesOf(const Container &one, const QString &named)
 
 /// Returns the Compose options that select the project name and the files with which the given
 /// container was created.
-QStringList composeOptionsOf(const Container &one)
+QStringList composeOptionsFromLabels(const Container &one)
 {
     QStringList options{u"-p"_s, one.composeProject};
-    for (const QString &file : filesOf(one, one.composeFiles))
+    for (const QString &file : projectRelativePaths(one, one.composeFiles))
         options += {u"-f"_s, file};
-    for (const QString &file : filesOf(one, one.composeEnvFiles))
+    for (const QString &file : projectRelativePaths(one, one.composeEnvFiles))
         options += {u"--env-file"_s, file};
     return options;
 }
 
 /// Returns true if the container was created from Compose files with non-default names, and those
 /// files still exist.
-bool usesNonDefaultFiles(const Container &one, const QString &folder)
+bool usesNonDefaultComposeFiles(const Container &one, const QString &folder)
 {
     static const QRegularExpression usual(
         u"^(\\./)?((docker-)?compose(\\.override)?\\.ya?ml|\\.env)$"_s);
-    const QStringList files = filesOf(one, one.composeFiles) + filesOf(one, one.composeEnvFiles);
-    return isSameFolder(one.composeWorkingDirectory, folder) && files.filter(usual) != files
+    const QStringList files = projectRelativePaths(one, one.composeFiles)
+        + projectRelativePaths(one, one.composeEnvFiles);
+    return isSameDirectory(one.composeWorkingDirectory, folder) && files.filter(usual) != files
         && std::all_of(files.begin(), files.end(),
             [&folder](const QString &file) { return QDir(folder).exists(file); });
 }
@@ -204,15 +206,15 @@ void Docker::runWithoutOutput(ChildSpec spec, Duration timeout, const ResultCall
 /// secrets and hooks. Compose 1 would do the same as Docker, but more slowly.
 bool Docker::shouldUseCompose(const Containers &containers) const
 {
-    return m_settings.isProject() && (containers.size() > 1 || hasCompose2());
+    return m_settings.isComposeProject() && (containers.size() > 1 || hasComposeV2OrLater());
 }
 
 bool Docker::belongsToDriver(const Container &one, const QStringList &known) const
 {
     return (one.isRunning() && known.contains(one.id))
-        || (m_settings.isProject() ? m_declaredContainerIds.contains(one.id)
+        || (m_settings.isComposeProject() ? m_declaredContainerIds.contains(one.id)
                     || hasUndeclaredService(one) || isHookContainer(one)
-                                   : one.name == m_settings.container);
+                                          : one.name == m_settings.containerName);
 }
 
 /// Returns true if the container belongs to the Compose project, but the default Compose files do
@@ -221,7 +223,7 @@ bool Docker::hasUndeclaredService(const Container &one) const
 {
     return !m_project.isEmpty() && one.composeProject == m_project
         && !m_declaredContainerIds.contains(one.id)
-        && isSameFolder(one.composeWorkingDirectory, m_settings.folder);
+        && isSameDirectory(one.composeWorkingDirectory, m_settings.projectDirectory);
 }
 
 /// Returns true if the container runs a `pre_start` hook. Compose 5.3 omits such containers from
@@ -235,12 +237,12 @@ bool Docker::isHookContainer(const Container &one) const
 
 bool Docker::needsComposeVersion() const
 {
-    return m_settings.isProject() && !isComposeVersionKnown();
+    return m_settings.isComposeProject() && !isComposeVersionKnown();
 }
 
 void Docker::askComposeVersion(const ResultCallback &then)
 {
-    run(composeCommand(m_settings.folder, {u"version"_s, u"--short"_s}), m_replyTimeout,
+    run(composeCommand(m_settings.projectDirectory, {u"version"_s, u"--short"_s}), m_replyTimeout,
         [then](const Result<QStringList> &lines) {
             if (lines)
                 recordComposeVersion(*lines);
@@ -250,51 +252,55 @@ void Docker::askComposeVersion(const ResultCallback &then)
 
 void Docker::findOptions(const std::function<void(const QStringList &)> &then)
 {
-    run(listCommand(), m_replyTimeout, [this, then](const Result<QStringList> &lines) {
-        Containers here = withoutOneOffContainers(readContainers(lines.value_or(QStringList())));
-        here.removeIf([this](const Container &one) {
-            return !isSameFolder(one.composeWorkingDirectory, m_settings.folder);
+    run(inspectAllContainersCommand(), m_replyTimeout,
+        [this, then](const Result<QStringList> &lines) {
+            Containers here
+                = withoutOneOffContainers(parseContainers(lines.value_or(QStringList())));
+            here.removeIf([this](const Container &one) {
+                return !isSameDirectory(one.composeWorkingDirectory, m_settings.projectDirectory);
+            });
+            if (const Containers running = runningContainersOf(here); !running.isEmpty())
+                here = running;
+            const bool hasAny = !here.isEmpty()
+                && usesNonDefaultComposeFiles(here.constLast(), m_settings.projectDirectory);
+            then(hasAny ? composeOptionsFromLabels(here.constLast()) : QStringList());
         });
-        if (const Containers running = runningContainersOf(here); !running.isEmpty())
-            here = running;
-        const bool hasAny
-            = !here.isEmpty() && usesNonDefaultFiles(here.constLast(), m_settings.folder);
-        then(hasAny ? composeOptionsOf(here.constLast()) : QStringList());
-    });
 }
 
 void Docker::list(const QStringList &known, const ListCallback &then)
 {
-    run(listCommand(), m_replyTimeout, [this, known, then](const Result<QStringList> &lines) {
-        if (!lines) {
-            then(fail(lines.error()));
-            return;
-        }
-        const Containers all = readContainers(*lines);
-        const auto answer = [this, known, then, all] {
-            Containers ours = all;
-            ours.removeIf([&](const Container &one) { return !belongsToDriver(one, known); });
-            m_options.clear();
-            for (Container &one : ours) {
-                one.isOneOff = one.isOneOff || isHookContainer(one);
-                one.isDeclaredInComposeFiles
-                    = !m_settings.isProject() || m_declaredContainerIds.contains(one.id);
-                // Derive the Compose options from the newest regular container. The list is in
-                // order of creation, so the last assignment wins.
-                if (m_declaredContainerIds.contains(one.id) && !one.isOneOff)
-                    m_options = usesNonDefaultFiles(one, m_settings.folder) ? composeOptionsOf(one)
-                                                                            : QStringList();
+    run(inspectAllContainersCommand(), m_replyTimeout,
+        [this, known, then](const Result<QStringList> &lines) {
+            if (!lines) {
+                then(fail(lines.error()));
+                return;
             }
-            then(ours);
-        };
-        const bool isAnyNew = std::any_of(all.begin(), all.end(), [this](const Container &one) {
-            return !one.composeProject.isEmpty() && !m_membershipCheckedIds.contains(one.id);
+            const Containers all = parseContainers(*lines);
+            const auto answer = [this, known, then, all] {
+                Containers ours = all;
+                ours.removeIf([&](const Container &one) { return !belongsToDriver(one, known); });
+                m_options.clear();
+                for (Container &one : ours) {
+                    one.isOneOff = one.isOneOff || isHookContainer(one);
+                    one.isDeclaredInComposeFiles
+                        = !m_settings.isComposeProject() || m_declaredContainerIds.contains(one.id);
+                    // Derive the Compose options from the newest regular container. The list is in
+                    // order of creation, so the last assignment wins.
+                    if (m_declaredContainerIds.contains(one.id) && !one.isOneOff)
+                        m_options = usesNonDefaultComposeFiles(one, m_settings.projectDirectory)
+                            ? composeOptionsFromLabels(one)
+                            : QStringList();
+                }
+                then(ours);
+            };
+            const bool isAnyNew = std::any_of(all.begin(), all.end(), [this](const Container &one) {
+                return !one.composeProject.isEmpty() && !m_membershipCheckedIds.contains(one.id);
+            });
+            if (m_settings.isComposeProject() && isAnyNew)
+                queryProjectContainers(all, answer);
+            else
+                answer();
         });
-        if (m_settings.isProject() && isAnyNew)
-            queryProjectContainers(all, answer);
-        else
-            answer();
-    });
 }
 
 /// Asks Compose which containers belong to the project. The containers' labels are not enough, for
@@ -302,10 +308,10 @@ void Docker::list(const QStringList &known, const ListCallback &then)
 /// or `.env`. Also, a project in another directory may have the same name.
 void Docker::queryProjectContainers(const Containers &all, const std::function<void()> &then)
 {
-    run(composeListCommand(m_settings.folder, m_settings.options), kComposeListTimeout,
-        [this, all, then](const Result<QStringList> &ids) {
+    run(composeContainerIdsCommand(m_settings.projectDirectory, m_settings.composeOptions),
+        kComposeListTimeout, [this, all, then](const Result<QStringList> &ids) {
             if (!ids) {
-                m_listRetryTimer.start(kListRetryDelay);
+                m_listRetryTimer.start(kContainerListRetryDelay);
                 then();
                 return;
             }
@@ -335,8 +341,8 @@ void Docker::queryExtraFileContainers(const Containers &all, const std::function
         then();
         return;
     }
-    run(composeListCommand(m_settings.folder, composeOptionsOf(*last)), kComposeListTimeout,
-        [this, then](const Result<QStringList> &ids) {
+    run(composeContainerIdsCommand(m_settings.projectDirectory, composeOptionsFromLabels(*last)),
+        kComposeListTimeout, [this, then](const Result<QStringList> &ids) {
             if (ids)
                 m_declaredContainerIds += QSet<QString>(ids->begin(), ids->end());
             then();
@@ -345,8 +351,9 @@ void Docker::queryExtraFileContainers(const Containers &all, const std::function
 
 ChildSpec Docker::compose(const QStringList &arguments) const
 {
-    const QStringList &options = m_settings.options.isEmpty() ? m_options : m_settings.options;
-    return composeCommand(m_settings.folder, options + arguments);
+    const QStringList &options
+        = m_settings.composeOptions.isEmpty() ? m_options : m_settings.composeOptions;
+    return composeCommand(m_settings.projectDirectory, options + arguments);
 }
 
 void Docker::start(const Containers &containers, Duration timeout, const ResultCallback &then)

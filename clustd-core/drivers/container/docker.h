@@ -45,7 +45,7 @@ public:
     /// askComposeVersion() before it creates or starts containers.
     [[nodiscard]] bool needsComposeVersion() const;
     /// Runs the stand-alone `docker-compose` program to read its version, and records the version
-    /// for hasCompose2().
+    /// for hasComposeV2OrLater().
     void askComposeVersion(const ResultCallback &then);
 
     /// Lists the driver's containers, running or not, in order of creation. Compose creates a

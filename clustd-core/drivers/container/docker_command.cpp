@@ -23,7 +23,7 @@ namespace {
 
 /// Returns the home directory for Docker commands. systemd does not set HOME for its services, but
 /// Docker needs it for plugins, credentials and `~` in Compose files.
-QString homeFolder()
+QString homeDirectory()
 {
     if (const QString home = qEnvironmentVariable("HOME"); !home.isEmpty())
         return home;
@@ -34,7 +34,7 @@ QString homeFolder()
 /// Returns true if systemd manages the Docker engine and the engine has run since boot. If such an
 /// engine is inactive, an operator may have stopped it on purpose. An engine that has never run may
 /// just be waiting for socket activation.
-bool mayEngineBeStopped(const QByteArray &host)
+bool hasSystemdEngineRunSinceBoot(const QByteArray &host)
 {
     return (host == "unix:///var/run/docker.sock" || host == "unix:///run/docker.sock")
         && QFileInfo::exists(u"/run/systemd/system"_s) && QFileInfo::exists(u"/run/docker"_s);
@@ -46,7 +46,7 @@ ChildSpec localEngineCommand(const QStringList &argv)
     const QByteArray host
         = configuredHost.startsWith("unix:") ? configuredHost : "unix:///var/run/docker.sock";
     ChildSpec spec;
-    if (mayEngineBeStopped(host))
+    if (hasSystemdEngineRunSinceBoot(host))
         spec.argv = QStringList{u"/bin/sh"_s, u"-c"_s,
             u"case $(timeout 1 systemctl is-active docker.socket docker.service 2>&-) in\n"
             u"active?inactive | active?deactivating) echo docker.service was stopped; exit 1 ;;\n"
@@ -54,28 +54,28 @@ ChildSpec localEngineCommand(const QStringList &argv)
             u"exec \"$@\""_s,
             u"sh"_s};
     spec.argv += argv;
-    spec.environment = withEnvironment(
-        inheritedEnvironment(), {"DOCKER_HOST=" + host, "HOME=" + QFile::encodeName(homeFolder())});
+    spec.environment = withEnvironment(inheritedEnvironment(),
+        {"DOCKER_HOST=" + host, "HOME=" + QFile::encodeName(homeDirectory())});
     spec.folder = "/";
     return spec;
 }
 
-struct ComposeVersion
+struct ComposeVersionCache
 {
     QMutex mutex;
     /// The path and change time of the `docker-compose` file whose version was recorded.
-    QString program;
-    std::optional<int> major;
+    QString executableStamp;
+    std::optional<int> majorVersion;
 };
 
-ComposeVersion &recordedComposeVersion()
+ComposeVersionCache &composeVersionCache()
 {
-    static ComposeVersion version;
+    static ComposeVersionCache version;
     return version;
 }
 
 /// Identifies the installed `docker-compose` by its path and the time of its last change.
-QString standaloneCompose()
+QString standaloneComposeStamp()
 {
     const QFileInfo file(QStandardPaths::findExecutable(u"docker-compose"_s));
     return file.filePath() + u' '
@@ -84,10 +84,10 @@ QString standaloneCompose()
 
 std::optional<int> standaloneComposeVersion()
 {
-    const QString program = standaloneCompose();
-    ComposeVersion &version = recordedComposeVersion();
+    const QString program = standaloneComposeStamp();
+    ComposeVersionCache &version = composeVersionCache();
     const QMutexLocker lock(&version.mutex);
-    return version.program == program ? version.major : std::nullopt;
+    return version.executableStamp == program ? version.majorVersion : std::nullopt;
 }
 
 } // namespace
@@ -101,14 +101,14 @@ void recordComposeVersion(const QStringList &lines)
 {
     static const QRegularExpression form(uR"(^v?(\d+)\.\d)"_s, QRegularExpression::MultilineOption);
     const QRegularExpressionMatch match = form.match(lines.join(u'\n'));
-    const QString program = standaloneCompose();
-    ComposeVersion &version = recordedComposeVersion();
+    const QString program = standaloneComposeStamp();
+    ComposeVersionCache &version = composeVersionCache();
     const QMutexLocker lock(&version.mutex);
-    version.program = program;
-    version.major = match.hasMatch() ? match.captured(1).toInt() : 1;
+    version.executableStamp = program;
+    version.majorVersion = match.hasMatch() ? match.captured(1).toInt() : 1;
 }
 
-bool hasCompose2()
+bool hasComposeV2OrLater()
 {
     return hasComposePlugin() || standaloneComposeVersion().value_or(1) >= 2;
 }
@@ -117,7 +117,7 @@ bool hasComposePlugin()
 {
     const std::array directories{u"/usr/local/lib/docker/cli-plugins"_s,
         u"/usr/local/libexec/docker/cli-plugins"_s, u"/usr/lib/docker/cli-plugins"_s,
-        u"/usr/libexec/docker/cli-plugins"_s, homeFolder() + u"/.docker/cli-plugins"_s};
+        u"/usr/libexec/docker/cli-plugins"_s, homeDirectory() + u"/.docker/cli-plugins"_s};
     return std::any_of(directories.begin(), directories.end(), [](const QString &directory) {
         return QFileInfo(directory + u"/docker-compose"_s).isExecutable();
     });
@@ -128,7 +128,7 @@ ChildSpec dockerCommand(const QStringList &arguments)
     return localEngineCommand(QStringList(u"docker"_s) + arguments);
 }
 
-ChildSpec dockerScript(const QString &script, const QStringList &arguments)
+ChildSpec dockerScriptCommand(const QString &script, const QStringList &arguments)
 {
     return localEngineCommand(QStringList{u"/bin/sh"_s, u"-c"_s, script, u"sh"_s} + arguments);
 }
@@ -144,12 +144,12 @@ ChildSpec composeCommand(const QString &folder, const QStringList &arguments)
 
 /// Compose 1 lists the containers of all profiles by default. Compose 2 needs options that were
 /// added in 2.21, so the script falls back to a plain `ps` on older versions.
-ChildSpec composeListCommand(const QString &folder, const QStringList &options)
+ChildSpec composeContainerIdsCommand(const QString &folder, const QStringList &options)
 {
-    if (!hasCompose2())
+    if (!hasComposeV2OrLater())
         return composeCommand(folder, options + QStringList{u"ps"_s, u"-aq"_s});
     const QString compose = hasComposePlugin() ? u"docker compose"_s : u"docker-compose"_s;
-    ChildSpec spec = dockerScript(
+    ChildSpec spec = dockerScriptCommand(
         u"%1 \"$@\" --profile '*' ps -aq --orphans=false || %1 \"$@\" ps -aq"_s.arg(compose),
         options);
     spec.folder = QFile::encodeName(folder);

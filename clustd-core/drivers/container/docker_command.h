@@ -10,12 +10,13 @@ namespace clustd::drivers {
 [[nodiscard]] ChildSpec dockerCommand(const QStringList &arguments);
 /// Builds a command that runs a shell script with several Docker commands. The script gets the same
 /// environment as dockerCommand().
-[[nodiscard]] ChildSpec dockerScript(const QString &script, const QStringList &arguments);
+[[nodiscard]] ChildSpec dockerScriptCommand(const QString &script, const QStringList &arguments);
 /// Builds a command for the Compose plugin, or for `docker-compose` if there is no plugin.
 [[nodiscard]] ChildSpec composeCommand(const QString &folder, const QStringList &arguments);
 /// Builds a command that lists the container IDs of a Compose project. The list covers all
 /// profiles, but omits services that the Compose files do not declare.
-[[nodiscard]] ChildSpec composeListCommand(const QString &folder, const QStringList &options);
+[[nodiscard]] ChildSpec composeContainerIdsCommand(
+    const QString &folder, const QStringList &options);
 /// Whether Compose 2 or later is installed as a Docker plugin.
 [[nodiscard]] bool hasComposePlugin();
 
@@ -29,6 +30,6 @@ namespace clustd::drivers {
 /// @param lines the output of `docker-compose version --short`
 void recordComposeVersion(const QStringList &lines);
 /// Whether Compose has version 2 or later. An unknown version counts as 1.
-[[nodiscard]] bool hasCompose2();
+[[nodiscard]] bool hasComposeV2OrLater();
 
 } // namespace clustd::drivers

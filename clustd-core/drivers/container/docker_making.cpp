@@ -15,7 +15,7 @@ ChildSpec Docker::createCommand(ImagePolicy images, const QStringList &services)
     QStringList arguments{u"up"_s, u"--no-start"_s, u"--no-recreate"_s};
     if (images == ImagePolicy::LocalOnly)
         arguments += u"--no-build"_s;
-    if (images == ImagePolicy::LocalOnly && hasCompose2())
+    if (images == ImagePolicy::LocalOnly && hasComposeV2OrLater())
         arguments += u"--pull=never"_s;
     if (!services.isEmpty())
         arguments += QStringList(u"--no-deps"_s) + services;
@@ -44,12 +44,13 @@ void Docker::create(ImagePolicy images, Duration timeout, const ResultCallback &
 
 void Docker::describe(const Containers &containers, Duration timeout, const DescribeCallback &then)
 {
-    run(dockerScript(u"docker network ls --no-trunc --format 'network {{.Name}} {{.ID}}' || exit\n"
-                     u"[ $# = 0 ] || docker container inspect --format '{{json .}}' \"$@\""_s,
+    run(dockerScriptCommand(
+            u"docker network ls --no-trunc --format 'network {{.Name}} {{.ID}}' || exit\n"
+            u"[ $# = 0 ] || docker container inspect --format '{{json .}}' \"$@\""_s,
             idsOf(containers)),
         timeout, [then](const Result<QStringList> &lines) {
             if (lines)
-                then(ContainerRequirements::read(*lines));
+                then(ContainerRequirements::parseInspectOutput(*lines));
             else
                 then(fail(lines.error()));
         });
@@ -66,14 +67,14 @@ void Docker::reconnectNetworks(
             QStringList services;
             QList<ChildSpec> commands;
             for (const ContainerRequirements &one : all.value_or(QList<ContainerRequirements>())) {
-                for (const ContainerRequirements::LostNetwork &network : one.lostNetworks) {
-                    if (!network.isRecreated && !services.contains(one.service))
-                        services += one.service;
+                for (const ContainerRequirements::MissingNetwork &network : one.missingNetworks) {
+                    if (!network.isRecreated && !services.contains(one.composeService))
+                        services += one.composeService;
                     commands += dockerCommand(QStringList{u"network"_s, u"connect"_s}
-                        + network.options + QStringList{network.name, one.id});
+                        + network.connectOptions + QStringList{network.name, one.containerId});
                 }
             }
-            if (m_settings.isProject() && !services.isEmpty())
+            if (m_settings.isComposeProject() && !services.isEmpty())
                 commands.prepend(createCommand(ImagePolicy::LocalOnly, services));
             runAllIgnoringErrors(commands, timeout, then);
         });
@@ -116,7 +117,7 @@ void Docker::joinServiceNetworks(const Containers &containers, Duration timeout,
 bool mayHaveServiceNetworks(const QString &folder)
 {
     static const QRegularExpression mode(u"network_mode:\\s*[\"']?service:"_s);
-    if (hasCompose2())
+    if (hasComposeV2OrLater())
         return false;
     const QFileInfoList files = QDir(folder).entryInfoList({u"*.y*ml"_s}, QDir::Files);
     return std::any_of(files.begin(), files.end(), [](const QFileInfo &info) {

@@ -6,14 +6,14 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-RestartPolicies::RestartPolicies(const ProcessScope &scope, const QString &driver)
+OriginalRestartPolicies::OriginalRestartPolicies(const ProcessScope &scope, const QString &driver)
     : m_file(scope, driver, u"containers"_s)
 {
-    for (const QString &line : QString::fromUtf8(m_file.text()).split(u'\n', Qt::SkipEmptyParts))
-        m_policies[line.section(u' ', 0, 0)] = line.section(u' ', 1);
+    for (const QString &line : QString::fromUtf8(m_file.readAll()).split(u'\n', Qt::SkipEmptyParts))
+        m_policyByContainerId[line.section(u' ', 0, 0)] = line.section(u' ', 1);
 }
 
-void RestartPolicies::record(const Containers &containers)
+void OriginalRestartPolicies::record(const Containers &containers)
 {
     QHash<QString, QString> fresh;
     QByteArray text;
@@ -21,16 +21,17 @@ void RestartPolicies::record(const Containers &containers)
         // If Docker reports the policy "no", keep the stored policy, because clustd itself sets
         // "no".
         QString &policy = fresh[one.id];
-        policy = one.restartPolicy == u"no" ? m_policies.value(one.id, u"no"_s) : one.restartPolicy;
+        policy = one.restartPolicy == u"no" ? m_policyByContainerId.value(one.id, u"no"_s)
+                                            : one.restartPolicy;
         text += one.id.toUtf8() + ' ' + policy.toUtf8() + '\n';
     }
-    if (std::exchange(m_policies, fresh) != fresh)
+    if (std::exchange(m_policyByContainerId, fresh) != fresh)
         m_file.write(text);
 }
 
-bool RestartPolicies::wouldRestart(const Container &container) const
+bool OriginalRestartPolicies::wouldRestart(const Container &container) const
 {
-    const QString policy = m_policies.value(container.id, container.restartPolicy);
+    const QString policy = m_policyByContainerId.value(container.id, container.restartPolicy);
     return policy == u"always" || policy == u"unless-stopped"
         || (policy == u"on-failure" && container.exitCode != 0);
 }

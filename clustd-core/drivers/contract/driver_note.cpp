@@ -14,23 +14,24 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-DriverNote::DriverNote(const ProcessScope &scope, const QString &driver, const QString &what)
+DriverStateFile::DriverStateFile(
+    const ProcessScope &scope, const QString &driver, const QString &what)
     : m_path(scope.place.isEmpty() ? QString() : u"%1/%2.%3"_s.arg(scope.place, driver, what))
 {
 }
 
-bool DriverNote::isThere() const
+bool DriverStateFile::exists() const
 {
     return QFile::exists(m_path);
 }
 
-QByteArray DriverNote::text() const
+QByteArray DriverStateFile::readAll() const
 {
     QFile file(m_path);
     return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
 }
 
-void DriverNote::write(const QByteArray &text) const
+void DriverStateFile::write(const QByteArray &text) const
 {
     if (m_path.isEmpty())
         return;
@@ -44,12 +45,13 @@ void DriverNote::write(const QByteArray &text) const
         ::fsync(folder.get());
 }
 
-void DriverNote::remove() const
+void DriverStateFile::remove() const
 {
     QFile::remove(m_path);
 }
 
-void DriverNote::moveAll(const ProcessScope &scope, const QString &from, const QString &to)
+void DriverStateFile::renameAllForDriver(
+    const ProcessScope &scope, const QString &from, const QString &to)
 {
     if (scope.place.isEmpty())
         return;

@@ -11,21 +11,22 @@ namespace clustd::drivers {
 /// stored if no state directory is set (ProcessScope::place is empty).
 ///
 /// Errors: a failed write is logged as a warning.
-class DriverNote
+class DriverStateFile
 {
 public:
     /// @param what the suffix of the file's name, for example "touched"
-    DriverNote(const ProcessScope &scope, const QString &driver, const QString &what);
+    DriverStateFile(const ProcessScope &scope, const QString &driver, const QString &what);
 
-    [[nodiscard]] bool isThere() const;
+    [[nodiscard]] bool exists() const;
     /// The file's content; empty if the file does not exist.
-    [[nodiscard]] QByteArray text() const;
+    [[nodiscard]] QByteArray readAll() const;
     /// Replaces the file's content. The data is on disk when this returns.
     void write(const QByteArray &text = {}) const;
     void remove() const;
 
     /// Renames all state files of a driver after the driver was renamed in the configuration.
-    static void moveAll(const ProcessScope &scope, const QString &from, const QString &to);
+    static void renameAllForDriver(
+        const ProcessScope &scope, const QString &from, const QString &to);
 
 private:
     QString m_path;

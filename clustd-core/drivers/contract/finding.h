@@ -17,9 +17,9 @@ struct Finding
     QString remedy; ///< What the operator can do; empty if nothing is wrong.
     /// True if the fault is uncertain and a start may still succeed, for example because only the
     /// shell knows what a command will run.
-    bool isGuess = false;
+    bool isUncertain = false;
     /// True if the fault is a missing file, which a later mount may provide.
-    bool isOfFile = false;
+    bool isMissingFile = false;
     /// True if the fault is a timeout of a program that may only be busy.
     bool isSilence = false;
     /// True if `last_resort: reset` is the remedy. The finding is hidden when that key is set.
@@ -28,9 +28,9 @@ struct Finding
     QString enabledUnit = {};
     /// True if the fault is that a required resource, such as a port, is in use. This may be
     /// harmless if another driver has the resource and will stop first.
-    bool isInUse = false;
+    bool isResourceInUse = false;
     /// A program's output. It may contain a password, so only `clustd doctor` shows it.
-    QString output = {};
+    QString programOutput = {};
 };
 
 } // namespace clustd::drivers

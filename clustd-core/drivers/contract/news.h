@@ -43,8 +43,8 @@ struct ReadyToStop
 /// what this machine is missing, and is empty if the check passed.
 struct FreshExamined
 {
-    QString lacks;
-    [[nodiscard]] auto fields() { return std::tie(lacks); }
+    QString missingPrerequisites;
+    [[nodiscard]] auto fields() { return std::tie(missingPrerequisites); }
 };
 
 /// Raises or clears an alarm of the runner. The alarms of a single driver are sent in its status
@@ -60,16 +60,17 @@ using News
     = std::variant<ServiceReport, DriverEvent, Rows, ReadyToStop, FreshExamined, AlarmChanged>;
 
 namespace detail {
-template <typename T, typename Variant> inline constexpr bool kIsOneOf = false;
+template <typename T, typename Variant> inline constexpr bool kIsVariantAlternative = false;
 template <typename T, typename... All>
-inline constexpr bool kIsOneOf<T, std::variant<All...>> = (std::is_same_v<T, All> || ...);
+inline constexpr bool
+    kIsVariantAlternative<T, std::variant<All...>> = (std::is_same_v<T, All> || ...);
 } // namespace detail
 
 /// Returns a pointer to the report if it has the type T, and otherwise null. Also looks inside a
 /// nested ServiceReport variant.
 template <typename T> [[nodiscard]] const T *newsOf(const News &news)
 {
-    if constexpr (detail::kIsOneOf<T, News>) {
+    if constexpr (detail::kIsVariantAlternative<T, News>) {
         return std::get_if<T>(&news);
     } else {
         const auto *report = std::get_if<ServiceReport>(&news);

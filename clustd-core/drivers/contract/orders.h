@@ -9,7 +9,8 @@
 /// Commands to drivers other than start and stop. The daemon sends each as one value through the
 /// runner to MachineDrivers::tell(), which dispatches it by type:
 ///
-/// - Topology, CommitRule and RebuildCopy go to every Driver::take(). Drivers ignore commands that
+/// - Topology, CommitRule and RebuildReplica go to every Driver::take(). Drivers ignore commands
+/// that
 ///   do not apply to them. A new command takes this path by default.
 /// - Pause, ReadData, PrepareStop, AwaitElection and LetGo are for the chain and never reach
 ///   Driver::take(). Each has an overload of MachineDrivers::handle().
@@ -40,7 +41,7 @@ struct PrepareStop
 };
 
 /// Replaces this machine's replicated data with a new base backup, at a user's request.
-struct RebuildCopy
+struct RebuildReplica
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
@@ -58,7 +59,7 @@ struct LetGo
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
 
-using DriverOrder = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection,
-    LetGo, CommitRule>;
+using DriverOrder = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildReplica,
+    AwaitElection, LetGo, CommitRule>;
 
 } // namespace clustd::drivers

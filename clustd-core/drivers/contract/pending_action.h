@@ -38,11 +38,11 @@ public:
     void forget() { begin({}); }
 
     /// Returns a weak pointer that expires when the current action ends.
-    [[nodiscard]] std::weak_ptr<int> life() const { return m_lifetimeToken; }
+    [[nodiscard]] std::weak_ptr<int> lifetimeToken() const { return m_lifetimeToken; }
     /// Wraps a callback, so that calling it does nothing once the current action has ended.
     template <typename Then> [[nodiscard]] auto whileOn(Then then) const
     {
-        return [then, life = life()](const auto &...values) {
+        return [then, life = lifetimeToken()](const auto &...values) {
             if (!life.expired())
                 then(values...);
         };

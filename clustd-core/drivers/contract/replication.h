@@ -19,26 +19,27 @@ struct Topology
 {
     QString master; ///< The master's name; empty if no master is known.
     QString host; ///< The address at which replicas reach the master.
-    Term token; ///< The master's fencing token; 0 if not known yet.
+    Term fencingToken; ///< The master's fencing token; 0 if not known yet.
     /// The names of all machines that keep a replica of the data, including the master.
     QStringList machines;
     /// 0 unless the master may commit alone, without waiting for a replica (rule D4). Otherwise the
-    /// `number` of the CopiesSeen report on which the election based that permission.
-    quint64 aloneSince = 0;
+    /// `number` of the CaughtUpReplicasReport report on which the election based that permission.
+    quint64 commitAloneReportSequence = 0;
     /// The password with which the database servers authenticate to each other; letters and digits
     /// only.
     QByteArray password;
     /// The master's write position in bytes, as last received from it
     /// (control::DriverRow::writtenBytes).
-    qint64 written = 0;
+    qint64 masterWritePosition = 0;
     /// True if the machines had unrelated databases at the first start, and an operator has chosen
     /// to keep the master's database (rule D8).
-    bool isChosen = false;
+    bool isMasterDataChosenByOperator = false;
 
     /// The serialized fields. The password is omitted, because the runner already has it.
     [[nodiscard]] auto fields()
     {
-        return std::tie(master, host, token, machines, aloneSince, written, isChosen);
+        return std::tie(master, host, fencingToken, machines, commitAloneReportSequence,
+            masterWritePosition, isMasterDataChosenByOperator);
     }
     friend bool operator==(const Topology &, const Topology &) = default;
 };
@@ -49,10 +50,11 @@ struct Topology
 struct CommitRule
 {
     QStringList members;
-    quint32 acks = 0; ///< Acknowledgements that a commit needs; 0 if replication is asynchronous.
+    quint32 requiredAckCount
+        = 0; ///< Acknowledgements that a commit needs; 0 if replication is asynchronous.
 
-    [[nodiscard]] bool isSynchronous() const { return acks > 0; }
-    [[nodiscard]] auto fields() { return std::tie(members, acks); }
+    [[nodiscard]] bool isSynchronous() const { return requiredAckCount > 0; }
+    [[nodiscard]] auto fields() { return std::tie(members, requiredAckCount); }
     friend bool operator==(const CommitRule &, const CommitRule &) = default;
 };
 
@@ -77,25 +79,26 @@ using DataRead = std::function<void(const DataCopy &)>;
 
 /// The master's report of which replicas have every committed write. The election uses it to decide
 /// whether the master may commit without waiting for a replica (rule D4).
-struct CopiesSeen
+struct CaughtUpReplicasReport
 {
-    quint64 number = 0; ///< Sequence number of the report, starting at 1.
-    QStringList whole; ///< The machines that have every committed write.
+    quint64 sequenceNumber = 0; ///< Sequence number of the report, starting at 1.
+    QStringList caughtUpMachines; ///< The machines that have every committed write.
     /// The commit rule that the database enforces from this report onwards.
-    CommitRule rule = {};
+    CommitRule enforcedCommitRule = {};
 
-    friend bool operator==(const CopiesSeen &, const CopiesSeen &) = default;
+    friend bool operator==(const CaughtUpReplicasReport &, const CaughtUpReplicasReport &)
+        = default;
 };
 
 /// Describes how a driver type replicates its data.
 struct DataKept
 {
     bool isSynchronous = false;
-    quint64 maxLag = 0; ///< The permitted replication lag in bytes.
+    quint64 maxLagBytes = 0; ///< The permitted replication lag in bytes.
     /// True if the driver reports the replication lag (`lag_bytes`) whenever its replica accepts
     /// read queries.
     bool saysLag = false;
-    bool canRebuild = false; ///< True if the driver supports the command RebuildCopy.
+    bool canRebuildReplica = false; ///< True if the driver supports the command RebuildReplica.
 
     friend bool operator==(const DataKept &, const DataKept &) = default;
 };

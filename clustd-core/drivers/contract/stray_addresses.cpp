@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 namespace {
 
 /// Limits the rate of removals, because another program may add the address again at once.
-constexpr std::chrono::milliseconds kRemoveIntervalMin = 1s;
+constexpr std::chrono::milliseconds kRemovalIntervalMin = 1s;
 constexpr std::chrono::milliseconds kRetryInterval = 10s;
 
 } // namespace
@@ -29,15 +29,16 @@ StrayAddresses::StrayAddresses(Driver &driver)
     connect(&m_checkTimer, &QTimer::timeout, this, &StrayAddresses::checkAddresses);
 }
 
-void StrayAddresses::begin(const std::vector<InterfaceAddress> &addresses, const Remove &remove)
+void StrayAddresses::begin(
+    const std::vector<InterfaceAddress> &addresses, const RemoveAddressesCallback &remove)
 {
     if (addresses.empty() || m_driver.config().runOn != RunOn::Master
         || m_driver.scope().sharesNetwork)
         return;
     m_watchedAddresses = addresses;
-    m_prefixes.clear();
+    m_watchedPrefixes.clear();
     for (const InterfaceAddress &one : addresses)
-        m_prefixes.push_back(parseIpPrefix(one.address.toStdString()).value_or(IpPrefix()));
+        m_watchedPrefixes.push_back(parseIpPrefix(one.address.toStdString()).value_or(IpPrefix()));
     m_removeAddresses = remove;
     if (!m_netlink) {
         m_netlink = std::make_unique<RouteSocket>(RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
@@ -64,22 +65,22 @@ void StrayAddresses::handleNetlinkMessages()
     bool isOurs = false;
     while (const std::optional<RouteReply> message = m_netlink->next()) {
         const std::optional<AddressEntry> entry = addressIn(*message);
-        isOurs = isOurs || (entry && findWatched(*entry) != nullptr);
+        isOurs = isOurs || (entry && findWatchedAddress(*entry) != nullptr);
     }
     if (isOurs || m_netlink->error() == ENOBUFS)
         checkAddresses();
 }
 
-const InterfaceAddress *StrayAddresses::findWatched(const AddressEntry &entry) const
+const InterfaceAddress *StrayAddresses::findWatchedAddress(const AddressEntry &entry) const
 {
-    for (std::size_t i = 0; i < m_prefixes.size(); ++i) {
-        if (entry.isSameHost(m_prefixes[i]))
+    for (std::size_t i = 0; i < m_watchedPrefixes.size(); ++i) {
+        if (entry.isSameHost(m_watchedPrefixes[i]))
             return &m_watchedAddresses[i];
     }
     return nullptr;
 }
 
-StrayAddresses::FoundAddresses StrayAddresses::find() const
+StrayAddresses::FoundAddresses StrayAddresses::scanInterfaces() const
 {
     FoundAddresses found;
     RouteSocket routes;
@@ -88,7 +89,7 @@ StrayAddresses::FoundAddresses StrayAddresses::find() const
     eachAddress(routes, [&](const AddressEntry &entry) {
         const auto on = std::find_if(interfaces.begin(), interfaces.end(),
             [&entry](const auto &one) { return one.index == entry.interface; });
-        const InterfaceAddress *address = findWatched(entry);
+        const InterfaceAddress *address = findWatchedAddress(entry);
         if (on == interfaces.end() || address == nullptr)
             return;
         const QString name = QString::fromLocal8Bit(on->name.data());
@@ -107,12 +108,12 @@ StrayAddresses::FoundAddresses StrayAddresses::find() const
 
 void StrayAddresses::checkAddresses()
 {
-    const FoundAddresses found = find();
+    const FoundAddresses found = scanInterfaces();
     const bool isAny = !found.onConfiguredInterface.isEmpty() || !found.onOtherInterfaces.isEmpty();
     const Instant now = clusterNow();
     const bool isTolerated = m_driver.isPaused() || m_driver.isAwaited();
-    if (isAny && (isTolerated || now - m_lastRemovalAt < Duration(kRemoveIntervalMin))) {
-        m_checkTimer.start(kRemoveIntervalMin);
+    if (isAny && (isTolerated || now - m_lastRemovalAt < Duration(kRemovalIntervalMin))) {
+        m_checkTimer.start(kRemovalIntervalMin);
         return;
     }
     QStringList problems;

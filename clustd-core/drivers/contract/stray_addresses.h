@@ -29,14 +29,15 @@ class StrayAddresses : public QObject
     Q_OBJECT
 public:
     /// Removes the addresses. Returns why that failed, or an empty string on success.
-    using Remove = std::function<QString()>;
+    using RemoveAddressesCallback = std::function<QString()>;
 
     explicit StrayAddresses(Driver &driver);
 
     /// Starts watching for @p addresses. Does nothing if several cluster members run on this host,
     /// as in tests and demos (ProcessScope::sharesNetwork). The addresses may then belong to
     /// another member.
-    void begin(const std::vector<InterfaceAddress> &addresses, const Remove &remove);
+    void begin(
+        const std::vector<InterfaceAddress> &addresses, const RemoveAddressesCallback &remove);
     void end();
     [[nodiscard]] bool isWatching() const { return m_netlink != nullptr; }
 
@@ -51,14 +52,14 @@ private:
 
     void handleNetlinkMessages();
     void checkAddresses();
-    [[nodiscard]] FoundAddresses find() const;
-    [[nodiscard]] const InterfaceAddress *findWatched(const AddressEntry &entry) const;
+    [[nodiscard]] FoundAddresses scanInterfaces() const;
+    [[nodiscard]] const InterfaceAddress *findWatchedAddress(const AddressEntry &entry) const;
     void setAlarm(const QString &what);
 
     Driver &m_driver;
     std::vector<InterfaceAddress> m_watchedAddresses;
-    std::vector<IpPrefix> m_prefixes; ///< The parsed form of m_watchedAddresses.
-    Remove m_removeAddresses;
+    std::vector<IpPrefix> m_watchedPrefixes; ///< The parsed form of m_watchedAddresses.
+    RemoveAddressesCallback m_removeAddresses;
     std::unique_ptr<RouteSocket> m_netlink;
     std::unique_ptr<QSocketNotifier> m_netlinkNotifier;
     Instant m_lastRemovalAt{};

@@ -17,22 +17,23 @@ std::optional<InitOption> TypeProvisioning::initOption() const
     return std::nullopt;
 }
 
-bool TypeProvisioning::recognizesValue(const QString & /*word*/) const
+bool TypeProvisioning::isValidInitOptionValue(const QString & /*word*/) const
 {
     return false;
 }
 
-QString TypeProvisioning::entryKeys(const QString & /*value*/) const
+QString TypeProvisioning::driverConfigYaml(const QString & /*value*/) const
 {
     return {};
 }
 
-QString TypeProvisioning::detectEntryKeys(const QString & /*value*/) const
+QString TypeProvisioning::detectDriverConfigYaml(const QString & /*value*/) const
 {
     return {};
 }
 
-bool TypeProvisioning::runsService(const DriverConfig & /*driver*/, const QString & /*value*/) const
+bool TypeProvisioning::runsServiceNamedByOption(
+    const DriverConfig & /*driver*/, const QString & /*value*/) const
 {
     return false;
 }
@@ -58,7 +59,7 @@ std::unique_ptr<LocalData> TypeProvisioning::localData(
     return nullptr;
 }
 
-QList<Finding> TypeProvisioning::checkOwnAddress(const DriverConfig & /*driver*/,
+QList<Finding> TypeProvisioning::checkClusterAddressConflict(const DriverConfig & /*driver*/,
     const QString & /*host*/, const std::function<QString()> & /*resolve*/) const
 {
     return {};
@@ -70,16 +71,16 @@ QList<Finding> TypeProvisioning::checkHeartbeatInterface(
     return {};
 }
 
-std::optional<DropIn> TypeProvisioning::dropIn() const
+std::optional<SystemdDropIn> TypeProvisioning::systemdDropIn() const
 {
     return std::nullopt;
 }
 
-void TypeProvisioning::finishTakeover(const DriverConfig & /*driver*/) const
+void TypeProvisioning::cleanUpAfterTakingControl(const DriverConfig & /*driver*/) const
 {
 }
 
-Result<QString> TypeProvisioning::handBack(
+Result<QString> TypeProvisioning::handBackToSystem(
     const DriverConfig & /*driver*/, const HandBackContext & /*context*/) const
 {
     return u"is stopped, since only clustd started it"_s;
@@ -91,7 +92,7 @@ Result<void> TypeProvisioning::verifyHandBack(
     return {};
 }
 
-bool TypeProvisioning::restartAfterLeaving(const DriverConfig & /*driver*/) const
+bool TypeProvisioning::restartAfterLeavingCluster(const DriverConfig & /*driver*/) const
 {
     return false;
 }
@@ -101,7 +102,7 @@ QString yamlQuoted(const QString &value)
     return u'\'' + QString(value).replace(u'\'', u"''"_s) + u'\'';
 }
 
-QString suspendKeyLine()
+QString suspendSettingYaml()
 {
     return u"    suspend: true  # during a network outage, freeze it instead of killing it\n"_s;
 }

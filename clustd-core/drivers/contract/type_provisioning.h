@@ -29,7 +29,7 @@ struct InitOption
     /// The placeholder for the option's value in --help, such as "CLUSTER".
     QString valueName;
     /// The kind of service that the option selects, as messages call it: "PostgreSQL cluster".
-    QString serviceKind;
+    QString serviceKindLabel;
     /// The value of the `name` key in the new driver's configuration.
     QString driverName;
     StartOrder startOrder = StartOrder::First;
@@ -39,14 +39,14 @@ struct InitOption
 };
 
 /// A systemd drop-in that gives clustd's unit the privileges that a driver type needs.
-struct DropIn
+struct SystemdDropIn
 {
     /// The drop-in's path in the source tree. The installed file gets the same file name.
-    QString source;
-    QByteArray text;
+    QString sourceTreePath;
+    QByteArray content;
     /// The drop-in is skipped if the unit has all of these capabilities, such as "cap_chown". If
     /// the list is empty, the drop-in is always installed.
-    QStringList capabilities = {};
+    QStringList requiredCapabilities = {};
 };
 
 /// The arguments for handing services back to the operating system, which happens when the last
@@ -56,7 +56,7 @@ struct HandBackContext
     ProcessScope scope;
     /// The address at which clients connect: the first virtual IP, or else this machine's own.
     QString clientHost;
-    bool doesKeepalivedMoveAddresses = false;
+    bool doesKeepalivedManageVirtualIps = false;
 };
 
 /// The hooks through which `init`, `join` and `leave` handle the drivers of one type. Every hook
@@ -78,16 +78,17 @@ public:
     [[nodiscard]] virtual std::optional<InitOption> initOption() const;
     /// Returns true if @p word is a valid value for this type's option. When `clustd init` asks the
     /// user what to run and the answer contains a slash, this hook selects the driver type.
-    [[nodiscard]] virtual bool recognizesValue(const QString &word) const;
+    [[nodiscard]] virtual bool isValidInitOptionValue(const QString &word) const;
     /// Returns the YAML lines for the new driver's configuration entry, apart from `name` and
     /// `type`. The lines are indented by four spaces. The function does no I/O.
-    [[nodiscard]] virtual QString entryKeys(const QString &value) const;
+    [[nodiscard]] virtual QString driverConfigYaml(const QString &value) const;
     /// Inspects the running service, and returns additional YAML lines for the new driver's
     /// configuration entry.
-    [[nodiscard]] virtual QString detectEntryKeys(const QString &value) const;
+    [[nodiscard]] virtual QString detectDriverConfigYaml(const QString &value) const;
     /// Returns true if the driver already runs the service that the option's value names. Used by
     /// `clustd init --if-needed`.
-    [[nodiscard]] virtual bool runsService(const DriverConfig &driver, const QString &value) const;
+    [[nodiscard]] virtual bool runsServiceNamedByOption(
+        const DriverConfig &driver, const QString &value) const;
 
     // The next hooks describe what an already configured driver runs.
 
@@ -109,7 +110,7 @@ public:
     /// Checks that the driver does not manage this machine's own cluster address, through which the
     /// other machines reach it.
     /// @param resolve returns the IP address of `host`, or an empty string. It may be slow.
-    [[nodiscard]] virtual QList<Finding> checkOwnAddress(const DriverConfig &driver,
+    [[nodiscard]] virtual QList<Finding> checkClusterAddressConflict(const DriverConfig &driver,
         const QString &host, const std::function<QString()> &resolve) const;
     /// Warns if the driver's virtual IPs and the cluster's heartbeats use different network
     /// interfaces. A master that clients cannot reach might then stay master.
@@ -122,27 +123,27 @@ public:
 
     /// Returns the systemd drop-in that clustd's unit needs for this driver type, if any. `clustd
     /// init` and `clustd join` install it before they start clustd.
-    [[nodiscard]] virtual std::optional<DropIn> dropIn() const;
+    [[nodiscard]] virtual std::optional<SystemdDropIn> systemdDropIn() const;
     /// Cleans up after clustd has started and has taken the service over.
-    virtual void finishTakeover(const DriverConfig &driver) const;
+    virtual void cleanUpAfterTakingControl(const DriverConfig &driver) const;
     /// Makes the operating system run the service, now and at boot, after the last machine has left
     /// the cluster. Returns a phrase for the user, which is printed after the service's name.
     /// Errors: System.
-    [[nodiscard]] virtual Result<QString> handBack(
+    [[nodiscard]] virtual Result<QString> handBackToSystem(
         const DriverConfig &driver, const HandBackContext &context) const;
-    /// Checks that clients can still reach the service. Called after handBack() has returned all
-    /// services to the operating system. Errors: System.
+    /// Checks that clients can still reach the service. Called after handBackToSystem() has
+    /// returned all services to the operating system. Errors: System.
     [[nodiscard]] virtual Result<void> verifyHandBack(
         const DriverConfig &driver, const HandBackContext &context) const;
     /// Restarts a service with `run_on: all` after this machine has left a cluster that still has
     /// other machines. Returns false if the service stays stopped.
-    [[nodiscard]] virtual bool restartAfterLeaving(const DriverConfig &driver) const;
+    [[nodiscard]] virtual bool restartAfterLeavingCluster(const DriverConfig &driver) const;
 };
 
 /// Returns a YAML scalar that means exactly @p value.
 [[nodiscard]] QString yamlQuoted(const QString &value);
 
 /// Returns the YAML line with which `clustd init` enables the `suspend` key for a driver.
-[[nodiscard]] QString suspendKeyLine();
+[[nodiscard]] QString suspendSettingYaml();
 
 } // namespace clustd::drivers

@@ -9,25 +9,27 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 // Exit codes from the section "Return codes" of the OCF resource agent API 1.1.
-constexpr int kRunning = 0;
-constexpr int kNotRunning = 7;
-constexpr int kRunningPromoted = 8;
+constexpr int kOcfRunning = 0;
+constexpr int kOcfNotRunning = 7;
+constexpr int kOcfRunningPromoted = 8;
 
 } // namespace
 
 PromotableDriver::PromotableDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : ExecDriver(std::move(config), std::move(scope), parent)
-    , m_possibleLevels(unknownLevels())
+    , m_possibleStates(fullStateRange())
 {
-    connect(this, &Driver::inDoubt, this, [this] { m_possibleLevels.least = Level::Stopped; });
+    connect(this, &Driver::inDoubt, this,
+        [this] { m_possibleStates.lowest = PromotionState::Stopped; });
     connect(this, &Driver::ended, this, [this] {
-        m_possibleLevels = {Level::Stopped, Level::Stopped};
+        m_possibleStates = {PromotionState::Stopped, PromotionState::Stopped};
     });
 }
 
-Levels PromotableDriver::unknownLevels() const
+PromotionStateRange PromotableDriver::fullStateRange() const
 {
-    return {Level::Stopped, isPromotable() ? Level::Promoted : Level::Started};
+    return {PromotionState::Stopped,
+        isPromotable() ? PromotionState::Promoted : PromotionState::Started};
 }
 
 // ---- actions
@@ -37,18 +39,18 @@ void PromotableDriver::start(const Activation &activation, Done done)
     if (!isPromotable())
         // Assume that the service may be stopped, so that the `start` command always runs. Only its
         // success shows that the service is running.
-        m_possibleLevels.least = Level::Stopped;
+        m_possibleStates.lowest = PromotionState::Stopped;
     const bool isMaster = isPromotable() && activation.isOfMaster();
-    begin({{.goal = isMaster ? RoleGoal::Promoted : RoleGoal::Started,
-               .canQueryLevel = saysLevel()},
+    beginRoleAction({{.goal = isMaster ? RoleGoal::Promoted : RoleGoal::Started,
+                         .canQueryState = saysLevel()},
         activation, {config().timeouts.start, kTerminateGrace, kKillWithin}, std::move(done), {}});
 }
 
 void PromotableDriver::stop(const Activation &activation, Done done)
 {
     const bool keepsRunning = isPromotable() && activation.isOfMaster() && activation.isRoleEnding;
-    begin({{.goal = keepsRunning ? RoleGoal::Demoted : RoleGoal::Stopped,
-               .canQueryLevel = saysLevel()},
+    beginRoleAction({{.goal = keepsRunning ? RoleGoal::Demoted : RoleGoal::Stopped,
+                         .canQueryState = saysLevel()},
         activation, {config().timeouts.stop, kTerminateGrace, kKillWithin}, std::move(done), {}});
 }
 
@@ -56,34 +58,35 @@ void PromotableDriver::fence(
     const Activation &activation, Duration within, Duration killWithin, Done done)
 {
     const bool keepsRunning = isPromotable() && activation.isOfMaster() && activation.isRoleEnding;
-    begin({{.goal = keepsRunning ? RoleGoal::Demoted : RoleGoal::Stopped, .isForced = true},
-        activation, {within, Duration::zero(), killWithin}, std::move(done), {}});
+    beginRoleAction(
+        {{.goal = keepsRunning ? RoleGoal::Demoted : RoleGoal::Stopped, .isFencing = true},
+            activation, {within, Duration::zero(), killWithin}, std::move(done), {}});
 }
 
 void PromotableDriver::sweep(Duration killWithin, Done done)
 {
-    m_possibleLevels.least = Level::Stopped;
+    m_possibleStates.lowest = PromotionState::Stopped;
     ExecDriver::sweep(killWithin, std::move(done));
 }
 
 void PromotableDriver::killNow()
 {
-    m_possibleLevels.least = Level::Stopped;
+    m_possibleStates.lowest = PromotionState::Stopped;
     ExecDriver::killNow();
 }
 
 void PromotableDriver::cutShort()
 {
-    m_isAborted = true;
+    m_isActionAborted = true;
     ExecDriver::cutShort();
 }
 
 // ---- the steps of an action
 
-void PromotableDriver::begin(Action action)
+void PromotableDriver::beginRoleAction(Action action)
 {
     m_action = std::move(action);
-    m_isAborted = false;
+    m_isActionAborted = false;
     m_isActionWaiting = m_isCheckOrDemotionRunning;
     if (m_isActionWaiting)
         ExecDriver::cutShort();
@@ -93,23 +96,23 @@ void PromotableDriver::begin(Action action)
 
 void PromotableDriver::runNextStep()
 {
-    if (m_isAborted)
-        return end(Outcome::failed(u"was cut short"_s));
-    const RoleStep step = nextStep(m_action.transition, m_possibleLevels);
+    if (m_isActionAborted)
+        return finishRoleAction(Outcome::failed(u"was cut short"_s));
+    const RoleStep step = nextRoleStep(m_action.transition, m_possibleStates);
     if (step == RoleStep::GiveUp)
-        return end(m_action.failure);
+        return finishRoleAction(m_action.demoteFailure);
     const bool isStarting = m_action.transition.goal == RoleGoal::Promoted
         || m_action.transition.goal == RoleGoal::Started;
-    if (isStarting && step != RoleStep::QueryLevel)
+    if (isStarting && step != RoleStep::QueryState)
         m_isStarted = true;
     if (step == RoleStep::Done) {
         // Report success through the event loop. If no command had to run, a direct call would
         // invoke the callback before start(), stop() or fence() has returned.
         QMetaObject::invokeMethod(
-            this, [this] { end(Outcome::ok()); }, Qt::QueuedConnection);
+            this, [this] { finishRoleAction(Outcome::ok()); }, Qt::QueuedConnection);
         return;
     }
-    m_possibleLevels = possibleLevelsDuringStep(step, m_possibleLevels);
+    m_possibleStates = possibleStatesDuringStep(step, m_possibleStates);
     runStep(step);
 }
 
@@ -119,7 +122,7 @@ void PromotableDriver::runStep(RoleStep step)
     const Activation &activation = m_action.activation;
     CommandLimits &limits = m_action.limits;
     switch (step) {
-    case RoleStep::QueryLevel:
+    case RoleStep::QueryState:
         ExecDriver::check(activation, then);
         return;
     case RoleStep::Start:
@@ -129,13 +132,13 @@ void PromotableDriver::runStep(RoleStep step)
         runCommand(roleCommand(u"promote"_s), "promote", activation, limits, then);
         return;
     case RoleStep::Demote:
-        if (m_action.transition.isForced)
+        if (m_action.transition.isFencing)
             limits.within /= 2; // Keep half of the time for a stop, in case demotion fails.
         runCommand(roleCommand(u"demote"_s), "demote", activation, limits, then);
         return;
     case RoleStep::Stop:
         m_isStarted = false;
-        if (m_action.transition.isForced)
+        if (m_action.transition.isFencing)
             ExecDriver::fence(activation, limits.within, limits.killWithin, then);
         else
             ExecDriver::stop(activation, then);
@@ -149,22 +152,22 @@ void PromotableDriver::runStep(RoleStep step)
 void PromotableDriver::onStepEnded(RoleStep step, const Outcome &outcome)
 {
     RoleTransition &transition = m_action.transition;
-    if (step == RoleStep::QueryLevel) {
-        transition.canQueryLevel = false;
-        updateLevels(checkCode());
+    if (step == RoleStep::QueryState) {
+        transition.canQueryState = false;
+        updatePossibleStates(checkCode());
     } else if (outcome.isOk) {
-        m_possibleLevels = possibleLevelsAfterStep(step, m_possibleLevels);
-        transition.hasStopped = step == RoleStep::Stop;
+        m_possibleStates = possibleStatesAfterStep(step, m_possibleStates);
+        transition.hasStopSucceeded = step == RoleStep::Stop;
     } else if (step == RoleStep::Demote) {
         transition.hasDemoteFailed = true;
-        m_action.failure = outcome;
+        m_action.demoteFailure = outcome;
     } else {
-        return end(outcome);
+        return finishRoleAction(outcome);
     }
     runNextStep();
 }
 
-void PromotableDriver::end(const Outcome &outcome)
+void PromotableDriver::finishRoleAction(const Outcome &outcome)
 {
     if (const Done done = std::exchange(m_action.done, {}))
         done(outcome);
@@ -181,8 +184,8 @@ void PromotableDriver::check(const Activation &activation, Done done)
             m_isCheckOrDemotionRunning = false;
             const int code = checkCode();
             if (saysLevel())
-                updateLevels(code);
-            if (saysLevel() && code == (isOfMaster ? kRunningPromoted : kRunning))
+                updatePossibleStates(code);
+            if (saysLevel() && code == (isOfMaster ? kOcfRunningPromoted : kOcfRunning))
                 done(Outcome::ok());
             else if (saysLevel() && outcome.isOk)
                 done(Outcome::failed(u"check exited with code 0 (running, not promoted)"_s));
@@ -192,15 +195,15 @@ void PromotableDriver::check(const Activation &activation, Done done)
         });
 }
 
-void PromotableDriver::demoteOutsideAction(const Activation &activation, const Done &done)
+void PromotableDriver::demoteWhileIdle(const Activation &activation, const Done &done)
 {
     m_isCheckOrDemotionRunning = true;
-    m_possibleLevels = possibleLevelsDuringStep(RoleStep::Demote, m_possibleLevels);
+    m_possibleStates = possibleStatesDuringStep(RoleStep::Demote, m_possibleStates);
     runCommand(roleCommand(u"demote"_s), "demote", activation,
         {config().timeouts.start, kTerminateGrace, kKillWithin},
         [this, done](const Outcome &outcome) {
             if (outcome.isOk)
-                m_possibleLevels = possibleLevelsAfterStep(RoleStep::Demote, m_possibleLevels);
+                m_possibleStates = possibleStatesAfterStep(RoleStep::Demote, m_possibleStates);
             m_isCheckOrDemotionRunning = false;
             done(outcome);
             startWaitingAction();
@@ -215,19 +218,19 @@ void PromotableDriver::startWaitingAction()
         runNextStep();
 }
 
-void PromotableDriver::updateLevels(int monitorCode)
+void PromotableDriver::updatePossibleStates(int monitorCode)
 {
     if (monitorCode < 0)
         // The check was aborted or timed out, so it says nothing about the service's state.
         return;
-    if (monitorCode == kRunning)
-        m_possibleLevels = {Level::Started, Level::Started};
-    else if (monitorCode == kRunningPromoted)
-        m_possibleLevels = {Level::Promoted, Level::Promoted};
-    else if (monitorCode == kNotRunning)
-        m_possibleLevels = {Level::Stopped, Level::Stopped};
+    if (monitorCode == kOcfRunning)
+        m_possibleStates = {PromotionState::Started, PromotionState::Started};
+    else if (monitorCode == kOcfRunningPromoted)
+        m_possibleStates = {PromotionState::Promoted, PromotionState::Promoted};
+    else if (monitorCode == kOcfNotRunning)
+        m_possibleStates = {PromotionState::Stopped, PromotionState::Stopped};
     else
-        m_possibleLevels = unknownLevels();
+        m_possibleStates = fullStateRange();
 }
 
 Command PromotableDriver::roleCommand(const QString &action) const

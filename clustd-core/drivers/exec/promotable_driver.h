@@ -40,9 +40,9 @@ protected:
     [[nodiscard]] virtual Command roleCommand(const QString &action) const;
     /// Runs the `demote` command while no start or stop is in progress. The command is aborted if a
     /// start, stop or fence begins.
-    void demoteOutsideAction(const Activation &activation, const Done &done);
-    /// True while a check or demoteOutsideAction() is running.
-    [[nodiscard]] bool isBusy() const { return m_isCheckOrDemotionRunning; }
+    void demoteWhileIdle(const Activation &activation, const Done &done);
+    /// True while a check or demoteWhileIdle() is running.
+    [[nodiscard]] bool isCheckOrDemotionRunning() const { return m_isCheckOrDemotionRunning; }
     /// Returns true between the start of the service and its stop. Health checks run during that
     /// time.
     [[nodiscard]] bool isStarted() const { return m_isStarted; }
@@ -55,26 +55,26 @@ private:
         CommandLimits limits;
         Done done;
         /// The failed result of the `demote` command, if that command failed.
-        Outcome failure;
+        Outcome demoteFailure;
     };
 
-    void begin(Action action);
+    void beginRoleAction(Action action);
     void runNextStep();
     void runStep(RoleStep step);
     void onStepEnded(RoleStep step, const Outcome &outcome);
-    void end(const Outcome &outcome);
+    void finishRoleAction(const Outcome &outcome);
     void startWaitingAction();
-    void updateLevels(int monitorCode);
-    [[nodiscard]] Levels unknownLevels() const;
+    void updatePossibleStates(int monitorCode);
+    [[nodiscard]] PromotionStateRange fullStateRange() const;
 
     /// The range of states (stopped, started, promoted) that the service may be in. Initially every
     /// state is possible, because a previous clustd process may have left the service in any of
     /// them.
-    Levels m_possibleLevels;
+    PromotionStateRange m_possibleStates;
     /// The current or most recent start, stop or fence.
     Action m_action;
     /// True if the current start, stop or fence was aborted.
-    bool m_isAborted = false;
+    bool m_isActionAborted = false;
     /// True if a start, stop or fence is waiting for a running check or demotion to end.
     bool m_isActionWaiting = false;
     bool m_isCheckOrDemotionRunning = false;

@@ -14,7 +14,7 @@ ReplicatedDriver::ReplicatedDriver(DriverConfig config, ProcessScope scope, QObj
     : PromotableDriver(std::move(config), std::move(scope), parent)
     , m_retryTimer(this)
     , m_dataTermFile(this->scope(), this->config().name, u"followed"_s)
-    , m_dataTerm(m_dataTermFile.text().toULongLong())
+    , m_dataTerm(m_dataTermFile.readAll().toULongLong())
 {
     m_retryTimer.setSingleShot(true);
     connect(&m_retryTimer, &QTimer::timeout, this, &ReplicatedDriver::followCurrentMaster);
@@ -75,18 +75,18 @@ void ReplicatedDriver::followCurrentMaster()
         return;
     if (m_followedHost == m_topology.host) {
         // Store the master's current term, because the same master may have been elected again.
-        recordDataTerm(m_topology.token);
+        recordDataTerm(m_topology.fencingToken);
         return;
     }
-    if (isBusy()) {
+    if (isCheckOrDemotionRunning()) {
         // Try again shortly, because a check is running and commands must not overlap.
         m_retryTimer.start(50ms);
         return;
     }
-    demoteOutsideAction(m_activation, [this, to = m_topology](const Outcome &outcome) {
+    demoteWhileIdle(m_activation, [this, to = m_topology](const Outcome &outcome) {
         if (outcome.isOk) {
             m_followedHost = to.host;
-            recordDataTerm(to.token);
+            recordDataTerm(to.fencingToken);
             qCInfo(lcDrivers).noquote()
                 << u"%1: replicates from %2"_s.arg(config().name, to.master);
         } else {

@@ -38,7 +38,7 @@ private:
     QString m_followedHost; ///< The host that the service was last told to replicate from.
     bool m_isActionRunning = false;
     QTimer m_retryTimer;
-    const DriverNote m_dataTermFile;
+    const DriverStateFile m_dataTermFile;
     /// The term of the master that last wrote the local data. That master is either this machine or
     /// the one that it replicated from.
     Term m_dataTerm;

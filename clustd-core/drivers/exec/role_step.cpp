@@ -4,49 +4,49 @@
 
 namespace clustd::drivers {
 
-RoleStep nextStep(const RoleTransition &transition, const Levels &possible)
+RoleStep nextRoleStep(const RoleTransition &transition, const PromotionStateRange &possible)
 {
-    const bool mayBePromoted = possible.most == Level::Promoted;
+    const bool mayBePromoted = possible.highest == PromotionState::Promoted;
     if (transition.goal == RoleGoal::Promoted || transition.goal == RoleGoal::Started) {
         // If the service may already be running, ask for its state first. Starting it twice may do
         // harm.
-        if (possible.least == Level::Stopped)
-            return transition.canQueryLevel && possible.most != Level::Stopped
-                ? RoleStep::QueryLevel
+        if (possible.lowest == PromotionState::Stopped)
+            return transition.canQueryState && possible.highest != PromotionState::Stopped
+                ? RoleStep::QueryState
                 : RoleStep::Start;
         if (transition.goal == RoleGoal::Promoted)
-            return possible.least == Level::Promoted ? RoleStep::Done : RoleStep::Promote;
+            return possible.lowest == PromotionState::Promoted ? RoleStep::Done : RoleStep::Promote;
         if (!mayBePromoted)
             return RoleStep::Done;
         return transition.hasDemoteFailed ? RoleStep::GiveUp : RoleStep::Demote;
     }
     if (mayBePromoted && !transition.hasDemoteFailed) {
-        const bool isSure = possible.least == Level::Promoted;
-        return transition.canQueryLevel && !transition.isForced && !isSure ? RoleStep::QueryLevel
-                                                                           : RoleStep::Demote;
+        const bool isSure = possible.lowest == PromotionState::Promoted;
+        return transition.canQueryState && !transition.isFencing && !isSure ? RoleStep::QueryState
+                                                                            : RoleStep::Demote;
     }
-    if (transition.goal == RoleGoal::Demoted && !transition.hasStopped) {
+    if (transition.goal == RoleGoal::Demoted && !transition.hasStopSucceeded) {
         if (!mayBePromoted)
             return RoleStep::Done;
-        if (!transition.isForced)
+        if (!transition.isFencing)
             return RoleStep::GiveUp;
     }
     // Run the `stop` command even if the service is known to be stopped. Only that command ensures
     // that no process is left.
-    return transition.hasStopped ? RoleStep::Done : RoleStep::Stop;
+    return transition.hasStopSucceeded ? RoleStep::Done : RoleStep::Stop;
 }
 
-Levels possibleLevelsDuringStep(RoleStep step, Levels before)
+PromotionStateRange possibleStatesDuringStep(RoleStep step, PromotionStateRange before)
 {
     switch (step) {
     case RoleStep::Start:
-        return {before.least, std::max(before.most, Level::Started)};
+        return {before.lowest, std::max(before.highest, PromotionState::Started)};
     case RoleStep::Promote:
-        return {before.least, Level::Promoted};
+        return {before.lowest, PromotionState::Promoted};
     case RoleStep::Demote:
     case RoleStep::Stop:
-        return {Level::Stopped, before.most};
-    case RoleStep::QueryLevel:
+        return {PromotionState::Stopped, before.highest};
+    case RoleStep::QueryState:
     case RoleStep::Done:
     case RoleStep::GiveUp:
         break;
@@ -54,18 +54,18 @@ Levels possibleLevelsDuringStep(RoleStep step, Levels before)
     return before;
 }
 
-Levels possibleLevelsAfterStep(RoleStep step, Levels before)
+PromotionStateRange possibleStatesAfterStep(RoleStep step, PromotionStateRange before)
 {
     switch (step) {
     case RoleStep::Start:
-        return {Level::Started, std::max(before.most, Level::Started)};
+        return {PromotionState::Started, std::max(before.highest, PromotionState::Started)};
     case RoleStep::Promote:
-        return {Level::Promoted, Level::Promoted};
+        return {PromotionState::Promoted, PromotionState::Promoted};
     case RoleStep::Demote:
-        return {Level::Started, Level::Started};
+        return {PromotionState::Started, PromotionState::Started};
     case RoleStep::Stop:
-        return {Level::Stopped, Level::Stopped};
-    case RoleStep::QueryLevel:
+        return {PromotionState::Stopped, PromotionState::Stopped};
+    case RoleStep::QueryState:
     case RoleStep::Done:
     case RoleStep::GiveUp:
         break;

@@ -6,16 +6,16 @@
 /// tests/unit/drivers/tst_role_step.cpp lists all states in one table.
 namespace clustd::drivers {
 
-enum class Level : std::uint8_t { Stopped, Started, Promoted };
+enum class PromotionState : std::uint8_t { Stopped, Started, Promoted };
 
 /// The range of states (stopped, started, promoted) that a service may be in when its exact state
 /// is unknown. `least` is the lowest possible state, and `most` the highest.
-struct Levels
+struct PromotionStateRange
 {
-    Level least = Level::Stopped;
-    Level most = Level::Promoted;
+    PromotionState lowest = PromotionState::Stopped;
+    PromotionState highest = PromotionState::Promoted;
 
-    friend bool operator==(const Levels &, const Levels &) = default;
+    friend bool operator==(const PromotionStateRange &, const PromotionStateRange &) = default;
 };
 
 enum class RoleGoal : std::uint8_t {
@@ -28,7 +28,7 @@ enum class RoleGoal : std::uint8_t {
 
 enum class RoleStep : std::uint8_t {
     /// Ask the service whether it is stopped, started or promoted.
-    QueryLevel,
+    QueryState,
     Start,
     Promote,
     Demote,
@@ -43,18 +43,21 @@ struct RoleTransition
     RoleGoal goal = RoleGoal::Stopped;
     /// True if the transition fences the service. The service is then not asked for its state, and
     /// it is stopped if it cannot be demoted.
-    bool isForced = false;
+    bool isFencing = false;
     /// True if the service can report whether it is promoted, and has not been asked yet.
-    bool canQueryLevel = false;
+    bool canQueryState = false;
     bool hasDemoteFailed = false;
-    bool hasStopped = false;
+    bool hasStopSucceeded = false;
 };
 
-[[nodiscard]] RoleStep nextStep(const RoleTransition &transition, const Levels &possible);
+[[nodiscard]] RoleStep nextRoleStep(
+    const RoleTransition &transition, const PromotionStateRange &possible);
 
 /// Returns the range of states that the service may be in while a step runs or after it has failed.
-[[nodiscard]] Levels possibleLevelsDuringStep(RoleStep step, Levels before);
+[[nodiscard]] PromotionStateRange possibleStatesDuringStep(
+    RoleStep step, PromotionStateRange before);
 /// Returns the range of states that the service may be in after a step has succeeded.
-[[nodiscard]] Levels possibleLevelsAfterStep(RoleStep step, Levels before);
+[[nodiscard]] PromotionStateRange possibleStatesAfterStep(
+    RoleStep step, PromotionStateRange before);
 
 } // namespace clustd::drivers

@@ -7,7 +7,8 @@ namespace clustd::drivers {
 QString ServerWait::text() const
 {
     return QStringLiteral("%1; it asked to wait, another %2")
-        .arg(why, durationText(std::chrono::ceil<std::chrono::seconds>(until - clusterNow())));
+        .arg(serverReply,
+            durationText(std::chrono::ceil<std::chrono::seconds>(retryAt - clusterNow())));
 }
 
 } // namespace clustd::drivers

@@ -10,11 +10,11 @@ namespace clustd::drivers {
 /// may block a client for longer if the client ignores the demand.
 struct ServerWait
 {
-    Instant until{};
+    Instant retryAt{};
     /// The server's reply that asked the client to wait.
-    QString why;
+    QString serverReply;
 
-    [[nodiscard]] bool isOver() const { return clusterNow() >= until; }
+    [[nodiscard]] bool isOver() const { return clusterNow() >= retryAt; }
     /// Returns a message for the user that explains why requests to the server are being held back.
     [[nodiscard]] QString text() const;
 };

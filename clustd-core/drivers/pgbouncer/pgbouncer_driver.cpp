@@ -22,39 +22,42 @@ constexpr std::chrono::milliseconds kSettingsPollInterval = 10s;
 
 PgbouncerDriver::PgbouncerDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : Driver(std::move(config), std::move(scope), parent)
-    , m_settingsTimer(this)
-    , m_action(this)
+    , m_settingsPollTimer(this)
+    , m_pendingAction(this)
 {
-    const QStringList databases
-        = ownSettings().databases.isEmpty() ? QStringList{QString()} : ownSettings().databases;
-    for (const QString &address : ownSettings().poolers) {
+    const QStringList databases = pgbouncerSettings().databasesToPause.isEmpty()
+        ? QStringList{QString()}
+        : pgbouncerSettings().databasesToPause;
+    for (const QString &address : pgbouncerSettings().connectionStrings) {
         for (const QString &database : databases)
-            m_poolers.push_back(std::make_unique<Pooler>(Pooler{address, database, {}, false, {}}));
+            m_pauseSessions.push_back(
+                std::make_unique<PauseSession>(PauseSession{address, database, {}, false, {}}));
     }
-    connect(&m_settingsTimer, &QTimer::timeout, this, &PgbouncerDriver::readSettings);
+    connect(&m_settingsPollTimer, &QTimer::timeout, this, &PgbouncerDriver::pollPoolerSettings);
 }
 
 /// Lets the switchover proceed when PAUSE has timed out, although some transactions are still open.
 void PgbouncerDriver::onPauseTimeout()
 {
-    for (const auto &pooler : m_poolers) {
+    for (const auto &pooler : m_pauseSessions) {
         if (pooler->psql && pooler->psql->isRunning())
             qCInfo(lcDrivers).noquote()
                 << u"%1: transactions go on in the pooler at %2 -> not waited for"_s.arg(
-                       config().name, poolerHostAndPort(pooler->address));
+                       config().name, poolerHostAndPort(pooler->connectionString));
     }
-    m_action.answer(Outcome::ok());
+    m_pendingAction.answer(Outcome::ok());
 }
 
-ChildSpec PgbouncerDriver::psqlSpecFor(const QString &address, const QString &command) const
+ChildSpec PgbouncerDriver::adminConsoleCommand(const QString &address, const QString &command) const
 {
     ChildSpec spec;
-    spec.argv = {ownSettings().psql, u"-XAtqw"_s, u"-d"_s,
+    spec.argv = {pgbouncerSettings().psqlPath, u"-XAtqw"_s, u"-d"_s,
         address + u" dbname=pgbouncer connect_timeout=2"_s, u"-c"_s, command};
     spec.environment = forPostgresql(inheritedEnvironment());
-    if (ownSettings().account)
-        spec.environment = withEnvironment(spec.environment, ownSettings().account->environment());
-    spec.account = ownSettings().account;
+    if (pgbouncerSettings().psqlAccount)
+        spec.environment
+            = withEnvironment(spec.environment, pgbouncerSettings().psqlAccount->environment());
+    spec.account = pgbouncerSettings().psqlAccount;
     spec.folder = "/";
     spec.isPowerless = true;
     return spec;
@@ -62,56 +65,56 @@ ChildSpec PgbouncerDriver::psqlSpecFor(const QString &address, const QString &co
 
 /// Reads each PgBouncer's settings. They are read repeatedly, because a restart or reload resets
 /// them to the values in PgBouncer's configuration file.
-void PgbouncerDriver::readSettings()
+void PgbouncerDriver::pollPoolerSettings()
 {
-    for (const QString &address : ownSettings().poolers) {
-        ToolRun &psql = *m_consoles[address].psql;
+    for (const QString &address : pgbouncerSettings().connectionStrings) {
+        ToolRun &psql = *m_adminConsoles[address].psql;
         if (psql.isRunning())
             continue;
-        psql.start(psqlSpecFor(address, u"SHOW CONFIG"_s), u"psql"_s, kSettingsPollInterval,
+        psql.start(adminConsoleCommand(address, u"SHOW CONFIG"_s), u"psql"_s, kSettingsPollInterval,
             [this, address](const Result<QStringList> &lines) {
                 if (lines)
-                    onSettingsRead(address, *lines);
+                    onPoolerSettingsRead(address, *lines);
             });
     }
 }
 
-void PgbouncerDriver::onSettingsRead(const QString &address, const QStringList &lines)
+void PgbouncerDriver::onPoolerSettingsRead(const QString &address, const QStringList &lines)
 {
-    Console &console = m_consoles[address];
+    AdminConsole &console = m_adminConsoles[address];
     console.config = PoolerConfig(lines, address);
     if (console.config.hasDefaultLoginRetry()) {
         qCInfo(lcDrivers).noquote()
             << u"%1: the pooler at %2 would refuse clients for 15 s after a crash of the server -> "
                u"SET server_login_retry = 0.1"_s.arg(config().name, poolerHostAndPort(address));
-        console.psql->start(psqlSpecFor(address, u"SET server_login_retry = '0.1'"_s), u"psql"_s,
-            kSettingsPollInterval, [](const auto &) {});
+        console.psql->start(adminConsoleCommand(address, u"SET server_login_retry = '0.1'"_s),
+            u"psql"_s, kSettingsPollInterval, [](const auto &) {});
     }
     QStringList texts;
-    for (const auto &[place, otherConsole] : m_consoles) {
-        if (const QStringList advice = otherConsole.config.advice(); !advice.isEmpty())
+    for (const auto &[place, otherConsole] : m_adminConsoles) {
+        if (const QStringList advice = otherConsole.config.recommendedChanges(); !advice.isEmpty())
             texts
                 += u"the pooler at %1 %2"_s.arg(poolerHostAndPort(place), advice.join(u"; it "_s));
     }
-    reportSettingsAdvice(texts.join(u"; "_s));
+    setSettingsAlarm(texts.join(u"; "_s));
 }
 
-void PgbouncerDriver::reportSettingsAdvice(const QString &what)
+void PgbouncerDriver::setSettingsAlarm(const QString &what)
 {
-    if (std::exchange(m_reportedAdvice, what) != what)
+    if (std::exchange(m_settingsAlarmText, what) != what)
         Q_EMIT alarmed(u"pooler-settings"_s, what);
 }
 
 void PgbouncerDriver::stopPollingSettings()
 {
-    m_settingsTimer.stop();
-    m_consoles.clear();
-    reportSettingsAdvice({});
+    m_settingsPollTimer.stop();
+    m_adminConsoles.clear();
+    setSettingsAlarm({});
 }
 
-void PgbouncerDriver::sendCommand(Pooler &pooler, const QString &command)
+void PgbouncerDriver::sendCommand(PauseSession &pooler, const QString &command)
 {
-    const ChildSpec spec = psqlSpecFor(pooler.address,
+    const ChildSpec spec = adminConsoleCommand(pooler.connectionString,
         pooler.database.isEmpty() ? command : u"%1 \"%2\""_s.arg(command, pooler.database));
     // Assume that the database is paused until PgBouncer has confirmed a RESUME.
     pooler.mayBePaused = true;
@@ -126,36 +129,37 @@ void PgbouncerDriver::sendCommand(Pooler &pooler, const QString &command)
             const bool isReached = answer || answer.error().text().contains(u"paused"_s)
                 || (isResume && answer.error().text().contains(u"no such database"_s));
             pooler.mayBePaused = !isResume || !isReached;
-            pooler.error = isReached ? QString() : answer.error().text();
+            pooler.lastCommandError = isReached ? QString() : answer.error().text();
             if (!isReached)
                 qCWarning(lcDrivers).noquote()
                     << u"%1: the pooler at %2 cannot be told to %3: %4"_s.arg(config().name,
-                           poolerHostAndPort(pooler.address), isResume ? u"go on"_s : u"hold"_s,
-                           pooler.error);
-            finishIfAllAnswered();
+                           poolerHostAndPort(pooler.connectionString),
+                           isResume ? u"go on"_s : u"hold"_s, pooler.lastCommandError);
+            finishActionIfAllReplied();
         });
 }
 
 /// Completes the pending stop or check once no command to a pooler is running.
-void PgbouncerDriver::finishIfAllAnswered()
+void PgbouncerDriver::finishActionIfAllReplied()
 {
-    const bool isBusy = std::any_of(m_poolers.begin(), m_poolers.end(),
+    const bool isBusy = std::any_of(m_pauseSessions.begin(), m_pauseSessions.end(),
         [](const auto &pooler) { return pooler->psql && pooler->psql->isRunning(); });
     if (isBusy)
         return;
     QStringList errors;
-    for (const auto &pooler : m_poolers) {
-        if (!pooler->error.isEmpty())
-            errors
-                += u"the pooler at %1: %2"_s.arg(poolerHostAndPort(pooler->address), pooler->error);
+    for (const auto &pooler : m_pauseSessions) {
+        if (!pooler->lastCommandError.isEmpty())
+            errors += u"the pooler at %1: %2"_s.arg(
+                poolerHostAndPort(pooler->connectionString), pooler->lastCommandError);
     }
-    m_action.answerLater(
-        m_isChecking && !errors.isEmpty() ? Outcome::failed(errors.join(u"; "_s)) : Outcome::ok());
+    m_pendingAction.answerLater(m_isPendingActionACheck && !errors.isEmpty()
+            ? Outcome::failed(errors.join(u"; "_s))
+            : Outcome::ok());
 }
 
-void PgbouncerDriver::resumePausedPoolers()
+void PgbouncerDriver::resumePausedDatabases()
 {
-    for (const auto &pooler : m_poolers) {
+    for (const auto &pooler : m_pauseSessions) {
         if (pooler->mayBePaused && !(pooler->psql && pooler->psql->isRunning()))
             sendCommand(*pooler, u"RESUME"_s);
     }
@@ -163,36 +167,37 @@ void PgbouncerDriver::resumePausedPoolers()
 
 void PgbouncerDriver::start(const Activation & /*activation*/, Done done)
 {
-    m_isActive = true;
-    m_isChecking = false;
+    m_isStarted = true;
+    m_isPendingActionACheck = false;
     m_mustRepeatResume = true;
-    for (const auto &pooler : m_poolers)
+    for (const auto &pooler : m_pauseSessions)
         sendCommand(*pooler, u"RESUME"_s);
-    m_settingsTimer.start(kSettingsPollInterval);
-    readSettings();
-    m_action.begin(std::move(done));
-    m_action.answerLater(Outcome::ok());
+    m_settingsPollTimer.start(kSettingsPollInterval);
+    pollPoolerSettings();
+    m_pendingAction.begin(std::move(done));
+    m_pendingAction.answerLater(Outcome::ok());
 }
 
 void PgbouncerDriver::stop(const Activation &activation, Done done)
 {
-    m_action.begin(std::move(done));
-    m_isChecking = false;
-    if (!std::exchange(m_isActive, false) || !activation.isRoleEnding) {
+    m_pendingAction.begin(std::move(done));
+    m_isPendingActionACheck = false;
+    if (!std::exchange(m_isStarted, false) || !activation.isRoleEnding) {
         stopPollingSettings();
-        m_action.answerLater(Outcome::ok());
+        m_pendingAction.answerLater(Outcome::ok());
         return;
     }
-    m_action.limit(config().timeouts.stop / 10 * 9, // Finish before the stop timeout expires.
+    m_pendingAction.limit(
+        config().timeouts.stop / 10 * 9, // Finish before the stop timeout expires.
         [this] { onPauseTimeout(); });
-    for (const auto &pooler : m_poolers) {
+    for (const auto &pooler : m_pauseSessions) {
         // Skip PAUSE if several PgBouncer processes share the port. The later RESUME might reach a
         // different process, and the first would stay paused.
-        if (!m_consoles[pooler->address].config.sharesPortWithOtherProcesses())
+        if (!m_adminConsoles[pooler->connectionString].config.sharesPortWithOtherProcesses())
             sendCommand(*pooler, u"PAUSE"_s);
     }
     stopPollingSettings();
-    finishIfAllAnswered();
+    finishActionIfAllReplied();
 }
 
 /// Fencing sends no PAUSE, because there is no time for it. The next master sends RESUME in any
@@ -200,37 +205,37 @@ void PgbouncerDriver::stop(const Activation &activation, Done done)
 void PgbouncerDriver::fence(
     const Activation & /*activation*/, Duration /*within*/, Duration /*killWithin*/, Done done)
 {
-    m_isActive = false;
+    m_isStarted = false;
     stopPollingSettings();
-    m_action.begin(std::move(done));
-    m_action.answerLater(Outcome::ok());
+    m_pendingAction.begin(std::move(done));
+    m_pendingAction.answerLater(Outcome::ok());
 }
 
 void PgbouncerDriver::sweep(Duration /*killWithin*/, Done done)
 {
-    m_action.begin(std::move(done));
-    m_action.answerLater(Outcome::ok());
+    m_pendingAction.begin(std::move(done));
+    m_pendingAction.answerLater(Outcome::ok());
 }
 
 void PgbouncerDriver::check(const Activation & /*activation*/, Done done)
 {
-    m_isChecking = true;
-    m_action.begin(std::move(done));
+    m_isPendingActionACheck = true;
+    m_pendingAction.begin(std::move(done));
     // Send RESUME once more after becoming master. A slow PgBouncer may have received the previous
     // master's PAUSE after this machine's first RESUME.
     if (std::exchange(m_mustRepeatResume, false)) {
-        for (const auto &pooler : m_poolers)
+        for (const auto &pooler : m_pauseSessions)
             pooler->mayBePaused = true;
     }
-    resumePausedPoolers();
-    finishIfAllAnswered();
+    resumePausedDatabases();
+    finishActionIfAllReplied();
 }
 
 void PgbouncerDriver::cutShort()
 {
-    for (const auto &pooler : m_poolers)
+    for (const auto &pooler : m_pauseSessions)
         pooler->psql.reset();
-    m_action.answerLater(Outcome::failed(u"was cut short"_s));
+    m_pendingAction.answerLater(Outcome::failed(u"was cut short"_s));
 }
 
 QString poolerHostAndPort(const QString &connection)

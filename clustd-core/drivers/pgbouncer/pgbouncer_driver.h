@@ -17,10 +17,10 @@ namespace clustd::drivers {
 struct PgbouncerSettings
 {
     /// One libpq connection string per PgBouncer instance, without a database name.
-    QStringList poolers;
-    QStringList databases; ///< The databases to pause; empty means all.
-    QString psql;
-    std::optional<Account> account;
+    QStringList connectionStrings;
+    QStringList databasesToPause; ///< The databases to pause; empty means all.
+    QString psqlPath;
+    std::optional<Account> psqlAccount;
 
     friend bool operator==(const PgbouncerSettings &, const PgbouncerSettings &) = default;
 };
@@ -51,7 +51,7 @@ public:
     [[nodiscard]] bool canOutliveUs() const override { return false; }
 
 private:
-    struct Console
+    struct AdminConsole
     {
         std::unique_ptr<ToolRun> psql = std::make_unique<ToolRun>();
         /// The PgBouncer settings that the last poll read.
@@ -59,40 +59,41 @@ private:
     };
     /// The connection that pauses and resumes one database in one PgBouncer. Each database needs
     /// its own connection, because PAUSE blocks until that database's transactions have ended.
-    struct Pooler
+    struct PauseSession
     {
-        QString address;
+        QString connectionString;
         /// The name of the database to pause. An empty name means all databases.
         QString database;
         std::unique_ptr<ToolRun> psql;
         /// True if the database may be paused, because PgBouncer has not confirmed a RESUME yet.
         bool mayBePaused = false;
-        QString error;
+        QString lastCommandError;
     };
-    [[nodiscard]] const PgbouncerSettings &ownSettings() const
+    [[nodiscard]] const PgbouncerSettings &pgbouncerSettings() const
     {
         return config().own.as<PgbouncerSettings>();
     }
-    [[nodiscard]] ChildSpec psqlSpecFor(const QString &address, const QString &command) const;
-    void readSettings();
-    void onSettingsRead(const QString &address, const QStringList &lines);
-    void reportSettingsAdvice(const QString &what);
+    [[nodiscard]] ChildSpec adminConsoleCommand(
+        const QString &address, const QString &command) const;
+    void pollPoolerSettings();
+    void onPoolerSettingsRead(const QString &address, const QStringList &lines);
+    void setSettingsAlarm(const QString &what);
     void stopPollingSettings();
-    void sendCommand(Pooler &pooler, const QString &command);
-    void resumePausedPoolers();
-    void finishIfAllAnswered();
+    void sendCommand(PauseSession &pooler, const QString &command);
+    void resumePausedDatabases();
+    void finishActionIfAllReplied();
     void onPauseTimeout();
 
-    std::vector<std::unique_ptr<Pooler>> m_poolers;
+    std::vector<std::unique_ptr<PauseSession>> m_pauseSessions;
     /// The connections to PgBouncer's admin console, by address. They exist while this machine is
     /// master.
-    std::map<QString, Console> m_consoles;
-    QTimer m_settingsTimer;
-    QString m_reportedAdvice;
+    std::map<QString, AdminConsole> m_adminConsoles;
+    QTimer m_settingsPollTimer;
+    QString m_settingsAlarmText;
     /// True if the driver was started. Only then does a stop send PAUSE.
-    bool m_isActive = false;
-    PendingAction m_action; ///< The driver action that has not completed yet.
-    bool m_isChecking = false;
+    bool m_isStarted = false;
+    PendingAction m_pendingAction; ///< The driver action that has not completed yet.
+    bool m_isPendingActionACheck = false;
     /// True if the next check must send RESUME again. This is the first check after becoming
     /// master.
     bool m_mustRepeatResume = false;

@@ -49,7 +49,7 @@ public:
                     {elements[i].line, path, u"'%1' does not say how to connect"_s.arg(*text),
                         u"write it as host=10.0.0.5 port=6432 user=clustd"_s});
             else if (text)
-                own.poolers += text->trimmed();
+                own.connectionStrings += text->trimmed();
             static const QRegularExpression password(u"(^| )(ssl)?password *="_s);
             if (text && text->contains(password))
                 reading.findings.warn({elements[i].line, path,
@@ -59,19 +59,19 @@ public:
         if (elements.empty() && !section.isInDoubt(u"poolers"_s))
             section.fault(u"poolers"_s, u"is missing"_s,
                 u"list them as [host=10.0.0.5 port=6432 user=clustd]"_s);
-        own.databases = readDatabases(section, reading);
-        own.account = readAccount(section);
-        if (!own.account && ::geteuid() == 0) {
+        own.databasesToPause = readDatabases(section, reading);
+        own.psqlAccount = readAccount(section);
+        if (!own.psqlAccount && ::geteuid() == 0) {
             const bool hasPasswords = qEnvironmentVariableIsSet("PGPASSFILE")
                 || QFileInfo::exists(QDir::homePath() + u"/.pgpass"_s);
             if (const Result<Account> usual = findAccount(u"postgres"_s, {}))
-                own.account = *usual;
+                own.psqlAccount = *usual;
             // If there is no user `postgres`, run psql as another unprivileged user. Stay root only
             // if psql must read root's password file.
             else if (!hasPasswords)
-                own.account = helperAccount();
+                own.psqlAccount = helperAccount();
         }
-        own.psql = newestPsql();
+        own.psqlPath = findNewestPsql();
         return Settings(own);
     }
 
@@ -91,13 +91,13 @@ public:
 
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
-        return poolerHostAndPort(driver.own.as<PgbouncerSettings>().poolers.value(0));
+        return poolerHostAndPort(driver.own.as<PgbouncerSettings>().connectionStrings.value(0));
     }
 
     [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope & /*scope*/) const override
     {
-        if (QFileInfo(driver.own.as<PgbouncerSettings>().psql).isExecutable())
+        if (QFileInfo(driver.own.as<PgbouncerSettings>().psqlPath).isExecutable())
             return {};
         return {{u"driver"_s, Health::Fault, driver.name + u": psql is missing"_s,
             u"install it, such as with apt-get install postgresql-client"_s}};
@@ -138,7 +138,7 @@ private:
 
     /// Returns the path of the newest installed psql. Calling it directly avoids Debian's wrapper
     /// script, which takes a tenth of a second to start.
-    static QString newestPsql()
+    static QString findNewestPsql()
     {
         int newest = 0;
         for (const QString &name : QDir(u"/usr/lib/postgresql"_s).entryList(QDir::Dirs))

@@ -35,7 +35,7 @@ bool PoolerConfig::hasDefaultLoginRetry() const
         m_numericSettings.value(u"server_login_retry"_s), kDefaultLoginRetrySeconds);
 }
 
-QStringList PoolerConfig::advice() const
+QStringList PoolerConfig::recommendedChanges() const
 {
     QStringList texts;
     if (sharesPortWithOtherProcesses())

@@ -22,7 +22,7 @@ public:
     /// errors for 15 s after the database has refused one connection.
     [[nodiscard]] bool hasDefaultLoginRetry() const;
     /// The settings that the operator should change, each with its reason; empty if there are none.
-    [[nodiscard]] QStringList advice() const;
+    [[nodiscard]] QStringList recommendedChanges() const;
 
 private:
     QMap<QString, double> m_numericSettings;

@@ -11,7 +11,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// Splits @p text into lines. A line that ends with a backslash stays joined to the next line.
-QStringList logicalLines(const QString &text)
+QStringList splitIntoLogicalLines(const QString &text)
 {
     static const QRegularExpression lineEnd(u"(?<!\\\\)\n"_s);
     return text.split(lineEnd);
@@ -37,7 +37,7 @@ QStringList portableHbaRules(const QString &text)
 {
     static const QRegularExpression namesFile(u"^include|[ ,]@"_s);
     QStringList rules;
-    for (const QString &line : logicalLines(text)) {
+    for (const QString &line : splitIntoLogicalLines(text)) {
         if (const QString rule = normalizedHbaRule(line);
             !rule.isEmpty() && !rule.contains(namesFile))
             rules += rule;
@@ -47,7 +47,7 @@ QStringList portableHbaRules(const QString &text)
 
 MergedHbaRules mergeHbaRules(const QString &text, const QStringList &rules)
 {
-    QStringList lines = logicalLines(text);
+    QStringList lines = splitIntoLogicalLines(text);
     QStringList own(lines.size());
     std::transform(lines.cbegin(), lines.cend(), own.begin(), normalizedHbaRule);
     // New rules are inserted before the file's first rule, or at the end if the file has no rules.

@@ -14,8 +14,8 @@ namespace clustd::drivers {
 
 struct MergedHbaRules
 {
-    QString text;
-    QStringList added;
+    QString fileContent;
+    QStringList addedRules;
 };
 /// Adds the missing @p rules to the pg_hba.conf content @p text. PostgreSQL uses the first rule
 /// that matches, so order matters. Each new rule is inserted after the rule that precedes it in the

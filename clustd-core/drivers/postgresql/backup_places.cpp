@@ -74,7 +74,7 @@ QStringList walgDirectories(const QString &command, const QString &home, const Q
 
 } // namespace
 
-QStringList backupDirectories(
+QStringList walArchiveDirectories(
     const QString &archiveCommand, const QString &home, const QString &root)
 {
     QStringList folders;

@@ -10,7 +10,7 @@ namespace clustd::drivers {
 /// Thread: any. Errors: unreadable files are ignored.
 /// @param home the home directory of the database's user
 /// @param root a prefix for the paths of configuration files, for tests
-[[nodiscard]] QStringList backupDirectories(
+[[nodiscard]] QStringList walArchiveDirectories(
     const QString &archiveCommand, const QString &home, const QString &root = {});
 
 } // namespace clustd::drivers

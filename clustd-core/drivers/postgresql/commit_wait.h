@@ -17,7 +17,8 @@ inline constexpr quint64 kNearlyCaughtUpLagBytesMax = 16ULL << 20U;
 /// A summary of the streaming replicas that are listed in `synchronous_standby_names`.
 struct ReplicaSummary
 {
-    QStringList complete; ///< The machines that have every acknowledged commit, sorted by name.
+    QStringList
+        caughtUpMachines; ///< The machines that have every acknowledged commit, sorted by name.
     /// At least one replica lags by no more than kNearlyCaughtUpLagBytesMax.
     bool isAnyNearlyCaughtUp = false;
 };
@@ -40,38 +41,38 @@ struct ReplicaSummary
         if (standby.flushed + kNearlyCaughtUpLagBytesMax >= standbys.flushed)
             summary.isAnyNearlyCaughtUp = true;
         if (commitsWaitFrom && standby.flushed >= *commitsWaitFrom)
-            summary.complete += *machine;
+            summary.caughtUpMachines += *machine;
     }
-    summary.complete.sort();
+    summary.caughtUpMachines.sort();
     return summary;
 }
 
-struct CommitWaitFacts
+struct CommitWaitInputs
 {
-    bool doCommitsWait = true; ///< Commits currently wait for replicas.
+    bool areCommitsSynchronous = true; ///< Commits currently wait for replicas.
     /// At least one replica lags by no more than kNearlyCaughtUpLagBytesMax.
     bool isAnyReplicaNearlyCaughtUp = false;
     /// The sequence number of the driver's latest report to the election. Each report lists the
     /// up-to-date replicas.
-    quint64 latestReportNumber = 0;
+    quint64 latestReplicaReportSequence = 0;
     /// The election's approval to commit alone refers to one report. This is the number of that
     /// report; 0 if there is no approval.
-    quint64 reportNumberAllowingUnreplicatedCommits = 0;
+    quint64 commitAloneReportSequence = 0;
 };
 
-enum class CommitWaitStep { Keep, CommitWithoutReplicas, WaitForReplicas };
+enum class CommitWaitStep { NoChange, CommitWithoutReplicas, WaitForReplicas };
 
-[[nodiscard]] constexpr CommitWaitStep commitWaitStep(const CommitWaitFacts &facts)
+[[nodiscard]] constexpr CommitWaitStep nextCommitWaitStep(const CommitWaitInputs &facts)
 {
-    if (!facts.doCommitsWait)
+    if (!facts.areCommitsSynchronous)
         return facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::WaitForReplicas
-                                                : CommitWaitStep::Keep;
+                                                : CommitWaitStep::NoChange;
     // An approval to commit alone is valid only if it refers to the latest report. A later report
     // may have made a replica eligible as master again, and that replica would miss the commits.
-    const bool isPermitted = facts.reportNumberAllowingUnreplicatedCommits != 0
-        && facts.reportNumberAllowingUnreplicatedCommits == facts.latestReportNumber;
+    const bool isPermitted = facts.commitAloneReportSequence != 0
+        && facts.commitAloneReportSequence == facts.latestReplicaReportSequence;
     return isPermitted && !facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::CommitWithoutReplicas
-                                                            : CommitWaitStep::Keep;
+                                                            : CommitWaitStep::NoChange;
 }
 
 } // namespace clustd::drivers

@@ -4,7 +4,7 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-std::optional<quint64> walPosition(const QString &text)
+std::optional<quint64> parseWalPosition(const QString &text)
 {
     bool isHigh = false;
     bool isLow = false;
@@ -20,20 +20,20 @@ std::optional<ControlData> ControlData::fromLines(const QStringList &lines)
         fields[line.section(u':', 0, 0)] = line.section(u':', 1).trimmed();
     ControlData data;
     data.systemIdentifier = fields[u"Database system identifier"_s];
-    data.state = fields[u"Database cluster state"_s];
+    data.clusterState = fields[u"Database cluster state"_s];
     data.timeline = fields[u"Latest checkpoint's TimeLineID"_s].toUInt();
-    data.checkpoint = walPosition(fields[u"Latest checkpoint location"_s]).value_or(0);
-    data.segmentSize = fields[u"Bytes per WAL segment"_s].toULongLong();
-    data.pageSize = fields[u"WAL block size"_s].toULongLong();
+    data.checkpointLsn = parseWalPosition(fields[u"Latest checkpoint location"_s]).value_or(0);
+    data.walSegmentSize = fields[u"Bytes per WAL segment"_s].toULongLong();
+    data.walPageSize = fields[u"WAL block size"_s].toULongLong();
     data.walLevel = fields[u"wal_level setting"_s];
     for (const auto &[name, label] : {std::pair{u"max_connections"_s, u"max_connections setting"_s},
              {u"max_worker_processes"_s, u"max_worker_processes setting"_s},
              {u"max_wal_senders"_s, u"max_wal_senders setting"_s},
              {u"max_prepared_transactions"_s, u"max_prepared_xacts setting"_s},
              {u"max_locks_per_transaction"_s, u"max_locks_per_xact setting"_s}})
-        data.replicaMinimums[name] = fields[label].toInt();
-    const bool isComplete = !data.systemIdentifier.isEmpty() && !data.state.isEmpty()
-        && data.timeline > 0 && data.segmentSize > 0;
+        data.replicaSettingMinimums[name] = fields[label].toInt();
+    const bool isComplete = !data.systemIdentifier.isEmpty() && !data.clusterState.isEmpty()
+        && data.timeline > 0 && data.walSegmentSize > 0;
     return isComplete ? std::optional(data) : std::nullopt;
 }
 

@@ -12,24 +12,27 @@ namespace clustd::drivers {
 struct ControlData
 {
     QString systemIdentifier; ///< The system identifier, which a primary and its replicas share.
-    QString state; ///< For example "shut down", "in production" or "in archive recovery".
+    QString clusterState; ///< For example "shut down", "in production" or "in archive recovery".
     quint32 timeline = 0; ///< The timeline of the latest checkpoint.
-    quint64 checkpoint = 0; ///< The WAL position of the latest checkpoint.
-    quint64 segmentSize = 0; ///< The size of a WAL segment in bytes.
-    quint64 pageSize = 0; ///< The size of a WAL page in bytes.
+    quint64 checkpointLsn = 0; ///< The WAL position of the latest checkpoint.
+    quint64 walSegmentSize = 0; ///< The size of a WAL segment in bytes.
+    quint64 walPageSize = 0; ///< The size of a WAL page in bytes.
     QString walLevel; ///< The wal_level with which the WAL was written.
     /// The lowest values of settings such as max_connections with which a replica can start, by
     /// setting name. They are the values that the primary had when it wrote the WAL.
-    QMap<QString, int> replicaMinimums;
+    QMap<QString, int> replicaSettingMinimums;
 
     /// Whether the server shut down cleanly as a primary, so that its WAL ends with a shutdown
     /// checkpoint.
-    [[nodiscard]] bool isShutDownAsPrimary() const { return state == QStringLiteral("shut down"); }
+    [[nodiscard]] bool isShutDownAsPrimary() const
+    {
+        return clusterState == QStringLiteral("shut down");
+    }
     /// Whether the server last ran as a primary, and so may have accepted writes.
     [[nodiscard]] bool lastRanAsPrimary() const
     {
-        return isShutDownAsPrimary() || state == QStringLiteral("in production")
-            || state == QStringLiteral("shutting down");
+        return isShutDownAsPrimary() || clusterState == QStringLiteral("in production")
+            || clusterState == QStringLiteral("shutting down");
     }
 
     /// Parses the output of pg_controldata under LC_ALL=C. Returns nothing if it is malformed.
@@ -37,6 +40,6 @@ struct ControlData
 };
 
 /// Converts a WAL position such as "0/3000148" to a number. Returns nothing if it is malformed.
-[[nodiscard]] std::optional<quint64> walPosition(const QString &text);
+[[nodiscard]] std::optional<quint64> parseWalPosition(const QString &text);
 
 } // namespace clustd::drivers

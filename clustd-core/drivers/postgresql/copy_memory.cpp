@@ -28,20 +28,20 @@ CopyMemory::CopyMemory(const ProcessScope &scope, const QString &driver)
 {
     // The history file holds the replication role, the system identifier and the write history, for
     // example "replica 7721968849635991634 5@50331648,7@83886080".
-    const QList<QByteArray> fields = m_historyFile.text().split(' ');
+    const QList<QByteArray> fields = m_historyFile.readAll().split(' ');
     for (const auto &[role, name] : kRoles) {
         if (fields.value(0) == name)
             m_role = role;
     }
     m_systemId = QString::fromLatin1(fields.value(1));
     m_history = WriteHistory::fromText(QString::fromLatin1(fields.value(2)));
-    if (m_positionBeforeRepairFile.isThere()) {
-        const QList<QByteArray> words = m_positionBeforeRepairFile.text().split(' ');
+    if (m_positionBeforeRepairFile.exists()) {
+        const QList<QByteArray> words = m_positionBeforeRepairFile.readAll().split(' ');
         m_positionBeforeRepair
             = DataCopy{Term{words.value(0).toULongLong()}, words.value(1).toULongLong(), false};
     }
-    if (m_divergencePointFile.isThere())
-        m_divergencePoint = m_divergencePointFile.text().toULongLong();
+    if (m_divergencePointFile.exists())
+        m_divergencePoint = m_divergencePointFile.readAll().toULongLong();
 }
 
 void CopyMemory::setReplacementAsked(bool isAsked)
@@ -56,7 +56,7 @@ void CopyMemory::record(Role role, const QString &system, const WriteHistory &hi
 {
     if (role == Role::Repaired || role == Role::Primary)
         setReplacementAsked(false);
-    if (!m_hadDataMarker.isThere())
+    if (!m_hadDataMarker.exists())
         m_hadDataMarker.write();
     if (role == m_role && system == m_systemId && history == m_history)
         return;
@@ -109,13 +109,13 @@ void CopyMemory::setBroken(bool isBroken)
 {
     if (isBroken)
         m_unusableDataMarker.write();
-    else if (m_unusableDataMarker.isThere())
+    else if (m_unusableDataMarker.exists())
         m_unusableDataMarker.remove();
 }
 
 QStringList CopyMemory::tablespaces() const
 {
-    return QFile::decodeName(m_tablespacePathsFile.text()).split(u'\n', Qt::SkipEmptyParts);
+    return QFile::decodeName(m_tablespacePathsFile.readAll()).split(u'\n', Qt::SkipEmptyParts);
 }
 
 void CopyMemory::setTablespaces(const QStringList &folders)

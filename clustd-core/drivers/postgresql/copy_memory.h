@@ -17,7 +17,7 @@ namespace clustd::drivers {
 /// position must include those commits (D2 of docs/RULES.md). The master's history is therefore
 /// stored here before the replica receives that master's WAL.
 ///
-/// Thread: the driver chain's. Errors: handled as in DriverNote.
+/// Thread: the driver chain's. Errors: handled as in DriverStateFile.
 class CopyMemory
 {
 public:
@@ -64,13 +64,13 @@ public:
     void setDivergence(std::optional<quint64> from);
 
     /// Whether the data must not be used, for example after an interrupted pg_rewind.
-    [[nodiscard]] bool isBroken() const { return m_unusableDataMarker.isThere(); }
+    [[nodiscard]] bool isBroken() const { return m_unusableDataMarker.exists(); }
     void setBroken(bool isBroken);
 
     /// Whether `clustd join --replace-data` has requested that a base backup replace the local
     /// data. The request is cleared when the data have been replaced, or when this machine becomes
     /// the primary.
-    [[nodiscard]] bool isReplacementAsked() const { return m_replacementRequestMarker.isThere(); }
+    [[nodiscard]] bool isReplacementAsked() const { return m_replacementRequestMarker.exists(); }
     void setReplacementAsked(bool isAsked);
 
     /// The last known directories of the local tablespaces.
@@ -78,16 +78,16 @@ public:
     void setTablespaces(const QStringList &folders);
 
     /// Whether this machine has had data, and so may have acknowledged commits.
-    [[nodiscard]] bool hadData() const { return m_hadDataMarker.isThere(); }
+    [[nodiscard]] bool hadData() const { return m_hadDataMarker.exists(); }
 
 private:
-    const DriverNote m_historyFile;
-    const DriverNote m_positionBeforeRepairFile;
-    const DriverNote m_divergencePointFile;
-    const DriverNote m_unusableDataMarker;
-    const DriverNote m_hadDataMarker;
-    const DriverNote m_tablespacePathsFile;
-    const DriverNote m_replacementRequestMarker;
+    const DriverStateFile m_historyFile;
+    const DriverStateFile m_positionBeforeRepairFile;
+    const DriverStateFile m_divergencePointFile;
+    const DriverStateFile m_unusableDataMarker;
+    const DriverStateFile m_hadDataMarker;
+    const DriverStateFile m_tablespacePathsFile;
+    const DriverStateFile m_replacementRequestMarker;
     Role m_role = Role::Unknown;
     QString m_systemId;
     WriteHistory m_history;

@@ -31,7 +31,7 @@ std::optional<quint64> parseDivergence(const QStringList &output)
     static const QRegularExpression form(u"diverged at WAL location ([0-9A-F]+/[0-9A-F]+)"_s);
     for (const QString &line : output) {
         if (const QRegularExpressionMatch match = form.match(line); match.hasMatch())
-            return walPosition(match.captured(1));
+            return parseWalPosition(match.captured(1));
     }
     return std::nullopt;
 }

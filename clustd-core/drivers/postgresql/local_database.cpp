@@ -164,7 +164,7 @@ QStringList LocalDatabase::missingAccessRules(const QStringList &rules) const
     const std::optional<QString> text = readAccessFile();
     if (!text || m_settings.hbaFile.startsWith(m_settings.dataFolder + u'/'))
         return {};
-    return mergeHbaRules(*text, rules).added;
+    return mergeHbaRules(*text, rules).addedRules;
 }
 
 Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
@@ -172,7 +172,7 @@ Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
     const std::optional<QString> before = readAccessFile();
     if (!before || missingAccessRules(rules).isEmpty())
         return {};
-    const QByteArray text = mergeHbaRules(*before, rules).text.toLatin1();
+    const QByteArray text = mergeHbaRules(*before, rules).fileContent.toLatin1();
     const std::optional<Account> account = accessFileAccount();
     const FileRights rights(account);
     const QFileInfo present(QFileInfo(m_settings.hbaFile).canonicalFilePath());

@@ -111,13 +111,13 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
         &m_serverWatch, &ServerWatch::pollStarted, this, &PostgresqlDriver::pollSlotsAndSettings);
     connect(&m_serverWatch, &ServerWatch::restartWanted, this, &PostgresqlDriver::scheduleRestart);
     connect(&m_synchronousStandbys, &SynchronousStandbys::copiesSeen, this,
-        [this](const CopiesSeen &seen) {
-            CopiesReported report{seen.number, {}};
-            for (const QString &machine : seen.whole)
+        [this](const CaughtUpReplicasReport &seen) {
+            CopiesReported report{seen.sequenceNumber, {}};
+            for (const QString &machine : seen.caughtUpMachines)
                 report.whole.push_back(machine.toStdString());
-            for (const QString &machine : seen.rule.members)
+            for (const QString &machine : seen.enforcedCommitRule.members)
                 report.ruleMembers.push_back(machine.toStdString());
-            report.ruleAcks = seen.rule.acks;
+            report.ruleAcks = seen.enforcedCommitRule.requiredAckCount;
             Q_EMIT said(ServiceReport(report));
         });
     connect(&m_synchronousStandbys, &SynchronousStandbys::restored, &m_serverWatch,
@@ -140,7 +140,7 @@ void PostgresqlDriver::take(const DriverOrder &order)
         setTopology(*topology);
     else if (const auto *rule = std::get_if<CommitRule>(&order))
         setCommitRule(*rule);
-    else if (std::holds_alternative<RebuildCopy>(order))
+    else if (std::holds_alternative<RebuildReplica>(order))
         rebuild();
 }
 

@@ -322,7 +322,7 @@ private:
     /// A second session with the master's server, for periodic checks.
     PsqlSession m_masterPollSession;
     /// Stores on disk the TCP port on which a primary was last reached.
-    const DriverNote m_storedMasterPort;
+    const DriverStateFile m_storedMasterPort;
     /// The TCP port for connections to the master's server. It is either the local server's port or
     /// the port on which a primary was last reached.
     quint16 m_masterPort;

@@ -127,7 +127,7 @@ void PostgresqlDriver::pollSlotsAndSettings()
     if (m_step == Step::Primary)
         m_slotWatch.syncFromPrimary(scope().node, m_slowSession);
     const bool isFollowing
-        = m_followedConninfo == masterConninfo() && m_followedMasterTerm == m_topology.token;
+        = m_followedConninfo == masterConninfo() && m_followedMasterTerm == m_topology.fencingToken;
     if (m_step != Step::Replica || !isFollowing || !m_masterPollSession.isIdle())
         return;
     m_slotWatch.syncFromPrimary(m_topology.master, m_masterPollSession);

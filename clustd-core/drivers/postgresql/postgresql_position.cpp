@@ -50,7 +50,8 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionFromQueryRes
     // Report no position if the master was re-elected after this replica last read the master's
     // write history. The unreplayed WAL could then belong to either the old or the new term.
     const bool isHistoryStale = isReplica && replayed < end
-        && m_followedConninfo == masterConninfo() && m_topology.token != m_followedMasterTerm;
+        && m_followedConninfo == masterConninfo()
+        && m_topology.fencingToken != m_followedMasterTerm;
     return isHistoryStale ? std::nullopt
                           : std::optional(Position{history, end, row.isReplayPaused, received > 0});
 }
@@ -61,7 +62,7 @@ void PostgresqlDriver::findWalEnd(const std::function<void(quint64)> &then)
     if (m_onlineToolRunner.isRunning() || !m_controlData)
         return;
     const QString folder = m_dataDirectory.path() + u"/pg_wal"_s;
-    if (const auto file = WalFile::last(folder, m_controlData->segmentSize))
+    if (const auto file = WalFile::last(folder, m_controlData->walSegmentSize))
         findWalEnd(*file, then);
 }
 
@@ -73,8 +74,8 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
             m_dataDirectory.path() + u"/pg_wal/"_s + file.name()}),
         u"pg_waldump"_s, kWalDumpTimeout,
         guardedByCurrentStep([this, file, then](const Result<QStringList> &lines) {
-            const auto end
-                = lines ? file.endOfRecord(lines->value(0), m_controlData->pageSize) : std::nullopt;
+            const auto end = lines ? file.endOfRecord(lines->value(0), m_controlData->walPageSize)
+                                   : std::nullopt;
             if (end)
                 then(*end);
             else if (lines && file.begin >= file.size) // No record begins in this file.
@@ -107,7 +108,7 @@ void PostgresqlDriver::readData(const DataRead &then)
         copy.isWhole = m_step == Step::Primary || !m_diskProbe.hangs();
         copy.isReplicating = m_step == Step::Primary
             || (position->hasReceived && m_followedConninfo == masterConninfo()
-                && m_followedMasterTerm == m_topology.token);
+                && m_followedMasterTerm == m_topology.fencingToken);
         const RunningPosition vote = runningPosition({.current = copy,
             .beforeRepair = m_memory.positionBeforeRepair(),
             .hasDiverged = m_memory.divergence().has_value()});

@@ -22,24 +22,25 @@ public:
             = u"The PostgreSQL cluster to manage: its name in pg_lsclusters, e.g. 15/main, or "
               u"its data directory. The other machines become replicas."_s,
             .valueName = u"CLUSTER"_s,
-            .serviceKind = u"PostgreSQL cluster"_s,
+            .serviceKindLabel = u"PostgreSQL cluster"_s,
             .driverName = u"db"_s,
             .startOrder = InitOption::StartOrder::First,
             .takeoverEffect = u"restarts once, for about 2 s"_s};
     }
 
-    [[nodiscard]] bool recognizesValue(const QString &word) const override
+    [[nodiscard]] bool isValidInitOptionValue(const QString &word) const override
     {
         return !word.startsWith(u'/') || QFileInfo::exists(word + u"/PG_VERSION"_s);
     }
 
-    [[nodiscard]] QString entryKeys(const QString &value) const override
+    [[nodiscard]] QString driverConfigYaml(const QString &value) const override
     {
         return u"    %1: %2\n"_s.arg(
             value.startsWith(u'/') ? u"data_dir"_s : u"cluster"_s, yamlQuoted(value));
     }
 
-    [[nodiscard]] bool runsService(const DriverConfig &driver, const QString &value) const override
+    [[nodiscard]] bool runsServiceNamedByOption(
+        const DriverConfig &driver, const QString &value) const override
     {
         return LocalDatabase(driver).name() == QDir::cleanPath(value);
     }
@@ -50,18 +51,18 @@ public:
         return std::make_unique<LocalDatabase>(driver, scope);
     }
 
-    [[nodiscard]] std::optional<DropIn> dropIn() const override
+    [[nodiscard]] std::optional<SystemdDropIn> systemdDropIn() const override
     {
-        return DropIn{QString::fromLatin1(kDropInSource), kDropInText,
+        return SystemdDropIn{QString::fromLatin1(kDropInSource), kDropInText,
             {u"cap_dac_override"_s, u"cap_chown"_s}};
     }
 
-    void finishTakeover(const DriverConfig &driver) const override
+    void cleanUpAfterTakingControl(const DriverConfig &driver) const override
     {
         LocalDatabase(driver).resetSystemUnit();
     }
 
-    [[nodiscard]] Result<QString> handBack(
+    [[nodiscard]] Result<QString> handBackToSystem(
         const DriverConfig &driver, const HandBackContext & /*context*/) const override
     {
         if (const Result<void> done = LocalDatabase(driver).handBack(); !done)

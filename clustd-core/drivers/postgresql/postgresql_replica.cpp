@@ -34,7 +34,7 @@ constexpr Duration kArchiveRecoveryTimeout = 1min;
 void PostgresqlDriver::setTopology(const Topology &topology)
 {
     const bool hasMasterChanged = m_topology.master != topology.master
-        || m_topology.host != topology.host || m_topology.token != topology.token
+        || m_topology.host != topology.host || m_topology.fencingToken != topology.fencingToken
         || m_topology.password != topology.password;
     m_topology = topology;
     m_replicaWatch.setTopology(topology);
@@ -92,14 +92,14 @@ void PostgresqlDriver::configureMasterSessions()
 /// local cluster gets the next free port, while the upgraded primary keeps its old one.
 void PostgresqlDriver::switchToAlternateMasterPort()
 {
-    const quint16 recorded = m_storedMasterPort.text().toUShort();
+    const quint16 recorded = m_storedMasterPort.readAll().toUShort();
     m_masterPort = m_masterPort == settings().port && recorded != 0 ? recorded : settings().port;
     configureMasterSessions();
 }
 
 void PostgresqlDriver::recordMasterPort(quint16 port)
 {
-    if (m_storedMasterPort.text().toUShort() != port)
+    if (m_storedMasterPort.readAll().toUShort() != port)
         m_storedMasterPort.write(QByteArray::number(port));
 }
 
@@ -142,7 +142,7 @@ void PostgresqlDriver::pollMaster()
         return;
     }
     const bool isFollowing = m_step == Step::Replica && m_followedConninfo == masterConninfo()
-        && m_followedMasterTerm == m_topology.token && !m_isRebuildRequested;
+        && m_followedMasterTerm == m_topology.fencingToken && !m_isRebuildRequested;
     if (isFollowing && m_replicaWatch.timeWithoutProgress() < kStreamSilenceMax) {
         scheduleMasterPoll(kMasterPollInterval);
         return;
@@ -169,7 +169,7 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
     const WriteHistory masterHistory = master.history;
     // Retry shortly if the master is promoted but has not yet added its own term to the write
     // history.
-    if (masterHistory.last() != m_topology.token) {
+    if (masterHistory.last() != m_topology.fencingToken) {
         scheduleMasterPoll(kQuickRetryDelay);
         return;
     }
@@ -183,7 +183,7 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
         .isUsable = isUsable(),
         .isOtherDatabase = m_controlData && m_controlData->systemIdentifier != m_masterSystemId,
         .contents = m_surveyedPosition ? surveyed : Contents::Managed,
-        .isMasterChosenByOperator = m_topology.isChosen,
+        .isMasterChosenByOperator = m_topology.isMasterDataChosenByOperator,
         .isShutDownAwaitingMaster = m_step == Step::Resting};
     using ExistingData = CopyFetch::ExistingData;
     const QString otherDatabase = u"it holds another database than the master"_s;
@@ -307,7 +307,8 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
                   m_slotName, sqlLiteral(replicationConninfo(scope().node)))
             + rule,
         config().timeouts.check,
-        guardedByCurrentStep([this, names, address = masterConninfo(), token = m_topology.token](
+        guardedByCurrentStep([this, names, address = masterConninfo(),
+                                 token = m_topology.fencingToken](
                                  const Result<QStringList> &result) {
             if (!result) {
                 scheduleMasterPoll(kQuickRetryDelay);
@@ -351,8 +352,8 @@ void PostgresqlDriver::diagnoseStalledStream()
                     return;
                 }
                 const WalFile next{0,
-                    own->end / m_controlData->segmentSize * m_controlData->segmentSize,
-                    m_controlData->segmentSize};
+                    own->end / m_controlData->walSegmentSize * m_controlData->walSegmentSize,
+                    m_controlData->walSegmentSize};
                 const Query<bool> query = queries::hasWalFile(next.name().right(16));
                 m_masterSession.ask(
                     query, 5s, guardedByCurrentStep([this](const Result<bool> &hasWal) {

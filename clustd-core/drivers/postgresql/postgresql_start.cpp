@@ -199,8 +199,8 @@ void PostgresqlDriver::detectManualPromotion()
         << u"%1: this copy was a primary without clustd's order -> take back what only it has"_s
                .arg(config().name);
     m_memory.recordPositionBeforeRepair(
-        {history.upTo(divergence > 0 ? divergence : m_controlData->checkpoint).last(),
-            divergence > 0 ? divergence : m_controlData->checkpoint, false});
+        {history.upTo(divergence > 0 ? divergence : m_controlData->checkpointLsn).last(),
+            divergence > 0 ? divergence : m_controlData->checkpointLsn, false});
     m_memory.setDivergence(divergence);
 }
 
@@ -255,7 +255,8 @@ Result<void> PostgresqlDriver::writeStartFiles(StartAs as)
     // its own WAL.
     m_needsMasterWal = isReplica
         && (m_memory.role() == CopyMemory::Role::Repaired
-            || !WalFile::last(m_dataDirectory.path() + u"/pg_wal"_s, m_controlData->segmentSize));
+            || !WalFile::last(
+                m_dataDirectory.path() + u"/pg_wal"_s, m_controlData->walSegmentSize));
     const QString from
         = m_needsMasterWal && !m_topology.master.isEmpty() && m_topology.master != scope().node
         ? replicationConninfo(u"clustd-mending"_s)
@@ -415,7 +416,7 @@ void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)
                 then(false);
                 return;
             }
-            m_localSession.ask(queries::hasSettingBelow(control->replicaMinimums),
+            m_localSession.ask(queries::hasSettingBelow(control->replicaSettingMinimums),
                 config().timeouts.check, guardedByCurrentStep([then](const Result<bool> &isBelow) {
                     then(isBelow && *isBelow);
                 }));

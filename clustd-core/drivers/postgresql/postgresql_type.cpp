@@ -229,7 +229,7 @@ public:
                 u"under systemd, add postgresql.conf to the unit (/usr/share/doc/clustd/SYSTEMD.md)"_s)};
         }
         QList<Finding> found{finding(Health::Ok, u"PostgreSQL is installed in "_s + own.programs)};
-        const QStringList backups = backupDirectories(archiveCommandOf(own),
+        const QStringList backups = walArchiveDirectories(archiveCommandOf(own),
             own.owner ? QFile::decodeName(own.owner->home) : QDir::homePath());
         for (const QString &path : backups) {
             // An archive directory that is read-only is only a warning, because a primary that

@@ -110,7 +110,7 @@ void PrimarySettings::syncFromPrimary(const QString &master, PsqlSession &primar
 void PrimarySettings::applyAutoConfChanges(const QString &master, const QByteArray &file)
 {
     const QByteArray head = master.toUtf8() + '\n';
-    const QByteArray seen = m_lastSeenAutoConfFile.text();
+    const QByteArray seen = m_lastSeenAutoConfFile.readAll();
     if (seen == head + file)
         return;
     const DataFolder::Own changes = seen.startsWith(head)

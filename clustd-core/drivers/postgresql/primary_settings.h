@@ -57,7 +57,7 @@ private:
     const QString m_driverName;
     /// A state file with the master's name on the first line, followed by the master's
     /// postgresql.auto.conf as it was last read.
-    const DriverNote m_lastSeenAutoConfFile;
+    const DriverStateFile m_lastSeenAutoConfFile;
     QStringList m_loadedAccessRules; ///< The rules in the local pg_hba.conf at the last reload.
     QString m_reportedDifferences;
 };

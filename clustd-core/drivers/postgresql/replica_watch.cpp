@@ -24,7 +24,7 @@ ReplicaWatch::ReplicaWatch(
     , m_maxLagExceededMarker(scope, driver, u"late"_s)
     , m_localMachine(scope.node)
     , m_maxLag(qint64(maxLag))
-    , m_isMaxLagExceeded(m_maxLagExceededMarker.isThere())
+    , m_isMaxLagExceeded(m_maxLagExceededMarker.exists())
 {
 }
 
@@ -32,7 +32,7 @@ void ReplicaWatch::recordProgress(const Progress &progress)
 {
     const qint64 reached = std::max(progress.received, progress.replayed);
     const bool isAdvancing = std::exchange(m_walEnd, reached) != reached;
-    const bool isUpToDate = progress.isReceiving && reached >= m_topology.written;
+    const bool isUpToDate = progress.isReceiving && reached >= m_topology.masterWritePosition;
     recordStreaming(!progress.isReplica || isUpToDate || isAdvancing);
     updateReplayAlarm(progress);
     updateLag(progress);
@@ -42,8 +42,8 @@ void ReplicaWatch::updateLag(const Progress &progress)
 {
     // Use the highest known position as the end of the master's WAL. Ignore the position from the
     // WAL receiver unless it is streaming, because a stalled receiver's value is out of date.
-    const qint64 end
-        = std::max({progress.isReceiving ? progress.masterEnd : 0, m_topology.written, m_walEnd});
+    const qint64 end = std::max(
+        {progress.isReceiving ? progress.masterEnd : 0, m_topology.masterWritePosition, m_walEnd});
     const auto wholeMiB = [](qint64 bytes) { return bytes / kMiB * kMiB; };
     const auto lag
         = progress.isReplica ? std::optional(wholeMiB(end - progress.replayed)) : std::nullopt;

@@ -67,7 +67,7 @@ private:
     void updateLag(const Progress &progress);
     void updateReplayAlarm(const Progress &progress);
 
-    const DriverNote m_maxLagExceededMarker;
+    const DriverStateFile m_maxLagExceededMarker;
     const QString m_localMachine;
     const qint64 m_maxLag;
     Topology m_topology;

@@ -67,7 +67,8 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
              "recovery_target_time", "recovery_target_xid"})
         set(QString::fromLatin1(name), {});
     if (as == StartAs::Replica) {
-        for (auto it = control.replicaMinimums.begin(); it != control.replicaMinimums.end(); ++it) {
+        for (auto it = control.replicaSettingMinimums.begin();
+             it != control.replicaSettingMinimums.end(); ++it) {
             if (effectiveValue(config, it.key()) < it.value())
                 set(it.key(), QString::number(it.value()));
         }
@@ -78,7 +79,8 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
 QStringList settingsBelowPrimary(const ServerConfig &config, const ControlData &control)
 {
     QStringList names;
-    for (auto it = control.replicaMinimums.begin(); it != control.replicaMinimums.end(); ++it) {
+    for (auto it = control.replicaSettingMinimums.begin();
+         it != control.replicaSettingMinimums.end(); ++it) {
         if (const int own = effectiveValue(config, it.key()); own < it.value())
             names
                 += u"%1 is %2 here and %3 on the primary"_s.arg(it.key()).arg(own).arg(it.value());

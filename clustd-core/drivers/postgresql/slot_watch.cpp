@@ -49,7 +49,7 @@ SlotWatch::SlotWatch(
 {
     // The state file holds the master's name and then its slot names: "cm-1 barman debezium".
     const QStringList words
-        = QString::fromUtf8(m_knownSlotsFile.text()).split(u' ', Qt::SkipEmptyParts);
+        = QString::fromUtf8(m_knownSlotsFile.readAll()).split(u' ', Qt::SkipEmptyParts);
     m_master = words.value(0);
     for (const QString &name : words.mid(1))
         m_knownSlots += name;

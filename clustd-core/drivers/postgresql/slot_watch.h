@@ -48,7 +48,7 @@ private:
 
     PsqlSession &m_localSession;
     /// The state file that keeps the master's name and its replication slot names across restarts.
-    const DriverNote m_knownSlotsFile;
+    const DriverStateFile m_knownSlotsFile;
     const QString m_localMachine;
     QString m_master;
     /// The names of other programs' replication slots on the master, as of the last poll.

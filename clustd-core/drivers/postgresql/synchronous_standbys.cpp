@@ -42,8 +42,9 @@ QString SynchronousStandbys::standbyNamesFor(const CommitRule &rule)
     QStringList names;
     for (const QString &machine : rule.members)
         names += truncatedServerName(machine);
-    return rule.isSynchronous() ? u"ANY %1 (\"%2\")"_s.arg(rule.acks).arg(names.join(u"\", \""_s))
-                                : QString();
+    return rule.isSynchronous()
+        ? u"ANY %1 (\"%2\")"_s.arg(rule.requiredAckCount).arg(names.join(u"\", \""_s))
+        : QString();
 }
 
 bool SynchronousStandbys::isSetByClustd(const QString &value)
@@ -81,7 +82,7 @@ void SynchronousStandbys::begin()
 {
     m_wasBeginCalled = true;
     m_doCommitsWaitForReplicas = true;
-    m_lastReport = {m_lastReport.number + 1, {}};
+    m_lastReport = {m_lastReport.sequenceNumber + 1, {}};
     Q_EMIT copiesSeen(m_lastReport);
     resume();
 }
@@ -203,7 +204,7 @@ void SynchronousStandbys::handleReplicaStates(const queries::Standbys &standbys)
     if (m_areStandbyNamesLoaded && !m_rule.isSynchronous()) { // Synchronous replication has ended.
         m_pollTimer.stop();
         updateDelayAlarm(true);
-        m_lastReport = {m_lastReport.number + 1, {}};
+        m_lastReport = {m_lastReport.sequenceNumber + 1, {}};
         Q_EMIT copiesSeen(m_lastReport);
         return;
     }
@@ -215,15 +216,17 @@ void SynchronousStandbys::handleReplicaStates(const queries::Standbys &standbys)
         = summarizeReplicas(standbys, m_rule.members, m_synchronousSinceWalPosition);
     updateDelayAlarm(replicas.isAnyNearlyCaughtUp);
     const CommitRule obeyed = m_synchronousSinceWalPosition ? m_rule : CommitRule();
-    if (replicas.complete != m_lastReport.whole || obeyed != m_lastReport.rule) {
-        m_lastReport = {m_lastReport.number + 1, replicas.complete, obeyed};
+    if (replicas.caughtUpMachines != m_lastReport.caughtUpMachines
+        || obeyed != m_lastReport.enforcedCommitRule) {
+        m_lastReport = {m_lastReport.sequenceNumber + 1, replicas.caughtUpMachines, obeyed};
         Q_EMIT copiesSeen(m_lastReport);
     }
-    const CommitWaitStep step = commitWaitStep({.doCommitsWait = m_doCommitsWaitForReplicas,
-        .isAnyReplicaNearlyCaughtUp = replicas.isAnyNearlyCaughtUp,
-        .latestReportNumber = m_lastReport.number,
-        .reportNumberAllowingUnreplicatedCommits = m_reportNumberAllowingUnreplicatedCommits});
-    if (step == CommitWaitStep::Keep)
+    const CommitWaitStep step
+        = nextCommitWaitStep({.areCommitsSynchronous = m_doCommitsWaitForReplicas,
+            .isAnyReplicaNearlyCaughtUp = replicas.isAnyNearlyCaughtUp,
+            .latestReplicaReportSequence = m_lastReport.sequenceNumber,
+            .commitAloneReportSequence = m_reportNumberAllowingUnreplicatedCommits});
+    if (step == CommitWaitStep::NoChange)
         return;
     const bool isBack = step == CommitWaitStep::WaitForReplicas;
     qCInfo(lcDrivers).noquote() << m_driverName

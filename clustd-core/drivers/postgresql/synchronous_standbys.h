@@ -35,7 +35,7 @@ public:
 
     void setTopology(const Topology &topology)
     {
-        m_reportNumberAllowingUnreplicatedCommits = topology.aloneSince;
+        m_reportNumberAllowingUnreplicatedCommits = topology.commitAloneReportSequence;
     }
     /// Sets which replicas a commit waits for, and how many. A running primary applies the change
     /// without a restart.
@@ -49,7 +49,7 @@ public:
     void end();
 
 Q_SIGNALS:
-    void copiesSeen(const clustd::drivers::CopiesSeen &seen);
+    void copiesSeen(const clustd::drivers::CaughtUpReplicasReport &seen);
     /// Emitted with true when no replica has been nearly up to date for several seconds, so that
     /// commits are blocked. Emitted with false when commits can proceed again.
     void delayed(bool isDelayed);
@@ -74,7 +74,8 @@ private:
     const QString m_driverName;
     CommitRule m_rule;
     /// The election's approval to commit alone (D4), or 0 if there is none. The value is the number
-    /// of the copiesSeen() report on which the approval is based. Copied from Topology::aloneSince.
+    /// of the copiesSeen() report on which the approval is based. Copied from
+    /// Topology::commitAloneReportSequence.
     quint64 m_reportNumberAllowingUnreplicatedCommits = 0;
     bool m_isPrimary = false; ///< True from begin() or resume() until end().
     /// True if commits wait for replicas; false while the primary commits alone (D4).
@@ -90,7 +91,7 @@ private:
     std::optional<quint64> m_synchronousSinceWalPosition;
     /// The last report that told the election which replicas have all acknowledged commits. Report
     /// numbers start at the current time, so that a new object does not reuse earlier numbers.
-    CopiesSeen m_lastReport{
+    CaughtUpReplicasReport m_lastReport{
         quint64(clusterNow().time_since_epoch() / std::chrono::milliseconds(1)), {}};
     bool m_wasBeginCalled = false;
     /// The last time at which commits were not blocked by missing replicas. The delay before the

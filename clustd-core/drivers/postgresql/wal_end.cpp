@@ -89,7 +89,7 @@ std::optional<quint64> WalFile::endOfRecord(const QString &line, quint64 page) c
     static const QRegularExpression form(
         u"len \\(rec/tot\\):\\s*\\d+/\\s*(\\d+),.* lsn: ([0-9A-F]+/[0-9A-F]+),.* desc: (\\w+)"_s);
     const QRegularExpressionMatch match = form.match(line);
-    const std::optional<quint64> from = walPosition(match.captured(2));
+    const std::optional<quint64> from = parseWalPosition(match.captured(2));
     if (!match.hasMatch() || !from)
         return std::nullopt;
     if (match.captured(3) == u"SWITCH") // After a SWITCH record, the rest of the file is unused.
@@ -115,7 +115,7 @@ quint64 beginOfNewestTimeline(const QString &folder)
     quint64 begin = 0;
     while (!file.atEnd()) { // Each line has the form "1\t0/1500790\tno recovery target specified".
         const QString line = QString::fromUtf8(file.readLine());
-        begin = walPosition(line.section(u'\t', 1, 1).trimmed()).value_or(begin);
+        begin = parseWalPosition(line.section(u'\t', 1, 1).trimmed()).value_or(begin);
     }
     return begin;
 }

@@ -36,7 +36,7 @@ void SystemdDriver::look()
     // Query the state of the units. The reply is discarded if the driver's own state changes first,
     // for example because a stop begins.
     askUnits(m_bus, m_units.units, true, kAnswerWithin,
-        [this, step = m_inStep.life()](const std::optional<QList<UnitState>> &units) {
+        [this, step = m_inStep.lifetimeToken()](const std::optional<QList<UnitState>> &units) {
             m_isLooking = false;
             const bool isOld = step.expired();
             if (units && !isOld)

@@ -20,19 +20,19 @@ public:
 
     [[nodiscard]] bool mayRunWebServer() const override { return true; }
 
-    [[nodiscard]] Result<QString> handBack(
+    [[nodiscard]] Result<QString> handBackToSystem(
         const DriverConfig &driver, const HandBackContext &context) const override
     {
         const auto &own = driver.own.as<SystemdSettings>();
         if (own.isOfUser)
-            return TypeProvisioning::handBack(driver, context);
+            return TypeProvisioning::handBackToSystem(driver, context);
         Result<QString> done = systemctl({u"enable"_s, u"--now"_s, own.unit});
         if (done)
             done = systemctl({u"is-active"_s, own.unit});
         return done ? u"keeps running, and is enabled"_s : done;
     }
 
-    [[nodiscard]] bool restartAfterLeaving(const DriverConfig &driver) const override
+    [[nodiscard]] bool restartAfterLeavingCluster(const DriverConfig &driver) const override
     {
         const auto &own = driver.own.as<SystemdSettings>();
         return !own.isOfUser && systemctl({u"is-enabled"_s, own.unit})

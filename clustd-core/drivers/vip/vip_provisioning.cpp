@@ -72,8 +72,8 @@ public:
 
     /// Reports a fault if a virtual IP is also the address at which the other machines reach this
     /// one. The configuration parser misses that case if the machine is listed by host name.
-    [[nodiscard]] QList<Finding> checkOwnAddress(const DriverConfig &driver, const QString &host,
-        const std::function<QString()> &resolve) const override
+    [[nodiscard]] QList<Finding> checkClusterAddressConflict(const DriverConfig &driver,
+        const QString &host, const std::function<QString()> &resolve) const override
     {
         const auto &own = driver.own.as<VipSettings>();
         const QString address = driver.needsLease() && own.mayBeOnlyAddress ? resolve() : QString();
@@ -109,22 +109,22 @@ public:
             remedies.join(u"; "_s)}};
     }
 
-    [[nodiscard]] std::optional<DropIn> dropIn() const override
+    [[nodiscard]] std::optional<SystemdDropIn> systemdDropIn() const override
     {
-        return DropIn{QString::fromLatin1(kDropInSource), kDropInText,
+        return SystemdDropIn{QString::fromLatin1(kDropInSource), kDropInText,
             {u"cap_net_admin"_s, u"cap_net_raw"_s}};
     }
 
-    [[nodiscard]] Result<QString> handBack(
+    [[nodiscard]] Result<QString> handBackToSystem(
         const DriverConfig &driver, const HandBackContext &context) const override
     {
         for (const InterfaceAddress &vip : driver.own.as<VipSettings>().addresses) {
-            if (context.doesKeepalivedMoveAddresses)
+            if (context.doesKeepalivedManageVirtualIps)
                 removeIfDuplicate(vip);
             else if (const Result<void> added = addIfMissing(vip); !added)
                 return fail(added.error());
         }
-        return context.doesKeepalivedMoveAddresses
+        return context.doesKeepalivedManageVirtualIps
             ? u"is managed by keepalived again; on the BACKUP nodes, run 'systemctl enable "
               u"--now keepalived'"_s
             : u"stays until the next boot: add it to this machine's network configuration"_s;

@@ -32,16 +32,16 @@ QString text(RoleStep step)
 }
 
 /// What the service really does. False: the command fails, and changes nothing.
-bool carryOut(RoleStep step, Level &level)
+bool carryOut(RoleStep step, PromotionState &level)
 {
     if (step == RoleStep::Start)
-        level = std::max(level, Level::Started);
+        level = std::max(level, PromotionState::Started);
     else if (step == RoleStep::Stop)
-        level = Level::Stopped;
-    else if (level == Level::Stopped) // There is nothing to promote or demote.
+        level = PromotionState::Stopped;
+    else if (level == PromotionState::Stopped) // There is nothing to promote or demote.
         return false;
     else
-        level = step == RoleStep::Promote ? Level::Promoted : Level::Started;
+        level = step == RoleStep::Promote ? PromotionState::Promoted : PromotionState::Started;
     return true;
 }
 
@@ -56,10 +56,11 @@ private Q_SLOTS:
         QTest::addColumn<int>("least");
         QTest::addColumn<int>("most");
         QTest::addColumn<QString>("steps"); // For each of kGoals
-        const auto row = [](const char *name, Level least, Level most, const char *steps) {
-            QTest::newRow(name) << int(least) << int(most) << QString::fromLatin1(steps);
-        };
-        using enum Level;
+        const auto row
+            = [](const char *name, PromotionState least, PromotionState most, const char *steps) {
+                  QTest::newRow(name) << int(least) << int(most) << QString::fromLatin1(steps);
+              };
+        using enum PromotionState;
         // clang-format off
         //                                                     master  | replica | role ends | stop  | by force | fence
         row("stopped",              Stopped,  Stopped,  "start   | start  | -      | stop   | -      | stop");
@@ -78,8 +79,8 @@ private Q_SLOTS:
         QFETCH(QString, steps);
         QStringList found;
         for (const Goal &goal : kGoals)
-            found += text(nextStep(
-                {goal.goal, goal.isForced, true, false, false}, {Level(least), Level(most)}));
+            found += text(nextRoleStep({goal.goal, goal.isForced, true, false, false},
+                {PromotionState(least), PromotionState(most)}));
         QCOMPARE(found.join(u" | "_s), steps.simplified());
     }
 
@@ -87,8 +88,8 @@ private Q_SLOTS:
     {
         QStringList found;
         for (const Goal &goal : kGoals)
-            found += text(nextStep(
-                {goal.goal, goal.isForced, false, true, false}, {Level::Started, Level::Promoted}));
+            found += text(nextRoleStep({goal.goal, goal.isForced, false, true, false},
+                {PromotionState::Started, PromotionState::Promoted}));
         QCOMPARE(found.join(u" | "_s), u"promote | give up | give up | stop | stop | stop"_s);
     }
 
@@ -101,8 +102,8 @@ private Q_SLOTS:
                 for (int real = least; real <= most; ++real) {
                     for (const Goal &goal : kGoals) {
                         for (const bool canQueryLevel : {true, false}) {
-                            transition(
-                                goal, {Level(least), Level(most)}, Level(real), canQueryLevel);
+                            transition(goal, {PromotionState(least), PromotionState(most)},
+                                PromotionState(real), canQueryLevel);
                             ++ways;
                         }
                     }
@@ -113,34 +114,35 @@ private Q_SLOTS:
     }
 
 private:
-    static void transition(const Goal &goal, Levels known, Level real, bool canQueryLevel)
+    static void transition(
+        const Goal &goal, PromotionStateRange known, PromotionState real, bool canQueryLevel)
     {
         RoleTransition transition{goal.goal, goal.isForced, canQueryLevel, false, false};
         const bool isUp = goal.goal == RoleGoal::Promoted || goal.goal == RoleGoal::Started;
         for (int count = 0; count < 5; ++count) {
-            const RoleStep step = nextStep(transition, known);
+            const RoleStep step = nextRoleStep(transition, known);
             if (step == RoleStep::GiveUp) { // Only where nothing could be asked.
-                QVERIFY(!canQueryLevel && real == Level::Stopped);
+                QVERIFY(!canQueryLevel && real == PromotionState::Stopped);
                 return;
             }
             if (step == RoleStep::Done) {
-                QVERIFY(goal.goal != RoleGoal::Promoted || real == Level::Promoted);
-                QVERIFY(goal.goal != RoleGoal::Started || real == Level::Started);
-                QVERIFY(goal.goal != RoleGoal::Demoted || real != Level::Promoted);
-                QVERIFY(goal.goal != RoleGoal::Stopped || real == Level::Stopped);
+                QVERIFY(goal.goal != RoleGoal::Promoted || real == PromotionState::Promoted);
+                QVERIFY(goal.goal != RoleGoal::Started || real == PromotionState::Started);
+                QVERIFY(goal.goal != RoleGoal::Demoted || real != PromotionState::Promoted);
+                QVERIFY(goal.goal != RoleGoal::Stopped || real == PromotionState::Stopped);
                 return;
             }
             QVERIFY(isUp || (step != RoleStep::Start && step != RoleStep::Promote));
-            if (step == RoleStep::QueryLevel) {
+            if (step == RoleStep::QueryState) {
                 known = {real, real};
-                transition.canQueryLevel = false;
+                transition.canQueryState = false;
                 continue;
             }
             const bool isOk = carryOut(step, real);
-            known = isOk ? possibleLevelsAfterStep(step, known)
-                         : possibleLevelsDuringStep(step, known);
-            QVERIFY(known.least <= real && real <= known.most);
-            transition.hasStopped = transition.hasStopped || step == RoleStep::Stop;
+            known = isOk ? possibleStatesAfterStep(step, known)
+                         : possibleStatesDuringStep(step, known);
+            QVERIFY(known.lowest <= real && real <= known.highest);
+            transition.hasStopSucceeded = transition.hasStopSucceeded || step == RoleStep::Stop;
             transition.hasDemoteFailed = !isOk;
         }
         QFAIL("it has no end");

@@ -45,12 +45,12 @@ private Q_SLOTS:
         QFETCH(QString, merged);
         const drivers::MergedHbaRules once
             = drivers::mergeHbaRules(own, drivers::portableHbaRules(theirs));
-        QCOMPARE(drivers::portableHbaRules(once.text), drivers::portableHbaRules(merged));
-        QVERIFY(once.text.endsWith(u'\n'));
+        QCOMPARE(drivers::portableHbaRules(once.fileContent), drivers::portableHbaRules(merged));
+        QVERIFY(once.fileContent.endsWith(u'\n'));
         const drivers::MergedHbaRules twice
-            = drivers::mergeHbaRules(once.text, drivers::portableHbaRules(theirs));
-        QCOMPARE(twice.text, once.text);
-        QCOMPARE(twice.added, QStringList());
+            = drivers::mergeHbaRules(once.fileContent, drivers::portableHbaRules(theirs));
+        QCOMPARE(twice.fileContent, once.fileContent);
+        QCOMPARE(twice.addedRules, QStringList());
     }
 
     void notesTravelBesideAdmissions()

@@ -65,7 +65,7 @@ public:
     {
         return std::make_unique<LedgerData>(calls);
     }
-    [[nodiscard]] Result<QString> handBack(
+    [[nodiscard]] Result<QString> handBackToSystem(
         const drivers::DriverConfig &driver, const drivers::HandBackContext &) const override
     {
         calls += u"hand back "_s + driver.name;

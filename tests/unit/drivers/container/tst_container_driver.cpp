@@ -164,7 +164,7 @@ private Q_SLOTS:
         const QList<Finding> found = loaded.config->drivers.front().type->examine(
             loaded.config->drivers.front(), config::scopeOf(*loaded.config));
         QCOMPARE(found.size(), 1);
-        QVERIFY(found.front().output.contains(u"$2a$x"_s));
+        QVERIFY(found.front().programOutput.contains(u"$2a$x"_s));
         const QString lacks
             = lackingFor(loaded.config->drivers, config::scopeOf(*loaded.config)).what;
         QVERIFY2(lacks.startsWith(u"web: Compose refuses"_s), qPrintable(lacks));

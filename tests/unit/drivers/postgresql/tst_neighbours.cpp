@@ -40,7 +40,7 @@ private Q_SLOTS:
         QVERIFY(!watch.isLate());
         Topology topology;
         topology.master = u"cm-1"_s;
-        topology.written = 60 * kMegabyte;
+        topology.masterWritePosition = 60 * kMegabyte;
         watch.setTopology(topology);
         watch.recordProgress(frozen);
         QVERIFY(watch.isLate());
@@ -92,8 +92,8 @@ private Q_SLOTS:
 
     void aPoolerSettingThatIsNoNumberIsNotZero()
     {
-        QCOMPARE(PoolerConfig({u"tcp_keepidle|0|0|yes"_s}, {}).advice().size(), 1);
-        QVERIFY(PoolerConfig({u"tcp_keepidle"_s}, {}).advice().isEmpty());
+        QCOMPARE(PoolerConfig({u"tcp_keepidle|0|0|yes"_s}, {}).recommendedChanges().size(), 1);
+        QVERIFY(PoolerConfig({u"tcp_keepidle"_s}, {}).recommendedChanges().isEmpty());
     }
 
     void foldersOfBackupProgramsAreFoundInTheirFiles()
@@ -101,13 +101,13 @@ private Q_SLOTS:
         write(u"etc/pgbackrest.conf"_s,
             "[global]\nrepo1-type=s3\nrepo1-path=/bucket\nrepo2-path = /srv/backups\n"
             "repo3-host=far\nrepo3-path=/far\n#spool-path=/no\n");
-        QCOMPARE(backupDirectories(
+        QCOMPARE(walArchiveDirectories(
                      u"pgbackrest --log-path=/srv/log archive-push %p"_s, {}, m_root.path()),
             QStringList({u"/srv/log"_s, u"/var/spool/pgbackrest"_s, u"/srv/backups"_s}));
         write(u"home/.walg.json"_s, "{\"WALG_FILE_PREFIX\": \"/srv/wal\"}");
-        QCOMPARE(backupDirectories(u"wal-g wal-push %p"_s, u"/home"_s, m_root.path()),
+        QCOMPARE(walArchiveDirectories(u"wal-g wal-push %p"_s, u"/home"_s, m_root.path()),
             QStringList{u"/srv/wal"_s});
-        QVERIFY(backupDirectories(u"true"_s, u"/home"_s, m_root.path()).isEmpty());
+        QVERIFY(walArchiveDirectories(u"true"_s, u"/home"_s, m_root.path()).isEmpty());
     }
 
     void onlyAUnixSocketReachesOneOfSeveralPoolers()
@@ -116,9 +116,9 @@ private Q_SLOTS:
             u"tcp_keepidle|1|0|yes"_s, u"tcp_user_timeout|1000|0|yes"_s};
         const PoolerConfig shared(lines, u"port=6432 host=10.0.0.5"_s);
         QVERIFY(shared.sharesPortWithOtherProcesses() && !shared.hasDefaultLoginRetry());
-        QCOMPARE(shared.advice().size(), 1);
+        QCOMPARE(shared.recommendedChanges().size(), 1);
         const PoolerConfig own(lines, u"host=/run/pgbouncer/2 port=6432"_s);
-        QVERIFY(!own.sharesPortWithOtherProcesses() && own.advice().isEmpty());
+        QVERIFY(!own.sharesPortWithOtherProcesses() && own.recommendedChanges().isEmpty());
     }
 
     void aLongNameIsCutAsTheServerCutsIt()

@@ -190,8 +190,8 @@ private Q_SLOTS:
         QString found;
         for (const bool doCommitsWait : {true, false}) {
             for (const bool isNear : {false, true}) {
-                const CommitWaitStep step
-                    = commitWaitStep({doCommitsWait, isNear, quint64(latest), quint64(permitted)});
+                const CommitWaitStep step = nextCommitWaitStep(
+                    {doCommitsWait, isNear, quint64(latest), quint64(permitted)});
                 found += QLatin1Char("-AW"[int(step)]);
             }
             found += u' ';
@@ -206,8 +206,9 @@ private Q_SLOTS:
         const queries::Standbys standbys{
             500, {}, {{400, u"b"_s}, {399, u"c"_s}, {500, u"other"_s}, {500, longName.left(63)}}};
         const QStringList complete{longName, u"b"_s};
-        QCOMPARE(summarizeReplicas(standbys, members, 400).complete, complete);
-        QCOMPARE(summarizeReplicas(standbys, members, std::nullopt).complete, QStringList());
+        QCOMPARE(summarizeReplicas(standbys, members, 400).caughtUpMachines, complete);
+        QCOMPARE(
+            summarizeReplicas(standbys, members, std::nullopt).caughtUpMachines, QStringList());
     }
 
     void onlyMembersWithLittleLagAreNear()

@@ -46,7 +46,7 @@ class TestServerFiles : public QObject
     static ControlData control(int connections)
     {
         ControlData data;
-        data.replicaMinimums[u"max_connections"_s] = connections;
+        data.replicaSettingMinimums[u"max_connections"_s] = connections;
         return data;
     }
 
@@ -104,8 +104,8 @@ private Q_SLOTS:
         const auto data = ControlData::fromLines(lines);
         QVERIFY(data);
         QCOMPARE(data->systemIdentifier, u"7721968849635991634"_s);
-        QCOMPARE(data->checkpoint, 0x101500830ULL);
-        QCOMPARE(data->replicaMinimums.value(u"max_connections"_s), 200);
+        QCOMPARE(data->checkpointLsn, 0x101500830ULL);
+        QCOMPARE(data->replicaSettingMinimums.value(u"max_connections"_s), 200);
         QVERIFY(!data->lastRanAsPrimary());
         QVERIFY(!ControlData::fromLines({u"pg_controldata: could not open file"_s}));
     }
