@@ -15,7 +15,7 @@ QString concatenateFiles(const QStringList &paths)
 {
     QString text;
     for (const QString &path : paths)
-        text += QString::fromUtf8(readOwnerFile(path).value_or(QByteArray())) + u'\n';
+        text += QString::fromUtf8(readUntrustedFile(path).value_or(QByteArray())) + u'\n';
     return text;
 }
 

@@ -17,15 +17,16 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kRetryDelay = 1s;
+constexpr std::chrono::milliseconds kBackupRetryDelay = 1s;
 constexpr std::chrono::milliseconds kProgressPollInterval = 2s;
 /// The time limit for a base backup. It is long enough for a large database on a slow network.
 constexpr Duration kBackupTimeout = 7 * 24h;
 
 } // namespace
 
-CopyFetch::CopyFetch(PostgresqlSettings settings, CopyMemory &memory, PsqlSession &master,
-    ToolSpec spec, const ProcessScope &scope, QString driver, QObject *parent)
+BaseBackupJob::BaseBackupJob(PostgresqlSettings settings, PersistentReplicationState &memory,
+    PsqlSession &master, ToolSpecFactory spec, const ProcessScope &scope, QString driver,
+    QObject *parent)
     : QObject(parent)
     , m_settings(std::move(settings))
     , m_persistentState(memory)
@@ -33,24 +34,24 @@ CopyFetch::CopyFetch(PostgresqlSettings settings, CopyMemory &memory, PsqlSessio
     , m_makeToolSpec(std::move(spec))
     , m_applicationName(u"clustd-copy-"_s + scope.node)
     , m_driverName(std::move(driver))
-    , m_tool(this)
-    , m_cleanupProcess(this)
+    , m_toolRunner(this)
+    , m_leftoverCleanupRunner(this)
     , m_retryTimer(this)
     , m_progressTimer(this)
 {
     m_retryTimer.setSingleShot(true);
-    connect(&m_retryTimer, &QTimer::timeout, this, &CopyFetch::planDirectories);
-    connect(&m_progressTimer, &QTimer::timeout, this, &CopyFetch::pollProgress);
-    connect(&m_tool, &ToolRun::said, this, [this](const QStringList &lines) {
+    connect(&m_retryTimer, &QTimer::timeout, this, &BaseBackupJob::prepareDirectories);
+    connect(&m_progressTimer, &QTimer::timeout, this, &BaseBackupJob::pollProgress);
+    connect(&m_toolRunner, &ToolRun::said, this, [this](const QStringList &lines) {
         for (const QString &line : lines)
             qCInfo(lcOutput).noquote() << u"%1: %2"_s.arg(m_driverName, line);
     });
 }
 
-void CopyFetch::start(const Source &source, ExistingData existingData)
+void BaseBackupJob::start(const MasterEndpoint &source, LocalDataState existingData)
 {
-    m_source = source;
-    m_existingData = existingData;
+    m_masterEndpoint = source;
+    m_localDataState = existingData;
     m_isRunning = true;
     m_isCancelled = false;
     m_hasMasterChecksumFailures = false;
@@ -58,19 +59,19 @@ void CopyFetch::start(const Source &source, ExistingData existingData)
     // example, a restored backup may be too old to catch up with the master.
     if (std::exchange(m_isAwaitingStreamingAfterBackup, false))
         ++m_consecutiveFailures;
-    planDirectories();
+    prepareDirectories();
 }
 
-void CopyFetch::cancel()
+void BaseBackupJob::cancel()
 {
     m_isCancelled = true;
-    if (m_tool.isRunning())
-        m_tool.cancel();
+    if (m_toolRunner.isRunning())
+        m_toolRunner.cancel();
     else
-        end(false);
+        finish(false);
 }
 
-void CopyFetch::end(bool isBackupInstalled)
+void BaseBackupJob::finish(bool isBackupInstalled)
 {
     m_retryTimer.stop();
     m_progressTimer.stop();
@@ -79,59 +80,63 @@ void CopyFetch::end(bool isBackupInstalled)
         Q_EMIT ended(isBackupInstalled);
 }
 
-void CopyFetch::reportAndRetry(const RepairTrouble &trouble)
+void BaseBackupJob::reportAndRetry(const RepairTrouble &trouble)
 {
     m_progressTimer.stop();
     setProgress({});
-    Q_EMIT troubleOccurred(trouble.remedy.isEmpty()
+    Q_EMIT problemOccurred(trouble.remedy.isEmpty()
             ? RepairTrouble{trouble.what + u"; clustd tries again"_s}
             : trouble);
-    m_retryTimer.start(kRetryDelay);
+    m_retryTimer.start(kBackupRetryDelay);
 }
 
-void CopyFetch::retryAfterError(const Error &error)
+void BaseBackupJob::retryAfterError(const Error &error)
 {
     reportAndRetry({Error{error.code, error.where, error.what, {}}.text(), error.remedy});
 }
 
-void CopyFetch::planDirectories()
+void BaseBackupJob::prepareDirectories()
 {
-    m_isOldDataCleared = false;
-    if (DataFolder(m_settings.dataFolder, m_settings.owner).isServed()) {
-        reportAndRetry({u"a server runs in "_s + m_settings.dataFolder});
+    m_isOldDataMovedAway = false;
+    if (DataDirectory(m_settings.dataDirectory, m_settings.ownerAccount).isServerRunning()) {
+        reportAndRetry({u"a server runs in "_s + m_settings.dataDirectory});
         return;
     }
-    m_masterSession.ask(
-        queries::tablespaces(), 30s, [this](const Result<CopyPlaces::PrimaryLayout> &wanted) {
+    m_masterSession.ask(queries::tablespaces(), 30s,
+        [this](const Result<BaseBackupDirectories::PrimaryLayout> &wanted) {
             if (!m_isRunning || m_isCancelled)
                 return;
             if (!wanted) {
                 retryAfterError(wanted.error());
                 return;
             }
-            const Result<CopyPlaces> places = CopyPlaces::find(
-                m_settings.dataFolder, m_settings.owner, m_persistentState.tablespaces(), *wanted);
+            const Result<BaseBackupDirectories> places
+                = BaseBackupDirectories::resolveAndCreate(m_settings.dataDirectory,
+                    m_settings.ownerAccount, m_persistentState.tablespacePaths(), *wanted);
             if (!places) {
                 retryAfterError(places.error());
                 return;
             }
             m_directories = *places;
-            m_cleanupProcess.cancel();
-            removePaths(m_directories->leftovers(), [this] { freeDiskSpaceAndRunBackup(); });
+            m_leftoverCleanupRunner.cancel();
+            removePaths(
+                m_directories->stagingAndTrashPaths(), [this] { freeDiskSpaceAndRunBackup(); });
         });
 }
 
 /// Starts the base backup. The old data are deleted or moved aside first in two cases:
 /// - The disks have no room for both the old data and the backup.
 /// - The user's `copy` command restores tablespaces, which it writes directly to their final paths.
-void CopyFetch::freeDiskSpaceAndRunBackup()
+void BaseBackupJob::freeDiskSpaceAndRunBackup()
 {
-    const bool hasRoom = m_directories->hasRoom();
-    const bool mustClearFirst = !hasRoom || (usesCopyCommand() && m_directories->hasTablespaces());
-    if (m_existingData == ExistingData::OtherDatabase && !m_directories->canKeepOldData()) {
+    const bool hasRoom = m_directories->hasFreeSpaceForBackup();
+    const bool mustClearFirst
+        = !hasRoom || (shouldUseCustomCopyCommand() && m_directories->hasTablespaces());
+    if (m_localDataState == LocalDataState::UnrelatedDatabase
+        && !m_directories->canPreserveOldData()) {
         reportAndRetry(
             {u"%1 holds another database than the master, and cannot be moved aside"_s.arg(
-                 m_settings.dataFolder),
+                 m_settings.dataDirectory),
                 u"save what you need of it, then run 'clustd rebuild' here"_s});
     } else if (!m_directories->areDisksLargeEnough()) {
         // The master's data would not fit even on empty disks. Do not delete the local data, which
@@ -139,17 +144,17 @@ void CopyFetch::freeDiskSpaceAndRunBackup()
         reportDiskTooSmall();
     } else if (!mustClearFirst) {
         runBackup();
-    } else if (m_existingData == ExistingData::OtherDatabase && !hasRoom) {
+    } else if (m_localDataState == LocalDataState::UnrelatedDatabase && !hasRoom) {
         reportAndRetry(
             {u"%1 holds another database than the master, and there is no room for both"_s.arg(
-                 m_settings.dataFolder),
+                 m_settings.dataDirectory),
                 u"make room, or save what you need of it and run 'clustd rebuild' here"_s});
     } else {
-        m_persistentState.setBroken(true);
-        if (!removeOrKeepOldData(hasRoom))
+        m_persistentState.setDataUnusable(true);
+        if (!trashOrPreserveOldData(hasRoom))
             return;
-        removePaths(m_directories->leftovers(), [this] {
-            if (m_directories->hasRoom())
+        removePaths(m_directories->stagingAndTrashPaths(), [this] {
+            if (m_directories->hasFreeSpaceForBackup())
                 runBackup();
             else
                 reportDiskTooSmall();
@@ -157,29 +162,31 @@ void CopyFetch::freeDiskSpaceAndRunBackup()
     }
 }
 
-void CopyFetch::reportDiskTooSmall()
+void BaseBackupJob::reportDiskTooSmall()
 {
-    reportAndRetry({u"the master's data do not fit on the disk of %1"_s.arg(m_settings.dataFolder),
-        u"make room"_s});
+    reportAndRetry(
+        {u"the master's data do not fit on the disk of %1"_s.arg(m_settings.dataDirectory),
+            u"make room"_s});
 }
 
 /// Whether the next attempt runs the user's `copy` command instead of pg_basebackup. A configured
 /// command is tried first. After failures, the two methods alternate.
-bool CopyFetch::usesCopyCommand() const
+bool BaseBackupJob::shouldUseCustomCopyCommand() const
 {
-    return !m_settings.copy.argv.isEmpty() && m_consecutiveFailures % 2 == 0;
+    return !m_settings.customCopyCommand.argv.isEmpty() && m_consecutiveFailures % 2 == 0;
 }
 
-void CopyFetch::runBackup()
+void BaseBackupJob::runBackup()
 {
     const QString fresh = m_directories->stagingDirectory();
-    const bool isCopyCommand = usesCopyCommand();
-    QStringList argv = m_settings.copy.argv;
+    const bool isCopyCommand = shouldUseCustomCopyCommand();
+    QStringList argv = m_settings.customCopyCommand.argv;
     if (!isCopyCommand)
-        argv = QStringList{m_settings.programs + u"/pg_basebackup"_s, u"-D"_s, fresh, u"-X"_s,
+        argv = QStringList{m_settings.binDirectory + u"/pg_basebackup"_s, u"-D"_s, fresh, u"-X"_s,
                    u"stream"_s, u"-c"_s, u"fast"_s, u"-d"_s,
-                   m_source.withKeepalives() + u" application_name='%1'"_s.arg(m_applicationName)}
-            + m_directories->baseBackupOptions();
+                   m_masterEndpoint.conninfoWithKeepalives()
+                       + u" application_name='%1'"_s.arg(m_applicationName)}
+            + m_directories->pgBasebackupOptions();
     if (!isCopyCommand && m_hasMasterChecksumFailures)
         argv += u"--no-verify-checksums"_s;
     m_backupStartedAt = clusterNow();
@@ -188,14 +195,14 @@ void CopyFetch::runBackup()
     runTool(
         argv, isCopyCommand ? u"copy"_s : u"pg_basebackup"_s, [this] { installBackup(); },
         {"CLUSTD_DATA_DIR=" + QFile::encodeName(fresh),
-            "CLUSTD_MASTER_HOST=" + m_source.host.toUtf8()},
+            "CLUSTD_MASTER_HOST=" + m_masterEndpoint.host.toUtf8()},
         !isCopyCommand);
 }
 
 /// Checks whether pg_basebackup failed because the master has pages with bad checksums. If so,
 /// later attempts skip checksum verification, because they would fail in the same way. Leftover
 /// files reveal this failure, because pg_basebackup deletes its output after every other failure.
-void CopyFetch::detectChecksumFailure()
+void BaseBackupJob::detectChecksumFailure()
 {
     if (!QFile::exists(m_directories->stagingDirectory() + u"/global/pg_control"_s)
         || std::exchange(m_hasMasterChecksumFailures, true))
@@ -205,31 +212,33 @@ void CopyFetch::detectChecksumFailure()
                m_driverName);
 }
 
-void CopyFetch::installBackup()
+void BaseBackupJob::installBackup()
 {
-    m_persistentState.setBroken(true); // The data are unusable until the backup is fully installed.
-    if (!m_isOldDataCleared && !removeOrKeepOldData(true))
+    m_persistentState.setDataUnusable(
+        true); // The data are unusable until the backup is fully installed.
+    if (!m_isOldDataMovedAway && !trashOrPreserveOldData(true))
         return;
-    if (const Result<void> installed = m_directories->install(); !installed) {
+    if (const Result<void> installed = m_directories->installStagedBackup(); !installed) {
         retryAfterError(installed.error());
         return;
     }
-    m_persistentState.setBroken(false);
+    m_persistentState.setDataUnusable(false);
     m_isAwaitingStreamingAfterBackup = true;
-    removePaths(m_keptDataPath.isEmpty()
+    removePaths(m_preservedOldDataPath.isEmpty()
             ? QStringList()
-            : m_directories->olderPreservedDataDirectories(m_keptDataPath),
-        [this] { end(true); });
+            : m_directories->olderPreservedDataDirectories(m_preservedOldDataPath),
+        [this] { finish(true); });
 }
 
-bool CopyFetch::removeOrKeepOldData(bool hasRoom)
+bool BaseBackupJob::trashOrPreserveOldData(bool hasRoom)
 {
-    m_keptDataPath.clear();
+    m_preservedOldDataPath.clear();
     Result<void> done;
-    if (hasRoom && m_existingData != ExistingData::Behind && m_directories->canKeepOldData()) {
-        const Result<QString> kept = m_directories->keepOldData();
+    if (hasRoom && m_localDataState != LocalDataState::MissingOrBehind
+        && m_directories->canPreserveOldData()) {
+        const Result<QString> kept = m_directories->preserveOldData();
         if (kept)
-            m_keptDataPath = *kept;
+            m_preservedOldDataPath = *kept;
         else
             done = fail(kept.error());
     } else {
@@ -237,32 +246,34 @@ bool CopyFetch::removeOrKeepOldData(bool hasRoom)
     }
     if (!done)
         retryAfterError(done.error());
-    m_isOldDataCleared = done.has_value();
-    if (!m_keptDataPath.isEmpty())
+    m_isOldDataMovedAway = done.has_value();
+    if (!m_preservedOldDataPath.isEmpty())
         qCWarning(lcDrivers).noquote()
             << u"%1: the former data are in %2; delete them when nobody needs them"_s.arg(
-                   m_driverName, m_keptDataPath);
-    return m_isOldDataCleared;
+                   m_driverName, m_preservedOldDataPath);
+    return m_isOldDataMovedAway;
 }
 
-void CopyFetch::markStreaming()
+void BaseBackupJob::recordReplicaStreaming()
 {
     m_isAwaitingStreamingAfterBackup = false;
     m_consecutiveFailures = 0;
 }
 
-void CopyFetch::removeLeftovers()
+void BaseBackupJob::startLeftoverCleanup()
 {
-    m_persistentState.setTablespaces(CopyPlaces::tablespacesOf(m_settings.dataFolder));
-    const Result<CopyPlaces> places = CopyPlaces::find(
-        m_settings.dataFolder, m_settings.owner, m_persistentState.tablespaces(), {});
-    const QStringList left = places ? places->leftovers() : QStringList();
-    if (!left.isEmpty() && !m_cleanupProcess.isRunning())
-        m_cleanupProcess.start(m_makeToolSpec(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + left),
-            u"rm"_s, kBackupTimeout, [](const auto &) {});
+    m_persistentState.setTablespacePaths(
+        BaseBackupDirectories::readTablespacePaths(m_settings.dataDirectory));
+    const Result<BaseBackupDirectories> places = BaseBackupDirectories::resolveAndCreate(
+        m_settings.dataDirectory, m_settings.ownerAccount, m_persistentState.tablespacePaths(), {});
+    const QStringList left = places ? places->stagingAndTrashPaths() : QStringList();
+    if (!left.isEmpty() && !m_leftoverCleanupRunner.isRunning())
+        m_leftoverCleanupRunner.start(
+            m_makeToolSpec(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + left), u"rm"_s, kBackupTimeout,
+            [](const auto &) {});
 }
 
-void CopyFetch::removePaths(const QStringList &paths, const std::function<void()> &then)
+void BaseBackupJob::removePaths(const QStringList &paths, const std::function<void()> &then)
 {
     if (paths.isEmpty())
         then();
@@ -270,7 +281,7 @@ void CopyFetch::removePaths(const QStringList &paths, const std::function<void()
         runTool(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + paths, u"rm"_s, then);
 }
 
-void CopyFetch::pollProgress()
+void BaseBackupJob::pollProgress()
 {
     m_masterSession.ask(queries::backupProgress(m_applicationName), 5s,
         [this](const Result<queries::BackupProgress> &backup) {
@@ -286,21 +297,21 @@ void CopyFetch::pollProgress()
         });
 }
 
-void CopyFetch::setProgress(const std::optional<control::CopyRow> &progress)
+void BaseBackupJob::setProgress(const std::optional<control::CopyRow> &progress)
 {
     if (std::exchange(m_progress, progress) != progress)
         Q_EMIT progressChanged();
 }
 
-void CopyFetch::runTool(const QStringList &argv, const QString &what,
+void BaseBackupJob::runTool(const QStringList &argv, const QString &what,
     const std::function<void()> &then, const QList<QByteArray> &environment, bool isPgBasebackup)
 {
     ChildSpec spec = m_makeToolSpec(argv);
     spec.environment = withEnvironment(spec.environment, environment);
-    m_tool.start(spec, what, kBackupTimeout,
+    m_toolRunner.start(spec, what, kBackupTimeout,
         [this, what, then, isPgBasebackup](const Result<QStringList> &lines) {
             if (m_isCancelled) {
-                end(false);
+                finish(false);
             } else if (lines) {
                 then();
             } else {

@@ -17,57 +17,58 @@
 
 namespace clustd::drivers {
 
-class CopyMemory;
+class PersistentReplicationState;
 
 /// Takes a base backup of the master's database and installs it in place of the local data. If the
 /// disks have room for both, the old data stay usable until the backup is complete.
 ///
-/// Thread: the driver chain's. Owner: CopyRepair.
-/// Errors: reported by troubleOccurred(), and retried until cancel() is called.
-class CopyFetch : public QObject
+/// Thread: the driver chain's. Owner: ReplicaRepair.
+/// Errors: reported by problemOccurred(), and retried until cancel() is called.
+class BaseBackupJob : public QObject
 {
     Q_OBJECT
 public:
     /// Builds the process specification for running a PostgreSQL tool.
-    using ToolSpec = std::function<ChildSpec(const QStringList &argv)>;
+    using ToolSpecFactory = std::function<ChildSpec(const QStringList &argv)>;
 
     /// Describes the data that the base backup replaces.
-    enum class ExistingData {
+    enum class LocalDataState {
         /// The local data are missing, or are an earlier state of the master's data. They are
         /// deleted.
-        Behind,
+        MissingOrBehind,
         /// The local data contain writes that the master lacks. They are moved aside if possible.
         Diverged,
         /// The data directory holds an unrelated database with user data. The base backup is taken
         /// only if that database can be moved aside and kept.
-        OtherDatabase
+        UnrelatedDatabase
     };
 
     /// @p master and @p memory must outlive this object.
     /// @param master a session with the master's PostgreSQL server
-    CopyFetch(PostgresqlSettings settings, CopyMemory &memory, PsqlSession &master, ToolSpec spec,
-        const ProcessScope &scope, QString driver, QObject *parent);
+    BaseBackupJob(PostgresqlSettings settings, PersistentReplicationState &memory,
+        PsqlSession &master, ToolSpecFactory spec, const ProcessScope &scope, QString driver,
+        QObject *parent);
 
-    struct Source
+    struct MasterEndpoint
     {
         QString host; ///< The master's host name or address.
         /// The libpq connection string for the master, without a database name.
-        QString connection;
+        QString conninfo;
 
         /// Returns the connection string with timeouts and TCP keepalives added. Without them, a
         /// tool would wait for hours on a master that has lost power. The user's settings come
         /// later in the string, so they override the added ones.
-        [[nodiscard]] QString withKeepalives() const
+        [[nodiscard]] QString conninfoWithKeepalives() const
         {
             return QStringLiteral("connect_timeout=10 keepalives_idle=10 keepalives_interval=5 "
                                   "keepalives_count=4 tcp_user_timeout=30000 ")
-                + connection;
+                + conninfo;
         }
     };
-    void start(const Source &source, ExistingData existingData);
+    void start(const MasterEndpoint &source, LocalDataState existingData);
     /// Sets the master from which base backups are taken. A running backup continues, and the next
     /// attempt uses the new master.
-    void setSource(const Source &source) { m_source = source; }
+    void setMasterEndpoint(const MasterEndpoint &source) { m_masterEndpoint = source; }
     [[nodiscard]] bool isRunning() const { return m_isRunning; }
     /// Aborts the backup. ended(false) is emitted once the running tool has exited.
     void cancel();
@@ -75,27 +76,27 @@ public:
     [[nodiscard]] const std::optional<control::CopyRow> &progress() const { return m_progress; }
 
     /// Records that the replica is streaming, which proves that the last backup was usable.
-    void markStreaming();
+    void recordReplicaStreaming();
 
     /// Deletes the remains of earlier backups and replaced data in the background.
-    void removeLeftovers();
-    /// Aborts the background deletion that removeLeftovers() started. The next call of
-    /// removeLeftovers() deletes the remaining files.
-    void cancelCleanup() { m_cleanupProcess.cancel(); }
+    void startLeftoverCleanup();
+    /// Aborts the background deletion that startLeftoverCleanup() started. The next call of
+    /// startLeftoverCleanup() deletes the remaining files.
+    void cancelLeftoverCleanup() { m_leftoverCleanupRunner.cancel(); }
 
 Q_SIGNALS:
     void ended(bool isBackupInstalled);
     void progressChanged();
-    void troubleOccurred(const clustd::drivers::RepairTrouble &trouble);
+    void problemOccurred(const clustd::drivers::RepairTrouble &trouble);
 
 private:
-    void planDirectories();
+    void prepareDirectories();
     void freeDiskSpaceAndRunBackup();
     void reportDiskTooSmall();
     void runBackup();
     void detectChecksumFailure();
     void installBackup();
-    [[nodiscard]] bool removeOrKeepOldData(bool hasRoom);
+    [[nodiscard]] bool trashOrPreserveOldData(bool hasRoom);
     void removePaths(const QStringList &paths, const std::function<void()> &then);
     void pollProgress();
     void setProgress(const std::optional<control::CopyRow> &progress);
@@ -103,30 +104,30 @@ private:
         const QList<QByteArray> &environment = {}, bool isPgBasebackup = false);
     void reportAndRetry(const RepairTrouble &trouble);
     void retryAfterError(const Error &error);
-    void end(bool isBackupInstalled);
-    [[nodiscard]] bool usesCopyCommand() const;
+    void finish(bool isBackupInstalled);
+    [[nodiscard]] bool shouldUseCustomCopyCommand() const;
 
     const PostgresqlSettings m_settings;
-    CopyMemory &m_persistentState;
+    PersistentReplicationState &m_persistentState;
     PsqlSession &m_masterSession;
-    const ToolSpec m_makeToolSpec;
+    const ToolSpecFactory m_makeToolSpec;
     /// The application_name by which this base backup is found in the master's statistics views.
     const QString m_applicationName;
     const QString m_driverName;
-    Source m_source;
-    ExistingData m_existingData = ExistingData::Behind;
-    std::optional<CopyPlaces> m_directories;
+    MasterEndpoint m_masterEndpoint;
+    LocalDataState m_localDataState = LocalDataState::MissingOrBehind;
+    std::optional<BaseBackupDirectories> m_directories;
     bool m_isRunning = false;
     bool m_isCancelled = false;
     bool m_hasMasterChecksumFailures = false;
-    bool m_isOldDataCleared = false; ///< The old data have been deleted or moved aside.
-    QString m_keptDataPath; ///< Where the old data were moved; empty if they were not kept.
+    bool m_isOldDataMovedAway = false; ///< The old data have been deleted or moved aside.
+    QString m_preservedOldDataPath; ///< Where the old data were moved; empty if they were not kept.
     /// True from the installation of a base backup until the replica streams WAL, which proves that
     /// the backup was usable.
     bool m_isAwaitingStreamingAfterBackup = false;
     quint64 m_consecutiveFailures = 0;
-    ToolRun m_tool;
-    ToolRun m_cleanupProcess;
+    ToolRun m_toolRunner;
+    ToolRun m_leftoverCleanupRunner;
     QTimer m_retryTimer;
     QTimer m_progressTimer;
     Instant m_backupStartedAt{};

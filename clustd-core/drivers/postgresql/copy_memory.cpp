@@ -11,40 +11,42 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr std::array<std::pair<CopyMemory::Role, const char *>, 3> kRoles{
-    {{CopyMemory::Role::Primary, "primary"}, {CopyMemory::Role::Replica, "replica"},
-        {CopyMemory::Role::Repaired, "mended"}}};
+constexpr std::array<std::pair<PersistentReplicationState::Role, const char *>, 3>
+    kPersistedRoleNames{{{PersistentReplicationState::Role::Primary, "primary"},
+        {PersistentReplicationState::Role::Replica, "replica"},
+        {PersistentReplicationState::Role::RepairedReplica, "mended"}}};
 
 } // namespace
 
-CopyMemory::CopyMemory(const ProcessScope &scope, const QString &driver)
-    : m_historyFile(scope, driver, u"history"_s)
+PersistentReplicationState::PersistentReplicationState(
+    const ProcessScope &scope, const QString &driver)
+    : m_roleAndHistoryFile(scope, driver, u"history"_s)
     , m_positionBeforeRepairFile(scope, driver, u"touched"_s)
-    , m_divergencePointFile(scope, driver, u"parted"_s)
+    , m_divergenceLsnFile(scope, driver, u"parted"_s)
     , m_unusableDataMarker(scope, driver, u"rewinding"_s)
-    , m_hadDataMarker(scope, driver, u"copy"_s)
+    , m_hasEverHadDataMarker(scope, driver, u"copy"_s)
     , m_tablespacePathsFile(scope, driver, u"tablespaces"_s)
     , m_replacementRequestMarker(scope, driver, u"replace"_s)
 {
     // The history file holds the replication role, the system identifier and the write history, for
     // example "replica 7721968849635991634 5@50331648,7@83886080".
-    const QList<QByteArray> fields = m_historyFile.readAll().split(' ');
-    for (const auto &[role, name] : kRoles) {
+    const QList<QByteArray> fields = m_roleAndHistoryFile.readAll().split(' ');
+    for (const auto &[role, name] : kPersistedRoleNames) {
         if (fields.value(0) == name)
-            m_role = role;
+            m_recordedRole = role;
     }
     m_systemId = QString::fromLatin1(fields.value(1));
-    m_history = WriteHistory::fromText(QString::fromLatin1(fields.value(2)));
+    m_writeHistory = WriteHistory::fromText(QString::fromLatin1(fields.value(2)));
     if (m_positionBeforeRepairFile.exists()) {
         const QList<QByteArray> words = m_positionBeforeRepairFile.readAll().split(' ');
         m_positionBeforeRepair
             = DataCopy{Term{words.value(0).toULongLong()}, words.value(1).toULongLong(), false};
     }
-    if (m_divergencePointFile.exists())
-        m_divergencePoint = m_divergencePointFile.readAll().toULongLong();
+    if (m_divergenceLsnFile.exists())
+        m_divergenceLsn = m_divergenceLsnFile.readAll().toULongLong();
 }
 
-void CopyMemory::setReplacementAsked(bool isAsked)
+void PersistentReplicationState::setDataReplacementRequested(bool isAsked)
 {
     if (isAsked)
         m_replacementRequestMarker.write();
@@ -52,24 +54,25 @@ void CopyMemory::setReplacementAsked(bool isAsked)
         m_replacementRequestMarker.remove();
 }
 
-void CopyMemory::record(Role role, const QString &system, const WriteHistory &history)
+void PersistentReplicationState::recordRoleAndHistory(
+    Role role, const QString &system, const WriteHistory &history)
 {
-    if (role == Role::Repaired || role == Role::Primary)
-        setReplacementAsked(false);
-    if (!m_hadDataMarker.exists())
-        m_hadDataMarker.write();
-    if (role == m_role && system == m_systemId && history == m_history)
+    if (role == Role::RepairedReplica || role == Role::Primary)
+        setDataReplacementRequested(false);
+    if (!m_hasEverHadDataMarker.exists())
+        m_hasEverHadDataMarker.write();
+    if (role == m_recordedRole && system == m_systemId && history == m_writeHistory)
         return;
-    m_role = role;
+    m_recordedRole = role;
     m_systemId = system;
-    m_history = history;
-    for (const auto &[known, name] : kRoles) {
+    m_writeHistory = history;
+    for (const auto &[known, name] : kPersistedRoleNames) {
         if (known == role)
-            m_historyFile.write(name + (u' ' + system + u' ' + history.toText()).toLatin1());
+            m_roleAndHistoryFile.write(name + (u' ' + system + u' ' + history.toText()).toLatin1());
     }
 }
 
-void CopyMemory::recordPositionBeforeRepair(DataCopy copy)
+void PersistentReplicationState::recordPositionBeforeRepair(DataCopy copy)
 {
     if (m_positionBeforeRepair)
         return;
@@ -79,7 +82,7 @@ void CopyMemory::recordPositionBeforeRepair(DataCopy copy)
         QByteArray::number(copy.token.value()) + ' ' + QByteArray::number(copy.offset));
 }
 
-void CopyMemory::limitPositionBeforeRepair(const DataCopy &end)
+void PersistentReplicationState::capPositionBeforeRepair(const DataCopy &end)
 {
     if (!m_positionBeforeRepair
         || std::pair(m_positionBeforeRepair->token, m_positionBeforeRepair->offset)
@@ -89,23 +92,23 @@ void CopyMemory::limitPositionBeforeRepair(const DataCopy &end)
     recordPositionBeforeRepair(end);
 }
 
-void CopyMemory::clearPositionBeforeRepair()
+void PersistentReplicationState::clearPositionBeforeRepair()
 {
     m_positionBeforeRepairFile.remove();
     m_positionBeforeRepair.reset();
 }
 
-void CopyMemory::setDivergence(std::optional<quint64> from)
+void PersistentReplicationState::setDivergenceLsn(std::optional<quint64> from)
 {
-    if (std::exchange(m_divergencePoint, from) == from)
+    if (std::exchange(m_divergenceLsn, from) == from)
         return;
     if (from)
-        m_divergencePointFile.write(QByteArray::number(*from));
+        m_divergenceLsnFile.write(QByteArray::number(*from));
     else
-        m_divergencePointFile.remove();
+        m_divergenceLsnFile.remove();
 }
 
-void CopyMemory::setBroken(bool isBroken)
+void PersistentReplicationState::setDataUnusable(bool isBroken)
 {
     if (isBroken)
         m_unusableDataMarker.write();
@@ -113,14 +116,14 @@ void CopyMemory::setBroken(bool isBroken)
         m_unusableDataMarker.remove();
 }
 
-QStringList CopyMemory::tablespaces() const
+QStringList PersistentReplicationState::tablespacePaths() const
 {
     return QFile::decodeName(m_tablespacePathsFile.readAll()).split(u'\n', Qt::SkipEmptyParts);
 }
 
-void CopyMemory::setTablespaces(const QStringList &folders)
+void PersistentReplicationState::setTablespacePaths(const QStringList &folders)
 {
-    if (folders != tablespaces())
+    if (folders != tablespacePaths())
         m_tablespacePathsFile.write(QFile::encodeName(folders.join(u'\n')));
 }
 

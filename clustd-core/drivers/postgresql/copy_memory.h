@@ -18,10 +18,10 @@ namespace clustd::drivers {
 /// stored here before the replica receives that master's WAL.
 ///
 /// Thread: the driver chain's. Errors: handled as in DriverStateFile.
-class CopyMemory
+class PersistentReplicationState
 {
 public:
-    CopyMemory(const ProcessScope &scope, const QString &driver);
+    PersistentReplicationState(const ProcessScope &scope, const QString &driver);
 
     enum class Role {
         /// No role is recorded. Either clustd has never run the database, or the release that ran
@@ -29,21 +29,21 @@ public:
         Unknown,
         Primary,
         Replica,
-        Repaired ///< A repaired replica that still needs the master's WAL to start.
+        RepairedReplica ///< A repaired replica that still needs the master's WAL to start.
     };
-    void record(Role role, const QString &system, const WriteHistory &history);
-    [[nodiscard]] Role role() const { return m_role; }
+    void recordRoleAndHistory(Role role, const QString &system, const WriteHistory &history);
+    [[nodiscard]] Role recordedRole() const { return m_recordedRole; }
     /// Whether @p system is the system identifier of the database that clustd has run on this
     /// machine. If no identifier is recorded, returns whether this machine has ever had data.
-    [[nodiscard]] bool isKnownDatabase(const QString &system) const
+    [[nodiscard]] bool isManagedDatabase(const QString &system) const
     {
-        return m_role == Role::Unknown ? hadData() : system == m_systemId;
+        return m_recordedRole == Role::Unknown ? hasEverHadData() : system == m_systemId;
     }
     /// Returns the stored write history (which master wrote which range of WAL). The result is
     /// empty if @p system differs from the recorded system identifier.
-    [[nodiscard]] WriteHistory historyOf(const QString &system) const
+    [[nodiscard]] WriteHistory writeHistoryForSystemId(const QString &system) const
     {
-        return system == m_systemId ? m_history : WriteHistory();
+        return system == m_systemId ? m_writeHistory : WriteHistory();
     }
 
     /// The replica's WAL position before its repair began; empty if none is recorded. In elections,
@@ -56,43 +56,46 @@ public:
     void clearPositionBeforeRepair();
     /// Caps positionBeforeRepair() at @p end, the master's WAL position. Lowering the position is
     /// safe, because the master has every acknowledged commit.
-    void limitPositionBeforeRepair(const DataCopy &end);
+    void capPositionBeforeRepair(const DataCopy &end);
 
     /// The WAL position at which the local data diverge from the history of the cluster's masters.
     /// It is 0 if the data diverge at an unknown position, and empty if they do not diverge.
-    [[nodiscard]] std::optional<quint64> divergence() const { return m_divergencePoint; }
-    void setDivergence(std::optional<quint64> from);
+    [[nodiscard]] std::optional<quint64> divergenceLsn() const { return m_divergenceLsn; }
+    void setDivergenceLsn(std::optional<quint64> from);
 
     /// Whether the data must not be used, for example after an interrupted pg_rewind.
-    [[nodiscard]] bool isBroken() const { return m_unusableDataMarker.exists(); }
-    void setBroken(bool isBroken);
+    [[nodiscard]] bool isDataUnusable() const { return m_unusableDataMarker.exists(); }
+    void setDataUnusable(bool isBroken);
 
     /// Whether `clustd join --replace-data` has requested that a base backup replace the local
     /// data. The request is cleared when the data have been replaced, or when this machine becomes
     /// the primary.
-    [[nodiscard]] bool isReplacementAsked() const { return m_replacementRequestMarker.exists(); }
-    void setReplacementAsked(bool isAsked);
+    [[nodiscard]] bool isDataReplacementRequested() const
+    {
+        return m_replacementRequestMarker.exists();
+    }
+    void setDataReplacementRequested(bool isAsked);
 
     /// The last known directories of the local tablespaces.
-    [[nodiscard]] QStringList tablespaces() const;
-    void setTablespaces(const QStringList &folders);
+    [[nodiscard]] QStringList tablespacePaths() const;
+    void setTablespacePaths(const QStringList &folders);
 
     /// Whether this machine has had data, and so may have acknowledged commits.
-    [[nodiscard]] bool hadData() const { return m_hadDataMarker.exists(); }
+    [[nodiscard]] bool hasEverHadData() const { return m_hasEverHadDataMarker.exists(); }
 
 private:
-    const DriverStateFile m_historyFile;
+    const DriverStateFile m_roleAndHistoryFile;
     const DriverStateFile m_positionBeforeRepairFile;
-    const DriverStateFile m_divergencePointFile;
+    const DriverStateFile m_divergenceLsnFile;
     const DriverStateFile m_unusableDataMarker;
-    const DriverStateFile m_hadDataMarker;
+    const DriverStateFile m_hasEverHadDataMarker;
     const DriverStateFile m_tablespacePathsFile;
     const DriverStateFile m_replacementRequestMarker;
-    Role m_role = Role::Unknown;
+    Role m_recordedRole = Role::Unknown;
     QString m_systemId;
-    WriteHistory m_history;
+    WriteHistory m_writeHistory;
     std::optional<DataCopy> m_positionBeforeRepair;
-    std::optional<quint64> m_divergencePoint;
+    std::optional<quint64> m_divergenceLsn;
 };
 
 } // namespace clustd::drivers

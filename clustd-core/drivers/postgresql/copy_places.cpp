@@ -42,7 +42,7 @@ bool isMountPoint(const QString &path)
     return QStorageInfo(path).rootPath() == path;
 }
 
-dev_t deviceOf(const QString &path)
+dev_t deviceIdOfPath(const QString &path)
 {
     struct stat info = {};
     return ::stat(QFile::encodeName(path).constData(), &info) == 0 ? info.st_dev : 0;
@@ -58,7 +58,7 @@ QString nearestExistingPath(QString path)
 
 /// The data directories of all servers running on this machine. A server's working directory is its
 /// data directory.
-QStringList runningDataDirectories()
+QStringList runningServerDataDirectories()
 {
     QStringList folders;
     const QStringList processes = QDir(u"/proc"_s).entryList({u"[1-9]*"_s}, QDir::Dirs);
@@ -71,7 +71,7 @@ QStringList runningDataDirectories()
 }
 
 /// The system identifier of the database in @p dataFolder, which is the first field of pg_control.
-QByteArray systemIdentifierIn(const QString &dataFolder)
+QByteArray readSystemIdentifier(const QString &dataFolder)
 {
     QFile control(dataFolder + u"/global/pg_control"_s);
     return control.open(QIODevice::ReadOnly) ? control.read(sizeof(quint64)) : QByteArray();
@@ -79,17 +79,17 @@ QByteArray systemIdentifierIn(const QString &dataFolder)
 
 } // namespace
 
-QString CopyPlaces::stagingPathIn(const QString &place)
+QString BaseBackupDirectories::stagingSubdirectory(const QString &place)
 {
     return place + u"/clustd-new"_s;
 }
 
-QString CopyPlaces::trashPathIn(const QString &place)
+QString BaseBackupDirectories::trashSubdirectory(const QString &place)
 {
     return place + u"/clustd-old"_s;
 }
 
-QStringList CopyPlaces::tablespacesOf(const QString &dataFolder)
+QStringList BaseBackupDirectories::readTablespacePaths(const QString &dataFolder)
 {
     QStringList paths;
     const QFileInfoList links
@@ -102,12 +102,13 @@ QStringList CopyPlaces::tablespacesOf(const QString &dataFolder)
     return paths;
 }
 
-Result<CopyPlaces> CopyPlaces::find(const QString &dataFolder, const std::optional<Account> &owner,
-    const QStringList &previousTablespaces, const PrimaryLayout &wanted)
+Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QString &dataFolder,
+    const std::optional<Account> &owner, const QStringList &previousTablespaces,
+    const PrimaryLayout &wanted)
 {
-    CopyPlaces places;
+    BaseBackupDirectories places;
     places.m_versionDirectoryName = wanted.versionDirectoryName;
-    places.m_owner = owner;
+    places.m_ownerAccount = owner;
     if (!QFileInfo::exists(dataFolder)) {
         const auto keeper = accountForChangesIn(nearestExistingPath(dataFolder), owner);
         if (const Result<void> made = places.createDirectory(dataFolder, keeper); !made)
@@ -118,29 +119,29 @@ Result<CopyPlaces> CopyPlaces::find(const QString &dataFolder, const std::option
     if (wal.isDir() && (wal.isSymLink() || isMountPoint(wal.filePath())))
         places.m_walDirectory = wal.canonicalFilePath();
 
-    places.m_oldTablespaces = tablespacesOf(places.m_dataDirectory);
+    places.m_oldTablespacePaths = readTablespacePaths(places.m_dataDirectory);
     for (const QString &path : previousTablespaces) {
-        if (!places.m_oldTablespaces.contains(path) && QFileInfo::exists(path))
-            places.m_oldTablespaces += path;
+        if (!places.m_oldTablespacePaths.contains(path) && QFileInfo::exists(path))
+            places.m_oldTablespacePaths += path;
     }
     for (const Tablespace &one : wanted.tablespaces) {
         if (one.path.isEmpty())
-            places.m_dataSizeBytes += one.size;
+            places.m_primaryDataSizeBytes += one.sizeBytes;
         else
-            places.m_tablespaces += one;
+            places.m_primaryTablespaces += one;
     }
-    for (const QString &other : runningDataDirectories()) {
+    for (const QString &other : runningServerDataDirectories()) {
         if (other == places.m_dataDirectory)
             continue;
-        for (const QString &path : tablespacesOf(other)) {
-            if (places.m_oldTablespaces.contains(path))
+        for (const QString &path : readTablespacePaths(other)) {
+            if (places.m_oldTablespacePaths.contains(path))
                 return pathError(path, u"is used by the server in "_s + other);
         }
     }
     const FileRights rights(owner);
-    for (const Tablespace &one : std::as_const(places.m_tablespaces)) {
-        const QStringList there = places.databaseEntriesIn(one.path);
-        if (!places.m_oldTablespaces.contains(one.path) && !there.isEmpty())
+    for (const Tablespace &one : std::as_const(places.m_primaryTablespaces)) {
+        const QStringList there = places.listDatabaseEntries(one.path);
+        if (!places.m_oldTablespacePaths.contains(one.path) && !there.isEmpty())
             return pathError(one.path,
                 u"a tablespace of the master belongs here, but there is %1, which clustd does not "
                 u"know"_s.arg(there.first()),
@@ -159,83 +160,86 @@ Result<CopyPlaces> CopyPlaces::find(const QString &dataFolder, const std::option
 
 /// Lists the database's entries in @p place, without clustd's staging and trash directories. In a
 /// tablespace, only this PostgreSQL version's subdirectory belongs to the database.
-QStringList CopyPlaces::databaseEntriesIn(const QString &place) const
+QStringList BaseBackupDirectories::listDatabaseEntries(const QString &place) const
 {
     const bool isTablespace = place != m_dataDirectory && place != m_walDirectory;
     QStringList names
         = QDir(place).entryList(isTablespace ? QStringList{m_versionDirectoryName} : QStringList(),
             QDir::AllEntries | QDir::Hidden | QDir::System | QDir::NoDotAndDotDot);
-    for (const QString &path : {stagingPathIn(place), trashPathIn(place), place + u"/lost+found"_s})
+    for (const QString &path :
+        {stagingSubdirectory(place), trashSubdirectory(place), place + u"/lost+found"_s})
         names.removeAll(QFileInfo(path).fileName());
     if (place == m_dataDirectory && !m_walDirectory.isEmpty())
         names.removeAll(kWalDirectoryName);
     return names;
 }
 
-QStringList CopyPlaces::baseBackupOptions() const
+QStringList BaseBackupDirectories::pgBasebackupOptions() const
 {
     const auto escaped
         = [](const QString &path) { return QString(path).replace(u"="_s, u"\\="_s); };
     QStringList options;
     if (!m_walDirectory.isEmpty())
-        options += u"--waldir="_s + stagingPathIn(m_walDirectory);
-    for (const Tablespace &one : m_tablespaces)
+        options += u"--waldir="_s + stagingSubdirectory(m_walDirectory);
+    for (const Tablespace &one : m_primaryTablespaces)
         options += u"--tablespace-mapping=%1=%2"_s.arg(
-            escaped(one.path), escaped(stagingPathIn(one.path)));
+            escaped(one.path), escaped(stagingSubdirectory(one.path)));
     return options;
 }
 
-bool CopyPlaces::fitsOnDisks(qint64 (QStorageInfo::*bytes)() const) const
+bool BaseBackupDirectories::backupFitsOnDisks(qint64 (QStorageInfo::*bytes)() const) const
 {
     // Maps each disk device to one path on that device and to the bytes that the backup needs
     // there.
     QMap<dev_t, std::pair<QString, qint64>> needed;
     const auto add = [&needed](const QString &path, qint64 size) {
-        auto &[where, sum] = needed[deviceOf(path)];
+        auto &[where, sum] = needed[deviceIdOfPath(path)];
         where = path;
         sum += size;
     };
-    add(m_dataDirectory, m_dataSizeBytes);
-    for (const Tablespace &one : m_tablespaces)
-        add(one.path, one.size);
+    add(m_dataDirectory, m_primaryDataSizeBytes);
+    for (const Tablespace &one : m_primaryTablespaces)
+        add(one.path, one.sizeBytes);
     // Allow 10 % extra for data that is written during the base backup.
     return std::all_of(needed.begin(), needed.end(), [bytes](const auto &disk) {
         return (QStorageInfo(disk.first).*bytes)() > disk.second / 10 * 11;
     });
 }
 
-bool CopyPlaces::canKeepOldData() const
+bool BaseBackupDirectories::canPreserveOldData() const
 {
-    if (!m_walDirectory.isEmpty() || !m_oldTablespaces.isEmpty() || isMountPoint(m_dataDirectory))
+    if (!m_walDirectory.isEmpty() || !m_oldTablespacePaths.isEmpty()
+        || isMountPoint(m_dataDirectory))
         return false;
     // Test for write access by creating a directory. access(2) is unsuitable, because it checks the
     // real user id and not the account to which FileRights switches.
-    const FileRights rights(accountForChangesIn(parentDirectory(), m_owner));
+    const FileRights rights(accountForChangesIn(dataDirectoryParent(), m_ownerAccount));
     const QByteArray trial = QFile::encodeName(m_dataDirectory + u".clustd-trial"_s);
     // Remove the test directory that a killed process may have left behind.
     (void)::rmdir(trial.constData());
     return ::mkdir(trial.constData(), 0700) == 0 && ::rmdir(trial.constData()) == 0;
 }
 
-QString CopyPlaces::parentDirectory() const
+QString BaseBackupDirectories::dataDirectoryParent() const
 {
     return QFileInfo(m_dataDirectory).path();
 }
 
-Result<void> CopyPlaces::createDirectory(
+Result<void> BaseBackupDirectories::createDirectory(
     const QString &path, const std::optional<Account> &keeper) const
 {
     const FileRights rights(keeper);
     if (!QDir().mkpath(path))
         return pathError(path, u"cannot be created"_s);
     (void)QFile::setPermissions(path, QFile::ReadOwner | QFile::WriteOwner | QFile::ExeOwner);
-    if (m_owner && !keeper
-        && ::lchown(QFile::encodeName(path).constData(), m_owner->uid, m_owner->gid) != 0)
+    if (m_ownerAccount && !keeper
+        && ::lchown(QFile::encodeName(path).constData(), m_ownerAccount->uid, m_ownerAccount->gid)
+            != 0)
         return pathError(path, currentErrnoMessage());
     return {};
 }
 
-Result<void> CopyPlaces::moveAll(
+Result<void> BaseBackupDirectories::moveEntries(
     const QString &from, const QString &to, const QStringList &names) const
 {
     for (const QString &name : names) {
@@ -248,7 +252,7 @@ Result<void> CopyPlaces::moveAll(
     return {};
 }
 
-Result<void> CopyPlaces::copyFiles(
+Result<void> BaseBackupDirectories::copyFiles(
     const QString &from, const QString &to, const QStringList &names) const
 {
     for (const QString &name : names) {
@@ -259,20 +263,20 @@ Result<void> CopyPlaces::copyFiles(
     return {};
 }
 
-Result<void> CopyPlaces::moveOldDataToTrash() const
+Result<void> BaseBackupDirectories::moveOldDataToTrash() const
 {
-    const FileRights rights(m_owner);
-    QStringList places = m_oldTablespaces;
+    const FileRights rights(m_ownerAccount);
+    QStringList places = m_oldTablespacePaths;
     places += m_dataDirectory;
     if (!m_walDirectory.isEmpty())
         places += m_walDirectory;
     for (const QString &place : std::as_const(places)) {
-        const QStringList names = databaseEntriesIn(place);
+        const QStringList names = listDatabaseEntries(place);
         if (names.isEmpty())
             continue;
-        Result<void> done = createDirectory(trashPathIn(place), m_owner);
+        Result<void> done = createDirectory(trashSubdirectory(place), m_ownerAccount);
         if (done)
-            done = moveAll(place, trashPathIn(place), names);
+            done = moveEntries(place, trashSubdirectory(place), names);
         if (!done)
             return done;
     }
@@ -281,12 +285,13 @@ Result<void> CopyPlaces::moveOldDataToTrash() const
 
 /// The old data directory is moved with a single rename, so that a power failure cannot leave its
 /// files in two places.
-Result<QString> CopyPlaces::keepOldData() const
+Result<QString> BaseBackupDirectories::preserveOldData() const
 {
     const QFileInfo data(m_dataDirectory);
-    const std::optional<Account> keeper = accountForChangesIn(parentDirectory(), m_owner);
+    const std::optional<Account> keeper
+        = accountForChangesIn(dataDirectoryParent(), m_ownerAccount);
     const FileRights rights(keeper);
-    if (databaseEntriesIn(m_dataDirectory).isEmpty())
+    if (listDatabaseEntries(m_dataDirectory).isEmpty())
         return QString();
     const QString kept = data.fileName() + u".replaced-"_s
         + QDateTime::currentDateTimeUtc().toString(u"yyyyMMdd-HHmmss"_s);
@@ -297,35 +302,36 @@ Result<QString> CopyPlaces::keepOldData() const
         return pathError(
             m_dataDirectory, u"cannot be moved to %1: %2"_s.arg(path, currentErrnoMessage()));
     Result<void> done = createDirectory(m_dataDirectory, keeper);
-    const FileRights ownerRights(m_owner);
-    if (done && QFileInfo::exists(stagingPathIn(path)))
-        done = moveAll(path, m_dataDirectory, {QFileInfo(stagingDirectory()).fileName()});
+    const FileRights ownerRights(m_ownerAccount);
+    if (done && QFileInfo::exists(stagingSubdirectory(path)))
+        done = moveEntries(path, m_dataDirectory, {QFileInfo(stagingDirectory()).fileName()});
     if (!done)
         return fail(done.error());
     return path;
 }
 
-Result<void> CopyPlaces::install() const
+Result<void> BaseBackupDirectories::installStagedBackup() const
 {
-    const FileRights rights(m_owner);
+    const FileRights rights(m_ownerAccount);
     const QString made = stagingDirectory();
     Result<void> done;
     if (!m_walDirectory.isEmpty()) {
         const QString link = made + u'/' + kWalDirectoryName;
         const QString wal = QFileInfo(link).canonicalFilePath();
         const QDir files(wal);
-        if (wal == stagingPathIn(m_walDirectory))
-            done = moveAll(
+        if (wal == stagingSubdirectory(m_walDirectory))
+            done = moveEntries(
                 wal, m_walDirectory, files.entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
         else // A restored backup has its WAL inside the data directory.
             done = copyFiles(wal, m_walDirectory, files.entryList(QDir::Files));
         if (done && QFileInfo(link).isSymLink())
             QFile::remove(link);
     }
-    for (const Tablespace &one : m_tablespaces) {
-        if (done && QFileInfo::exists(stagingPathIn(one.path)))
-            done = moveAll(stagingPathIn(one.path), one.path,
-                QDir(stagingPathIn(one.path)).entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
+    for (const Tablespace &one : m_primaryTablespaces) {
+        if (done && QFileInfo::exists(stagingSubdirectory(one.path)))
+            done = moveEntries(stagingSubdirectory(one.path), one.path,
+                QDir(stagingSubdirectory(one.path))
+                    .entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
     }
     const QDir links(made + kTablespaceLinksPath);
     const QStringList spaces
@@ -334,7 +340,7 @@ Result<void> CopyPlaces::install() const
         const QString link = links.filePath(name);
         const QString target = QFileInfo(link).symLinkTarget();
         const QString place = QFileInfo(target).path();
-        if (done && target == stagingPathIn(place)
+        if (done && target == stagingSubdirectory(place)
             && (!QFile::remove(link) || !QFile::link(place, link)))
             done = pathError(link, u"cannot be made anew"_s);
     }
@@ -343,7 +349,7 @@ Result<void> CopyPlaces::install() const
     QStringList names = QDir(made).entryList(
         QDir::AllEntries | QDir::Hidden | QDir::System | QDir::NoDotAndDotDot);
     // The backup may contain the primary's own staging and trash directories. Do not install them.
-    for (const QString &left : {stagingPathIn(made), trashPathIn(made)})
+    for (const QString &left : {stagingSubdirectory(made), trashSubdirectory(made)})
         names.removeAll(QFileInfo(left).fileName());
     if (!m_walDirectory.isEmpty())
         names.removeAll(kWalDirectoryName);
@@ -351,15 +357,15 @@ Result<void> CopyPlaces::install() const
     // database.
     names.removeAll(u"PG_VERSION"_s);
     names += u"PG_VERSION"_s;
-    return moveAll(made, m_dataDirectory, names);
+    return moveEntries(made, m_dataDirectory, names);
 }
 
-QStringList CopyPlaces::leftovers() const
+QStringList BaseBackupDirectories::stagingAndTrashPaths() const
 {
-    QStringList places = m_oldTablespaces;
+    QStringList places = m_oldTablespacePaths;
     places += m_dataDirectory;
     places += m_walDirectory.isEmpty() ? m_dataDirectory : m_walDirectory;
-    for (const Tablespace &one : m_tablespaces)
+    for (const Tablespace &one : m_primaryTablespaces)
         places += one.path;
     places.removeDuplicates();
     QStringList found;
@@ -367,7 +373,7 @@ QStringList CopyPlaces::leftovers() const
     if (QFileInfo::exists(m_dataDirectory + u".clustd-new"_s))
         found += m_dataDirectory + u".clustd-new"_s;
     for (const QString &place : std::as_const(places)) {
-        for (const QString &path : {stagingPathIn(place), trashPathIn(place)}) {
+        for (const QString &path : {stagingSubdirectory(place), trashSubdirectory(place)}) {
             if (QFileInfo::exists(path))
                 found += path;
         }
@@ -375,7 +381,7 @@ QStringList CopyPlaces::leftovers() const
     return found;
 }
 
-QStringList CopyPlaces::olderPreservedDataDirectories(const QString &newest) const
+QStringList BaseBackupDirectories::olderPreservedDataDirectories(const QString &newest) const
 {
     QStringList found;
     const QFileInfo data(m_dataDirectory);
@@ -383,7 +389,7 @@ QStringList CopyPlaces::olderPreservedDataDirectories(const QString &newest) con
         = data.dir().entryInfoList({data.fileName() + u".replaced-*"_s}, QDir::Dirs);
     for (const QFileInfo &one : kept) {
         if (one.filePath() != newest
-            && systemIdentifierIn(one.filePath()) == systemIdentifierIn(m_dataDirectory))
+            && readSystemIdentifier(one.filePath()) == readSystemIdentifier(m_dataDirectory))
             found += one.filePath();
     }
     return found;

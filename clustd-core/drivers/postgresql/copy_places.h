@@ -24,14 +24,14 @@ namespace clustd::drivers {
 ///
 /// The contents of these directories are changed with the privileges of the database's user,
 /// because that user can create symbolic links there. Thread: any. Errors: System.
-class CopyPlaces
+class BaseBackupDirectories
 {
 public:
     /// A tablespace of the primary. Its path is empty if it is inside the data directory.
     struct Tablespace
     {
         QString path;
-        qint64 size = 0;
+        qint64 sizeBytes = 0;
     };
 
     struct PrimaryLayout
@@ -46,67 +46,71 @@ public:
     /// Determines the local directories that a base backup will use, and creates missing ones.
     /// @param dataFolder the data directory
     /// @param previousTablespaces the tablespace paths that earlier data on this machine used
-    [[nodiscard]] static Result<CopyPlaces> find(const QString &dataFolder,
+    [[nodiscard]] static Result<BaseBackupDirectories> resolveAndCreate(const QString &dataFolder,
         const std::optional<Account> &owner, const QStringList &previousTablespaces,
         const PrimaryLayout &wanted);
 
     /// The tablespace paths of the database in @p dataFolder.
-    [[nodiscard]] static QStringList tablespacesOf(const QString &dataFolder);
+    [[nodiscard]] static QStringList readTablespacePaths(const QString &dataFolder);
 
     /// The path at which the new data directory is staged. It does not exist yet.
-    [[nodiscard]] QString stagingDirectory() const { return stagingPathIn(m_dataDirectory); }
+    [[nodiscard]] QString stagingDirectory() const { return stagingSubdirectory(m_dataDirectory); }
     /// The pg_basebackup options that redirect WAL and tablespaces to their staging directories.
-    [[nodiscard]] QStringList baseBackupOptions() const;
+    [[nodiscard]] QStringList pgBasebackupOptions() const;
     /// Whether the disks have room for the base backup in addition to the old data.
-    [[nodiscard]] bool hasRoom() const { return fitsOnDisks(&QStorageInfo::bytesAvailable); }
+    [[nodiscard]] bool hasFreeSpaceForBackup() const
+    {
+        return backupFitsOnDisks(&QStorageInfo::bytesAvailable);
+    }
     /// Whether the disks would have room for the base backup if they were empty.
     [[nodiscard]] bool areDisksLargeEnough() const
     {
-        return fitsOnDisks(&QStorageInfo::bytesTotal);
+        return backupFitsOnDisks(&QStorageInfo::bytesTotal);
     }
-    [[nodiscard]] bool hasTablespaces() const { return !m_tablespaces.isEmpty(); }
+    [[nodiscard]] bool hasTablespaces() const { return !m_primaryTablespaces.isEmpty(); }
     /// Whether the old data can be kept by renaming the whole data directory.
-    [[nodiscard]] bool canKeepOldData() const;
+    [[nodiscard]] bool canPreserveOldData() const;
 
     /// Moves the old data into the trash subdirectories, for later deletion.
     [[nodiscard]] Result<void> moveOldDataToTrash() const;
     /// Preserves the old data by renaming the data directory. Call this function only if
-    /// canKeepOldData() returns true.
+    /// canPreserveOldData() returns true.
     /// @return the new path of the old data; empty if there was no data
-    [[nodiscard]] Result<QString> keepOldData() const;
+    [[nodiscard]] Result<QString> preserveOldData() const;
     /// Moves the staged base backup into its final directories.
-    [[nodiscard]] Result<void> install() const;
+    [[nodiscard]] Result<void> installStagedBackup() const;
     /// The paths to delete: the trash subdirectories and the remains of an unfinished base backup.
-    [[nodiscard]] QStringList leftovers() const;
+    [[nodiscard]] QStringList stagingAndTrashPaths() const;
     /// Lists the directories in which earlier repairs preserved old data of this same database. The
     /// directory @p newest is omitted.
     [[nodiscard]] QStringList olderPreservedDataDirectories(const QString &newest) const;
 
 private:
-    CopyPlaces() = default;
-    [[nodiscard]] bool fitsOnDisks(qint64 (QStorageInfo::*bytes)() const) const;
-    [[nodiscard]] static QString stagingPathIn(const QString &place);
-    [[nodiscard]] static QString trashPathIn(const QString &place);
-    [[nodiscard]] Result<void> moveAll(
+    BaseBackupDirectories() = default;
+    [[nodiscard]] bool backupFitsOnDisks(qint64 (QStorageInfo::*bytes)() const) const;
+    [[nodiscard]] static QString stagingSubdirectory(const QString &place);
+    [[nodiscard]] static QString trashSubdirectory(const QString &place);
+    [[nodiscard]] Result<void> moveEntries(
         const QString &from, const QString &to, const QStringList &names) const;
     [[nodiscard]] Result<void> copyFiles(
         const QString &from, const QString &to, const QStringList &names) const;
     /// The parent of the data directory.
-    [[nodiscard]] QString parentDirectory() const;
+    [[nodiscard]] QString dataDirectoryParent() const;
     /// Creates a directory that belongs to the database's user.
     /// @param keeper the account with whose privileges the directory is created; std::nullopt means
     /// root
     [[nodiscard]] Result<void> createDirectory(
         const QString &path, const std::optional<Account> &keeper) const;
-    [[nodiscard]] QStringList databaseEntriesIn(const QString &place) const;
+    [[nodiscard]] QStringList listDatabaseEntries(const QString &place) const;
 
     QString m_dataDirectory; ///< The canonical path, without symbolic links.
     QString m_walDirectory; ///< Empty if the WAL is inside the data directory.
-    QList<Tablespace> m_tablespaces;
-    QStringList m_oldTablespaces; ///< The tablespace paths of current and earlier local data.
+    QList<Tablespace> m_primaryTablespaces;
+    QStringList m_oldTablespacePaths; ///< The tablespace paths of current and earlier local data.
     QString m_versionDirectoryName;
-    qint64 m_dataSizeBytes = 0; ///< The size of the primary's data outside external tablespaces.
-    std::optional<Account> m_owner;
+    qint64 m_primaryDataSizeBytes
+        = 0; ///< The size of the primary's data outside external tablespaces.
+    std::optional<Account> m_ownerAccount;
 };
 
 } // namespace clustd::drivers

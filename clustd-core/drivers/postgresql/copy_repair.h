@@ -10,25 +10,26 @@ namespace clustd::drivers {
 /// has. If that is not enough, a base backup replaces the data.
 ///
 /// Thread: the driver chain's. Owner: the driver.
-/// Errors: reported by troubleOccurred(), and retried until cancel() is called.
-class CopyRepair : public QObject
+/// Errors: reported by problemOccurred(), and retried until cancel() is called.
+class ReplicaRepair : public QObject
 {
     Q_OBJECT
 public:
     /// @p master, @p folder and @p memory must outlive this object.
     /// @param master a session with the master's PostgreSQL server
-    CopyRepair(const PostgresqlSettings &settings, const DataFolder &folder, CopyMemory &memory,
-        PsqlSession &master, const CopyFetch::ToolSpec &spec, const ProcessScope &scope,
+    ReplicaRepair(const PostgresqlSettings &settings, const DataDirectory &folder,
+        PersistentReplicationState &memory, PsqlSession &master,
+        const BaseBackupJob::ToolSpecFactory &spec, const ProcessScope &scope,
         const QString &driver, QObject *parent);
 
-    using Source = CopyFetch::Source;
+    using MasterEndpoint = BaseBackupJob::MasterEndpoint;
     /// Starts a repair with pg_rewind, and falls back to a base backup if the rewind fails.
     /// @param divergence the WAL position from which the replica has writes that the master lacks
-    void rewind(const Source &source, quint64 divergence);
-    void fetch(const Source &source, CopyFetch::ExistingData existingData);
+    void startRewind(const MasterEndpoint &source, quint64 divergence);
+    void startBaseBackup(const MasterEndpoint &source, BaseBackupJob::LocalDataState existingData);
     /// Switches a running repair to a new master. If pg_rewind has not changed the data yet, the
     /// repair is cancelled instead.
-    void setSource(const Source &source);
+    void setMasterEndpoint(const MasterEndpoint &source);
 
     [[nodiscard]] bool isRunning() const { return m_isRunning; }
     /// Aborts the repair. ended(false) is emitted once the running tool has exited.
@@ -38,20 +39,20 @@ public:
     {
         return m_baseBackup.progress();
     }
-    void markStreaming() { m_baseBackup.markStreaming(); }
-    void removeLeftovers() { m_baseBackup.removeLeftovers(); }
-    void cancelCleanup() { m_baseBackup.cancelCleanup(); }
+    void recordReplicaStreaming() { m_baseBackup.recordReplicaStreaming(); }
+    void startLeftoverCleanup() { m_baseBackup.startLeftoverCleanup(); }
+    void cancelLeftoverCleanup() { m_baseBackup.cancelLeftoverCleanup(); }
 
 Q_SIGNALS:
     /// Emitted when the repair has finished or was cancelled.
     /// @param isRepaired true if the replica's data no longer diverge from the master's
     void ended(bool isRepaired);
     void progressChanged();
-    void troubleOccurred(const clustd::drivers::RepairTrouble &trouble);
+    void problemOccurred(const clustd::drivers::RepairTrouble &trouble);
 
 private:
-    void begin(const Source &source);
-    void awaitCheckpoint(quint64 divergence);
+    void enterRunningState(const MasterEndpoint &source);
+    void awaitMasterCheckpoint(quint64 divergence);
     void dryRunRewind(quint64 divergence);
     void runRewind(const QStringList &argv, quint64 divergence);
     void checkWalForRecovery();
@@ -61,23 +62,23 @@ private:
     void requireWalOnMaster(const QString &nameEnd, const std::function<void()> &then);
     void fallBackToBaseBackup(const QString &reason);
     void retryAfter(std::chrono::milliseconds after, const std::function<void()> &what);
-    void end(bool isRepaired);
+    void finish(bool isRepaired);
 
     const PostgresqlSettings m_settings;
-    const DataFolder &m_dataDirectory;
-    CopyMemory &m_persistentState;
+    const DataDirectory &m_dataDirectory;
+    PersistentReplicationState &m_persistentState;
     PsqlSession &m_masterSession;
-    const CopyFetch::ToolSpec m_makeToolSpec;
+    const BaseBackupJob::ToolSpecFactory m_makeToolSpec;
     const QString m_driverName;
-    Source m_source;
+    MasterEndpoint m_masterEndpoint;
     /// Keeps pg_rewind from destroying WAL files that the replica needs. Set only while pg_rewind
     /// runs.
     std::optional<SavedWal> m_savedWal;
     bool m_isRunning = false;
     bool m_isCancelled = false;
-    ToolRun m_tool;
+    ToolRun m_rewindRunner;
     QTimer m_retryTimer;
-    CopyFetch m_baseBackup;
+    BaseBackupJob m_baseBackup;
 };
 
 } // namespace clustd::drivers

@@ -27,24 +27,24 @@ Result<void> fileError(const QString &path, const QString &why)
 
 } // namespace
 
-bool DataFolder::hasData() const
+bool DataDirectory::hasData() const
 {
     return QFileInfo::exists(m_path + u"/PG_VERSION"_s);
 }
 
-std::optional<DataFolder::Server> DataFolder::server() const
+std::optional<DataDirectory::PostmasterInfo> DataDirectory::readPostmasterInfo() const
 {
-    const FileRights rights(m_owner);
+    const FileRights rights(m_ownerAccount);
     QFile file(m_path + u"/postmaster.pid"_s);
     if (!file.open(QIODevice::ReadOnly))
         return std::nullopt;
     const QList<QByteArray> lines = file.readAll().split('\n');
-    Server server;
+    PostmasterInfo server;
     server.pid = pid_t(lines.value(0).toLongLong());
     server.port = lines.value(3).toUShort();
-    server.socketFolder = QString::fromLocal8Bit(lines.value(4));
+    server.socketDirectory = QString::fromLocal8Bit(lines.value(4));
     const QByteArray state = lines.value(7).trimmed();
-    server.isUp = state == "ready" || state == "standby";
+    server.isAcceptingConnections = state == "ready" || state == "standby";
     return server.pid > 0 ? std::optional(server) : std::nullopt;
 }
 
@@ -52,9 +52,9 @@ std::optional<DataFolder::Server> DataFolder::server() const
 /// id is not enough: a power failure leaves the file behind, and the id may have been reused. The
 /// process's working directory and environment are not checked, because reading them needs
 /// CAP_SYS_PTRACE.
-bool DataFolder::isServed() const
+bool DataDirectory::isServerRunning() const
 {
-    const auto known = server();
+    const auto known = readPostmasterInfo();
     if (!known)
         return false;
     QFile file(u"/proc/%1/cmdline"_s.arg(known->pid));
@@ -65,15 +65,15 @@ bool DataFolder::isServed() const
     if (program != u"postgres" && program != u"postmaster")
         return false;
     const qsizetype option = words.indexOf("-D");
-    const DataFolder named(QString::fromLocal8Bit(words.value(option + 1)), std::nullopt);
+    const DataDirectory named(QString::fromLocal8Bit(words.value(option + 1)), std::nullopt);
     return option < 0 || !named.hasData()
         || QFileInfo(named.path()).canonicalFilePath() == QFileInfo(m_path).canonicalFilePath();
 }
 
-Result<void> DataFolder::setStandby(bool isStandby) const
+Result<void> DataDirectory::setStandbySignal(bool isStandby) const
 {
-    const FileRights rights(m_owner);
-    QFile file(signalFile());
+    const FileRights rights(m_ownerAccount);
+    QFile file(standbySignalPath());
     if (!isStandby) {
         if (file.exists() && !file.remove())
             return fileError(file.fileName(), file.errorString());
@@ -83,59 +83,59 @@ Result<void> DataFolder::setStandby(bool isStandby) const
     // and must be replaced.
     if (!file.open(QIODevice::WriteOnly) && !(file.remove() && file.open(QIODevice::WriteOnly)))
         return fileError(file.fileName(), file.errorString());
-    return endRestore();
+    return removeRecoverySignal();
 }
 
-Result<void> DataFolder::endRestore() const
+Result<void> DataDirectory::removeRecoverySignal() const
 {
-    const FileRights rights(m_owner);
-    QFile file(recoverySignalFile());
+    const FileRights rights(m_ownerAccount);
+    QFile file(recoverySignalPath());
     if (file.exists() && !file.remove())
         return fileError(file.fileName(), file.errorString());
     return {};
 }
 
-bool DataFolder::isStandby() const
+bool DataDirectory::hasStandbySignal() const
 {
-    return QFileInfo::exists(signalFile());
+    return QFileInfo::exists(standbySignalPath());
 }
 
-bool DataFolder::isRestorePending() const
+bool DataDirectory::isPointInTimeRecoveryPending() const
 {
-    return QFileInfo::exists(recoverySignalFile()) && !isStandby();
+    return QFileInfo::exists(recoverySignalPath()) && !hasStandbySignal();
 }
 
 /// Parses the line "START WAL LOCATION: 0/24000028 (file 000000010000000000000024)".
-QString DataFolder::firstWalFile() const
+QString DataDirectory::backupLabelStartWalFile() const
 {
-    const FileRights rights(m_owner);
+    const FileRights rights(m_ownerAccount);
     QFile file(m_path + u"/backup_label"_s);
     const QString first
         = file.open(QIODevice::ReadOnly) ? QString::fromLatin1(file.readLine()) : QString();
     return first.section(u"(file "_s, 1).section(u')', 0, 0);
 }
 
-quint64 DataFolder::walFileSize() const
+quint64 DataDirectory::walSegmentSize() const
 {
     const QFileInfoList files
         = QDir(m_path + u"/pg_wal"_s).entryInfoList({u"0???????????????????????"_s}, QDir::Files);
     return files.isEmpty() ? 0 : quint64(files.first().size());
 }
 
-int DataFolder::version() const
+int DataDirectory::majorVersion() const
 {
-    const FileRights rights(m_owner);
+    const FileRights rights(m_ownerAccount);
     QFile file(m_path + u"/PG_VERSION"_s);
     return file.open(QIODevice::ReadOnly) ? file.readAll().trimmed().toInt() : 0;
 }
 
 /// Reads the cluster state directly from pg_control. The state field follows the system identifier
 /// and two version numbers (see PostgreSQL's catalog/pg_control.h).
-bool DataFolder::isShutDown() const
+bool DataDirectory::hasShutdownCheckpoint() const
 {
     constexpr qint64 kStateOffset = 16;
     constexpr qint32 kShutDown = 1;
-    const FileRights rights(m_owner);
+    const FileRights rights(m_ownerAccount);
     QFile file(m_path + u"/global/pg_control"_s);
     qint32 state = 0;
     return file.open(QIODevice::ReadOnly) && file.seek(kStateOffset)
@@ -143,28 +143,28 @@ bool DataFolder::isShutDown() const
         && state == kShutDown;
 }
 
-qsizetype DataFolder::unarchivedCount() const
+qsizetype DataDirectory::unarchivedWalFileCount() const
 {
-    const FileRights rights(m_owner);
+    const FileRights rights(m_ownerAccount);
     return QDir(m_path + u"/pg_wal/archive_status"_s)
         .entryList({u"*.ready"_s}, QDir::Files, QDir::NoSort)
         .size();
 }
 
-QStringList DataFolder::slotNames() const
+QStringList DataDirectory::slotNames() const
 {
-    const FileRights rights(m_owner);
+    const FileRights rights(m_ownerAccount);
     return QDir(m_path + u"/pg_replslot"_s).entryList(QDir::Dirs | QDir::NoDotAndDotDot);
 }
 
-QByteArray DataFolder::autoConfText() const
+QByteArray DataDirectory::autoConfText() const
 {
-    const FileRights rights(m_owner);
+    const FileRights rights(m_ownerAccount);
     QFile file(m_path + u"/postgresql.auto.conf"_s);
     return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
 }
 
-Result<void> DataFolder::write(const QString &path, const QByteArray &text) const
+Result<void> DataDirectory::writeFileAtomically(const QString &path, const QByteArray &text) const
 {
     QSaveFile file(path);
     if (!file.open(QIODevice::WriteOnly))
@@ -174,10 +174,10 @@ Result<void> DataFolder::write(const QString &path, const QByteArray &text) cons
     return file.commit() ? Result<void>() : fileError(path, file.errorString());
 }
 
-Result<void> DataFolder::setOwn(const Own &values) const
+Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
 {
     const QByteArray before = autoConfText();
-    const FileRights rights(m_owner);
+    const FileRights rights(m_ownerAccount);
     const QString path = m_path + u"/postgresql.auto.conf"_s;
     QByteArray lines;
     for (const QByteArray &line : before.split('\n')) {
@@ -195,21 +195,22 @@ Result<void> DataFolder::setOwn(const Own &values) const
                       .toUtf8()
                 + "'\n";
     }
-    return lines == before ? Result<void>() : write(path, lines);
+    return lines == before ? Result<void>() : writeFileAtomically(path, lines);
 }
 
-Result<void> DataFolder::writePassword(const QByteArray &password) const
+Result<void> DataDirectory::writePasswordFile(const QByteArray &password) const
 {
-    const FileRights rights(m_owner);
+    const FileRights rights(m_ownerAccount);
     const QByteArray text = "*:*:*:clustd:" + password + '\n';
-    QFile present(passwordFile());
+    QFile present(passwordFilePath());
     const bool isUpToDate = present.open(QIODevice::ReadOnly) && present.readAll() == text;
-    return password.isEmpty() || isUpToDate ? Result<void>() : write(passwordFile(), text);
+    return password.isEmpty() || isUpToDate ? Result<void>()
+                                            : writeFileAtomically(passwordFilePath(), text);
 }
 
-void DataFolder::removeUnusedTimelineHistories(quint32 own) const
+void DataDirectory::removeUnusedTimelineHistories(quint32 own) const
 {
-    const FileRights rights(m_owner);
+    const FileRights rights(m_ownerAccount);
     const QDir folder(m_path + u"/pg_wal"_s);
     for (const QString &name : folder.entryList({u"????????.history"_s}, QDir::Files)) {
         const QString timeline = name.left(8);
@@ -220,7 +221,7 @@ void DataFolder::removeUnusedTimelineHistories(quint32 own) const
     }
 }
 
-std::optional<Account> keeperOfFile(
+std::optional<Account> accountForEditingFile(
     const QString &file, const QString &configFile, const std::optional<Account> &owner)
 {
     const QFileInfo info(file);
@@ -228,12 +229,12 @@ std::optional<Account> keeperOfFile(
     return isBeside && !info.isSymLink() ? accountForChangesIn(info.path(), owner) : owner;
 }
 
-Result<bool> disableAutoStart(const QString &startFile, const std::optional<Account> &keeper)
+Result<bool> disableDebianAutoStart(const QString &startFile, const std::optional<Account> &keeper)
 {
     const FileRights rights(keeper);
     QFile file(startFile);
     // Debian treats a missing start.conf as 'auto'.
-    const QByteArray text = file.exists() ? readOwnerFile(startFile).value_or("") : "auto\n";
+    const QByteArray text = file.exists() ? readUntrustedFile(startFile).value_or("") : "auto\n";
     if (!file.open(QIODevice::ReadWrite))
         return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(startFile, file.errorString()));
     QList<QByteArray> lines = text.split('\n');
@@ -250,7 +251,7 @@ Result<bool> disableAutoStart(const QString &startFile, const std::optional<Acco
     return isChanged;
 }
 
-QString accessLines(const QString &owner)
+QString requiredHbaRules(const QString &owner)
 {
     return u"local all %1 peer\nhost replication,postgres clustd all scram-sha-256\n"_s.arg(owner);
 }
@@ -264,7 +265,7 @@ Result<bool> addRequiredHbaRules(
         return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(hbaFile, file.errorString()));
     const QByteArray before = file.readAll();
     file.close();
-    const QByteArray lines = accessLines(owner).toUtf8();
+    const QByteArray lines = requiredHbaRules(owner).toUtf8();
     QByteArray rules; // PostgreSQL uses the first matching rule, so clustd's rules must come first.
     for (const QByteArray &line : before.split('\n')) {
         if (!line.trimmed().isEmpty() && !line.trimmed().startsWith('#'))

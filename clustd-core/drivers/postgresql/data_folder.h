@@ -18,12 +18,12 @@ namespace clustd::drivers {
 /// Reads and changes the documented files of a PostgreSQL data directory. It uses the privileges of
 /// the directory's owner, because that user can create symbolic links there. Thread: any. Errors:
 /// System.
-class DataFolder
+class DataDirectory
 {
 public:
-    DataFolder(QString path, std::optional<Account> owner)
+    DataDirectory(QString path, std::optional<Account> owner)
         : m_path(std::move(path))
-        , m_owner(std::move(owner))
+        , m_ownerAccount(std::move(owner))
     {
     }
 
@@ -31,57 +31,61 @@ public:
     [[nodiscard]] bool hasData() const;
 
     /// The content of postmaster.pid.
-    struct Server
+    struct PostmasterInfo
     {
         pid_t pid = 0;
         quint16 port = 0;
-        QString socketFolder;
-        bool isUp = false; ///< Whether the server accepts connections.
+        QString socketDirectory;
+        bool isAcceptingConnections = false; ///< Whether the server accepts connections.
     };
-    [[nodiscard]] std::optional<Server> server() const;
+    [[nodiscard]] std::optional<PostmasterInfo> readPostmasterInfo() const;
     /// Whether the server that postmaster.pid names is running.
-    [[nodiscard]] bool isServed() const;
+    [[nodiscard]] bool isServerRunning() const;
 
     /// Whether standby.signal exists, which makes the server a replica. The server removes the file
     /// when it is promoted.
-    [[nodiscard]] bool isStandby() const;
-    [[nodiscard]] QString signalFile() const { return m_path + QStringLiteral("/standby.signal"); }
-    [[nodiscard]] Result<void> setStandby(bool isStandby) const;
+    [[nodiscard]] bool hasStandbySignal() const;
+    [[nodiscard]] QString standbySignalPath() const
+    {
+        return m_path + QStringLiteral("/standby.signal");
+    }
+    [[nodiscard]] Result<void> setStandbySignal(bool isStandby) const;
     /// Whether this is a restored backup whose point-in-time recovery has not finished
     /// (recovery.signal exists and standby.signal does not).
-    [[nodiscard]] bool isRestorePending() const;
+    [[nodiscard]] bool isPointInTimeRecoveryPending() const;
     /// Removes recovery.signal from the data directory. A replica does not remove that file itself,
     /// and would enter recovery again after its promotion.
-    [[nodiscard]] Result<void> endRestore() const;
+    [[nodiscard]] Result<void> removeRecoverySignal() const;
     /// The name of the WAL file at which replay of a base backup starts, according to backup_label;
     /// empty if there is no such label.
-    [[nodiscard]] QString firstWalFile() const;
+    [[nodiscard]] QString backupLabelStartWalFile() const;
     /// The size of a WAL segment, taken from the first file in pg_wal; 0 if there is none.
-    [[nodiscard]] quint64 walFileSize() const;
+    [[nodiscard]] quint64 walSegmentSize() const;
     /// The major version in PG_VERSION, such as 15; 0 if the file is missing.
-    [[nodiscard]] int version() const;
+    [[nodiscard]] int majorVersion() const;
 
     /// Whether pg_control shows that the primary has written its shutdown checkpoint.
-    [[nodiscard]] bool isShutDown() const;
+    [[nodiscard]] bool hasShutdownCheckpoint() const;
     /// The number of WAL files that are waiting to be archived.
-    [[nodiscard]] qsizetype unarchivedCount() const;
+    [[nodiscard]] qsizetype unarchivedWalFileCount() const;
     /// The names of the replication slots in the data directory.
     [[nodiscard]] QStringList slotNames() const;
 
     /// The content of postgresql.auto.conf.
     [[nodiscard]] QByteArray autoConfText() const;
-    /// Maps setting names to the values that setOwn() writes to postgresql.auto.conf, as ALTER
-    /// SYSTEM does. They take effect at the next start or reload. A null value removes the setting.
-    using Own = QMap<QString, QString>;
-    [[nodiscard]] Result<void> setOwn(const Own &values) const;
+    /// Maps setting names to the values that updateAutoConf() writes to postgresql.auto.conf, as
+    /// ALTER SYSTEM does. They take effect at the next start or reload. A null value removes the
+    /// setting.
+    using AutoConfSettings = QMap<QString, QString>;
+    [[nodiscard]] Result<void> updateAutoConf(const AutoConfSettings &values) const;
 
     /// The file with the password that the local replica uses to connect to the primary. A password
     /// in primary_conninfo would appear in the server's log.
-    [[nodiscard]] QString passwordFile() const
+    [[nodiscard]] QString passwordFilePath() const
     {
         return m_path + QStringLiteral("/clustd.passfile");
     }
-    [[nodiscard]] Result<void> writePassword(const QByteArray &password) const;
+    [[nodiscard]] Result<void> writePasswordFile(const QByteArray &password) const;
 
     /// Removes the history files of timelines that are newer than timeline @p own and have no local
     /// WAL. PostgreSQL refuses to start if such a timeline branched off before the end of the local
@@ -90,31 +94,32 @@ public:
 
 private:
     /// Writes the file atomically, readable only by the owner of the data.
-    [[nodiscard]] Result<void> write(const QString &path, const QByteArray &text) const;
-    [[nodiscard]] QString recoverySignalFile() const
+    [[nodiscard]] Result<void> writeFileAtomically(
+        const QString &path, const QByteArray &text) const;
+    [[nodiscard]] QString recoverySignalPath() const
     {
         return m_path + QStringLiteral("/recovery.signal");
     }
 
     QString m_path;
-    std::optional<Account> m_owner;
+    std::optional<Account> m_ownerAccount;
 };
 
 /// Returns the account with whose privileges clustd edits @p file; std::nullopt means root. The
 /// account is normally the database's user, @p owner. Root is used only if @p file is in the same
 /// directory as @p configFile, and root controls that directory. Root can trust that directory,
 /// because its path comes from clustd's own configuration.
-[[nodiscard]] std::optional<Account> keeperOfFile(
+[[nodiscard]] std::optional<Account> accountForEditingFile(
     const QString &file, const QString &configFile, const std::optional<Account> &owner);
 
 /// Changes Debian's start.conf from 'auto' to 'manual', so that the system does not start a second
 /// server.
 /// @return whether the file was changed
-[[nodiscard]] Result<bool> disableAutoStart(
+[[nodiscard]] Result<bool> disableDebianAutoStart(
     const QString &startFile, const std::optional<Account> &keeper);
 
 /// The pg_hba.conf rules that admit clustd's local connections and the other machines' replicas.
-[[nodiscard]] QString accessLines(const QString &owner);
+[[nodiscard]] QString requiredHbaRules(const QString &owner);
 
 /// Adds clustd's rules at the top of pg_hba.conf, unless they are already there.
 /// @return whether the file was changed

@@ -27,7 +27,7 @@ constexpr Duration kDiskWriteInterval = 2s;
 /// Writes and flushes a temporary file in @p folder to test its disk. The file has no name
 /// (O_TMPFILE), so it never appears in a backup. O_TMPFILE also prevents the database's user from
 /// planting a symbolic link that makes root overwrite another file.
-void writeBlockIn(const QString &folder)
+void writeProbeFile(const QString &folder)
 {
     const QByteArray path = QFile::encodeName(folder);
     const int file = ::open(path.constData(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
@@ -57,7 +57,7 @@ struct DiskProbe::WriteRound
 {
     std::atomic<bool> isFinished = false;
     std::mutex mutex;
-    QString folder; ///< The directory that is being written to.
+    QString currentDirectory; ///< The directory that is being written to.
 
     void run(const QString &dataFolder)
     {
@@ -69,9 +69,9 @@ struct DiskProbe::WriteRound
             const QString place = QDir(one).canonicalPath();
             {
                 const std::lock_guard lock(mutex);
-                folder = place;
+                currentDirectory = place;
             }
-            writeBlockIn(place);
+            writeProbeFile(place);
         }
         isFinished = true;
     }
@@ -103,7 +103,7 @@ QString DiskProbe::hangDescription() const
     if (!m_writeRound)
         return {};
     const std::lock_guard lock(m_writeRound->mutex);
-    return u"the disk of %1 takes no writes"_s.arg(m_writeRound->folder);
+    return u"the disk of %1 takes no writes"_s.arg(m_writeRound->currentDirectory);
 }
 
 void DiskProbe::poll()
@@ -122,7 +122,7 @@ void DiskProbe::poll()
         return;
     m_writeRoundStartedAt = clusterNow();
     m_writeRound = std::make_shared<WriteRound>();
-    m_writeRound->folder = m_dataFolder;
+    m_writeRound->currentDirectory = m_dataFolder;
     try {
         std::thread(&WriteRound::run, m_writeRound, m_dataFolder).detach();
     } catch (

@@ -28,11 +28,11 @@ void FailoverSlots::begin()
 
 void FailoverSlots::updateStandbySlots()
 {
-    m_localSession.ask(queries::standbySlotsChange(), 5s,
-        [this](const Result<queries::StandbySlotsChange> &change) {
+    m_localSession.ask(queries::synchronizedStandbySlotsUpdate(), 5s,
+        [this](const Result<queries::SynchronizedStandbySlotsUpdate> &change) {
             if (!change || !change->isNeeded || !m_timer.isActive())
                 return;
-            const QString &names = change->names;
+            const QString &names = change->slotNames;
             m_localSession.ask(names.isEmpty()
                     ? u"ALTER SYSTEM RESET synchronized_standby_slots; SELECT pg_reload_conf();"_s
                     : u"ALTER SYSTEM SET synchronized_standby_slots = %1; SELECT pg_reload_conf();"_s

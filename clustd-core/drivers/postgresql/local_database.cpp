@@ -33,56 +33,57 @@ LocalDatabase::LocalDatabase(const DriverConfig &driver, ProcessScope scope)
 
 QString LocalDatabase::name() const
 {
-    return m_settings.configFile.isEmpty() ? m_settings.dataFolder
-                                           : m_settings.configFile.section(u'/', 3, 4);
+    return m_settings.externalConfigFile.isEmpty()
+        ? m_settings.dataDirectory
+        : m_settings.externalConfigFile.section(u'/', 3, 4);
 }
 
 bool LocalDatabase::hasUserData() const
 {
     constexpr uint kFirstNormalObjectId = 16384; // Files and directories are named after their OID.
-    QDirIterator files(m_settings.dataFolder + u"/base"_s, QDir::AllEntries | QDir::NoDotAndDotDot,
-        QDirIterator::Subdirectories);
+    QDirIterator files(m_settings.dataDirectory + u"/base"_s,
+        QDir::AllEntries | QDir::NoDotAndDotDot, QDirIterator::Subdirectories);
     while (files.hasNext()) {
         if (files.nextFileInfo().fileName().toUInt() >= kFirstNormalObjectId)
             return true;
     }
-    return !QDir(m_settings.dataFolder + u"/pg_tblspc"_s).isEmpty();
+    return !QDir(m_settings.dataDirectory + u"/pg_tblspc"_s).isEmpty();
 }
 
-Result<void> LocalDatabase::handBack() const
+Result<void> LocalDatabase::returnControlToSystemd() const
 {
-    const DataFolder folder(m_settings.dataFolder, m_settings.owner);
-    DataFolder::Own own{{u"synchronous_standby_names"_s, {}}, {u"primary_conninfo"_s, {}},
-        {u"primary_slot_name"_s, {}}};
+    const DataDirectory folder(m_settings.dataDirectory, m_settings.ownerAccount);
+    DataDirectory::AutoConfSettings own{{u"synchronous_standby_names"_s, {}},
+        {u"primary_conninfo"_s, {}}, {u"primary_slot_name"_s, {}}};
     // Write listen_addresses and port to postgresql.auto.conf, so that clients can still connect.
     // Until now, clustd passed these settings on the server's command line.
     QMap<QString, QString> effective{
         {u"listen_addresses"_s, u"*"_s}, {u"port"_s, QString::number(m_settings.port)}};
-    for (const auto &[name, value] : m_settings.parameters) {
+    for (const auto &[name, value] : m_settings.serverParameters) {
         if (effective.contains(name.toLower()))
             effective[name.toLower()] = value.isNull() ? u""_s : value;
     }
-    ServerConfig files(m_settings.fileOfServer());
-    files.readOwnOf(m_settings.dataFolder);
+    ServerConfig files(m_settings.postgresqlConfPath());
+    files.readOwnOf(m_settings.dataDirectory);
     for (auto it = effective.cbegin(); it != effective.cend(); ++it) {
         if (files.value(it.key()) != it.value())
             own[it.key()] = it.value();
     }
-    Result<void> detached = folder.setStandby(false);
+    Result<void> detached = folder.setStandbySignal(false);
     if (detached)
-        detached = folder.setOwn(own);
+        detached = folder.updateAutoConf(own);
     if (!detached)
         return detached;
     // Delete clustd's replication slots, which would otherwise retain WAL until the disk is full.
     // The file commands run as the database's user, because that user controls the directories.
-    const QStringList asOwner = m_settings.owner
-        ? QStringList{u"setpriv"_s, u"--reuid=%1"_s.arg(m_settings.owner->uid),
-            u"--regid=%1"_s.arg(m_settings.owner->gid), u"--clear-groups"_s}
+    const QStringList asOwner = m_settings.ownerAccount
+        ? QStringList{u"setpriv"_s, u"--reuid=%1"_s.arg(m_settings.ownerAccount->uid),
+            u"--regid=%1"_s.arg(m_settings.ownerAccount->gid), u"--clear-groups"_s}
         : QStringList();
     QList<QStringList> commands{asOwner
         + QStringList{u"sh"_s, u"-c"_s, u"rm -rf \"$0\"/pg_replslot/clustd_*"_s, folder.path()}};
-    const bool isDebianCluster = !m_settings.configFile.isEmpty();
-    const QString startFile = QFileInfo(m_settings.configFile).path() + u"/start.conf"_s;
+    const bool isDebianCluster = !m_settings.externalConfigFile.isEmpty();
+    const QString startFile = QFileInfo(m_settings.externalConfigFile).path() + u"/start.conf"_s;
     if (isDebianCluster && QFileInfo::exists(startFile))
         commands += asOwner + QStringList{u"sed"_s, u"-i"_s, u"s/^manual/auto/"_s, startFile};
     if (!m_systemdUnit.isEmpty()) {
@@ -94,15 +95,15 @@ Result<void> LocalDatabase::handBack() const
         if (const Result<QString> done = runProgram(command); !done)
             return fail(done.error());
     }
-    if (m_systemdUnit.isEmpty() && !folder.isServed())
+    if (m_systemdUnit.isEmpty() && !folder.isServerRunning())
         return fail(ErrorCode::System, name(), u"no unit of the system starts it"_s,
             u"start it yourself; it is a primary"_s);
     return {};
 }
 
-Result<void> LocalDatabase::awaitConnections(const QString &host) const
+Result<void> LocalDatabase::waitUntilAcceptingConnections(const QString &host) const
 {
-    const QStringList command{m_settings.programs + u"/pg_isready"_s, u"--host"_s, host,
+    const QStringList command{m_settings.binDirectory + u"/pg_isready"_s, u"--host"_s, host,
         u"--port"_s, QString::number(m_settings.port)};
     if (waitUntil([&command] { return runProgram(command).has_value(); }, 20s))
         return {};
@@ -111,7 +112,7 @@ Result<void> LocalDatabase::awaitConnections(const QString &host) const
         u"see its log and its listen_addresses"_s);
 }
 
-void LocalDatabase::resetSystemUnit() const
+void LocalDatabase::resetFailedSystemdUnit() const
 {
     if (m_systemdUnit.isEmpty())
         return;
@@ -126,7 +127,7 @@ void LocalDatabase::resetSystemUnit() const
 
 void LocalDatabase::setReplacementRequested(bool isRequested) const
 {
-    CopyMemory(m_scope, m_driverName).setReplacementAsked(isRequested);
+    PersistentReplicationState(m_scope, m_driverName).setDataReplacementRequested(isRequested);
 }
 
 QString LocalDatabase::accessFileName() const
@@ -134,14 +135,15 @@ QString LocalDatabase::accessFileName() const
     return u"pg_hba.conf"_s;
 }
 
-std::optional<Account> LocalDatabase::accessFileAccount() const
+std::optional<Account> LocalDatabase::hbaFileAccount() const
 {
-    return keeperOfFile(m_settings.hbaFile, m_settings.configFile, m_settings.owner);
+    return accountForEditingFile(
+        m_settings.hbaFile, m_settings.externalConfigFile, m_settings.ownerAccount);
 }
 
-std::optional<QString> LocalDatabase::readAccessFile() const
+std::optional<QString> LocalDatabase::readHbaFile() const
 {
-    const FileRights rights(accessFileAccount());
+    const FileRights rights(hbaFileAccount());
     QFile file(m_settings.hbaFile);
     if (!QFileInfo(file).isFile() || !file.open(QIODevice::ReadOnly))
         return std::nullopt;
@@ -151,29 +153,29 @@ std::optional<QString> LocalDatabase::readAccessFile() const
 
 QStringList LocalDatabase::accessRules() const
 {
-    const QStringList rules = portableHbaRules(readAccessFile().value_or(QString()));
+    const QStringList rules = portableHbaRules(readHbaFile().value_or(QString()));
     // Skip the two rules that clustd adds at the top of pg_hba.conf. Only the second rule is
     // compared, because the first contains the name of the database's user, which varies.
-    const QStringList clustdRules = portableHbaRules(accessLines(u"postgres"_s));
+    const QStringList clustdRules = portableHbaRules(requiredHbaRules(u"postgres"_s));
     return rules.value(clustdRules.size() - 1) == clustdRules.last() ? rules.mid(clustdRules.size())
                                                                      : rules;
 }
 
 QStringList LocalDatabase::missingAccessRules(const QStringList &rules) const
 {
-    const std::optional<QString> text = readAccessFile();
-    if (!text || m_settings.hbaFile.startsWith(m_settings.dataFolder + u'/'))
+    const std::optional<QString> text = readHbaFile();
+    if (!text || m_settings.hbaFile.startsWith(m_settings.dataDirectory + u'/'))
         return {};
     return mergeHbaRules(*text, rules).addedRules;
 }
 
 Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
 {
-    const std::optional<QString> before = readAccessFile();
+    const std::optional<QString> before = readHbaFile();
     if (!before || missingAccessRules(rules).isEmpty())
         return {};
     const QByteArray text = mergeHbaRules(*before, rules).fileContent.toLatin1();
-    const std::optional<Account> account = accessFileAccount();
+    const std::optional<Account> account = hbaFileAccount();
     const FileRights rights(account);
     const QFileInfo present(QFileInfo(m_settings.hbaFile).canonicalFilePath());
     QSaveFile file(present.filePath());

@@ -36,17 +36,17 @@ public:
     /// Returns control of the PostgreSQL server from clustd to its systemd unit, and starts that
     /// unit. The server runs as a standalone primary, on the same addresses and port as under
     /// clustd. Errors: System.
-    [[nodiscard]] Result<void> handBack() const;
+    [[nodiscard]] Result<void> returnControlToSystemd() const;
     /// Waits until the server accepts connections at @p host. Errors: System.
-    [[nodiscard]] Result<void> awaitConnections(const QString &host) const;
+    [[nodiscard]] Result<void> waitUntilAcceptingConnections(const QString &host) const;
     /// Clears the failed state of the distribution's PostgreSQL systemd unit, which fails when
     /// clustd takes over the server. Waits up to 15 s for the unit to stop first.
-    void resetSystemUnit() const;
+    void resetFailedSystemdUnit() const;
 
 private:
     /// The account with whose privileges pg_hba.conf is read and written; std::nullopt means root.
-    [[nodiscard]] std::optional<Account> accessFileAccount() const;
-    [[nodiscard]] std::optional<QString> readAccessFile() const;
+    [[nodiscard]] std::optional<Account> hbaFileAccount() const;
+    [[nodiscard]] std::optional<QString> readHbaFile() const;
 
     ProcessScope m_scope;
     QString m_driverName;

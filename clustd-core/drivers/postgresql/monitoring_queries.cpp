@@ -11,29 +11,29 @@ namespace {
 constexpr QStringView kSlotColumns = u"slot_name, slot_type, restart_lsn, wal_status";
 /// The SQL clause that selects other programs' permanent replication slots. It excludes names that
 /// begin with pg_, because PostgreSQL creates such slots during a base backup.
-constexpr QStringView kFromForeignSlots
+constexpr QStringView kFromThirdPartySlotsSql
     = u"FROM pg_replication_slots s WHERE NOT temporary AND slot_name !~ '^(clustd|pg)_'";
 
-std::optional<QList<Slot>> parseSlots(const QStringList &rows)
+std::optional<QList<ReplicationSlot>> parseSlots(const QStringList &rows)
 {
     static const QRegularExpression form(
         u"^(\\w+)\\|(physical|logical)\\|([0-9A-F]+/[0-9A-F]+|)\\|(\\w*)$"_s);
-    QList<Slot> result;
+    QList<ReplicationSlot> result;
     for (const QString &row : rows) {
         const QRegularExpressionMatch match = form.match(row);
         if (!match.hasMatch())
             return std::nullopt;
-        result += Slot{.name = match.captured(1),
+        result += ReplicationSlot{.name = match.captured(1),
             .isPhysical = match.captured(2) == u"physical",
             .restartLsn = match.captured(3),
-            .isLost = match.captured(4) == u"lost"};
+            .hasLostWal = match.captured(4) == u"lost"};
     }
     return result;
 }
 
 } // namespace
 
-Query<PendingRestart> pendingRestart()
+Query<PendingRestartInfo> pendingRestartInfo()
 {
     const QString sql
         = u"SELECT current_setting('server_version'); SELECT coalesce(string_agg(name, ', ' ORDER "
@@ -44,17 +44,17 @@ Query<PendingRestart> pendingRestart()
           u"END) FROM pg_settings s WHERE pending_restart AND source <> 'command line'; SELECT "
           u"extract(epoch FROM now() - min(backend_start))::bigint FROM pg_stat_replication WHERE "
           u"usename = 'clustd';"_s;
-    const auto parse = [](const QStringList &rows) -> std::optional<PendingRestart> {
+    const auto parse = [](const QStringList &rows) -> std::optional<PendingRestartInfo> {
         if (rows.size() != 3)
             return std::nullopt;
-        PendingRestart result;
-        result.version = rows.at(0);
+        PendingRestartInfo result;
+        result.runningVersion = rows.at(0);
         RowReader pending(rows.at(1));
-        result.settings = pending.text();
-        result.lowersReplicaMinimum = !pending.skipNull() && pending.boolean();
+        result.changedSettingNames = pending.text();
+        result.lowersHotStandbyParameter = !pending.skipNull() && pending.boolean();
         RowReader age(rows.at(2));
         if (!age.skipNull())
-            result.oldestReplicaAge = std::chrono::seconds(age.integer());
+            result.oldestReplicaConnectionAge = std::chrono::seconds(age.integer());
         return pending.isComplete() ? age.ifComplete(result) : std::nullopt;
     };
     return {sql, parse};
@@ -77,7 +77,7 @@ Query<PrimaryHealth> primaryHealth()
           u"'^(off|local|remote_write|false|no|0)$' ORDER BY seqno DESC LIMIT 1;"_s;
     const auto parse = [](const QStringList &rows) {
         PrimaryHealth result;
-        result.failingArchiver = rows.value(0);
+        result.failingArchiveCommand = rows.value(0);
         RowReader failures(rows.value(1));
         result.checksumFailures = failures.integer();
         result.weakSynchronousCommitScopes = rows.mid(2);
@@ -88,7 +88,7 @@ Query<PrimaryHealth> primaryHealth()
     return {sql, parse};
 }
 
-Query<QStringList> collationMismatches()
+Query<QStringList> databasesWithCollationMismatch()
 {
     const QString sql
         = u"SET lc_messages = 'C'; SELECT translate(datname, chr(10), ' ') || ' (' || "
@@ -104,7 +104,7 @@ Query<QStringList> collationMismatches()
     return {sql, parse};
 }
 
-Query<QByteArray> autoConf()
+Query<QByteArray> autoConfText()
 {
     const auto parse = [](const QStringList &rows) -> std::optional<QByteArray> {
         const QByteArray hex = rows.value(0).toLatin1();
@@ -134,11 +134,11 @@ Query<FailoverRelevantSettings> failoverRelevantSettings()
             RowReader row(line);
             const QString kind = row.text();
             if (kind == u"rule") {
-                result.accessRules += row.remainder();
+                result.hbaRules += row.remainder();
             } else if (kind == u"set") {
                 const QString name = row.text();
                 if (const QString value = row.remainder(); value != u"?")
-                    result.values[name] = value;
+                    result.valuesByName[name] = value;
             } else {
                 return std::nullopt;
             }
@@ -150,14 +150,14 @@ Query<FailoverRelevantSettings> failoverRelevantSettings()
     return {sql, parse};
 }
 
-Query<QList<Slot>> foreignSlots()
+Query<QList<ReplicationSlot>> thirdPartySlots()
 {
-    return {u"SELECT %1 %2;"_s.arg(kSlotColumns, kFromForeignSlots), parseSlots};
+    return {u"SELECT %1 %2;"_s.arg(kSlotColumns, kFromThirdPartySlotsSql), parseSlots};
 }
 
 /// The query skips slots with the flag `synced` only on a replica. On a primary the flag means
 /// nothing, because a slot keeps it after the server's promotion.
-Query<QList<Slot>> unusedSlots()
+Query<QList<ReplicationSlot>> inactiveThirdPartySlots()
 {
     const QString sql
         = u"SELECT %1 FROM (SELECT *, CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() "
@@ -166,7 +166,7 @@ Query<QList<Slot>> unusedSlots()
           u"'logical' AND pg_is_in_recovery() OR kept > "
           u"greatest(pg_size_bytes(current_setting('wal_keep_size')), "
           u"pg_size_bytes(current_setting('max_wal_size'))) ORDER BY slot_name;"_s.arg(
-              kSlotColumns, kFromForeignSlots);
+              kSlotColumns, kFromThirdPartySlotsSql);
     return {sql, parseSlots};
 }
 
@@ -190,7 +190,7 @@ Query<QStringList> createSlotAndListFailoverSlots(const QString &name)
     return {sql, parse};
 }
 
-Query<StandbySlotsChange> standbySlotsChange()
+Query<SynchronizedStandbySlotsUpdate> synchronizedStandbySlotsUpdate()
 {
     const QString sql
         = u"SELECT wanted FROM (SELECT coalesce(string_agg(slot_name, ', ' ORDER BY slot_name), "
@@ -198,11 +198,12 @@ Query<StandbySlotsChange> standbySlotsChange()
           u"pg_replication_slots JOIN pg_stat_replication ON pid = active_pid WHERE slot_name LIKE "
           u"'clustd\\_%' AND state = 'streaming') s WHERE wanted <> present AND present ~ "
           u"'^(clustd_\\w+(, )?)*$';"_s;
-    const auto parse = [](const QStringList &rows) -> std::optional<StandbySlotsChange> {
+    const auto parse
+        = [](const QStringList &rows) -> std::optional<SynchronizedStandbySlotsUpdate> {
         static const QRegularExpression form(u"^(clustd_\\w*(, clustd_\\w*)*)?$"_s);
         if (rows.size() > 1 || !form.match(rows.value(0)).hasMatch())
             return std::nullopt;
-        return StandbySlotsChange{!rows.isEmpty(), rows.value(0)};
+        return SynchronizedStandbySlotsUpdate{!rows.isEmpty(), rows.value(0)};
     };
     return {sql, parse};
 }

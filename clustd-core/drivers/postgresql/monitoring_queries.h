@@ -11,22 +11,22 @@
 /// The queries about a server's settings, health and replication slots.
 namespace clustd::drivers::queries {
 
-struct PendingRestart
+struct PendingRestartInfo
 {
-    QString version; ///< The version of the running server.
-    QString settings; ///< The settings that a restart would change, separated by commas.
+    QString runningVersion; ///< The version of the running server.
+    QString changedSettingNames; ///< The settings that a restart would change, separated by commas.
     /// True if the restart would lower a setting such as max_connections. PostgreSQL requires such
     /// a setting to be at least as large on a replica as on its primary.
-    bool lowersReplicaMinimum = false;
+    bool lowersHotStandbyParameter = false;
     /// The age of the oldest connection from a replica; empty if no replica is connected.
-    std::optional<std::chrono::seconds> oldestReplicaAge;
+    std::optional<std::chrono::seconds> oldestReplicaConnectionAge;
 };
-[[nodiscard]] Query<PendingRestart> pendingRestart();
+[[nodiscard]] Query<PendingRestartInfo> pendingRestartInfo();
 
 struct PrimaryHealth
 {
     /// The archive_command or archive_library that is failing; empty if archiving works or is off.
-    QString failingArchiver;
+    QString failingArchiveCommand;
     qint64 checksumFailures = 0;
     /// The scopes ("all roles" or "database NAME") in which synchronous_commit is set so that
     /// commits do not wait for a replica's disk. Values set for a single role or session are not
@@ -40,47 +40,47 @@ struct PrimaryHealth
 
 /// Lists the databases whose indexes were built with a different collation version than the one
 /// installed on this machine. Needs PostgreSQL 15 or later.
-[[nodiscard]] Query<QStringList> collationMismatches();
+[[nodiscard]] Query<QStringList> databasesWithCollationMismatch();
 
 /// The content of postgresql.auto.conf.
-[[nodiscard]] Query<QByteArray> autoConf();
+[[nodiscard]] Query<QByteArray> autoConfText();
 
 /// The settings and access rules that are compared between a replica and its primary. Clients and
 /// WAL archiving rely on them being the same after a failover.
 struct FailoverRelevantSettings
 {
     /// The setting values by name. Settings that are disabled or wait for a restart are omitted.
-    QMap<QString, QString> values;
+    QMap<QString, QString> valuesByName;
     /// The rules in pg_hba.conf. Their authentication options are omitted, because those may
     /// contain passwords.
-    QStringList accessRules;
+    QStringList hbaRules;
 };
 [[nodiscard]] Query<FailoverRelevantSettings> failoverRelevantSettings();
 
-struct Slot
+struct ReplicationSlot
 {
     QString name;
     bool isPhysical = false;
     /// The slot's restart_lsn, such as "0/3000060"; empty if the slot retains no WAL.
     QString restartLsn;
-    bool isLost = false; ///< The server has removed WAL that the slot needs.
+    bool hasLostWal = false; ///< The server has removed WAL that the slot needs.
 };
 /// The permanent replication slots that belong neither to clustd nor to PostgreSQL itself.
-[[nodiscard]] Query<QList<Slot>> foreignSlots();
+[[nodiscard]] Query<QList<ReplicationSlot>> thirdPartySlots();
 /// Lists other programs' inactive replication slots that should be reported. A slot is listed if it
 /// retains more WAL than both wal_keep_size and max_wal_size. On a replica, an inactive logical
 /// slot is always listed, unless PostgreSQL synchronizes it from the primary.
-[[nodiscard]] Query<QList<Slot>> unusedSlots();
+[[nodiscard]] Query<QList<ReplicationSlot>> inactiveThirdPartySlots();
 /// Creates the physical slot @p name if it is missing, and returns the names of the failover slots.
 [[nodiscard]] Query<QStringList> createSlotAndListFailoverSlots(const QString &name);
 
-struct StandbySlotsChange
+struct SynchronizedStandbySlotsUpdate
 {
     bool isNeeded = false;
-    QString names; ///< Slot names separated by commas, safe in SQL. Empty resets the setting.
+    QString slotNames; ///< Slot names separated by commas, safe in SQL. Empty resets the setting.
 };
 /// Computes the value of synchronized_standby_slots that lists the slots of the currently streaming
 /// replicas. No change is requested if the user has set the value.
-[[nodiscard]] Query<StandbySlotsChange> standbySlotsChange();
+[[nodiscard]] Query<SynchronizedStandbySlotsUpdate> synchronizedStandbySlotsUpdate();
 
 } // namespace clustd::drivers::queries

@@ -10,7 +10,7 @@
 
 namespace clustd::drivers {
 
-std::optional<QByteArray> readOwnerFile(const QString &path)
+std::optional<QByteArray> readUntrustedFile(const QString &path)
 {
     const QByteArray name = QFile::encodeName(path);
     struct stat status = {};
@@ -19,11 +19,11 @@ std::optional<QByteArray> readOwnerFile(const QString &path)
     if (!S_ISREG(status.st_mode))
         return std::nullopt;
     const Descriptor file(::open(name.constData(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
-    const QByteArray bytes = readAll(file, path, kOwnerFileBytesMax + 1).value_or(QByteArray());
-    return bytes.size() <= kOwnerFileBytesMax ? std::optional(bytes) : std::nullopt;
+    const QByteArray bytes = readAll(file, path, kUntrustedFileBytesMax + 1).value_or(QByteArray());
+    return bytes.size() <= kUntrustedFileBytesMax ? std::optional(bytes) : std::nullopt;
 }
 
-uid_t controllerOf(const QString &path)
+uid_t uidControllingPath(const QString &path)
 {
     constexpr int kLinksMax = 40;
     QStringList names = path.split(u'/', Qt::SkipEmptyParts);

@@ -19,17 +19,17 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kChildPollInterval = 10ms;
-constexpr Duration kStopCheckpointTimeout = 1h;
+constexpr std::chrono::milliseconds kServerProcessPollInterval = 10ms;
+constexpr Duration kPreStopCheckpointTimeout = 1h;
 /// For this long after a promotion, a planned stop waits for the replicas to connect.
 constexpr Duration kReplicasConnectTimeout = 4s;
 constexpr std::chrono::milliseconds kReplicasConnectPollInterval = 50ms;
 constexpr Duration kHungDiskKillTimeout = 500ms;
-/// A starting server counts as idle if its CPU usage is at most 1/kIdleCpuDivisor of one CPU.
-constexpr quint64 kIdleCpuDivisor = 100;
+/// A starting server counts as idle if its CPU usage is at most 1/kIdleCpuShareDivisor of one CPU.
+constexpr quint64 kIdleCpuShareDivisor = 100;
 
 /// Returns the CPU time of @p server and its children, in clock ticks.
-quint64 cpuTicksOf(pid_t server)
+quint64 readProcessTreeCpuTicks(pid_t server)
 {
     /// The index of utime in /proc/PID/stat, counted from the field after the process name.
     constexpr int kUserTimeField = 11;
@@ -53,7 +53,7 @@ quint64 cpuTicksOf(pid_t server)
 
 PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : ExecDriver(std::move(config), std::move(scope), parent)
-    , m_dataDirectory(settings().dataFolder, settings().owner)
+    , m_dataDirectory(settings().dataDirectory, settings().ownerAccount)
     , m_memory(this->scope(), this->config().name)
     , m_currentStepCallbacks(this)
     , m_action(this)
@@ -65,10 +65,10 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     , m_serverWatch(
           m_slowSession,
           [this] {
-              return toolSpec({settings().programs + u"/postgres"_s, u"--version"_s});
+              return toolSpec({settings().binDirectory + u"/postgres"_s, u"--version"_s});
           },
           settings(), this)
-    , m_diskProbe(settings().dataFolder, this)
+    , m_diskProbe(settings().dataDirectory, this)
     , m_shutdownWatch(m_dataDirectory, m_diskProbe, this->config().name, this)
     , m_masterSession(this)
     , m_masterPollSession(this)
@@ -76,7 +76,7 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     , m_masterPort(settings().port)
     , m_masterQuery(this)
     , m_masterPollTimer(this)
-    , m_replicaWatch(this->scope(), this->config().name, settings().maxLag, this)
+    , m_replicaWatch(this->scope(), this->config().name, settings().maxLagBytes, this)
     , m_replayWatch(m_localSession, this)
     , m_replicationRole(m_slowSession, this->config().name, this)
     , m_slotWatch(m_slowSession, this->scope(), this->config().name, this)
@@ -94,7 +94,7 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     connect(this, &Driver::ended, this, &PostgresqlDriver::onServerEnded);
     connect(this, &Driver::output, this, &PostgresqlDriver::recordStartOutput);
     connect(&m_standbySignalWatcher, &QFileSystemWatcher::fileChanged, this, [this] {
-        if (m_step == Step::Replica && !m_dataDirectory.isStandby())
+        if (m_step == Step::Replica && !m_dataDirectory.hasStandbySignal())
             onLeftRecovery();
     });
     connect(&m_replicaWatch, &ReplicaWatch::lagChanged, this, &Driver::rowChanged);
@@ -129,9 +129,10 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
                   u"begin with SET synchronous_commit = local"_s
                 : QString());
     });
-    connect(&m_repair, &CopyRepair::ended, this, &PostgresqlDriver::onRepaired);
-    connect(&m_repair, &CopyRepair::progressChanged, this, &Driver::rowChanged);
-    connect(&m_repair, &CopyRepair::troubleOccurred, this, &PostgresqlDriver::reportRepairTrouble);
+    connect(&m_repair, &ReplicaRepair::ended, this, &PostgresqlDriver::onRepaired);
+    connect(&m_repair, &ReplicaRepair::progressChanged, this, &Driver::rowChanged);
+    connect(
+        &m_repair, &ReplicaRepair::problemOccurred, this, &PostgresqlDriver::reportRepairTrouble);
 }
 
 void PostgresqlDriver::take(const DriverOrder &order)
@@ -162,19 +163,19 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
 
 std::chrono::milliseconds PostgresqlDriver::probeInterval() const
 {
-    return kChildPollInterval;
+    return kServerProcessPollInterval;
 }
 
 QString PostgresqlDriver::ownerName() const
 {
-    return settings().owner ? settings().owner->user : u"postgres"_s;
+    return settings().ownerAccount ? settings().ownerAccount->user : u"postgres"_s;
 }
 
 Result<bool> PostgresqlDriver::ensureReplicaAccess() const
 {
     const PostgresqlSettings &own = settings();
-    return addRequiredHbaRules(
-        own.hbaFile, ownerName(), keeperOfFile(own.hbaFile, own.configFile, own.owner));
+    return addRequiredHbaRules(own.hbaFile, ownerName(),
+        accountForEditingFile(own.hbaFile, own.externalConfigFile, own.ownerAccount));
 }
 
 /// Returns whether the starting server is making progress, judged by its CPU usage. The start does
@@ -184,14 +185,14 @@ bool PostgresqlDriver::isGettingOn()
     // Mark the data as broken if the server waits for WAL that the master has removed. This
     // happens, for example, if an old backup was restored and there is no WAL archive.
     if (isWaitingForRemovedWal()) {
-        m_memory.setBroken(true);
+        m_memory.setDataUnusable(true);
         return false;
     }
-    const quint64 cpuTicks = cpuTicksOf(servicePid());
+    const quint64 cpuTicks = readProcessTreeCpuTicks(servicePid());
     const quint64 perSecond = quint64(::sysconf(_SC_CLK_TCK));
     const auto seconds = quint64(config().timeouts.start / 1s);
     return cpuTicks - std::exchange(m_lastCpuTicks, cpuTicks)
-        > perSecond * seconds / kIdleCpuDivisor;
+        > perSecond * seconds / kIdleCpuShareDivisor;
 }
 
 // ---- Running one action at a time
@@ -283,7 +284,7 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
         const bool isOfMaster = activation.isOfMaster();
         if (m_diskProbe.hangs() && (isOfMaster || m_step != Step::Replica)) {
             fail(m_diskProbe.hangDescription());
-        } else if (const QString missing = settings().locationError(); !missing.isEmpty()) {
+        } else if (const QString missing = settings().pathValidationError(); !missing.isEmpty()) {
             // Fail on a replica too. If pg_createcluster has not run yet, a base backup must not
             // fill the data directory.
             fail(missing);
@@ -337,9 +338,10 @@ void PostgresqlDriver::detachFromServer()
     // leftover processes of the local server.
     m_masterSession.close(u"the server here has stopped"_s);
     m_masterPollSession.close(u"the server here has stopped"_s);
-    m_repair.cancelCleanup();
+    m_repair.cancelLeftoverCleanup();
     if (!m_diskProbe.hangs() && m_dataDirectory.hasData())
-        m_memory.setTablespaces(CopyPlaces::tablespacesOf(m_dataDirectory.path()));
+        m_memory.setTablespacePaths(
+            BaseBackupDirectories::readTablespacePaths(m_dataDirectory.path()));
 }
 
 /// Returns the callback that completes a stop. If the disk hangs, the stop succeeds even though
@@ -380,7 +382,7 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
 void PostgresqlDriver::prepareStop(const std::function<void()> &then)
 {
     if (m_step == Step::Primary && !m_diskProbe.hangs())
-        m_slowSession.ask(u"CHECKPOINT;"_s, kStopCheckpointTimeout,
+        m_slowSession.ask(u"CHECKPOINT;"_s, kPreStopCheckpointTimeout,
             [this, then](const auto &) { awaitReplicasOfNewPrimary(then); });
     else
         then();
@@ -413,14 +415,14 @@ void PostgresqlDriver::awaitReplicasOfNewPrimary(const Continuation &then)
 
 bool PostgresqlDriver::isForeignServerRunning() const
 {
-    const auto server = m_dataDirectory.server();
-    return server && server->pid != servicePid() && m_dataDirectory.isServed();
+    const auto server = m_dataDirectory.readPostmasterInfo();
+    return server && server->pid != servicePid() && m_dataDirectory.isServerRunning();
 }
 
 /// Cleanly shuts down a server that runs in the data directory but was not started by clustd.
 void PostgresqlDriver::stopForeignServer(Instant until, const Continuation &then)
 {
-    const auto server = m_dataDirectory.server();
+    const auto server = m_dataDirectory.readPostmasterInfo();
     if (!server || !isForeignServerRunning() || clusterNow() >= until) {
         then();
         return;
@@ -434,7 +436,7 @@ void PostgresqlDriver::stopForeignServer(Instant until, const Continuation &then
 
 void PostgresqlDriver::awaitForeignServerExit(Instant until, const Continuation &then)
 {
-    scheduleWithinCurrentStep(kChildPollInterval, [this, until, then] {
+    scheduleWithinCurrentStep(kServerProcessPollInterval, [this, until, then] {
         if (isForeignServerRunning() && clusterNow() < until)
             awaitForeignServerExit(until, then);
         else

@@ -68,7 +68,7 @@ public:
     void rebuild();
 
 protected:
-    [[nodiscard]] const ExecSettings &own() const override { return settings().server; }
+    [[nodiscard]] const ExecSettings &own() const override { return settings().serverProcess; }
     [[nodiscard]] std::chrono::milliseconds probeInterval() const override;
     [[nodiscard]] bool isProbed() const override { return true; }
     void checkStart(const Activation &activation, Done done) override;
@@ -208,7 +208,7 @@ private:
     void verifyReplicationSettings();
     void scheduleMasterPoll(std::chrono::milliseconds after);
     void stopAndRepair(const QString &what, const Continuation &repair);
-    void takeBaseBackup(const QString &why, CopyFetch::ExistingData existingData);
+    void takeBaseBackup(const QString &why, BaseBackupJob::LocalDataState existingData);
     void onRepaired(bool isRepaired);
     void scheduleRestart(const QString &why);
     void restartIfAllReplicasAreStreaming(const QString &why);
@@ -234,11 +234,11 @@ private:
     /// directory is empty or marked as broken, for example after an interrupted repair.
     [[nodiscard]] bool isUsable() const
     {
-        return m_dataDirectory.hasData() && !m_memory.isBroken();
+        return m_dataDirectory.hasData() && !m_memory.isDataUnusable();
     }
 
-    const DataFolder m_dataDirectory;
-    CopyMemory m_memory;
+    const DataDirectory m_dataDirectory;
+    PersistentReplicationState m_memory;
     /// The arguments of the last start(), which tell whether this machine is the master.
     Activation m_activation;
     bool m_wasStarted = false;
@@ -347,7 +347,7 @@ private:
     FailoverSlots m_failoverSlots;
     PrimarySettings m_primarySettings;
     SynchronousStandbys m_synchronousStandbys;
-    CopyRepair m_repair;
+    ReplicaRepair m_repair;
 };
 
 } // namespace clustd::drivers

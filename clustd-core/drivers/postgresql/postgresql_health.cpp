@@ -21,9 +21,9 @@ void PostgresqlDriver::reportOutcomeAsync(const Done &done, const Outcome &outco
 
 void PostgresqlDriver::checkStart(const Activation & /*activation*/, Done done)
 {
-    const auto server = m_dataDirectory.server();
+    const auto server = m_dataDirectory.readPostmasterInfo();
     reportOutcomeAsync(done,
-        server && server->isUp && server->pid == servicePid()
+        server && server->isAcceptingConnections && server->pid == servicePid()
             ? Outcome::ok()
             : Outcome::failed(u"it does not take connections yet"_s));
 }
@@ -73,7 +73,7 @@ void PostgresqlDriver::onProgress(const queries::Progress &row)
               u"end it"_s;
     m_replicaWatch.recordProgress(progress);
     if (progress.isReceiving && progress.masterEnd > 0)
-        m_repair.markStreaming();
+        m_repair.recordReplicaStreaming();
     recheckReplicaAccess();
     if (m_step != Step::Replica)
         return;
@@ -97,7 +97,7 @@ void PostgresqlDriver::recheckReplicaAccess()
             ? QString()
             : u"the lines for clustd cannot be written into %1, without which no replica is let "
               u"in. To fix: add them at its top: %2"_s.arg(admitted.error().what,
-                  accessLines(ownerName()).trimmed().replace(u'\n', u" / "_s)));
+                  requiredHbaRules(ownerName()).trimmed().replace(u'\n', u" / "_s)));
     if (!admitted || !*admitted)
         return;
     qCWarning(lcDrivers).noquote()

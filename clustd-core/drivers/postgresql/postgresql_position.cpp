@@ -45,7 +45,7 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionFromQueryRes
     }
     const quint64 end
         = isReplica ? std::max(replayed, received > 0 ? received : *m_walEnd) : replayed;
-    const WriteHistory recorded = m_memory.historyOf(m_controlData->systemIdentifier);
+    const WriteHistory recorded = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier);
     const WriteHistory history = recorded.includes(known) ? recorded.upTo(end) : known;
     // Report no position if the master was re-elected after this replica last read the master's
     // write history. The unreplayed WAL could then belong to either the old or the new term.
@@ -70,7 +70,7 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
 {
     const QString last = u"\"$1\" \"$2\" 2>/dev/null | tail -n 1"_s;
     m_onlineToolRunner.start(
-        toolSpec({u"/bin/sh"_s, u"-c"_s, last, u"sh"_s, settings().programs + u"/pg_waldump"_s,
+        toolSpec({u"/bin/sh"_s, u"-c"_s, last, u"sh"_s, settings().binDirectory + u"/pg_waldump"_s,
             m_dataDirectory.path() + u"/pg_wal/"_s + file.name()}),
         u"pg_waldump"_s, kWalDumpTimeout,
         guardedByCurrentStep([this, file, then](const Result<QStringList> &lines) {
@@ -111,7 +111,7 @@ void PostgresqlDriver::readData(const DataRead &then)
                 && m_followedMasterTerm == m_topology.fencingToken);
         const RunningPosition vote = runningPosition({.current = copy,
             .beforeRepair = m_memory.positionBeforeRepair(),
-            .hasDiverged = m_memory.divergence().has_value()});
+            .hasDiverged = m_memory.divergenceLsn().has_value()});
         if (vote.isRepairComplete)
             m_memory.clearPositionBeforeRepair();
         then(vote.reported);
@@ -125,12 +125,13 @@ void PostgresqlDriver::readStoppedPosition(const DataRead &then)
     facts.isUnderRepair = m_memory.positionBeforeRepair().has_value();
     facts.isUsable = !facts.isUnderRepair && isUsable();
     facts.isSynchronous = m_commitRule.isSynchronous();
-    facts.hadData = facts.isSynchronous && m_memory.hadData();
+    facts.hadData = facts.isSynchronous && m_memory.hasEverHadData();
     facts.isWalReadable = (m_step == Step::Resting || m_step == Step::Launching) && m_controlData;
     facts.isRestoredBackup
-        = facts.isUsable && facts.isWalReadable && m_dataDirectory.isRestorePending();
+        = facts.isUsable && facts.isWalReadable && m_dataDirectory.isPointInTimeRecoveryPending();
     facts.isHistoryKnown = m_surveyedPosition
-        || (m_controlData && m_memory.historyOf(m_controlData->systemIdentifier).last() != Term{});
+        || (m_controlData
+            && m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).last() != Term{});
     switch (stoppedPosition(facts)) {
     case StoppedPosition::Unknown:
         return;
@@ -148,7 +149,7 @@ void PostgresqlDriver::readStoppedPosition(const DataRead &then)
 void PostgresqlDriver::readEndOfWal(const DataRead &then)
 {
     const bool isResting = m_step == Step::Resting;
-    const WriteHistory recorded = m_memory.historyOf(m_controlData->systemIdentifier);
+    const WriteHistory recorded = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier);
     const auto report = [this, then, recorded, isResting](quint64 end) {
         m_walEnd = end;
         DataCopy copy = toDataCopy(

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kPromotionPollInterval = 10ms;
 /// How long queries may block a promotion before they are terminated.
-constexpr Duration kBlockingQueryGrace = 100ms;
+constexpr Duration kBlockingQueryGracePeriod = 100ms;
 
 /// A script that copies each WAL file NAME.partial back to NAME, and marks the copy as archived.
 ///
@@ -25,7 +25,7 @@ constexpr Duration kBlockingQueryGrace = 100ms;
 ///
 /// A hard link cannot replace the copy. The server would recycle the two names as two WAL segments,
 /// which would then share one file.
-constexpr auto kKeepPartialWalScript = R"(cd "$1" && for f in *.partial; do
+constexpr auto kRestorePartialWalScript = R"(cd "$1" && for f in *.partial; do
     n=${f%.partial}
     [ -e "$f" ] && [ ! -e "$n" ] || continue
     cp "$f" xlogtemp.clustd && sync xlogtemp.clustd && touch "archive_status/$n.done" &&
@@ -69,9 +69,10 @@ void PostgresqlDriver::promoteFrom(const Position &position)
     WriteHistory history = position.history;
     if (history.last() != m_activation.token)
         history.add({m_activation.token, position.end});
-    m_memory.record(CopyMemory::Role::Primary, m_controlData->systemIdentifier, history);
+    m_memory.recordRoleAndHistory(
+        PersistentReplicationState::Role::Primary, m_controlData->systemIdentifier, history);
     // An earlier release may have left the replica configured for a restore.
-    (void)m_dataDirectory.endRestore();
+    (void)m_dataDirectory.removeRecoverySignal();
     m_localSession.ask(commitRuleUpdateSql() + u"SELECT pg_promote(false);"_s,
         config().timeouts.check, guardedByCurrentStep([this](const Result<QStringList> &result) {
             if (result)
@@ -95,7 +96,7 @@ QString PostgresqlDriver::commitRuleUpdateSql()
 void PostgresqlDriver::awaitPromotion(Instant until)
 {
     const Instant now = clusterNow();
-    const bool isGraceOver = now >= until - config().timeouts.start + kBlockingQueryGrace;
+    const bool isGraceOver = now >= until - config().timeouts.start + kBlockingQueryGracePeriod;
     const QString end = isGraceOver ? terminateBlockingQueriesSql() + u';' : QString();
     m_localSession.ask(afterStatements(end, queries::isInRecovery()), config().timeouts.check,
         guardedByCurrentStep([this, until](const Result<bool> &isInRecovery) {
@@ -131,7 +132,7 @@ void PostgresqlDriver::recordTenureInWriteHistory()
             // Fall back to the history on disk if the database has none. That happens if someone
             // has dropped the database role that stores the history.
             if (history.last() == Term{})
-                history = m_memory.historyOf(m_controlData->systemIdentifier);
+                history = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier);
             if (history.last() != token)
                 history.add({token, tenure->position});
             m_localSession.ask(ReplicationRole::storeHistorySql(history), config().timeouts.check,
@@ -140,9 +141,9 @@ void PostgresqlDriver::recordTenureInWriteHistory()
                         fail(written.error().text(), lastFatalLogLine());
                         return;
                     }
-                    m_memory.record(
-                        CopyMemory::Role::Primary, m_controlData->systemIdentifier, history);
-                    m_memory.setDivergence({});
+                    m_memory.recordRoleAndHistory(PersistentReplicationState::Role::Primary,
+                        m_controlData->systemIdentifier, history);
+                    m_memory.setDivergenceLsn({});
                     m_memory.clearPositionBeforeRepair();
                     if (!restartToDropRaisedSettings())
                         enterPrimaryRole();
@@ -181,13 +182,13 @@ void PostgresqlDriver::enterPrimaryRole()
     m_followedConninfo.clear();
     reportRepairTrouble({});
     finishAction(Outcome::ok());
-    m_replicationRole.begin(m_memory.historyOf(m_controlData->systemIdentifier));
+    m_replicationRole.begin(m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier));
     // A rewound replica cannot start until the new primary has run a checkpoint.
     m_slowSession.ask(u"CHECKPOINT;"_s, 1h,
-        guardedByCurrentStep([this](const auto &) { m_repair.removeLeftovers(); }));
+        guardedByCurrentStep([this](const auto &) { m_repair.startLeftoverCleanup(); }));
     m_onlineToolRunner.cancel();
     m_onlineToolRunner.start(
-        toolSpec({u"/bin/sh"_s, u"-c"_s, QString::fromLatin1(kKeepPartialWalScript), u"sh"_s,
+        toolSpec({u"/bin/sh"_s, u"-c"_s, QString::fromLatin1(kRestorePartialWalScript), u"sh"_s,
             m_dataDirectory.path() + u"/pg_wal"_s}),
         u"cp"_s, 10min, [](const auto &) {});
     recordMasterPort(settings().port);

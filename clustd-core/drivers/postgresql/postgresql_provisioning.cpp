@@ -59,13 +59,13 @@ public:
 
     void cleanUpAfterTakingControl(const DriverConfig &driver) const override
     {
-        LocalDatabase(driver).resetSystemUnit();
+        LocalDatabase(driver).resetFailedSystemdUnit();
     }
 
     [[nodiscard]] Result<QString> handBackToSystem(
         const DriverConfig &driver, const HandBackContext & /*context*/) const override
     {
-        if (const Result<void> done = LocalDatabase(driver).handBack(); !done)
+        if (const Result<void> done = LocalDatabase(driver).returnControlToSystemd(); !done)
             return fail(done.error());
         return u"runs as a primary, started by the system"_s;
     }
@@ -73,7 +73,7 @@ public:
     [[nodiscard]] Result<void> verifyHandBack(
         const DriverConfig &driver, const HandBackContext &context) const override
     {
-        return LocalDatabase(driver).awaitConnections(context.clientHost);
+        return LocalDatabase(driver).waitUntilAcceptingConnections(context.clientHost);
     }
 };
 

@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kQuickRetryDelay = 10ms;
+constexpr std::chrono::milliseconds kMasterPollRetryDelay = 10ms;
 constexpr std::chrono::milliseconds kMasterPollInterval = 1s;
 /// If no WAL stream is seen for this long, the driver looks for the cause on the master.
 constexpr Duration kStreamSilenceMax = 2s;
@@ -50,12 +50,12 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     // give it the master's address now.
     const bool isWaitingForWal = m_step == Step::Launching && m_needsMasterWal && servicePid() > 0
         && topology.master != scope().node;
-    if (isWaitingForWal && m_dataDirectory.writePassword(topology.password)
-        && m_dataDirectory.setOwn(
+    if (isWaitingForWal && m_dataDirectory.writePasswordFile(topology.password)
+        && m_dataDirectory.updateAutoConf(
             {{u"primary_conninfo"_s, replicationConninfo(u"clustd-mending"_s)}}))
         ::kill(servicePid(), SIGHUP);
     if (m_repair.isRunning() && topology.master != scope().node)
-        m_repair.setSource({topology.host, masterConninfo()});
+        m_repair.setMasterEndpoint({topology.host, masterConninfo()});
     scheduleMasterPoll(0ms);
 }
 
@@ -82,7 +82,7 @@ void PostgresqlDriver::setCommitRule(const CommitRule &rule)
 void PostgresqlDriver::configureMasterSessions()
 {
     const ChildSpec psql
-        = toolSpec(psqlCommand(settings().programs, masterConninfo() + u" dbname=postgres"_s));
+        = toolSpec(psqlCommand(settings().binDirectory, masterConninfo() + u" dbname=postgres"_s));
     m_masterSession.setServer(psql);
     m_masterPollSession.setServer(psql);
 }
@@ -107,7 +107,7 @@ QString PostgresqlDriver::masterConninfo() const
 {
     return u"host=%1 port=%2 user=clustd %3"_s.arg(m_topology.host)
         .arg(m_masterPort)
-        .arg(settings().connection)
+        .arg(settings().extraConninfo)
         .trimmed();
 }
 
@@ -117,7 +117,7 @@ QString PostgresqlDriver::replicationConninfo(const QString &name) const
 {
     return u"%1 passfile='%2' application_name=%3 connect_timeout=2 tcp_user_timeout=3000 "
            u"dbname=postgres options='-c wal_sender_timeout=5000'"_s.arg(
-               masterConninfo(), m_dataDirectory.passwordFile(), name);
+               masterConninfo(), m_dataDirectory.passwordFilePath(), name);
 }
 
 void PostgresqlDriver::scheduleMasterPoll(std::chrono::milliseconds after)
@@ -134,7 +134,7 @@ void PostgresqlDriver::pollMaster()
     const bool canFollow = m_step == Step::Replica
         || (m_step == Step::Resting && !m_isOperationRunning)
         || (m_step == Step::Down && (!isUsable() || m_isRebuildRequested));
-    if (!shouldFollow || !canFollow || !settings().locationError().isEmpty())
+    if (!shouldFollow || !canFollow || !settings().pathValidationError().isEmpty())
         return;
     if (m_diskProbe.hangs()) { // Any statement on the local server would hang too.
         m_replicaWatch.setNotStreamingReason(m_diskProbe.hangDescription());
@@ -156,7 +156,7 @@ void PostgresqlDriver::pollMaster()
                 if (!state && !isFollowing)
                     switchToAlternateMasterPort();
                 if (!state || !state->isPromoted)
-                    scheduleMasterPoll(state ? kQuickRetryDelay : kMasterPollInterval);
+                    scheduleMasterPoll(state ? kMasterPollRetryDelay : kMasterPollInterval);
                 else if (isFollowing)
                     diagnoseStalledStream();
                 else
@@ -170,32 +170,33 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
     // Retry shortly if the master is promoted but has not yet added its own term to the write
     // history.
     if (masterHistory.last() != m_topology.fencingToken) {
-        scheduleMasterPoll(kQuickRetryDelay);
+        scheduleMasterPoll(kMasterPollRetryDelay);
         return;
     }
     m_masterHistory = masterHistory;
     m_masterSystemId = master.systemIdentifier;
-    m_memory.limitPositionBeforeRepair({masterHistory.last(), master.flushed});
-    using Contents = FollowFacts::Contents;
-    const Contents surveyed = m_userDataSystemId == 0 ? Contents::Empty : Contents::Used;
-    const FollowFacts facts{
-        .isRebuildRequested = m_isRebuildRequested || m_memory.isReplacementAsked(),
-        .isUsable = isUsable(),
-        .isOtherDatabase = m_controlData && m_controlData->systemIdentifier != m_masterSystemId,
-        .contents = m_surveyedPosition ? surveyed : Contents::Managed,
+    m_memory.capPositionBeforeRepair({masterHistory.last(), master.flushed});
+    using Contents = FollowDecisionInputs::DatabaseKind;
+    const Contents surveyed
+        = m_userDataSystemId == 0 ? Contents::UnmanagedEmpty : Contents::UnmanagedWithUserData;
+    const FollowDecisionInputs facts{
+        .isRebuildRequested = m_isRebuildRequested || m_memory.isDataReplacementRequested(),
+        .hasUsableData = isUsable(),
+        .isUnrelatedDatabase = m_controlData && m_controlData->systemIdentifier != m_masterSystemId,
+        .databaseKind = m_surveyedPosition ? surveyed : Contents::Managed,
         .isMasterChosenByOperator = m_topology.isMasterDataChosenByOperator,
-        .isShutDownAwaitingMaster = m_step == Step::Resting};
-    using ExistingData = CopyFetch::ExistingData;
+        .isStartDeferredForMaster = m_step == Step::Resting};
+    using ExistingData = BaseBackupJob::LocalDataState;
     const QString otherDatabase = u"it holds another database than the master"_s;
-    switch (followStep(facts)) {
+    switch (decideFollowStep(facts)) {
     case FollowStep::CloneOnRequest:
         return takeBaseBackup(u"a new copy was asked for"_s, ExistingData::Diverged);
-    case FollowStep::CloneMissingData:
-        return takeBaseBackup(u"there are no data yet"_s, ExistingData::Behind);
+    case FollowStep::CloneBecauseNoUsableData:
+        return takeBaseBackup(u"there are no data yet"_s, ExistingData::MissingOrBehind);
     case FollowStep::CloneOverEmptyDatabase:
         return takeBaseBackup(otherDatabase, ExistingData::Diverged);
-    case FollowStep::CloneAndKeepOtherDatabase:
-        return takeBaseBackup(otherDatabase, ExistingData::OtherDatabase);
+    case FollowStep::CloneAndPreserveUnrelatedDatabase:
+        return takeBaseBackup(otherDatabase, ExistingData::UnrelatedDatabase);
     case FollowStep::AwaitOperator:
         return reportRepairTrouble({u"%1 holds a database in use, and not that of %2"_s.arg(
                                         m_dataDirectory.path(), m_topology.master),
@@ -203,38 +204,39 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
             u"and fetches the master's"_s});
     case FollowStep::StartReplica:
         return launch(StartAs::Replica);
-    case FollowStep::CompareHistories:
+    case FollowStep::CompareWriteHistories:
         return readPosition(
             guardedByCurrentStep([this, masterHistory](const std::optional<Position> &own) {
                 if (own)
                     compareHistories(*own, masterHistory);
                 else
-                    scheduleMasterPoll(kQuickRetryDelay);
+                    scheduleMasterPoll(kMasterPollRetryDelay);
             }));
     }
 }
 
 void PostgresqlDriver::compareHistories(const Position &local, const WriteHistory &master)
 {
-    const HistoryStep step = historyStep({.local = local.history,
-        .localEnd = local.end,
-        .master = master,
-        .recordedDivergence = m_memory.divergence(),
-        .isJustRepaired = m_memory.role() == CopyMemory::Role::Repaired,
+    const HistoryComparisonResult step = compareWriteHistories({.localHistory = local.history,
+        .localEndLsn = local.end,
+        .masterHistory = master,
+        .recordedDivergenceLsn = m_memory.divergenceLsn(),
+        .isJustRepaired
+        = m_memory.recordedRole() == PersistentReplicationState::Role::RepairedReplica,
         .isStreaming = m_replicaWatch.timeWithoutProgress() < kStreamSilenceMax,
-        .wasRewound = m_wasRewound});
+        .wasRewindAttempted = m_wasRewound});
     switch (step.action) {
-    case HistoryStep::Action::Follow:
+    case HistoryComparisonResult::Action::Follow:
         return follow(master);
-    case HistoryStep::Action::Wait:
+    case HistoryComparisonResult::Action::Wait:
         return scheduleMasterPoll(kMasterPollInterval);
-    case HistoryStep::Action::Clone:
+    case HistoryComparisonResult::Action::Clone:
         return takeBaseBackup(u"pg_rewind did not bring it back to the master's history"_s,
-            CopyFetch::ExistingData::Diverged);
-    case HistoryStep::Action::Rewind:
+            BaseBackupJob::LocalDataState::Diverged);
+    case HistoryComparisonResult::Action::Rewind:
         m_wasRewound = true;
         return stopAndRepair(u"it has writes that the master does not have"_s, [this, step] {
-            m_repair.rewind({m_topology.host, masterConninfo()}, step.divergence);
+            m_repair.startRewind({m_topology.host, masterConninfo()}, step.divergenceLsn);
         });
     }
 }
@@ -243,10 +245,12 @@ void PostgresqlDriver::compareHistories(const Position &local, const WriteHistor
 /// because the replica acknowledges the master's commits as soon as it streams.
 void PostgresqlDriver::follow(const WriteHistory &master)
 {
-    m_memory.record(CopyMemory::Role::Replica, m_controlData->systemIdentifier, master);
+    m_memory.recordRoleAndHistory(
+        PersistentReplicationState::Role::Replica, m_controlData->systemIdentifier, master);
     m_surveyedPosition.reset();
     recordMasterPort(m_masterPort);
-    if (const Result<void> written = m_dataDirectory.writePassword(m_topology.password); !written) {
+    if (const Result<void> written = m_dataDirectory.writePasswordFile(m_topology.password);
+        !written) {
         m_replicaWatch.setNotStreamingReason(written.error().text());
         scheduleMasterPoll(kMasterPollInterval);
         return;
@@ -262,7 +266,7 @@ void PostgresqlDriver::follow(const WriteHistory &master)
 QString PostgresqlDriver::slotName() const
 {
     static const QRegularExpression invalidCharacters(u"[^a-z0-9]"_s);
-    const bool hasSlots = m_dataDirectory.version() >= kSlotSyncVersionMin
+    const bool hasSlots = m_dataDirectory.majorVersion() >= kSlotSyncVersionMin
         && serverConfig().value(u"wal_level"_s).toLower() == u"logical";
     return hasSlots ? truncatedServerName(
                u"clustd_"_s + scope().node.toLower().replace(invalidCharacters, u"_"_s))
@@ -311,7 +315,7 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
                                  token = m_topology.fencingToken](
                                  const Result<QStringList> &result) {
             if (!result) {
-                scheduleMasterPoll(kQuickRetryDelay);
+                scheduleMasterPoll(kMasterPollRetryDelay);
                 return;
             }
             m_followedConninfo = address;
@@ -332,7 +336,7 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
 /// connection, its error is reported. If it has removed the needed WAL, a base backup is taken.
 void PostgresqlDriver::diagnoseStalledStream()
 {
-    const ChildSpec spec = toolSpec({settings().programs + u"/psql"_s, u"-XAtqw"_s, u"-d"_s,
+    const ChildSpec spec = toolSpec({settings().binDirectory + u"/psql"_s, u"-XAtqw"_s, u"-d"_s,
         masterConninfo() + u" replication=true connect_timeout=2"_s, u"-c"_s,
         u"IDENTIFY_SYSTEM"_s});
     if (m_onlineToolRunner.isRunning()) {
@@ -348,7 +352,7 @@ void PostgresqlDriver::diagnoseStalledStream()
             }
             readPosition(guardedByCurrentStep([this](const std::optional<Position> &own) {
                 if (!own) {
-                    scheduleMasterPoll(kQuickRetryDelay);
+                    scheduleMasterPoll(kMasterPollRetryDelay);
                     return;
                 }
                 const WalFile next{0,
@@ -362,7 +366,7 @@ void PostgresqlDriver::diagnoseStalledStream()
                             && m_replicaWatch.timeWithoutProgress() < kArchiveRecoveryTimeout;
                         if (hasWal && !*hasWal && !isWaitingForArchive)
                             takeBaseBackup(u"the master does not have the WAL that it needs next"_s,
-                                CopyFetch::ExistingData::Behind);
+                                BaseBackupJob::LocalDataState::MissingOrBehind);
                         else
                             verifyReplicationSettings();
                     }));
@@ -450,7 +454,7 @@ void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &re
     if (m_step != Step::Replica) {
         // A machine that never had data has acknowledged no commits, so it votes with an empty
         // position during the repair.
-        if (!m_memory.hadData())
+        if (!m_memory.hasEverHadData())
             m_memory.recordPositionBeforeRepair({});
         stop();
         return;
@@ -459,7 +463,7 @@ void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &re
     // replica has caught up (D5).
     readPosition(guardedByCurrentStep([this, stop](const std::optional<Position> &position) {
         if (!position) {
-            scheduleMasterPoll(kQuickRetryDelay);
+            scheduleMasterPoll(kMasterPollRetryDelay);
             return;
         }
         m_memory.recordPositionBeforeRepair(toDataCopy(*position));
@@ -467,11 +471,12 @@ void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &re
     }));
 }
 
-void PostgresqlDriver::takeBaseBackup(const QString &why, CopyFetch::ExistingData existingData)
+void PostgresqlDriver::takeBaseBackup(
+    const QString &why, BaseBackupJob::LocalDataState existingData)
 {
     stopAndRepair(why, [this, existingData] {
         m_isRebuildRequested = false;
-        m_repair.fetch({m_topology.host, masterConninfo()}, existingData);
+        m_repair.startBaseBackup({m_topology.host, masterConninfo()}, existingData);
     });
 }
 
@@ -486,7 +491,7 @@ void PostgresqlDriver::rebuild()
     } else if (m_step == Step::Launching) {
         // Abort the start and mark the data as broken, because the server may be waiting forever
         // for WAL that no longer exists.
-        m_memory.setBroken(true);
+        m_memory.setDataUnusable(true);
         interrupt();
     } else {
         scheduleMasterPoll(0ms);
@@ -498,8 +503,9 @@ void PostgresqlDriver::rebuild()
 void PostgresqlDriver::onRepaired(bool isRepaired)
 {
     if (isRepaired) {
-        m_memory.record(CopyMemory::Role::Repaired, m_masterSystemId, m_masterHistory);
-        m_memory.setDivergence({});
+        m_memory.recordRoleAndHistory(
+            PersistentReplicationState::Role::RepairedReplica, m_masterSystemId, m_masterHistory);
+        m_memory.setDivergenceLsn({});
         m_primarySettings.recordCopiedFrom(m_topology.master);
         m_surveyedPosition.reset();
     }

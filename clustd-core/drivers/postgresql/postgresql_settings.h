@@ -11,39 +11,43 @@ namespace clustd::drivers {
 /// The configuration of a driver with `type: postgresql`.
 struct PostgresqlSettings
 {
-    QString dataFolder;
-    QString programs; ///< The directory that contains postgres, pg_rewind and the other programs.
-    QString configFile; ///< The path of postgresql.conf; empty if it is in the data directory.
+    QString dataDirectory;
+    QString
+        binDirectory; ///< The directory that contains postgres, pg_rewind and the other programs.
+    QString
+        externalConfigFile; ///< The path of postgresql.conf; empty if it is in the data directory.
     QString hbaFile; ///< The path of pg_hba.conf.
     quint16 port = 5432;
     bool isSynchronous = false;
     /// The maximum amount of WAL that a failover may lose, in bytes.
-    quint64 maxLag = 0;
+    quint64 maxLagBytes = 0;
     /// Extra libpq options for connections to other machines, such as "sslmode=verify-full".
-    QString connection;
-    Environment parameters; ///< Server settings that override postgresql.conf.
-    Command copy; ///< The command that copies the primary's data; empty means pg_basebackup.
+    QString extraConninfo;
+    Environment serverParameters; ///< Server settings that override postgresql.conf.
+    Command customCopyCommand; ///< The command that copies the primary's data; empty means
+                               ///< pg_basebackup.
     /// The system account that owns the data directory. If unset, clustd's own account is used.
-    std::optional<Account> owner;
-    ExecSettings server; ///< The command, account and stop signal of the server process.
+    std::optional<Account> ownerAccount;
+    ExecSettings serverProcess; ///< The command, account and stop signal of the server process.
 
     /// The path of postgresql.conf.
-    [[nodiscard]] QString fileOfServer() const
+    [[nodiscard]] QString postgresqlConfPath() const
     {
-        return configFile.isEmpty() ? dataFolder + QStringLiteral("/postgresql.conf") : configFile;
+        return externalConfigFile.isEmpty() ? dataDirectory + QStringLiteral("/postgresql.conf")
+                                            : externalConfigFile;
     }
 
     /// Returns an error message if the configured postgresql.conf does not exist, which means that
     /// pg_createcluster has not been run on this machine. Otherwise returns an empty string.
-    [[nodiscard]] QString missingClusterError() const
+    [[nodiscard]] QString missingConfigFileError() const
     {
-        if (configFile.isEmpty() || QFileInfo::exists(configFile))
+        if (externalConfigFile.isEmpty() || QFileInfo::exists(externalConfigFile))
             return {};
         // The path has the form "/etc/postgresql/15/main/postgresql.conf".
         return QStringLiteral(
             "%1 is missing; run 'pg_createcluster %2' here, with the --port that it "
             "has on the other machines, then 'clustd reload'")
-            .arg(configFile, configFile.section(u'/', 3, 4).replace(u'/', u' '));
+            .arg(externalConfigFile, externalConfigFile.section(u'/', 3, 4).replace(u'/', u' '));
     }
 
     /// Returns an error message if clustd must not use the data directory; otherwise an empty
@@ -52,19 +56,19 @@ struct PostgresqlSettings
     /// - A non-root user controls postgresql.conf, but does not own the data directory that the
     ///   file names. clustd creates and moves the data directory as root, so that user must not be
     ///   able to choose an arbitrary path.
-    [[nodiscard]] QString locationError() const
+    [[nodiscard]] QString pathValidationError() const
     {
-        if (!missingClusterError().isEmpty() || configFile.isEmpty() || !owner
-            || controllerOf(configFile) == 0)
-            return missingClusterError();
-        QFileInfo place(dataFolder);
+        if (!missingConfigFileError().isEmpty() || externalConfigFile.isEmpty() || !ownerAccount
+            || uidControllingPath(externalConfigFile) == 0)
+            return missingConfigFileError();
+        QFileInfo place(dataDirectory);
         while (!place.exists() && !place.isRoot())
             place.setFile(place.absolutePath());
-        if (place.ownerId() == owner->uid)
+        if (place.ownerId() == ownerAccount->uid)
             return {};
         return QStringLiteral("%1 names the data directory %2, which does not belong to the owner "
                               "of that file; if it is right, run 'install -d -m 700 -o %3 %2'")
-            .arg(configFile, dataFolder, QString::number(owner->uid));
+            .arg(externalConfigFile, dataDirectory, QString::number(ownerAccount->uid));
     }
 
     friend bool operator==(const PostgresqlSettings &, const PostgresqlSettings &) = default;

@@ -22,7 +22,7 @@ namespace {
 constexpr Duration kControlDataTimeout = 10s;
 /// The time limit for inspecting a database in single-user mode. It is long because the inspection
 /// may begin with a crash recovery.
-constexpr Duration kSurveyTimeout = 24h;
+constexpr Duration kSingleUserInspectionTimeout = 24h;
 /// A former primary that is not elected within this time starts as a replica.
 constexpr std::chrono::milliseconds kFormerPrimaryElectionTimeout = 10s;
 constexpr Duration kSettingsCompareInterval = 10s;
@@ -50,9 +50,10 @@ ChildSpec PostgresqlDriver::toolSpec(const QStringList &argv) const
     // too, because it overrides every locale except "C".
     spec.environment = withEnvironment(
         spec.environment, {"LC_ALL=C.UTF-8", "LANGUAGE=", "PGPASSWORD=" + m_topology.password});
-    if (settings().owner) // libpq looks for certificates in the home directory.
-        spec.environment = withEnvironment(spec.environment, settings().owner->environment());
-    spec.account = settings().owner;
+    if (settings().ownerAccount) // libpq looks for certificates in the home directory.
+        spec.environment
+            = withEnvironment(spec.environment, settings().ownerAccount->environment());
+    spec.account = settings().ownerAccount;
     spec.folder = "/";
     spec.isPowerless = true;
     return spec;
@@ -60,9 +61,9 @@ ChildSpec PostgresqlDriver::toolSpec(const QStringList &argv) const
 
 ServerConfig PostgresqlDriver::serverConfig() const
 {
-    ServerConfig config(settings().fileOfServer());
-    config.readOwnOf(settings().dataFolder);
-    for (const auto &[name, value] : settings().parameters)
+    ServerConfig config(settings().postgresqlConfPath());
+    config.readOwnOf(settings().dataDirectory);
+    for (const auto &[name, value] : settings().serverParameters)
         config.set(name, value);
     return config;
 }
@@ -71,7 +72,7 @@ void PostgresqlDriver::prepareStart()
 {
     setStep(Step::Preparing);
     m_offlineToolRunner.start(
-        toolSpec({settings().programs + u"/pg_controldata"_s, u"-D"_s, m_dataDirectory.path()}),
+        toolSpec({settings().binDirectory + u"/pg_controldata"_s, u"-D"_s, m_dataDirectory.path()}),
         u"pg_controldata"_s, kControlDataTimeout,
         whenOperationEnds([this](const Result<QStringList> &lines) {
             const auto control = lines ? ControlData::fromLines(*lines) : std::nullopt;
@@ -87,7 +88,7 @@ void PostgresqlDriver::onControlDataRead(const ControlData &control)
 {
     m_controlData = control;
     m_walEnd.reset();
-    if (!m_dataDirectory.isRestorePending() && !needsSurvey())
+    if (!m_dataDirectory.isPointInTimeRecoveryPending() && !needsSurvey())
         detectManualPromotion();
     switch (startStep(startFacts())) {
     case StartStep::Survey:
@@ -107,22 +108,24 @@ void PostgresqlDriver::onControlDataRead(const ControlData &control)
 /// clustd has never run it and it is not a standby, for example after pg_upgrade.
 bool PostgresqlDriver::needsSurvey() const
 {
-    return !m_memory.isKnownDatabase(m_controlData->systemIdentifier) && !m_surveyedPosition
-        && !m_dataDirectory.isStandby();
+    return !m_memory.isManagedDatabase(m_controlData->systemIdentifier) && !m_surveyedPosition
+        && !m_dataDirectory.hasStandbySignal();
 }
 
 StartFacts PostgresqlDriver::startFacts() const
 {
     using Copy = StartFacts::Copy;
     using Master = StartFacts::Master;
-    const Term written = m_memory.historyOf(m_controlData->systemIdentifier).last();
-    const bool isUntouched = !m_dataDirectory.isStandby() && !m_memory.positionBeforeRepair();
+    const Term written = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).last();
+    const bool isUntouched
+        = !m_dataDirectory.hasStandbySignal() && !m_memory.positionBeforeRepair();
     Copy copy = Copy::Replica;
-    if (m_dataDirectory.isRestorePending())
+    if (m_dataDirectory.isPointInTimeRecoveryPending())
         copy = Copy::Restored;
     else if (needsSurvey())
         copy = Copy::Unknown;
-    else if (isUntouched && m_memory.role() == CopyMemory::Role::Primary && written != Term{})
+    else if (isUntouched && m_memory.recordedRole() == PersistentReplicationState::Role::Primary
+        && written != Term{})
         copy = written == m_activation.token ? Copy::Resumed : Copy::Primary;
     else if (isUntouched && m_surveyedPosition)
         copy = m_userDataSystemId == 0 ? Copy::Empty : Copy::Used;
@@ -138,9 +141,9 @@ StartFacts PostgresqlDriver::startFacts() const
 void PostgresqlDriver::surveyDatabase(const QString &database)
 {
     QStringList argv{
-        settings().programs + u"/postgres"_s, u"--single"_s, u"-D"_s, m_dataDirectory.path()};
-    if (!settings().configFile.isEmpty())
-        argv += {u"-c"_s, u"config_file="_s + settings().configFile};
+        settings().binDirectory + u"/postgres"_s, u"--single"_s, u"-D"_s, m_dataDirectory.path()};
+    if (!settings().externalConfigFile.isEmpty())
+        argv += {u"-c"_s, u"config_file="_s + settings().externalConfigFile};
     argv += serverOptions(StartAs::Primary, settings(), serverConfig(), *m_controlData);
     for (const char *setting : {"lc_messages=C", "log_destination=stderr", "logging_collector=off",
              "default_transaction_read_only=off", "default_transaction_isolation=read committed",
@@ -153,7 +156,8 @@ void PostgresqlDriver::surveyDatabase(const QString &database)
         + "\" SUPERUSER LOGIN; END IF; END$$\n";
     const QByteArray create = database == u"postgres" ? "" : "CREATE DATABASE postgres\n";
     m_offlineToolRunner.start(toolSpec(argv + QStringList{database}), u"postgres --single"_s,
-        kSurveyTimeout, whenOperationEnds([this, database](const Result<QStringList> &lines) {
+        kSingleUserInspectionTimeout,
+        whenOperationEnds([this, database](const Result<QStringList> &lines) {
             // The failure may mean that the database "postgres" is missing, so retry with
             // template1. If the cause was something else, the retry fails too and reports the
             // error.
@@ -185,10 +189,11 @@ void PostgresqlDriver::onDatabaseSurveyed(const QStringList &lines)
 /// missing. Records the divergence point, so that the writes made since then will be discarded.
 void PostgresqlDriver::detectManualPromotion()
 {
-    const bool hasLeftRecovery = m_memory.role() == CopyMemory::Role::Replica
-        && !m_dataDirectory.isStandby() && m_controlData->lastRanAsPrimary()
+    const bool hasLeftRecovery
+        = m_memory.recordedRole() == PersistentReplicationState::Role::Replica
+        && !m_dataDirectory.hasStandbySignal() && m_controlData->lastRanAsPrimary()
         && !m_memory.positionBeforeRepair();
-    const WriteHistory history = m_memory.historyOf(m_controlData->systemIdentifier);
+    const WriteHistory history = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier);
     if (!hasLeftRecovery || history.last() == Term{})
         return;
     // If the promotion created a timeline, its start is the divergence point. Otherwise the point
@@ -201,7 +206,7 @@ void PostgresqlDriver::detectManualPromotion()
     m_memory.recordPositionBeforeRepair(
         {history.upTo(divergence > 0 ? divergence : m_controlData->checkpointLsn).last(),
             divergence > 0 ? divergence : m_controlData->checkpointLsn, false});
-    m_memory.setDivergence(divergence);
+    m_memory.setDivergenceLsn(divergence);
 }
 
 void PostgresqlDriver::stayShutDownUntilMasterIsKnown()
@@ -209,8 +214,9 @@ void PostgresqlDriver::stayShutDownUntilMasterIsKnown()
     setStep(Step::Resting);
     finishAction(Outcome::ok());
     scheduleMasterPoll(0ms);
-    const bool wasManagedPrimary = m_memory.role() == CopyMemory::Role::Primary;
-    if (wasManagedPrimary && !m_dataDirectory.isRestorePending())
+    const bool wasManagedPrimary
+        = m_memory.recordedRole() == PersistentReplicationState::Role::Primary;
+    if (wasManagedPrimary && !m_dataDirectory.isPointInTimeRecoveryPending())
         scheduleWithinCurrentStep(
             kFormerPrimaryElectionTimeout, [this] { launch(StartAs::Replica); });
 }
@@ -234,7 +240,7 @@ void PostgresqlDriver::launch(StartAs as)
     m_hasSyncCommitOverrides = effective.isSynchronous;
     m_serverOptions = serverOptions(as, effective, serverConfig(), *m_controlData);
     // Allow ALTER SYSTEM, because the driver uses it to configure replication.
-    if (m_dataDirectory.version() >= kAllowAlterSystemVersionMin)
+    if (m_dataDirectory.majorVersion() >= kAllowAlterSystemVersionMin)
         m_serverOptions += {u"-c"_s, u"allow_alter_system=on"_s};
     m_hasRaisedSettings
         = as == StartAs::Replica && !settingsBelowPrimary(serverConfig(), *m_controlData).isEmpty();
@@ -254,14 +260,14 @@ Result<void> PostgresqlDriver::writeStartFiles(StartAs as)
     // A server needs the master's WAL to start after a rewind or a base backup, or if it has lost
     // its own WAL.
     m_needsMasterWal = isReplica
-        && (m_memory.role() == CopyMemory::Role::Repaired
+        && (m_memory.recordedRole() == PersistentReplicationState::Role::RepairedReplica
             || !WalFile::last(
                 m_dataDirectory.path() + u"/pg_wal"_s, m_controlData->walSegmentSize));
     const QString from
         = m_needsMasterWal && !m_topology.master.isEmpty() && m_topology.master != scope().node
         ? replicationConninfo(u"clustd-mending"_s)
         : QString();
-    DataFolder::Own own = parameterLines(settings());
+    DataDirectory::AutoConfSettings own = parameterLines(settings());
     own[u"primary_conninfo"_s] = from;
     own.insert(slotLinesAtStart(isReplica, serverConfig()));
     const QString standbys = serverConfig().value(u"synchronous_standby_names"_s);
@@ -271,18 +277,19 @@ Result<void> PostgresqlDriver::writeStartFiles(StartAs as)
         own[u"synchronous_standby_names"_s] = QString();
     m_appliedStandbyNames = own.value(u"synchronous_standby_names"_s);
     Result<void> done
-        = as == StartAs::Restored ? Result<void>() : m_dataDirectory.setStandby(isReplica);
+        = as == StartAs::Restored ? Result<void>() : m_dataDirectory.setStandbySignal(isReplica);
     if (done)
-        done = m_dataDirectory.setOwn(own);
+        done = m_dataDirectory.updateAutoConf(own);
     if (done)
-        done = m_dataDirectory.writePassword(m_topology.password);
+        done = m_dataDirectory.writePasswordFile(m_topology.password);
     if (done && isReplica)
         m_dataDirectory.removeUnusedTimelineHistories(m_controlData->timeline);
     const Result<bool> admitted = done ? ensureReplicaAccess() : Result<bool>(false);
-    const QString startFile = QFileInfo(settings().configFile).path() + u"/start.conf"_s;
-    const Result<bool> isAutostartDisabled = admitted && !settings().configFile.isEmpty()
-        ? disableAutoStart(
-            startFile, keeperOfFile(startFile, settings().configFile, settings().owner))
+    const QString startFile = QFileInfo(settings().externalConfigFile).path() + u"/start.conf"_s;
+    const Result<bool> isAutostartDisabled = admitted && !settings().externalConfigFile.isEmpty()
+        ? disableDebianAutoStart(startFile,
+            accountForEditingFile(
+                startFile, settings().externalConfigFile, settings().ownerAccount))
         : Result<bool>(false);
     for (const Result<bool> &step : {admitted, isAutostartDisabled}) {
         if (done && !step)
@@ -306,7 +313,8 @@ void PostgresqlDriver::onAdjusted()
 {
     if (m_step != Step::Replica && m_step != Step::Primary)
         return;
-    if (const Result<void> written = m_dataDirectory.setOwn(parameterLines(settings())); !written) {
+    if (const Result<void> written = m_dataDirectory.updateAutoConf(parameterLines(settings()));
+        !written) {
         qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(config().name, written.error().text());
         return;
     }
@@ -323,14 +331,14 @@ void PostgresqlDriver::complete(ChildSpec &spec, const char *action, Duration /*
 void PostgresqlDriver::onLaunched(StartAs as)
 {
     m_startOutput.clear();
-    const auto server = m_dataDirectory.server();
+    const auto server = m_dataDirectory.readPostmasterInfo();
     if (!server) {
         fail(u"the server has ended"_s, lastFatalLogLine());
         return;
     }
-    ChildSpec spec = toolSpec(psqlCommand(settings().programs,
+    ChildSpec spec = toolSpec(psqlCommand(settings().binDirectory,
         u"host='%1' port=%2 user='%3' dbname=postgres"_s.arg(
-            server->socketFolder, QString::number(server->port), ownerName())));
+            server->socketDirectory, QString::number(server->port), ownerName())));
     m_localSession.setServer(spec);
     m_slowSession.setServer(spec);
     m_diskProbe.begin(config().timeouts.check);
@@ -339,7 +347,8 @@ void PostgresqlDriver::onLaunched(StartAs as)
     } else if (as == StartAs::Primary) {
         setStep(Step::Promoting);
         m_isPrimaryRestartedInSameTerm
-            = m_memory.historyOf(m_controlData->systemIdentifier).last() == m_activation.token;
+            = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).last()
+            == m_activation.token;
         if (m_isPrimaryRestartedInSameTerm)
             enterPrimaryRole();
         else
@@ -349,7 +358,7 @@ void PostgresqlDriver::onLaunched(StartAs as)
         awaitPromotion(clusterNow() + config().timeouts.start);
     } else {
         setStep(Step::Replica);
-        m_standbySignalWatcher.addPath(m_dataDirectory.signalFile());
+        m_standbySignalWatcher.addPath(m_dataDirectory.standbySignalPath());
         m_serverWatch.begin(false);
         m_replicaWatch.recordStreaming(true); // Start measuring the time without a WAL stream.
         checkSettingsAgainstPrimary();
@@ -357,7 +366,7 @@ void PostgresqlDriver::onLaunched(StartAs as)
             promote();
         } else {
             finishAction(Outcome::ok());
-            m_repair.removeLeftovers();
+            m_repair.startLeftoverCleanup();
             scheduleMasterPoll(0ms);
         }
     }
@@ -395,7 +404,7 @@ void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)
 {
     m_onlineToolRunner.cancel();
     m_onlineToolRunner.start(
-        toolSpec({settings().programs + u"/pg_controldata"_s, u"-D"_s, m_dataDirectory.path()}),
+        toolSpec({settings().binDirectory + u"/pg_controldata"_s, u"-D"_s, m_dataDirectory.path()}),
         u"pg_controldata"_s, kControlDataTimeout,
         guardedByCurrentStep([this, then](const Result<QStringList> &lines) {
             const auto control = lines ? ControlData::fromLines(*lines) : std::nullopt;
@@ -436,7 +445,7 @@ void PostgresqlDriver::recordStartOutput(const QString &line)
 QStringList PostgresqlDriver::recentLogLines() const
 {
     constexpr qint64 kLogTailBytes = 8192;
-    const FileRights rights(settings().owner);
+    const FileRights rights(settings().ownerAccount);
     QFile current(m_dataDirectory.path() + u"/current_logfiles"_s);
     if (!current.open(QIODevice::ReadOnly))
         return m_startOutput;
@@ -464,7 +473,8 @@ QString PostgresqlDriver::lastFatalLogLine() const
 bool PostgresqlDriver::isWaitingForRemovedWal() const
 {
     constexpr int kFailedWalRequestsMin = 3;
-    if (m_step != Step::Launching || m_memory.role() != CopyMemory::Role::Repaired)
+    if (m_step != Step::Launching
+        || m_memory.recordedRole() != PersistentReplicationState::Role::RepairedReplica)
         return false;
     const QStringList lines = recentLogLines();
     return lines.filter(u"has already been removed"_s).size() >= kFailedWalRequestsMin

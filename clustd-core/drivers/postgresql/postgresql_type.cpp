@@ -120,26 +120,27 @@ public:
         const ServerConfig config = serverConfigOf(own);
         const QString hbaFile = config.value(u"hba_file"_s);
         // A Debian cluster that does not exist yet will have pg_hba.conf next to postgresql.conf.
-        const QDir folder(own.missingClusterError().isEmpty() ? own.dataFolder
-                                                              : QFileInfo(own.configFile).path());
+        const QDir folder(own.missingConfigFileError().isEmpty()
+                ? own.dataDirectory
+                : QFileInfo(own.externalConfigFile).path());
         own.hbaFile = folder.absoluteFilePath(hbaFile.isEmpty() ? u"pg_hba.conf"_s : hbaFile);
         own.port = quint16(section.integer(u"port"_s, 1, 65535)
                                .value_or(config.number(u"port"_s, kDefaultServerPort)));
         own.isSynchronous
             = section.choice<bool>(u"synchronous"_s, {{u"true"_s, true}, {u"false"_s, false}})
                   .value_or(false);
-        own.maxLag = readSize(section, u"max_lag"_s).value_or(kDefaultMaxLagBytes);
+        own.maxLagBytes = readSize(section, u"max_lag"_s).value_or(kDefaultMaxLagBytes);
         const yaml::Section parameters = yaml::Section::ofAnyKeys(
             section.find(u"parameters"_s), section.path(u"parameters"_s), reading);
         const QStringList keys = parameters.keys();
         for (const QString &key : keys) {
-            own.parameters.emplace_back(key, parameters.text(key).value_or(QString()));
+            own.serverParameters.emplace_back(key, parameters.text(key).value_or(QString()));
             if (kReservedParameters.contains(key, Qt::CaseInsensitive))
                 parameters.fault(key, u"is set by clustd"_s, u"remove it"_s);
         }
-        own.connection = readConnection(section);
-        own.copy = readCommand(section, u"copy"_s, reading);
-        own.server = execSettingsOf(own);
+        own.extraConninfo = readConnection(section);
+        own.customCopyCommand = readCommand(section, u"copy"_s, reading);
+        own.serverProcess = execSettingsOf(own);
         return Settings(own);
     }
 
@@ -157,8 +158,8 @@ public:
     [[nodiscard]] QList<ExclusiveResource> owned(const Settings &settings) const override
     {
         const auto &own = settings.as<PostgresqlSettings>();
-        const QString key = own.configFile.isEmpty() ? u"data_dir"_s : u"cluster"_s;
-        QList<ExclusiveResource> resources{ownedPath(own.dataFolder, key),
+        const QString key = own.externalConfigFile.isEmpty() ? u"data_dir"_s : u"cluster"_s;
+        QList<ExclusiveResource> resources{ownedPath(own.dataDirectory, key),
             {ExclusiveResource::Kind::Port, QString::number(own.port), u"port"_s}};
         if (const QString unit = unitOf(own); !unit.isEmpty())
             resources += ExclusiveResource{ExclusiveResource::Kind::Unit, unit, key};
@@ -171,7 +172,7 @@ public:
     {
         auto old = running.as<PostgresqlSettings>();
         const auto &now = fresh.as<PostgresqlSettings>();
-        old.parameters = now.parameters;
+        old.serverParameters = now.serverParameters;
         return old == now;
     }
 
@@ -179,14 +180,14 @@ public:
     [[nodiscard]] std::optional<DataKept> data(const Settings &own) const override
     {
         const auto &settings = own.as<PostgresqlSettings>();
-        return DataKept{settings.isSynchronous, settings.maxLag, true, true};
+        return DataKept{settings.isSynchronous, settings.maxLagBytes, true, true};
     }
 
     [[nodiscard]] QString suspensionObstacle(const Settings & /*own*/) const override { return {}; }
 
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
-        return driver.own.as<PostgresqlSettings>().dataFolder;
+        return driver.own.as<PostgresqlSettings>().dataDirectory;
     }
 
     [[nodiscard]] QList<Finding> examine(
@@ -197,17 +198,17 @@ public:
             return Finding{u"driver"_s, health, driver.name + u": "_s + what, remedy};
         };
         for (const char *program : {"postgres", "psql", "pg_basebackup", "pg_rewind"}) {
-            const QString path = own.programs + u'/' + QString::fromLatin1(program);
+            const QString path = own.binDirectory + u'/' + QString::fromLatin1(program);
             if (!QFileInfo(path).isExecutable())
                 return {finding(Health::Fault, path + u" is missing"_s,
                     u"install PostgreSQL, such as with apt-get install postgresql"_s)};
         }
-        if (const QString missing = own.locationError(); !missing.isEmpty())
+        if (const QString missing = own.pathValidationError(); !missing.isEmpty())
             return {finding(
                 Health::Fault, missing.section(u"; "_s, 0, 0), missing.section(u"; "_s, 1))};
         if (const QString why = serverConfigOf(own).refusal(); !why.isEmpty())
-            return {
-                finding(Health::Fault, why, u"correct the includes of "_s + own.fileOfServer())};
+            return {finding(
+                Health::Fault, why, u"correct the includes of "_s + own.postgresqlConfPath())};
         if (const QString unit = unitOf(own);
             !unit.isEmpty() && ServerPlaces().isStartedAtBoot(unit)) {
             Finding enabled = finding(Health::Fault,
@@ -228,9 +229,10 @@ public:
             return {finding(Health::Fault, what,
                 u"under systemd, add postgresql.conf to the unit (/usr/share/doc/clustd/SYSTEMD.md)"_s)};
         }
-        QList<Finding> found{finding(Health::Ok, u"PostgreSQL is installed in "_s + own.programs)};
+        QList<Finding> found{
+            finding(Health::Ok, u"PostgreSQL is installed in "_s + own.binDirectory)};
         const QStringList backups = walArchiveDirectories(archiveCommandOf(own),
-            own.owner ? QFile::decodeName(own.owner->home) : QDir::homePath());
+            own.ownerAccount ? QFile::decodeName(own.ownerAccount->home) : QDir::homePath());
         for (const QString &path : backups) {
             // An archive directory that is read-only is only a warning, because a primary that
             // cannot archive WAL is better than no primary.
@@ -272,23 +274,24 @@ private:
     static QString unitOf(const PostgresqlSettings &own)
     {
         // The path has the form "/etc/postgresql/15/main/postgresql.conf".
-        return own.configFile.isEmpty() ? ServerPlaces::unitFor(own.dataFolder)
-                                        : u"postgresql@%1.service"_s.arg(
-                                            own.configFile.section(u'/', 3, 4).replace(u'/', u'-'));
+        return own.externalConfigFile.isEmpty()
+            ? ServerPlaces::unitFor(own.dataDirectory)
+            : u"postgresql@%1.service"_s.arg(
+                own.externalConfigFile.section(u'/', 3, 4).replace(u'/', u'-'));
     }
 
     static ServerConfig serverConfigOf(const PostgresqlSettings &own)
     {
-        const FileRights rights(own.owner);
-        ServerConfig config(own.fileOfServer());
-        config.readOwnOf(own.dataFolder);
+        const FileRights rights(own.ownerAccount);
+        ServerConfig config(own.postgresqlConfPath());
+        config.readOwnOf(own.dataDirectory);
         return config;
     }
 
     static QString archiveCommandOf(const PostgresqlSettings &own)
     {
         ServerConfig config = serverConfigOf(own);
-        for (const auto &[name, value] : own.parameters)
+        for (const auto &[name, value] : own.serverParameters)
             config.set(name, value);
         return config.value(u"archive_command"_s);
     }
@@ -297,10 +300,11 @@ private:
     /// tablespaces, and the directory that archive_command names.
     static QStringList writablePathsOf(const PostgresqlSettings &own)
     {
-        QStringList places{
-            QFileInfo::exists(own.dataFolder) ? own.dataFolder : QFileInfo(own.dataFolder).path(),
-            own.hbaFile, QFileInfo(own.dataFolder + u"/pg_wal"_s).canonicalFilePath()};
-        const QFileInfoList spaces = QDir(own.dataFolder + u"/pg_tblspc"_s)
+        QStringList places{QFileInfo::exists(own.dataDirectory)
+                ? own.dataDirectory
+                : QFileInfo(own.dataDirectory).path(),
+            own.hbaFile, QFileInfo(own.dataDirectory + u"/pg_wal"_s).canonicalFilePath()};
+        const QFileInfoList spaces = QDir(own.dataDirectory + u"/pg_tblspc"_s)
                                          .entryInfoList(QDir::Dirs | QDir::NoDotAndDotDot);
         for (const QFileInfo &space : spaces)
             places += space.canonicalFilePath();
@@ -315,10 +319,10 @@ private:
     {
         const std::optional<QString> cluster = section.text(u"cluster"_s);
         if (const auto folder = section.filePath(u"data_dir"_s); folder && !cluster) {
-            own.dataFolder = QDir::cleanPath(*folder);
-            own.programs = section.filePath(u"bin_dir"_s).value_or(QString());
-            if (own.programs.isEmpty())
-                own.programs = ServerPlaces().binDirectoryFor(own.dataFolder);
+            own.dataDirectory = QDir::cleanPath(*folder);
+            own.binDirectory = section.filePath(u"bin_dir"_s).value_or(QString());
+            if (own.binDirectory.isEmpty())
+                own.binDirectory = ServerPlaces().binDirectoryFor(own.dataDirectory);
             return;
         }
         static const QRegularExpression form(u"^(\\d{2})/([\\w.-]+)$"_s);
@@ -332,11 +336,11 @@ private:
             return;
         }
         const QString folder = u"/%1/%2"_s.arg(match.captured(1), match.captured(2));
-        own.configFile = u"/etc/postgresql"_s + folder + u"/postgresql.conf"_s;
-        own.programs = u"/usr/lib/postgresql/%1/bin"_s.arg(match.captured(1));
-        const FileRights rights(accountOf(controllerOf(own.configFile)));
-        const QString data = ServerConfig(own.configFile).value(u"data_directory"_s);
-        own.dataFolder = data.isEmpty() ? u"/var/lib/postgresql"_s + folder : data;
+        own.externalConfigFile = u"/etc/postgresql"_s + folder + u"/postgresql.conf"_s;
+        own.binDirectory = u"/usr/lib/postgresql/%1/bin"_s.arg(match.captured(1));
+        const FileRights rights(accountOf(uidControllingPath(own.externalConfigFile)));
+        const QString data = ServerConfig(own.externalConfigFile).value(u"data_directory"_s);
+        own.dataDirectory = data.isEmpty() ? u"/var/lib/postgresql"_s + folder : data;
     }
 
     /// Returns the account with the user id @p uid. Returns std::nullopt for root, or if this
@@ -358,14 +362,15 @@ private:
     ///    witness.
     static void resolveOwner(PostgresqlSettings &own)
     {
-        uid_t uid = own.configFile.isEmpty() ? 0 : controllerOf(own.configFile);
+        uid_t uid
+            = own.externalConfigFile.isEmpty() ? 0 : uidControllingPath(own.externalConfigFile);
         if (uid == 0)
-            uid = controllerOf(own.dataFolder);
-        own.owner = accountOf(uid);
+            uid = uidControllingPath(own.dataDirectory);
+        own.ownerAccount = accountOf(uid);
         if (uid != 0 || ::geteuid() != 0)
             return;
         if (const Result<Account> usual = findAccount(u"postgres"_s, {}))
-            own.owner = *usual;
+            own.ownerAccount = *usual;
     }
 
     static ExecSettings execSettingsOf(const PostgresqlSettings &own)
@@ -379,23 +384,24 @@ private:
         // Up to PostgreSQL 14, keep the statistics files in the data directory. Debian's
         // configuration puts them in a directory under /run that only pg_ctlcluster creates.
         constexpr int kFirstWithoutStatsFiles = 15;
-        if (!own.configFile.isEmpty()
-            && own.configFile.section(u'/', 3, 3).toInt() < kFirstWithoutStatsFiles)
+        if (!own.externalConfigFile.isEmpty()
+            && own.externalConfigFile.section(u'/', 3, 3).toInt() < kFirstWithoutStatsFiles)
             parameters.emplace_back(u"stats_temp_directory"_s, u"pg_stat_tmp"_s);
         std::erase_if(parameters, [&own](const auto &usual) {
-            return std::any_of(own.parameters.begin(), own.parameters.end(), [&](const auto &one) {
-                return one.first.compare(usual.first, Qt::CaseInsensitive) == 0;
-            });
+            return std::any_of(
+                own.serverParameters.begin(), own.serverParameters.end(), [&](const auto &one) {
+                    return one.first.compare(usual.first, Qt::CaseInsensitive) == 0;
+                });
         });
         parameters.emplace_back(u"lc_messages"_s, u"C"_s); // clustd parses the server's messages.
-        if (!own.configFile.isEmpty())
-            parameters.emplace_back(u"config_file"_s, own.configFile);
+        if (!own.externalConfigFile.isEmpty())
+            parameters.emplace_back(u"config_file"_s, own.externalConfigFile);
         parameters.emplace_back(u"port"_s, QString::number(own.port));
         ExecSettings server;
-        server.run.argv = {own.programs + u"/postgres"_s, u"-D"_s, own.dataFolder};
+        server.run.argv = {own.binDirectory + u"/postgres"_s, u"-D"_s, own.dataDirectory};
         for (const auto &[name, value] : parameters)
             server.run.argv += {u"-c"_s, name + u'=' + value};
-        server.account = own.owner;
+        server.account = own.ownerAccount;
         // SIGINT requests a fast shutdown, which ends all sessions and sends the remaining WAL to
         // the replicas.
         server.stopSignal = SIGINT;

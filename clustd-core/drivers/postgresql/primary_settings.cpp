@@ -21,8 +21,8 @@ QStringList rulesMissingFrom(const queries::FailoverRelevantSettings &settings,
     const queries::FailoverRelevantSettings &others)
 {
     QStringList rules;
-    for (const QString &rule : settings.accessRules) {
-        if (!others.accessRules.contains(rule))
+    for (const QString &rule : settings.hbaRules) {
+        if (!others.hbaRules.contains(rule))
             rules += u'\'' + rule + u'\'';
     }
     rules.removeDuplicates();
@@ -39,7 +39,7 @@ QString abbreviatedList(const QStringList &rules)
 
 } // namespace
 
-DataFolder::Own autoConfChangesToApply(
+DataDirectory::AutoConfSettings autoConfChangesToApply(
     const ServerConfig &before, const ServerConfig &now, const ServerConfig &own)
 {
     static const QRegularExpression notReplicated(
@@ -52,7 +52,7 @@ DataFolder::Own autoConfChangesToApply(
     QStringList managedNames;
     for (const ServerConfig *config : {&before, &now, &own})
         managedNames += config->value(u"clustd.parameters"_s).split(u',');
-    DataFolder::Own changes;
+    DataDirectory::AutoConfSettings changes;
     const auto valueIn = [](const ServerConfig &config, const QString &name) {
         return config.has(name) ? std::optional(config.value(name)) : std::nullopt;
     };
@@ -66,7 +66,7 @@ DataFolder::Own autoConfChangesToApply(
     return changes;
 }
 
-PrimarySettings::PrimarySettings(PsqlSession &server, const DataFolder &folder,
+PrimarySettings::PrimarySettings(PsqlSession &server, const DataDirectory &folder,
     const ProcessScope &scope, QString driver, QObject *parent)
     : QObject(parent)
     , m_localSession(server)
@@ -88,7 +88,7 @@ void PrimarySettings::end()
 
 void PrimarySettings::syncFromPrimary(const QString &master, PsqlSession &primary)
 {
-    primary.ask(queries::autoConf(), 5s, [this, master](const Result<QByteArray> &file) {
+    primary.ask(queries::autoConfText(), 5s, [this, master](const Result<QByteArray> &file) {
         if (file)
             applyAutoConfChanges(master, *file);
     });
@@ -113,12 +113,12 @@ void PrimarySettings::applyAutoConfChanges(const QString &master, const QByteArr
     const QByteArray seen = m_lastSeenAutoConfFile.readAll();
     if (seen == head + file)
         return;
-    const DataFolder::Own changes = seen.startsWith(head)
+    const DataDirectory::AutoConfSettings changes = seen.startsWith(head)
         ? autoConfChangesToApply(ServerConfig::fromText(seen.mid(head.size())),
             ServerConfig::fromText(file), ServerConfig::fromText(m_dataDirectory.autoConfText()))
-        : DataFolder::Own();
+        : DataDirectory::AutoConfSettings();
     if (!changes.isEmpty()) {
-        if (const Result<void> written = m_dataDirectory.setOwn(changes); !written) {
+        if (const Result<void> written = m_dataDirectory.updateAutoConf(changes); !written) {
             qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(m_driverName, written.error().text());
             return;
         }
@@ -147,8 +147,8 @@ void PrimarySettings::compare(
         texts
             += u"pg_hba.conf has %1 here and not on the primary. To fix: make the files identical"_s
                    .arg(abbreviatedList(more));
-    const QMap<QString, QString> &here = own.values;
-    const QMap<QString, QString> &there = theirs.values;
+    const QMap<QString, QString> &here = own.valuesByName;
+    const QMap<QString, QString> &there = theirs.valuesByName;
     QStringList settings;
     for (auto it = here.begin(); it != here.end(); ++it) {
         if (there.value(it.key(), it.value()) != it.value())

@@ -15,7 +15,7 @@ namespace clustd::drivers {
 /// @param before the primary's previous postgresql.auto.conf
 /// @param now the primary's current postgresql.auto.conf
 /// @param own the replica's postgresql.auto.conf
-[[nodiscard]] DataFolder::Own autoConfChangesToApply(
+[[nodiscard]] DataDirectory::AutoConfSettings autoConfChangesToApply(
     const ServerConfig &before, const ServerConfig &now, const ServerConfig &own);
 
 /// Keeps a replica's configuration ready for a failover. It copies ALTER SYSTEM changes from the
@@ -30,7 +30,7 @@ class PrimarySettings : public QObject
 public:
     /// Both @p server and @p folder must outlive this object.
     /// @param server a session with the local PostgreSQL server
-    PrimarySettings(PsqlSession &server, const DataFolder &folder, const ProcessScope &scope,
+    PrimarySettings(PsqlSession &server, const DataDirectory &folder, const ProcessScope &scope,
         QString driver, QObject *parent);
 
     /// Copies the primary's ALTER SYSTEM changes, and compares its other settings with the local
@@ -53,7 +53,7 @@ private:
     void reportDifferences(const QString &what);
 
     PsqlSession &m_localSession;
-    const DataFolder &m_dataDirectory;
+    const DataDirectory &m_dataDirectory;
     const QString m_driverName;
     /// A state file with the master's name on the first line, followed by the master's
     /// postgresql.auto.conf as it was last read.

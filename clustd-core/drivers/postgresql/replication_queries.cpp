@@ -126,23 +126,24 @@ Query<Survey> survey()
     return {sql, parse};
 }
 
-Query<CopyPlaces::PrimaryLayout> tablespaces()
+Query<BaseBackupDirectories::PrimaryLayout> tablespaces()
 {
     const QString sql
         = u"SELECT 'PG_' || current_setting('server_version_num')::int / 10000 || '_' || "
           u"catalog_version_no FROM pg_control_system(); SELECT CASE WHEN pg_has_role("
           u"'pg_read_all_stats', 'USAGE') THEN pg_tablespace_size(oid) ELSE 0 END, "
           u"pg_tablespace_location(oid) FROM pg_tablespace;"_s;
-    const auto parse = [](const QStringList &rows) -> std::optional<CopyPlaces::PrimaryLayout> {
+    const auto parse
+        = [](const QStringList &rows) -> std::optional<BaseBackupDirectories::PrimaryLayout> {
         static const QRegularExpression directory(u"^PG_\\d+_\\d+$"_s);
         if (rows.size() < 2 || !directory.match(rows.constFirst()).hasMatch())
             return std::nullopt;
-        CopyPlaces::PrimaryLayout result;
+        BaseBackupDirectories::PrimaryLayout result;
         result.versionDirectoryName = rows.constFirst();
         for (qsizetype i = 1; i < rows.size(); ++i) {
             RowReader row(rows.at(i));
             const qint64 size = row.skipNull() ? 0 : row.integer();
-            result.tablespaces += CopyPlaces::Tablespace{row.remainder(), size};
+            result.tablespaces += BaseBackupDirectories::Tablespace{row.remainder(), size};
             if (!row.isComplete())
                 return std::nullopt;
         }

@@ -88,7 +88,7 @@ struct Survey
 
 /// Lists the primary's tablespaces with their sizes. The sizes are 0 if the role `clustd` may not
 /// read them, which is the case if the master runs an older clustd release.
-[[nodiscard]] Query<CopyPlaces::PrimaryLayout> tablespaces();
+[[nodiscard]] Query<BaseBackupDirectories::PrimaryLayout> tablespaces();
 
 struct BackupProgress
 {

@@ -34,7 +34,7 @@ void ServerConfig::read(const QString &file, int depth)
 {
     if (depth > kIncludeDepthMax || !m_readError.isEmpty())
         return;
-    const std::optional<QByteArray> text = readOwnerFile(file);
+    const std::optional<QByteArray> text = readUntrustedFile(file);
     if (!text)
         m_readError = file + u" is not a regular file of at most 1 MiB"_s;
     else if (++m_fileCount > kFilesMax)

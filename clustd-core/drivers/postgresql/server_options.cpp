@@ -43,7 +43,7 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
         set(u"max_wal_senders"_s, QString::number(kWalSendersMin));
     if (config.value(u"unix_socket_directories"_s).isEmpty()
         && config.has(u"unix_socket_directories"_s))
-        set(u"unix_socket_directories"_s, settings.dataFolder);
+        set(u"unix_socket_directories"_s, settings.dataDirectory);
     // Pass the following settings on the command line, so that they cannot be changed at run time.
     // A nonzero recovery_min_apply_delay would make a replica slow to follow a new master, because
     // the replica must first replay all its WAL. A wal_receiver_status_interval of 0 would keep a

@@ -45,23 +45,23 @@ QString defaultSlotWalKeepSize(const QString &dataFolder)
 
 } // namespace
 
-DataFolder::Own parameterLines(const PostgresqlSettings &settings)
+DataDirectory::AutoConfSettings parameterLines(const PostgresqlSettings &settings)
 {
-    DataFolder::Own lines;
+    DataDirectory::AutoConfSettings lines;
     QMap<QString, QString> present;
-    for (const auto &[name, value] : settings.parameters)
+    for (const auto &[name, value] : settings.serverParameters)
         present[name.toLower()] = value.isNull() ? u""_s : value;
-    const ServerConfig userConfig(settings.fileOfServer());
-    const ServerConfig own(settings.dataFolder + u"/postgresql.auto.conf"_s);
+    const ServerConfig userConfig(settings.postgresqlConfPath());
+    const ServerConfig own(settings.dataDirectory + u"/postgresql.auto.conf"_s);
     const QStringList before = own.value(kManagedNamesSetting).split(u',', Qt::SkipEmptyParts);
     const auto needsDefault = [&](const QString &name) {
         return !present.contains(name) && !userConfig.has(name)
             && (!own.has(name) || before.contains(name));
     };
     if (needsDefault(kWalKeepSizeSetting))
-        present[kWalKeepSizeSetting] = defaultWalKeepSize(settings.dataFolder);
+        present[kWalKeepSizeSetting] = defaultWalKeepSize(settings.dataDirectory);
     if (needsDefault(kSlotWalKeepSizeSetting))
-        present[kSlotWalKeepSizeSetting] = defaultSlotWalKeepSize(settings.dataFolder);
+        present[kSlotWalKeepSizeSetting] = defaultSlotWalKeepSize(settings.dataDirectory);
 
     for (const QString &name : before)
         lines[name] = QString();
@@ -74,9 +74,9 @@ DataFolder::Own parameterLines(const PostgresqlSettings &settings)
     return lines;
 }
 
-DataFolder::Own slotLinesAtStart(bool isReplica, const ServerConfig &config)
+DataDirectory::AutoConfSettings slotLinesAtStart(bool isReplica, const ServerConfig &config)
 {
-    DataFolder::Own lines;
+    DataDirectory::AutoConfSettings lines;
     lines[u"primary_slot_name"_s] = u""_s; // A previous replication manager may have set it.
     // Reset sync_replication_slots. clustd enables it again once the replica has a slot on the
     // primary.

@@ -13,7 +13,7 @@ using namespace Qt::Literals::StringLiterals;
 int ServerPlaces::versionOf(const QString &dataFolder) const
 {
     const QByteArray version
-        = readOwnerFile(m_root + dataFolder + u"/PG_VERSION"_s).value_or(QByteArray());
+        = readUntrustedFile(m_root + dataFolder + u"/PG_VERSION"_s).value_or(QByteArray());
     return version.isEmpty() ? dataFolder.section(u'/', -2, -2).toInt() : version.trimmed().toInt();
 }
 

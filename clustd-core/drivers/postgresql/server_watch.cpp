@@ -70,8 +70,8 @@ ServerWatch::ServerWatch(PsqlSession &server, std::function<ChildSpec()> version
     , m_localSession(server)
     , m_versionCommand(std::move(versionCommand))
     , m_readDiskSpace(std::move(spaceOf))
-    , m_dataFolder(settings.dataFolder)
-    , m_owner(settings.owner)
+    , m_dataFolder(settings.dataDirectory)
+    , m_owner(settings.ownerAccount)
     , m_versionProcess(this)
     , m_timer(this)
     , m_diskTimer(this)
@@ -124,8 +124,8 @@ void ServerWatch::poll()
     checkDiskSpace();
     checkCollations();
     Q_EMIT pollStarted();
-    m_localSession.ask(
-        queries::pendingRestart(), 5s, [this](const Result<queries::PendingRestart> &pending) {
+    m_localSession.ask(queries::pendingRestartInfo(), 5s,
+        [this](const Result<queries::PendingRestartInfo> &pending) {
             if (pending && m_timer.isActive())
                 checkVersion(*pending);
         });
@@ -136,7 +136,7 @@ void ServerWatch::poll()
         queries::primaryHealth(), 5s, [this](const Result<queries::PrimaryHealth> &health) {
             if (!health || !m_timer.isActive())
                 return;
-            checkArchiving(health->failingArchiver);
+            checkArchiving(health->failingArchiveCommand);
             reportAlarm(u"data-damaged"_s,
                 health->checksumFailures == 0
                     ? QString()
@@ -149,40 +149,41 @@ void ServerWatch::poll()
 
 void ServerWatch::checkCollations()
 {
-    if (DataFolder(m_dataFolder, m_owner).version() < kFirstVersionWithCollationTracking)
+    if (DataDirectory(m_dataFolder, m_owner).majorVersion() < kFirstVersionWithCollationTracking)
         return;
-    m_localSession.ask(queries::collationMismatches(), 5s, [this](const Result<QStringList> &lines) {
-        // If the server itself rejects the query, a locale is missing on this machine. Other
-        // failures, such as a lost connection, are ignored.
-        const bool isRefused = !lines && lines.error().what.startsWith("ERROR:"_L1);
-        if (!m_timer.isActive() || (!lines && !isRefused))
-            return;
-        const QString remedy = m_isPrimary
-            ? u"To fix: REINDEX each of them, then ALTER DATABASE ... REFRESH COLLATION VERSION"_s
-            : u"This machine is the last to take over. To fix: upgrade the others too; after "
-              u"the switchover to one of them, REINDEX at once"_s;
-        reportAlarm(u"collation-differs"_s,
-            isRefused
-                ? u"a collation that a database needs is not available on this machine (%1). To "
-                  u"fix: install that locale"_s.arg(lines.error().what)
-                : lines->isEmpty()
-                ? QString()
-                : u"this machine's collation version differs from that of the indexes of "
-                  u"database %1, so queries here may miss rows. %2"_s.arg(
-                      lines->join(u", "_s), remedy));
-    });
+    m_localSession.ask(
+        queries::databasesWithCollationMismatch(), 5s, [this](const Result<QStringList> &lines) {
+            // If the server itself rejects the query, a locale is missing on this machine. Other
+            // failures, such as a lost connection, are ignored.
+            const bool isRefused = !lines && lines.error().what.startsWith("ERROR:"_L1);
+            if (!m_timer.isActive() || (!lines && !isRefused))
+                return;
+            const QString remedy = m_isPrimary
+                ? u"To fix: REINDEX each of them, then ALTER DATABASE ... REFRESH COLLATION VERSION"_s
+                : u"This machine is the last to take over. To fix: upgrade the others too; after "
+                  u"the switchover to one of them, REINDEX at once"_s;
+            reportAlarm(u"collation-differs"_s,
+                isRefused ? u"a collation that a database needs is not available on this machine "
+                            u"(%1). To "
+                            u"fix: install that locale"_s.arg(lines.error().what)
+                    : lines->isEmpty()
+                    ? QString()
+                    : u"this machine's collation version differs from that of the indexes of "
+                      u"database %1, so queries here may miss rows. %2"_s.arg(
+                          lines->join(u", "_s), remedy));
+        });
 }
 
-void ServerWatch::checkVersion(const queries::PendingRestart &pending)
+void ServerWatch::checkVersion(const queries::PendingRestartInfo &pending)
 {
-    const QString running = pending.version;
-    m_mustPrimaryRestartFirst = pending.lowersReplicaMinimum;
-    m_oldestReplicaAge = pending.oldestReplicaAge;
+    const QString running = pending.runningVersion;
+    m_mustPrimaryRestartFirst = pending.lowersHotStandbyParameter;
+    m_oldestReplicaAge = pending.oldestReplicaConnectionAge;
     QStringList waiting;
-    if (!pending.settings.isEmpty())
-        waiting += pending.settings + u" would be changed by a restart"_s;
+    if (!pending.changedSettingNames.isEmpty())
+        waiting += pending.changedSettingNames + u" would be changed by a restart"_s;
     bool isReplaced = false;
-    if (const auto server = DataFolder(m_dataFolder, m_owner).server()) {
+    if (const auto server = DataDirectory(m_dataFolder, m_owner).readPostmasterInfo()) {
         // Switch to the database's user, because root cannot read another user's /proc/PID/exe
         // without CAP_SYS_PTRACE.
         const FileRights rights(m_owner);
@@ -236,7 +237,7 @@ void ServerWatch::checkPendingRestart(const QStringList &waiting)
 QString ServerWatch::restartRemedy() const
 {
     const Duration waited = clusterNow() - m_restartPendingSince;
-    const auto server = DataFolder(m_dataFolder, m_owner).server();
+    const auto server = DataDirectory(m_dataFolder, m_owner).readPostmasterInfo();
     if (m_mustPrimaryRestartFirst && server)
         return u"no replica can lower that before its primary: at a good moment, run 'kill -INT "
                u"%1' "

@@ -61,7 +61,7 @@ Q_SIGNALS:
 private:
     void poll();
     void checkDiskSpace();
-    void checkVersion(const queries::PendingRestart &pending);
+    void checkVersion(const queries::PendingRestartInfo &pending);
     void checkPendingRestart(const QStringList &waiting);
     void checkCollations();
     [[nodiscard]] QString restartRemedy() const;

@@ -38,7 +38,7 @@ QString walSenderUserOf(pid_t pid)
 } // namespace
 
 ShutdownWatch::ShutdownWatch(
-    const DataFolder &folder, const DiskProbe &disk, QString driver, QObject *parent)
+    const DataDirectory &folder, const DiskProbe &disk, QString driver, QObject *parent)
     : QObject(parent)
     , m_dataDirectory(folder)
     , m_diskProbe(disk)
@@ -78,9 +78,9 @@ void ShutdownWatch::pollShutdown()
                    m_driverName, receiver);
         ::kill(process.pid, SIGTERM);
     }
-    const qsizetype unarchived = m_dataDirectory.unarchivedCount();
+    const qsizetype unarchived = m_dataDirectory.unarchivedWalFileCount();
     if (std::exchange(m_unarchivedCount, unarchived) != unarchived || unarchived == 0 || isSending
-        || !m_dataDirectory.isShutDown())
+        || !m_dataDirectory.hasShutdownCheckpoint())
         m_archivingStalledSince = now;
     if (now - m_archivingStalledSince < kArchiveStallTimeout)
         return;

@@ -19,7 +19,8 @@ class ShutdownWatch : public QObject
     Q_OBJECT
 public:
     /// Both @p folder and @p disk must outlive this object.
-    ShutdownWatch(const DataFolder &folder, const DiskProbe &disk, QString driver, QObject *parent);
+    ShutdownWatch(
+        const DataDirectory &folder, const DiskProbe &disk, QString driver, QObject *parent);
 
     /// Starts monitoring a shutdown.
     /// @param server the process id of the server, which has just been signalled to shut down
@@ -33,7 +34,7 @@ Q_SIGNALS:
 private:
     void pollShutdown();
 
-    const DataFolder &m_dataDirectory;
+    const DataDirectory &m_dataDirectory;
     const DiskProbe &m_diskProbe;
     const QString m_driverName;
     pid_t m_serverPid = 0;

@@ -82,24 +82,24 @@ void SlotWatch::end()
 
 void SlotWatch::syncFromPrimary(const QString &master, PsqlSession &primary)
 {
-    primary.ask(queries::foreignSlots(), 5s,
+    primary.ask(queries::thirdPartySlots(), 5s,
         [this, master, isLocalPrimary = &primary == &m_localSession](
-            const Result<QList<queries::Slot>> &rows) {
+            const Result<QList<queries::ReplicationSlot>> &rows) {
             if (rows)
                 handlePrimarySlots(master, *rows, isLocalPrimary);
         });
 }
 
 void SlotWatch::handlePrimarySlots(
-    const QString &master, const QList<queries::Slot> &rows, bool isLocalPrimary)
+    const QString &master, const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary)
 {
     const Instant now = clusterNow();
     QSet<QString> names;
     QString sql;
     QStringList texts;
-    for (const queries::Slot &slot : rows) {
+    for (const queries::ReplicationSlot &slot : rows) {
         names += slot.name;
-        if (isLocalPrimary && slot.isLost)
+        if (isLocalPrimary && slot.hasLostWal)
             texts += u"the replication slot %1 has fallen behind by more than "
                      u"max_slot_wal_keep_size. To fix: drop it and create it again; its program "
                      u"has lost its place"_s.arg(slot.name);
@@ -126,17 +126,17 @@ void SlotWatch::handlePrimarySlots(
     reportAlarm(u"slot-lost"_s, texts.join(u"; "_s));
     if (!sql.isEmpty())
         m_localSession.ask(sql, 5s, [](const auto &) {});
-    m_localSession.ask(queries::unusedSlots(), 5s,
-        [this, isLocalPrimary](const Result<QList<queries::Slot>> &unused) {
+    m_localSession.ask(queries::inactiveThirdPartySlots(), 5s,
+        [this, isLocalPrimary](const Result<QList<queries::ReplicationSlot>> &unused) {
             if (unused)
                 reportUnusedSlots(*unused, isLocalPrimary);
         });
 }
 
-void SlotWatch::reportUnusedSlots(const QList<queries::Slot> &rows, bool isLocalPrimary)
+void SlotWatch::reportUnusedSlots(const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary)
 {
     QStringList texts;
-    for (const queries::Slot &slot : rows) {
+    for (const queries::ReplicationSlot &slot : rows) {
         const QString &name = slot.name;
         // Do not report a replica's copies of the primary's physical slots. They are expected to
         // have no reader until a failover.

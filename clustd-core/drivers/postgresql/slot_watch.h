@@ -41,8 +41,8 @@ Q_SIGNALS:
 
 private:
     void handlePrimarySlots(
-        const QString &master, const QList<queries::Slot> &rows, bool isLocalPrimary);
-    void reportUnusedSlots(const QList<queries::Slot> &rows, bool isLocalPrimary);
+        const QString &master, const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary);
+    void reportUnusedSlots(const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary);
     void storeKnownSlots(const QString &master, const QSet<QString> &names);
     void reportAlarm(const QString &code, const QString &what);
 

@@ -20,27 +20,28 @@ private Q_SLOTS:
     void theHistoryIsThatOfOneDatabase()
     {
         const auto history = WriteHistory::fromText(u"3@100,5@200"_s);
-        CopyMemory(m_scope, u"db"_s).record(CopyMemory::Role::Replica, u"77"_s, history);
-        const CopyMemory later(m_scope, u"db"_s);
-        QCOMPARE(later.role(), CopyMemory::Role::Replica);
-        QCOMPARE(later.historyOf(u"77"_s).toText(), history.toText());
-        QCOMPARE(later.historyOf(u"78"_s).last(), Term{});
-        QVERIFY(later.hadData());
+        PersistentReplicationState(m_scope, u"db"_s)
+            .recordRoleAndHistory(PersistentReplicationState::Role::Replica, u"77"_s, history);
+        const PersistentReplicationState later(m_scope, u"db"_s);
+        QCOMPARE(later.recordedRole(), PersistentReplicationState::Role::Replica);
+        QCOMPARE(later.writeHistoryForSystemId(u"77"_s).toText(), history.toText());
+        QCOMPARE(later.writeHistoryForSystemId(u"78"_s).last(), Term{});
+        QVERIFY(later.hasEverHadData());
     }
 
     void whatItHadBeforeTheFirstTouchCounts()
     {
-        CopyMemory memory(m_scope, u"touched"_s);
+        PersistentReplicationState memory(m_scope, u"touched"_s);
         memory.recordPositionBeforeRepair({Term{5}, 300});
         memory.recordPositionBeforeRepair({Term{4}, 900}); // It is half-way by now.
-        memory.setDivergence(250);
-        const CopyMemory later(m_scope, u"touched"_s);
+        memory.setDivergenceLsn(250);
+        const PersistentReplicationState later(m_scope, u"touched"_s);
         QCOMPARE(*later.positionBeforeRepair(), (DataCopy{Term{5}, 300, false}));
-        QCOMPARE(later.divergence(), std::optional<quint64>(250));
+        QCOMPARE(later.divergenceLsn(), std::optional<quint64>(250));
         memory.clearPositionBeforeRepair();
-        memory.setDivergence({});
-        QVERIFY(!CopyMemory(m_scope, u"touched"_s).positionBeforeRepair());
-        QVERIFY(!CopyMemory(m_scope, u"touched"_s).divergence());
+        memory.setDivergenceLsn({});
+        QVERIFY(!PersistentReplicationState(m_scope, u"touched"_s).positionBeforeRepair());
+        QVERIFY(!PersistentReplicationState(m_scope, u"touched"_s).divergenceLsn());
     }
 
     /// A replica may have received the writes of a later master long before it replays them.

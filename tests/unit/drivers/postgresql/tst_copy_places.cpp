@@ -28,15 +28,17 @@ class TestCopyPlaces : public QObject
         QFile file(at(path));
         return file.open(QIODevice::ReadOnly) ? file.readAll() : "nothing";
     }
-    [[nodiscard]] CopyPlaces::PrimaryLayout wanted(qint64 size = 1) const
+    [[nodiscard]] BaseBackupDirectories::PrimaryLayout wanted(qint64 size = 1) const
     {
         return {{{{}, size}, {at(u"fast"_s), size}}, u"PG_15_1"_s};
     }
-    [[nodiscard]] Result<CopyPlaces> find(const QStringList &former = {}, qint64 size = 1) const
+    [[nodiscard]] Result<BaseBackupDirectories> find(
+        const QStringList &former = {}, qint64 size = 1) const
     {
-        return CopyPlaces::find(at(u"data"_s), std::nullopt, former, wanted(size));
+        return BaseBackupDirectories::resolveAndCreate(
+            at(u"data"_s), std::nullopt, former, wanted(size));
     }
-    /// As pg_basebackup does it by baseBackupOptions().
+    /// As pg_basebackup does it by pgBasebackupOptions().
     void makeFresh() const
     {
         write(u"data/clustd-new/PG_VERSION"_s, "15");
@@ -67,16 +69,16 @@ private Q_SLOTS:
     {
         const auto places = find();
         QVERIFY(places);
-        QVERIFY(places->baseBackupOptions().contains(u"--waldir="_s + at(u"wal/clustd-new"_s)));
+        QVERIFY(places->pgBasebackupOptions().contains(u"--waldir="_s + at(u"wal/clustd-new"_s)));
         makeFresh();
         QVERIFY(places->moveOldDataToTrash());
-        QVERIFY(places->install());
+        QVERIFY(places->installStagedBackup());
         QCOMPARE(read(u"data/base/1"_s), "new"_ba);
         QCOMPARE(read(u"data/pg_wal/0001"_s), "new"_ba);
         QCOMPARE(read(u"data/pg_tblspc/16384/PG_15_1/16384"_s), "new"_ba);
         QCOMPARE(read(u"fast/PG_13_7/9"_s), "of another cluster"_ba);
         // What has given way is deleted by the database's user.
-        for (const QString &path : places->leftovers())
+        for (const QString &path : places->stagingAndTrashPaths())
             QVERIFY(QDir(path).removeRecursively());
         QStringList names = QDir(at(u"data"_s)).entryList(QDir::AllEntries | QDir::NoDotAndDotDot);
         names.sort();
@@ -91,7 +93,7 @@ private Q_SLOTS:
         QVERIFY(QFile::remove(at(u"data/clustd-new/pg_wal"_s)));
         write(u"data/clustd-new/pg_wal/0002"_s, "of the backup");
         QVERIFY(places->moveOldDataToTrash());
-        QVERIFY(places->install());
+        QVERIFY(places->installStagedBackup());
         QCOMPARE(read(u"wal/0002"_s), "of the backup"_ba);
         QVERIFY(QFileInfo(at(u"data/pg_wal"_s)).isSymLink());
     }
@@ -109,27 +111,27 @@ private Q_SLOTS:
 
     void onlyWhatLiesInOnePlaceCanBeKept()
     {
-        QVERIFY(!find()->canKeepOldData());
+        QVERIFY(!find()->canPreserveOldData());
         QVERIFY(
             QFile::remove(at(u"data/pg_wal"_s)) && QFile::remove(at(u"data/pg_tblspc/16384"_s)));
         QVERIFY(QDir(at(u"fast/PG_15_1"_s)).removeRecursively());
         write(u"data/clustd-new/PG_VERSION"_s, "15");
         const auto places = find();
-        QVERIFY(places && places->canKeepOldData());
-        const Result<QString> kept = places->keepOldData();
+        QVERIFY(places && places->canPreserveOldData());
+        const Result<QString> kept = places->preserveOldData();
         QVERIFY(kept);
         QVERIFY(kept->startsWith(at(u"data.replaced-"_s)));
         QVERIFY(QFile::exists(*kept + u"/base/1"_s));
         QVERIFY(!QFile::exists(at(u"data/PG_VERSION"_s)));
-        QVERIFY(places->install());
+        QVERIFY(places->installStagedBackup());
         QCOMPARE(read(u"data/PG_VERSION"_s), "15"_ba);
     }
 
     void aCopyThatDoesNotFitIsSeenBefore()
     {
-        QVERIFY(find()->hasRoom());
+        QVERIFY(find()->hasFreeSpaceForBackup());
         QVERIFY(find()->areDisksLargeEnough());
-        QVERIFY(!find({}, qint64(1) << 55)->hasRoom());
+        QVERIFY(!find({}, qint64(1) << 55)->hasFreeSpaceForBackup());
         QVERIFY(!find({}, qint64(1) << 55)->areDisksLargeEnough());
     }
 };

@@ -43,10 +43,10 @@ class TestCopyRepair : public QObject
 
     std::unique_ptr<QTemporaryDir> m_folder;
     std::unique_ptr<QObject> m_owner;
-    std::unique_ptr<CopyMemory> m_memory;
-    std::unique_ptr<DataFolder> m_data;
+    std::unique_ptr<PersistentReplicationState> m_memory;
+    std::unique_ptr<DataDirectory> m_data;
     PsqlSession *m_master = nullptr;
-    CopyRepair *m_repair = nullptr;
+    ReplicaRepair *m_repair = nullptr;
     std::unique_ptr<QSignalSpy> m_ended;
     std::unique_ptr<QSignalSpy> m_troubled;
 
@@ -62,7 +62,7 @@ class TestCopyRepair : public QObject
     {
         return QFileInfo(at(tool + u".runs"_s)).size() / 2;
     }
-    [[nodiscard]] static CopyRepair::Source source(const QString &host)
+    [[nodiscard]] static ReplicaRepair::MasterEndpoint source(const QString &host)
     {
         return {host, u"host="_s + host};
     }
@@ -77,8 +77,8 @@ private Q_SLOTS:
         write(u"pg_rewind"_s, kTool);
         QVERIFY(QDir(m_folder->path()).mkdir(u"data"_s));
         PostgresqlSettings settings;
-        settings.dataFolder = at(u"data"_s);
-        settings.programs = m_folder->path();
+        settings.dataDirectory = at(u"data"_s);
+        settings.binDirectory = m_folder->path();
         const ProcessScope scope{u"c"_s, u"cm-1"_s, m_folder->path()};
         const auto spec = [](const QStringList &argv) {
             ChildSpec result;
@@ -86,21 +86,22 @@ private Q_SLOTS:
             result.environment = {"PATH=/usr/bin:/bin"};
             return result;
         };
-        m_memory = std::make_unique<CopyMemory>(scope, u"db"_s);
-        m_data = std::make_unique<DataFolder>(settings.dataFolder, std::nullopt);
+        m_memory = std::make_unique<PersistentReplicationState>(scope, u"db"_s);
+        m_data = std::make_unique<DataDirectory>(settings.dataDirectory, std::nullopt);
         m_master = new PsqlSession(m_owner.get());
         m_master->setServer(spec({at(u"psql"_s)}));
-        m_repair = new CopyRepair(
+        m_repair = new ReplicaRepair(
             settings, *m_data, *m_memory, *m_master, spec, scope, u"db"_s, m_owner.get());
-        m_ended = std::make_unique<QSignalSpy>(m_repair, &CopyRepair::ended);
-        m_troubled = std::make_unique<QSignalSpy>(m_repair, &CopyRepair::troubleOccurred);
+        m_ended = std::make_unique<QSignalSpy>(m_repair, &ReplicaRepair::ended);
+        m_troubled = std::make_unique<QSignalSpy>(m_repair, &ReplicaRepair::problemOccurred);
     }
 
     void aCopyThatIsUnderWayGoesOn()
     {
-        m_repair->fetch(source(u"cm-2"_s), CopyFetch::ExistingData::Behind);
+        m_repair->startBaseBackup(
+            source(u"cm-2"_s), BaseBackupJob::LocalDataState::MissingOrBehind);
         QTRY_COMPARE(runsOf(u"pg_basebackup"_s), 1);
-        m_repair->setSource(source(u"dead"_s));
+        m_repair->setMasterEndpoint(source(u"dead"_s));
         write(u"pg_basebackup.go"_s, {});
         QTRY_COMPARE(m_ended->size(), 1);
         QVERIFY(m_ended->first().first().toBool());
@@ -118,9 +119,10 @@ private Q_SLOTS:
     {
         QFETCH(QString, tool);
         if (tool == u"pg_rewind")
-            m_repair->rewind(source(u"cm-2"_s), 100);
+            m_repair->startRewind(source(u"cm-2"_s), 100);
         else
-            m_repair->fetch(source(u"cm-2"_s), CopyFetch::ExistingData::Behind);
+            m_repair->startBaseBackup(
+                source(u"cm-2"_s), BaseBackupJob::LocalDataState::MissingOrBehind);
         QTRY_COMPARE(runsOf(tool), 1);
         QFile arguments(at(tool + u".arguments"_s));
         QVERIFY(arguments.open(QIODevice::ReadOnly));
@@ -130,9 +132,10 @@ private Q_SLOTS:
     void theNextTryAsksTheNewMaster()
     {
         write(u"pg_basebackup.go"_s, {});
-        m_repair->fetch(source(u"dead"_s), CopyFetch::ExistingData::Behind);
+        m_repair->startBaseBackup(
+            source(u"dead"_s), BaseBackupJob::LocalDataState::MissingOrBehind);
         QTRY_VERIFY(!m_troubled->isEmpty());
-        m_repair->setSource(source(u"cm-3"_s));
+        m_repair->setMasterEndpoint(source(u"cm-3"_s));
         QTRY_COMPARE(m_ended->size(), 1);
         QVERIFY(m_ended->first().first().toBool());
     }
@@ -140,13 +143,13 @@ private Q_SLOTS:
     /// Where it parts from the new master, and whether it does, is looked at anew.
     void aRewindThatHasNotBegunIsGivenUp()
     {
-        m_repair->rewind(source(u"dead"_s), 100);
+        m_repair->startRewind(source(u"dead"_s), 100);
         QTRY_VERIFY(!m_troubled->isEmpty());
         QVERIFY(m_ended->isEmpty());
-        m_repair->setSource(source(u"cm-3"_s));
+        m_repair->setMasterEndpoint(source(u"cm-3"_s));
         QTRY_COMPARE(m_ended->size(), 1);
         QVERIFY(!m_ended->first().first().toBool());
-        QVERIFY(!m_memory->isBroken());
+        QVERIFY(!m_memory->isDataUnusable());
     }
 };
 

@@ -69,12 +69,12 @@ private Q_SLOTS:
     void aRestoreEndsWhereAReplicaBegins()
     {
         QVERIFY(QDir(m_folder.path()).mkpath(u"restored"_s));
-        const DataFolder folder(m_folder.filePath(u"restored"_s), std::nullopt);
+        const DataDirectory folder(m_folder.filePath(u"restored"_s), std::nullopt);
         write(u"restored/recovery.signal"_s, {});
-        QVERIFY(folder.isRestorePending());
-        QVERIFY(folder.setStandby(true));
-        QVERIFY(folder.setStandby(false)); // As PostgreSQL does it when it promotes
-        QVERIFY(!folder.isRestorePending());
+        QVERIFY(folder.isPointInTimeRecoveryPending());
+        QVERIFY(folder.setStandbySignal(true));
+        QVERIFY(folder.setStandbySignal(false)); // As PostgreSQL does it when it promotes
+        QVERIFY(!folder.isPointInTimeRecoveryPending());
     }
 
     void anotherProcessWithItsNumberIsNoServer()
@@ -83,7 +83,7 @@ private Q_SLOTS:
             QVERIFY(QDir(m_folder.path()).mkpath(name));
             write(name + u"/PG_VERSION"_s, "15\n");
         }
-        const DataFolder folder(m_folder.filePath(u"served"_s), std::nullopt);
+        const DataDirectory folder(m_folder.filePath(u"served"_s), std::nullopt);
         const QString other = m_folder.filePath(u"other"_s);
         const std::tuple<QString, QString, bool> cases[]{{u"postgres"_s, folder.path(), true},
             {u"/usr/bin/postmaster"_s, folder.path() + u'/', true},
@@ -95,23 +95,23 @@ private Q_SLOTS:
                 {u"-c"_s, u"exec -a \"$0\" sh -c 'echo; read x' sh -D \"$1\""_s, program, named});
             QVERIFY(process.waitForReadyRead());
             write(u"served/postmaster.pid"_s, QByteArray::number(process.processId()) + '\n');
-            QCOMPARE(folder.isServed(), isServed);
+            QCOMPARE(folder.isServerRunning(), isServed);
             process.kill();
             QVERIFY(process.waitForFinished());
-            QVERIFY(!folder.isServed());
+            QVERIFY(!folder.isServerRunning());
         }
     }
 
     void theSystemStartsItNoMore()
     {
         const QString file = write(u"start.conf"_s, "# auto, manual or disabled\n\nauto\n");
-        QVERIFY(*disableAutoStart(file, {}));
+        QVERIFY(*disableDebianAutoStart(file, {}));
         QCOMPARE(read(u"start.conf"_s), "# auto, manual or disabled\n\nmanual\n"_ba);
-        QVERIFY(!*disableAutoStart(file, {}));
+        QVERIFY(!*disableDebianAutoStart(file, {}));
         // Debian takes both of these for 'auto'.
-        QVERIFY(*disableAutoStart(m_folder.filePath(u"none"_s), {}));
+        QVERIFY(*disableDebianAutoStart(m_folder.filePath(u"none"_s), {}));
         QCOMPARE(read(u"none"_s), "manual\n"_ba);
-        QVERIFY(*disableAutoStart(write(u"start.conf"_s, "auto # at boot\n"), {}));
+        QVERIFY(*disableDebianAutoStart(write(u"start.conf"_s, "auto # at boot\n"), {}));
         QCOMPARE(read(u"start.conf"_s), "manual # at boot\n"_ba);
     }
 
@@ -119,13 +119,13 @@ private Q_SLOTS:
     {
         write(u"postgresql.auto.conf"_s,
             "# Do not edit\nwork_mem = '8MB'\nprimary_conninfo = 'host=a'\n");
-        const DataFolder folder(m_folder.path(), std::nullopt);
-        QVERIFY(folder.setOwn({{u"primary_conninfo"_s, u"host=b passfile='x'"_s}}));
+        const DataDirectory folder(m_folder.path(), std::nullopt);
+        QVERIFY(folder.updateAutoConf({{u"primary_conninfo"_s, u"host=b passfile='x'"_s}}));
         QCOMPARE(read(u"postgresql.auto.conf"_s),
             "# Do not edit\nwork_mem = '8MB'\nprimary_conninfo = 'host=b passfile=''x'''\n"_ba);
-        QVERIFY(folder.setOwn({{u"primary_conninfo"_s, u"a\\b\nc"_s}}));
+        QVERIFY(folder.updateAutoConf({{u"primary_conninfo"_s, u"a\\b\nc"_s}}));
         QVERIFY(read(u"postgresql.auto.conf"_s).endsWith("primary_conninfo = 'a\\\\b\\nc'\n"));
-        QVERIFY(folder.setOwn({{u"primary_conninfo"_s, QString()}}));
+        QVERIFY(folder.updateAutoConf({{u"primary_conninfo"_s, QString()}}));
         QCOMPARE(read(u"postgresql.auto.conf"_s), "# Do not edit\nwork_mem = '8MB'\n"_ba);
     }
 
@@ -135,7 +135,7 @@ private Q_SLOTS:
         for (const char *name : {"00000002.history", "00000003.history", "00000004.history",
                  "000000030000000000000001"})
             write(u"pg_wal/"_s + QString::fromLatin1(name), "1\t0/3000028\tparted\n");
-        DataFolder(m_folder.path(), std::nullopt).removeUnusedTimelineHistories(2);
+        DataDirectory(m_folder.path(), std::nullopt).removeUnusedTimelineHistories(2);
         QCOMPARE(QDir(m_folder.filePath(u"pg_wal"_s)).entryList({u"*.history"_s}),
             QStringList({u"00000002.history"_s, u"00000003.history"_s}));
     }
@@ -144,7 +144,7 @@ private Q_SLOTS:
     void walBeforeThePartingOutlivesARewind()
     {
         QVERIFY(QDir(m_folder.path()).mkpath(u"rewound/pg_wal"_s));
-        const DataFolder folder(m_folder.filePath(u"rewound"_s), std::nullopt);
+        const DataDirectory folder(m_folder.filePath(u"rewound"_s), std::nullopt);
         const auto file = [](int number) {
             return u"rewound/pg_wal/0000000100000000%1"_s.arg(number, 8, 16, '0'_L1);
         };
@@ -152,13 +152,13 @@ private Q_SLOTS:
             write(file(number), "sixteen bytes ..");
         write(u"rewound/backup_label"_s,
             "START WAL LOCATION: 0/28 (file 000000010000000000000002)\nCHECKPOINT LOCATION: 0/2\n");
-        QCOMPARE(folder.firstWalFile(), u"000000010000000000000002"_s);
-        QCOMPARE(folder.walFileSize(), quint64(16));
+        QCOMPARE(folder.backupLabelStartWalFile(), u"000000010000000000000002"_s);
+        QCOMPARE(folder.walSegmentSize(), quint64(16));
         {
             const SavedWal shelter(folder.path(), {});
             for (int number : {1, 2, 3})
                 QVERIFY(QFile::remove(m_folder.filePath(file(number))));
-            shelter.restore(3 * 16 + 5, folder.walFileSize());
+            shelter.restore(3 * 16 + 5, folder.walSegmentSize());
         }
         QVERIFY(QFile::exists(m_folder.filePath(file(1))));
         QVERIFY(QFile::exists(m_folder.filePath(file(2))));
@@ -169,14 +169,14 @@ private Q_SLOTS:
     void aServerIsUpWhenItTakesConnections()
     {
         QVERIFY(QDir(m_folder.path()).mkpath(u"pid"_s));
-        const DataFolder folder(m_folder.filePath(u"pid"_s), std::nullopt);
-        QVERIFY(!folder.server());
+        const DataDirectory folder(m_folder.filePath(u"pid"_s), std::nullopt);
+        QVERIFY(!folder.readPostmasterInfo());
         write(u"pid/postmaster.pid"_s, "812\n/srv\n1\n5433\n/run/pg\n*\n 1 2\nstarting\n");
-        QVERIFY(!folder.server()->isUp);
+        QVERIFY(!folder.readPostmasterInfo()->isAcceptingConnections);
         write(u"pid/postmaster.pid"_s, "812\n/srv\n1\n5433\n/run/pg\n*\n 1 2\nstandby \n");
-        QVERIFY(folder.server()->isUp);
-        QCOMPARE(folder.server()->port, quint16(5433));
-        QCOMPARE(folder.server()->socketFolder, u"/run/pg"_s);
+        QVERIFY(folder.readPostmasterInfo()->isAcceptingConnections);
+        QCOMPARE(folder.readPostmasterInfo()->port, quint16(5433));
+        QCOMPARE(folder.readPostmasterInfo()->socketDirectory, u"/run/pg"_s);
     }
 };
 

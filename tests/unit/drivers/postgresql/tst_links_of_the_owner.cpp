@@ -81,15 +81,15 @@ private Q_SLOTS:
                  u"clustd.passfile"_s, u"pg_hba.conf"_s, u"start.conf"_s})
             QVERIFY(QFile::link(at(u"roots/file"_s), at(u"home/data/"_s + name)));
         const QStringList before = whatIsRoots();
-        const DataFolder folder(at(u"home/data"_s), m_owner);
-        (void)folder.setStandby(true);
-        (void)folder.setOwn({{u"port"_s, u"5433"_s}});
-        (void)folder.writePassword("abc");
+        const DataDirectory folder(at(u"home/data"_s), m_owner);
+        (void)folder.setStandbySignal(true);
+        (void)folder.updateAutoConf({{u"port"_s, u"5433"_s}});
+        (void)folder.writePasswordFile("abc");
         (void)addRequiredHbaRules(at(u"home/data/pg_hba.conf"_s), u"postgres"_s, m_owner);
-        (void)disableAutoStart(at(u"home/data/start.conf"_s), m_owner);
+        (void)disableDebianAutoStart(at(u"home/data/start.conf"_s), m_owner);
         QCOMPARE(whatIsRoots(), before);
-        QVERIFY(folder.isStandby());
-        QCOMPARE(QFileInfo(folder.signalFile()).ownerId(), m_owner.uid);
+        QVERIFY(folder.hasStandbySignal());
+        QCOMPARE(QFileInfo(folder.standbySignalPath()).ownerId(), m_owner.uid);
     }
 
     void theShelterOfTheWal()
@@ -108,10 +108,11 @@ private Q_SLOTS:
         QVERIFY(QFile::link(at(u"roots"_s), at(u"home/data/clustd-old"_s)));
         QVERIFY(QFile::link(at(u"roots"_s), at(u"home/data/clustd-new"_s)));
         const QStringList before = whatIsRoots();
-        const auto places = CopyPlaces::find(at(u"home/data"_s), m_owner, {}, {});
+        const auto places
+            = BaseBackupDirectories::resolveAndCreate(at(u"home/data"_s), m_owner, {}, {});
         QVERIFY(places);
         QVERIFY(!places->moveOldDataToTrash());
-        (void)places->install();
+        (void)places->installStagedBackup();
         QCOMPARE(whatIsRoots(), before);
     }
 
@@ -119,8 +120,10 @@ private Q_SLOTS:
     void tablespacesAreNotMadeInFoldersOfRoot()
     {
         const QStringList before = whatIsRoots();
-        const CopyPlaces::PrimaryLayout wanted{{{at(u"roots/space"_s), 1}}, u"PG_15_1"_s};
-        const auto places = CopyPlaces::find(at(u"home/data"_s), m_owner, {}, wanted);
+        const BaseBackupDirectories::PrimaryLayout wanted{
+            {{at(u"roots/space"_s), 1}}, u"PG_15_1"_s};
+        const auto places
+            = BaseBackupDirectories::resolveAndCreate(at(u"home/data"_s), m_owner, {}, wanted);
         QVERIFY(!places);
         QVERIFY2(
             places.error().text().contains(u"install -d"_s), qPrintable(places.error().text()));
@@ -131,12 +134,12 @@ private Q_SLOTS:
     void aDataDirectoryMayLieInAFolderOfRoot()
     {
         const QString data = at(u"roots/15/data"_s);
-        QVERIFY(CopyPlaces::find(data, m_owner, {}, {}));
+        QVERIFY(BaseBackupDirectories::resolveAndCreate(data, m_owner, {}, {}));
         QCOMPARE(QFileInfo(data).ownerId(), m_owner.uid);
         write(u"roots/15/data/PG_VERSION"_s, "15");
-        const auto places = CopyPlaces::find(data, m_owner, {}, {});
-        QVERIFY(places && places->canKeepOldData());
-        const Result<QString> kept = places->keepOldData();
+        const auto places = BaseBackupDirectories::resolveAndCreate(data, m_owner, {}, {});
+        QVERIFY(places && places->canPreserveOldData());
+        const Result<QString> kept = places->preserveOldData();
         QVERIFY(kept && QFile::exists(*kept + u"/PG_VERSION"_s));
         QCOMPARE(QFileInfo(data).ownerId(), m_owner.uid);
         makeFolder(u"roots/15/data/pg_wal"_s, m_owner.uid);

@@ -55,7 +55,7 @@ private Q_SLOTS:
             "ssl_cert_file = 'cm-1.pem'\nprimary_conninfo = 'host=a'\nmax_wal_size = '2GB'\n");
         const auto own = ServerConfig::fromText(
             "jit = 'off'\nshared_buffers = '4GB'\nclustd.parameters = 'max_wal_size'\n");
-        const DataFolder::Own changes = autoConfChangesToApply(before, now, own);
+        const DataDirectory::AutoConfSettings changes = autoConfChangesToApply(before, now, own);
         QCOMPARE(changes.keys(), QStringList({u"archive_command"_s, u"jit"_s, u"work_mem"_s}));
         QVERIFY(changes[u"jit"_s].isNull());
         QVERIFY(!changes[u"archive_command"_s].isNull());
@@ -74,7 +74,7 @@ private Q_SLOTS:
     {
         const QString name = u"synchronized_standby_slots"_s;
         const auto ours = ServerConfig::fromText("synchronized_standby_slots = 'clustd_cm_2'\n");
-        const DataFolder::Own lines = slotLinesAtStart(true, ours);
+        const DataDirectory::AutoConfSettings lines = slotLinesAtStart(true, ours);
         QVERIFY(lines.contains(name) && lines.value(name).isNull());
         QVERIFY(!slotLinesAtStart(false, ours).contains(name));
         const auto users = ServerConfig::fromText("synchronized_standby_slots = 'barman'\n");

@@ -27,7 +27,7 @@ private Q_SLOTS:
         QTest::addColumn<QByteArray>("text");
         QTest::newRow("a pipe") << QByteArray("include 'pipe'\n");
         QTest::newRow("a device") << QByteArray("include '/dev/zero'\n");
-        QTest::newRow("a large file") << QByteArray(kOwnerFileBytesMax + 1, '#');
+        QTest::newRow("a large file") << QByteArray(kUntrustedFileBytesMax + 1, '#');
         QTest::newRow("a file that includes itself") << QByteArray("include 'conf'\n").repeated(10);
     }
 
@@ -46,9 +46,9 @@ private Q_SLOTS:
         QVERIFY(QFile::link(path(u"planted"_s), path(u"of-root"_s)));
         if (!give(u"file"_s, kVictim) || !give(u"planted"_s, kDatabase))
             QSKIP("only root can give files away");
-        QCOMPARE(controllerOf(path(u"file"_s)), kVictim);
-        QCOMPARE(controllerOf(path(u"planted"_s)), kDatabase);
-        QCOMPARE(controllerOf(path(u"of-root"_s)), kDatabase);
+        QCOMPARE(uidControllingPath(path(u"file"_s)), kVictim);
+        QCOMPARE(uidControllingPath(path(u"planted"_s)), kDatabase);
+        QCOMPARE(uidControllingPath(path(u"of-root"_s)), kDatabase);
     }
 
     void rootMakesNoDirectoryThatTheDatabaseUserNames()
@@ -58,13 +58,13 @@ private Q_SLOTS:
         if (!give(u"conf"_s, kDatabase) || !give(u"own"_s, kDatabase))
             QSKIP("only root can give files away");
         PostgresqlSettings settings;
-        settings.configFile = path(u"conf"_s);
-        settings.owner = Account();
-        settings.owner->uid = kDatabase;
-        settings.dataFolder = path(u"own/15/main"_s);
-        QCOMPARE(settings.locationError(), QString());
-        settings.dataFolder = path(u"cron.d"_s);
-        QVERIFY(settings.locationError().contains(u"install -d"));
+        settings.externalConfigFile = path(u"conf"_s);
+        settings.ownerAccount = Account();
+        settings.ownerAccount->uid = kDatabase;
+        settings.dataDirectory = path(u"own/15/main"_s);
+        QCOMPARE(settings.pathValidationError(), QString());
+        settings.dataDirectory = path(u"cron.d"_s);
+        QVERIFY(settings.pathValidationError().contains(u"install -d"));
     }
 
 private:

@@ -65,9 +65,9 @@ QString shown(const queries::Survey &row)
 {
     return joined(row.hasUserData, row.history.toText());
 }
-QString shown(const queries::StandbySlotsChange &row)
+QString shown(const queries::SynchronizedStandbySlotsUpdate &row)
 {
-    return joined(row.isNeeded, row.names);
+    return joined(row.isNeeded, row.slotNames);
 }
 
 QString shown(const queries::Standbys &row)
@@ -78,11 +78,11 @@ QString shown(const queries::Standbys &row)
     return text;
 }
 
-QString shown(const CopyPlaces::PrimaryLayout &row)
+QString shown(const BaseBackupDirectories::PrimaryLayout &row)
 {
     QString text = row.versionDirectoryName;
-    for (const CopyPlaces::Tablespace &tablespace : row.tablespaces)
-        text += u'+' + joined(tablespace.path, tablespace.size);
+    for (const BaseBackupDirectories::Tablespace &tablespace : row.tablespaces)
+        text += u'+' + joined(tablespace.path, tablespace.sizeBytes);
     return text;
 }
 
@@ -91,28 +91,30 @@ QString shown(const queries::BackupProgress &row)
     return joined(row.isRunning, row.streamedBytes, row.totalBytes);
 }
 
-QString shown(const queries::PendingRestart &row)
+QString shown(const queries::PendingRestartInfo &row)
 {
-    return joined(row.version, row.settings, row.lowersReplicaMinimum,
-        row.oldestReplicaAge ? QString::number(row.oldestReplicaAge->count()) : u"none"_s);
+    return joined(row.runningVersion, row.changedSettingNames, row.lowersHotStandbyParameter,
+        row.oldestReplicaConnectionAge ? QString::number(row.oldestReplicaConnectionAge->count())
+                                       : u"none"_s);
 }
 
 QString shown(const queries::PrimaryHealth &row)
 {
-    return joined(row.failingArchiver, row.checksumFailures, shown(row.weakSynchronousCommitScopes),
-        row.weakSynchronousCommitFile);
+    return joined(row.failingArchiveCommand, row.checksumFailures,
+        shown(row.weakSynchronousCommitScopes), row.weakSynchronousCommitFile);
 }
 
 QString shown(const queries::FailoverRelevantSettings &row)
 {
-    return joined(shown(row.values.keys()), shown(row.values.values()), shown(row.accessRules));
+    return joined(
+        shown(row.valuesByName.keys()), shown(row.valuesByName.values()), shown(row.hbaRules));
 }
 
-QString shown(const QList<queries::Slot> &rows)
+QString shown(const QList<queries::ReplicationSlot> &rows)
 {
     QStringList texts;
-    for (const queries::Slot &slot : rows)
-        texts += joined(slot.name, slot.isPhysical, slot.restartLsn, slot.isLost);
+    for (const queries::ReplicationSlot &slot : rows)
+        texts += joined(slot.name, slot.isPhysical, slot.restartLsn, slot.hasLostWal);
     return shown(texts);
 }
 
@@ -185,7 +187,7 @@ private Q_SLOTS:
         addRows("digest", queries::roleDigest(),
             {{"d41d8cd98f00b204e9800998ecf8427e\n", "d41d8cd98f00b204e9800998ecf8427e"},
                 {"", kMalformed}});
-        addRows("pending", queries::pendingRestart(),
+        addRows("pending", queries::pendingRestartInfo(),
             {{"15.18\n|\n\n", "15.18;;false;none"}, {"15.18\na, b|t\n7\n", "15.18;a, b;true;7"},
                 {"15.18\n|\n", kMalformed}, {"15.18\na\n\n", kMalformed},
                 {"15.18\n|\nx\n", kMalformed}});
@@ -193,22 +195,22 @@ private Q_SLOTS:
             {{"\n0\n", ";0;;"}, {"/bin/a | b\n2\n", "/bin/a | b;2;;"},
                 {"\n0\nall roles\ndatabase a\n/etc/p\n", ";0;all roles+database a;/etc/p"},
                 {"", kMalformed}, {"\n\n", kMalformed}});
-        addRows("collations", queries::collationMismatches(),
+        addRows("collations", queries::databasesWithCollationMismatch(),
             {{"", ""}, {"shop (1.0, here 2.36)\n", "shop (1.0, here 2.36)"}});
-        addRows("auto.conf", queries::autoConf(),
+        addRows("auto.conf", queries::autoConfText(),
             {{"613d31\n", "a=1"}, {"\n", ""}, {"", kMalformed}, {"613\n", kMalformed}});
         addRows("settings", queries::failoverRelevantSettings(),
             {{"set|port|5432\nset|ssl|?\nset|x|a|b\nrule|local all all peer\n",
                  "port+x;5432+a|b;local all all peer"},
                 {"", kMalformed}, {"set|port\n", kMalformed}, {"rule\n", kMalformed}});
-        addRows("slots", queries::foreignSlots(),
+        addRows("slots", queries::thirdPartySlots(),
             {{"", ""},
                 {"a|physical|0/3A|reserved\nb|logical||lost\nc|physical||\n",
                     "a;true;0/3A;false+b;false;;true+c;true;;false"},
                 {"a|physical\n", kMalformed}, {"a|other||\n", kMalformed}});
         addRows("failover slots", queries::createSlotAndListFailoverSlots(u"clustd_a"_s),
             {{"", ""}, {"(clustd_a,0/3A)\nhas b\nhas c\n", "b+c"}, {"has b\n", "b"}});
-        addRows("standby slots", queries::standbySlotsChange(),
+        addRows("standby slots", queries::synchronizedStandbySlotsUpdate(),
             {{"", "false;"}, {"\n", "true;"}, {"clustd_a, clustd_b\n", "true;clustd_a, clustd_b"},
                 {"clustd_a; x\n", kMalformed}, {"\n\n", kMalformed}});
     }

@@ -18,41 +18,49 @@ class TestReplicationDecisions : public QObject
 private Q_SLOTS:
     void dataDirectory_data()
     {
-        using Contents = FollowFacts::Contents;
-        QTest::addColumn<FollowFacts>("facts");
+        using Contents = FollowDecisionInputs::DatabaseKind;
+        QTest::addColumn<FollowDecisionInputs>("facts");
         QTest::addColumn<FollowStep>("step");
-        const auto row = [](const char *name, const FollowFacts &facts, FollowStep step) {
+        const auto row = [](const char *name, const FollowDecisionInputs &facts, FollowStep step) {
             QTest::newRow(name) << facts << step;
         };
-        row("running", {}, FollowStep::CompareHistories);
-        row("resting", {.isShutDownAwaitingMaster = true}, FollowStep::StartReplica);
-        row("same database, in use", {.contents = Contents::Used, .isShutDownAwaitingMaster = true},
+        row("running", {}, FollowStep::CompareWriteHistories);
+        row("resting", {.isStartDeferredForMaster = true}, FollowStep::StartReplica);
+        row("same database, in use",
+            {.databaseKind = Contents::UnmanagedWithUserData, .isStartDeferredForMaster = true},
             FollowStep::StartReplica);
-        row("no data", {.isUsable = false}, FollowStep::CloneMissingData);
-        row("unusable other database", {.isUsable = false, .isOtherDatabase = true},
-            FollowStep::CloneMissingData);
-        row("rebuild without data", {.isRebuildRequested = true, .isUsable = false},
+        row("no data", {.hasUsableData = false}, FollowStep::CloneBecauseNoUsableData);
+        row("unusable other database", {.hasUsableData = false, .isUnrelatedDatabase = true},
+            FollowStep::CloneBecauseNoUsableData);
+        row("rebuild without data", {.isRebuildRequested = true, .hasUsableData = false},
             FollowStep::CloneOnRequest);
         row("rebuild of a database in use",
-            {.isRebuildRequested = true, .isOtherDatabase = true, .contents = Contents::Used},
+            {.isRebuildRequested = true,
+                .isUnrelatedDatabase = true,
+                .databaseKind = Contents::UnmanagedWithUserData},
             FollowStep::CloneOnRequest);
-        row("other database, managed", {.isOtherDatabase = true},
-            FollowStep::CloneAndKeepOtherDatabase);
-        row("other database, empty", {.isOtherDatabase = true, .contents = Contents::Empty},
+        row("other database, managed", {.isUnrelatedDatabase = true},
+            FollowStep::CloneAndPreserveUnrelatedDatabase);
+        row("other database, empty",
+            {.isUnrelatedDatabase = true, .databaseKind = Contents::UnmanagedEmpty},
             FollowStep::CloneOverEmptyDatabase);
         row("other database, in use",
-            {.isOtherDatabase = true, .contents = Contents::Used, .isShutDownAwaitingMaster = true},
+            {.isUnrelatedDatabase = true,
+                .databaseKind = Contents::UnmanagedWithUserData,
+                .isStartDeferredForMaster = true},
             FollowStep::AwaitOperator);
         row("other database, in use, master chosen",
-            {.isOtherDatabase = true, .contents = Contents::Used, .isMasterChosenByOperator = true},
-            FollowStep::CloneAndKeepOtherDatabase);
+            {.isUnrelatedDatabase = true,
+                .databaseKind = Contents::UnmanagedWithUserData,
+                .isMasterChosenByOperator = true},
+            FollowStep::CloneAndPreserveUnrelatedDatabase);
     }
 
     void dataDirectory()
     {
-        QFETCH(FollowFacts, facts);
+        QFETCH(FollowDecisionInputs, facts);
         QFETCH(FollowStep, step);
-        QCOMPARE(followStep(facts), step);
+        QCOMPARE(decideFollowStep(facts), step);
     }
 
     /// Each letter is an action: Follow, Wait, Rewind or Clone. The first group is before a rewind
@@ -82,21 +90,21 @@ private Q_SLOTS:
         QFETCH(int, recorded);
         QFETCH(QString, actions);
         QFETCH(int, divergence);
-        HistoryFacts facts{
+        HistoryComparisonInputs facts{
             WriteHistory::fromText(local), quint64(end), WriteHistory::fromText(u"5@100,7@200"_s)};
         if (recorded >= 0)
-            facts.recordedDivergence = quint64(recorded);
+            facts.recordedDivergenceLsn = quint64(recorded);
         QString found;
         for (const bool wasRewound : {false, true}) {
             for (const bool isJustRepaired : {false, true}) {
                 for (const bool isStreaming : {false, true}) {
-                    facts.wasRewound = wasRewound;
+                    facts.wasRewindAttempted = wasRewound;
                     facts.isJustRepaired = isJustRepaired;
                     facts.isStreaming = isStreaming;
-                    const HistoryStep step = historyStep(facts);
+                    const HistoryComparisonResult step = compareWriteHistories(facts);
                     found += QLatin1Char("FWRC"[int(step.action)]);
-                    if (step.action == HistoryStep::Action::Rewind)
-                        QCOMPARE(step.divergence, quint64(divergence));
+                    if (step.action == HistoryComparisonResult::Action::Rewind)
+                        QCOMPARE(step.divergenceLsn, quint64(divergence));
                 }
             }
             found += u' ';

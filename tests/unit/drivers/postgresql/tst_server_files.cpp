@@ -75,14 +75,15 @@ private Q_SLOTS:
     void parametersComeAndGoWithTheFile()
     {
         PostgresqlSettings settings;
-        settings.dataFolder = m_folder.filePath(u"own"_s);
-        settings.parameters = {{u"Work_Mem"_s, u"8MB"_s}, {u"log_line_prefix"_s, u"a\\b'c\nd"_s}};
+        settings.dataDirectory = m_folder.filePath(u"own"_s);
+        settings.serverParameters
+            = {{u"Work_Mem"_s, u"8MB"_s}, {u"log_line_prefix"_s, u"a\\b'c\nd"_s}};
         write(u"own/postgresql.auto.conf"_s, "clustd.parameters = 'jit,work_mem'\njit = 'off'\n");
-        const DataFolder::Own lines = parameterLines(settings);
+        const DataDirectory::AutoConfSettings lines = parameterLines(settings);
         QCOMPARE(lines[u"work_mem"_s], u"8MB"_s);
         QVERIFY(lines.contains(u"jit"_s) && lines[u"jit"_s].isEmpty());
         QVERIFY(lines[u"wal_keep_size"_s].chopped(2).toInt() >= 512);
-        QVERIFY(DataFolder(settings.dataFolder, std::nullopt).setOwn(lines));
+        QVERIFY(DataDirectory(settings.dataDirectory, std::nullopt).updateAutoConf(lines));
         ServerConfig config(m_folder.filePath(u"own/postgresql.auto.conf"_s));
         QVERIFY(!config.has(u"jit"_s));
         QCOMPARE(config.value(u"clustd.parameters"_s),

@@ -37,7 +37,7 @@ private Q_SLOTS:
     {
         const QTemporaryDir directory;
         PostgresqlSettings settings;
-        settings.dataFolder = directory.path();
+        settings.dataDirectory = directory.path();
         PsqlSession session;
         qint64 available = 0;
         ServerWatch watch(session, {}, settings, nullptr, [&available](const QString &) {
@@ -103,7 +103,8 @@ private Q_SLOTS:
             u"test.yml"_s);
         QVERIFY(loaded.config);
         const auto &settings = loaded.config->drivers.front().own.as<PostgresqlSettings>();
-        QCOMPARE(settings.server.run.argv.contains(u"stats_temp_directory=pg_stat_tmp"_s), isSet);
+        QCOMPARE(
+            settings.serverProcess.run.argv.contains(u"stats_temp_directory=pg_stat_tmp"_s), isSet);
     }
 };
 
