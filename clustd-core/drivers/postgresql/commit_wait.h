@@ -27,20 +27,20 @@ struct ReplicaSummary
 /// nearly up to date.
 /// @param members the machines that may act as synchronous standbys
 /// @param commitsWaitFrom the WAL position from which every commit has waited for replicas, if any
-[[nodiscard]] inline ReplicaSummary summarizeReplicas(const queries::Standbys &standbys,
+[[nodiscard]] inline ReplicaSummary summarizeReplicas(const queries::StreamingStatus &standbys,
     const QStringList &members, std::optional<quint64> commitsWaitFrom)
 {
     ReplicaSummary summary;
-    for (const queries::Standbys::Standby &standby : standbys.streaming) {
+    for (const queries::StreamingStatus::Replica &standby : standbys.streamingReplicas) {
         const auto machine
             = std::find_if(members.cbegin(), members.cend(), [&standby](const QString &member) {
-                  return truncatedServerName(member) == standby.name;
+                  return truncateToIdentifierLength(member) == standby.applicationName;
               });
         if (machine == members.cend())
             continue;
-        if (standby.flushed + kNearlyCaughtUpLagBytesMax >= standbys.flushed)
+        if (standby.flushedPosition + kNearlyCaughtUpLagBytesMax >= standbys.primaryFlushedPosition)
             summary.isAnyNearlyCaughtUp = true;
-        if (commitsWaitFrom && standby.flushed >= *commitsWaitFrom)
+        if (commitsWaitFrom && standby.flushedPosition >= *commitsWaitFrom)
             summary.caughtUpMachines += *machine;
     }
     summary.caughtUpMachines.sort();

@@ -80,12 +80,12 @@ void BaseBackupJob::finish(bool isBackupInstalled)
         Q_EMIT ended(isBackupInstalled);
 }
 
-void BaseBackupJob::reportAndRetry(const RepairTrouble &trouble)
+void BaseBackupJob::reportAndRetry(const RepairProblem &trouble)
 {
     m_progressTimer.stop();
     setProgress({});
     Q_EMIT problemOccurred(trouble.remedy.isEmpty()
-            ? RepairTrouble{trouble.what + u"; clustd tries again"_s}
+            ? RepairProblem{trouble.description + u"; clustd tries again"_s}
             : trouble);
     m_retryTimer.start(kBackupRetryDelay);
 }
@@ -102,7 +102,7 @@ void BaseBackupJob::prepareDirectories()
         reportAndRetry({u"a server runs in "_s + m_settings.dataDirectory});
         return;
     }
-    m_masterSession.ask(queries::tablespaces(), 30s,
+    m_masterSession.ask(queries::tablespaceLayout(), 30s,
         [this](const Result<BaseBackupDirectories::PrimaryLayout> &wanted) {
             if (!m_isRunning || m_isCancelled)
                 return;

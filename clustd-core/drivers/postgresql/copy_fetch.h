@@ -87,7 +87,7 @@ public:
 Q_SIGNALS:
     void ended(bool isBackupInstalled);
     void progressChanged();
-    void problemOccurred(const clustd::drivers::RepairTrouble &trouble);
+    void problemOccurred(const clustd::drivers::RepairProblem &trouble);
 
 private:
     void prepareDirectories();
@@ -102,7 +102,7 @@ private:
     void setProgress(const std::optional<control::CopyRow> &progress);
     void runTool(const QStringList &argv, const QString &what, const std::function<void()> &then,
         const QList<QByteArray> &environment = {}, bool isPgBasebackup = false);
-    void reportAndRetry(const RepairTrouble &trouble);
+    void reportAndRetry(const RepairProblem &trouble);
     void retryAfterError(const Error &error);
     void finish(bool isBackupInstalled);
     [[nodiscard]] bool shouldUseCustomCopyCommand() const;

@@ -121,7 +121,7 @@ void ReplicaRepair::setMasterEndpoint(const MasterEndpoint &source)
 void ReplicaRepair::awaitMasterCheckpoint(quint64 divergence)
 {
     m_masterSession.ask(
-        queries::isReadyForRewind(), 5s, [this, divergence](const Result<bool> &isReady) {
+        queries::isReadyAsRewindSource(), 5s, [this, divergence](const Result<bool> &isReady) {
             if (!m_isRunning || m_isCancelled)
                 return;
             if (isReady && *isReady)
@@ -179,7 +179,7 @@ void ReplicaRepair::runRewind(const QStringList &argv, quint64 divergence)
     m_rewindRunner.start(m_makeToolSpec(argv), u"pg_rewind"_s, kRewindTimeout,
         [this, divergence](const Result<QStringList> &lines) {
             if (lines)
-                m_savedWal->restore(divergence, m_dataDirectory.walSegmentSize());
+                m_savedWal->restoreDeletedSegments(divergence, m_dataDirectory.walSegmentSize());
             m_savedWal.reset();
             if (m_isCancelled)
                 finish(false);

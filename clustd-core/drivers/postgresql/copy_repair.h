@@ -48,7 +48,7 @@ Q_SIGNALS:
     /// @param isRepaired true if the replica's data no longer diverge from the master's
     void ended(bool isRepaired);
     void progressChanged();
-    void problemOccurred(const clustd::drivers::RepairTrouble &trouble);
+    void problemOccurred(const clustd::drivers::RepairProblem &trouble);
 
 private:
     void enterRunningState(const MasterEndpoint &source);
@@ -73,7 +73,7 @@ private:
     MasterEndpoint m_masterEndpoint;
     /// Keeps pg_rewind from destroying WAL files that the replica needs. Set only while pg_rewind
     /// runs.
-    std::optional<SavedWal> m_savedWal;
+    std::optional<RewindWalBackup> m_savedWal;
     bool m_isRunning = false;
     bool m_isCancelled = false;
     ToolRun m_rewindRunner;

@@ -64,7 +64,7 @@ Result<void> LocalDatabase::returnControlToSystemd() const
             effective[name.toLower()] = value.isNull() ? u""_s : value;
     }
     ServerConfig files(m_settings.postgresqlConfPath());
-    files.readOwnOf(m_settings.dataDirectory);
+    files.readAutoConf(m_settings.dataDirectory);
     for (auto it = effective.cbegin(); it != effective.cend(); ++it) {
         if (files.value(it.key()) != it.value())
             own[it.key()] = it.value();

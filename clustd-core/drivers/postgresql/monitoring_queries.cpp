@@ -50,12 +50,12 @@ Query<PendingRestartInfo> pendingRestartInfo()
         PendingRestartInfo result;
         result.runningVersion = rows.at(0);
         RowReader pending(rows.at(1));
-        result.changedSettingNames = pending.text();
-        result.lowersHotStandbyParameter = !pending.skipNull() && pending.boolean();
+        result.changedSettingNames = pending.readText();
+        result.lowersHotStandbyParameter = !pending.skipIfNull() && pending.readBoolean();
         RowReader age(rows.at(2));
-        if (!age.skipNull())
-            result.oldestReplicaConnectionAge = std::chrono::seconds(age.integer());
-        return pending.isComplete() ? age.ifComplete(result) : std::nullopt;
+        if (!age.skipIfNull())
+            result.oldestReplicaConnectionAge = std::chrono::seconds(age.readInteger());
+        return pending.isFullyParsed() ? age.valueIfFullyParsed(result) : std::nullopt;
     };
     return {sql, parse};
 }
@@ -79,11 +79,11 @@ Query<PrimaryHealth> primaryHealth()
         PrimaryHealth result;
         result.failingArchiveCommand = rows.value(0);
         RowReader failures(rows.value(1));
-        result.checksumFailures = failures.integer();
+        result.checksumFailures = failures.readInteger();
         result.weakSynchronousCommitScopes = rows.mid(2);
         if (rows.size() > 2 && rows.constLast().startsWith(u'/'))
             result.weakSynchronousCommitFile = result.weakSynchronousCommitScopes.takeLast();
-        return failures.ifComplete(result);
+        return failures.valueIfFullyParsed(result);
     };
     return {sql, parse};
 }
@@ -132,17 +132,17 @@ Query<FailoverRelevantSettings> failoverRelevantSettings()
         FailoverRelevantSettings result;
         for (const QString &line : rows) {
             RowReader row(line);
-            const QString kind = row.text();
+            const QString kind = row.readText();
             if (kind == u"rule") {
-                result.hbaRules += row.remainder();
+                result.hbaRules += row.readRestOfRow();
             } else if (kind == u"set") {
-                const QString name = row.text();
-                if (const QString value = row.remainder(); value != u"?")
+                const QString name = row.readText();
+                if (const QString value = row.readRestOfRow(); value != u"?")
                     result.valuesByName[name] = value;
             } else {
                 return std::nullopt;
             }
-            if (!row.isComplete())
+            if (!row.isFullyParsed())
                 return std::nullopt;
         }
         return result;

@@ -97,20 +97,21 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
         if (m_step == Step::Replica && !m_dataDirectory.hasStandbySignal())
             onLeftRecovery();
     });
-    connect(&m_replicaWatch, &ReplicaWatch::lagChanged, this, &Driver::rowChanged);
-    connect(&m_replicaWatch, &ReplicaWatch::alarmed, this, &Driver::alarmed);
-    connect(&m_serverWatch, &ServerWatch::alarmed, this, &Driver::alarmed);
+    connect(&m_replicaWatch, &ReplicaLagMonitor::lagChanged, this, &Driver::rowChanged);
+    connect(&m_replicaWatch, &ReplicaLagMonitor::alarmed, this, &Driver::alarmed);
+    connect(&m_serverWatch, &ServerHealthMonitor::alarmed, this, &Driver::alarmed);
     connect(&m_diskProbe, &DiskProbe::alarmed, this, &Driver::alarmed);
-    connect(&m_slotWatch, &SlotWatch::alarmed, this, &Driver::alarmed);
-    connect(&m_primarySettings, &PrimarySettings::alarmed, this, &Driver::alarmed);
+    connect(&m_slotWatch, &ThirdPartySlotMonitor::alarmed, this, &Driver::alarmed);
+    connect(&m_primarySettings, &PrimarySettingsSync::alarmed, this, &Driver::alarmed);
     connect(&m_shutdownWatch, &ShutdownWatch::stuck, this, [this] {
         killNow();
         ExecDriver::cutShort();
     });
-    connect(
-        &m_serverWatch, &ServerWatch::pollStarted, this, &PostgresqlDriver::pollSlotsAndSettings);
-    connect(&m_serverWatch, &ServerWatch::restartWanted, this, &PostgresqlDriver::scheduleRestart);
-    connect(&m_synchronousStandbys, &SynchronousStandbys::copiesSeen, this,
+    connect(&m_serverWatch, &ServerHealthMonitor::pollStarted, this,
+        &PostgresqlDriver::pollSlotsAndSettings);
+    connect(&m_serverWatch, &ServerHealthMonitor::replicaRestartRequested, this,
+        &PostgresqlDriver::scheduleRestart);
+    connect(&m_synchronousStandbys, &SynchronousStandbys::caughtUpReplicasReported, this,
         [this](const CaughtUpReplicasReport &seen) {
             CopiesReported report{seen.sequenceNumber, {}};
             for (const QString &machine : seen.caughtUpMachines)
@@ -120,15 +121,16 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
             report.ruleAcks = seen.enforcedCommitRule.requiredAckCount;
             Q_EMIT said(ServiceReport(report));
         });
-    connect(&m_synchronousStandbys, &SynchronousStandbys::restored, &m_serverWatch,
-        &ServerWatch::recordStandbyNamesRestored);
-    connect(&m_synchronousStandbys, &SynchronousStandbys::delayed, this, [this](bool isDelayed) {
-        Q_EMIT alarmed(u"no-synchronous-standby"_s,
-            isDelayed
-                ? u"no replica runs that has the data -> commits wait. To repair something by SQL, "
-                  u"begin with SET synchronous_commit = local"_s
-                : QString());
-    });
+    connect(&m_synchronousStandbys, &SynchronousStandbys::standbyNamesRestored, &m_serverWatch,
+        &ServerHealthMonitor::recordStandbyNamesRestored);
+    connect(&m_synchronousStandbys, &SynchronousStandbys::commitsBlockedChanged, this,
+        [this](bool isDelayed) {
+            Q_EMIT alarmed(u"no-synchronous-standby"_s,
+                isDelayed ? u"no replica runs that has the data -> commits wait. To repair "
+                            u"something by SQL, "
+                            u"begin with SET synchronous_commit = local"_s
+                          : QString());
+        });
     connect(&m_repair, &ReplicaRepair::ended, this, &PostgresqlDriver::onRepaired);
     connect(&m_repair, &ReplicaRepair::progressChanged, this, &Driver::rowChanged);
     connect(
@@ -147,10 +149,10 @@ void PostgresqlDriver::take(const DriverOrder &order)
 
 void PostgresqlDriver::describe(control::DriverRow &row) const
 {
-    row.lagBytes = m_replicaWatch.lag();
-    row.writtenBytes = m_replicaWatch.written();
-    row.isLate = m_replicaWatch.isLate();
-    row.isDelayed = m_replicaWatch.isDelayed()
+    row.lagBytes = m_replicaWatch.replayLagBytes();
+    row.writtenBytes = m_replicaWatch.primaryWalPosition();
+    row.isLate = m_replicaWatch.isMaxLagExceeded();
+    row.isDelayed = m_replicaWatch.hasApplyDelay()
         || (m_step == Step::Replica && m_serverWatch.hasCollationMismatch());
     row.copy = m_repair.progress();
     if (m_step == Step::Resting && row.isUp() && row.detail.isEmpty()) {
@@ -321,17 +323,17 @@ void PostgresqlDriver::detachFromServer()
         m_standbySignalWatcher.removePaths(watched);
     m_followedConninfo.clear();
     m_masterPollTimer.stop();
-    m_replicaWatch.pause();
-    m_synchronousStandbys.end();
-    m_serverWatch.end();
+    m_replicaWatch.clearLagAndAlarms();
+    m_synchronousStandbys.stop();
+    m_serverWatch.stopPolling();
     m_diskProbe.end();
     m_replayWatch.end();
     m_replicationRole.end();
-    m_slotWatch.end();
+    m_slotWatch.clearAlarms();
     m_failoverSlots.end();
-    m_primarySettings.end();
+    m_primarySettings.clearAlarm();
     if (m_step == Step::Primary && !m_diskProbe.hangs())
-        m_slotWatch.recordLocalSlots(m_dataDirectory.slotNames());
+        m_slotWatch.recordLocalPrimarySlots(m_dataDirectory.slotNames());
     m_localSession.close(u"the server has stopped"_s);
     m_slowSession.close(u"the server has stopped"_s);
     // Close the sessions with the master too. Otherwise their psql processes would be mistaken for
@@ -398,13 +400,14 @@ void PostgresqlDriver::awaitReplicasOfNewPrimary(const Continuation &then)
         then();
         return;
     }
-    m_slowSession.ask(queries::standbys(), kReplicasConnectTimeout,
-        [this, then](const Result<queries::Standbys> &standbys) {
+    m_slowSession.ask(queries::streamingStatus(), kReplicasConnectTimeout,
+        [this, then](const Result<queries::StreamingStatus> &standbys) {
             QStringList missing = m_topology.machines;
             missing.removeAll(scope().node);
-            const queries::Standbys connected = standbys.value_or(queries::Standbys());
-            for (const queries::Standbys::Standby &standby : connected.streaming)
-                missing.removeAll(standby.name);
+            const queries::StreamingStatus connected
+                = standbys.value_or(queries::StreamingStatus());
+            for (const queries::StreamingStatus::Replica &standby : connected.streamingReplicas)
+                missing.removeAll(standby.applicationName);
             if (missing.isEmpty())
                 then();
             else

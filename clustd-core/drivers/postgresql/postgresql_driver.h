@@ -152,7 +152,7 @@ private:
 
     // Health checks: postgresql_health.cpp
     void reportOutcomeAsync(const Done &done, const Outcome &outcome);
-    void onProgress(const queries::Progress &row);
+    void onProgress(const queries::ReplicationProgress &row);
     [[nodiscard]] bool areWritesStalled(qint64 written);
     void pollSlotsAndSettings();
     void recheckReplicaAccess();
@@ -164,11 +164,11 @@ private:
     void onDatabaseSurveyed(const QStringList &lines);
     void detectManualPromotion();
     [[nodiscard]] bool needsSurvey() const;
-    [[nodiscard]] StartFacts startFacts() const;
+    [[nodiscard]] StartDecisionInputs startFacts() const;
     void stayShutDownUntilMasterIsKnown();
-    void launch(StartAs as);
-    [[nodiscard]] Result<void> writeStartFiles(StartAs as);
-    void onLaunched(StartAs as);
+    void launch(ServerStartMode as);
+    [[nodiscard]] Result<void> writeStartFiles(ServerStartMode as);
+    void onLaunched(ServerStartMode as);
     [[nodiscard]] bool hasSettingsThatWeakenSyncCommits() const;
     void checkSettingsAgainstPrimary();
     void compareSettings(const std::function<void(bool isTooSmall)> &then);
@@ -217,14 +217,14 @@ private:
     /// Returns the `primary_conninfo` with which this replica streams WAL from the master.
     /// @param name the application_name, which the primary looks up in `synchronous_standby_names`
     [[nodiscard]] QString replicationConninfo(const QString &name) const;
-    void reportRepairTrouble(const RepairTrouble &trouble);
+    void reportRepairTrouble(const RepairProblem &trouble);
 
     // The data position: postgresql_position.cpp
     /// Queries the running server for its WAL position and write history, and passes them to
     /// @p then. Passes std::nullopt if the position is not known yet.
     void readPosition(const std::function<void(const std::optional<Position> &)> &then);
     [[nodiscard]] std::optional<Position> positionFromQueryResult(
-        const queries::LocalPosition &row);
+        const queries::LocalWalState &row);
     void findWalEnd(const std::function<void(quint64)> &then);
     void findWalEnd(const WalFile &file, const std::function<void(quint64)> &then);
     void readStoppedPosition(const DataRead &then);
@@ -311,7 +311,7 @@ private:
     ToolRun m_offlineToolRunner;
     /// Runs programs, such as pg_waldump, that may run while the server is running.
     ToolRun m_onlineToolRunner;
-    ServerWatch m_serverWatch;
+    ServerHealthMonitor m_serverWatch;
     DiskProbe m_diskProbe;
     qint64 m_lastFlushedWalPosition = 0; ///< The primary's WAL position at the last check.
     Instant m_flushAdvancedAt{}; ///< When m_lastFlushedWalPosition last changed.
@@ -340,12 +340,12 @@ private:
     /// Tracks the latest query to the master, so that results of earlier queries are ignored.
     PendingAction m_masterQuery;
     QTimer m_masterPollTimer;
-    ReplicaWatch m_replicaWatch;
+    ReplicaLagMonitor m_replicaWatch;
     ReplayWatch m_replayWatch;
     ReplicationRole m_replicationRole;
-    SlotWatch m_slotWatch;
+    ThirdPartySlotMonitor m_slotWatch;
     FailoverSlots m_failoverSlots;
-    PrimarySettings m_primarySettings;
+    PrimarySettingsSync m_primarySettings;
     SynchronousStandbys m_synchronousStandbys;
     ReplicaRepair m_repair;
 };

@@ -37,12 +37,13 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
         if (m_step == Step::Resting && isForeignServerRunning())
             stopForeignServer(clusterNow() + config().timeouts.stop, [this] { prepareStart(); });
         if (m_step == Step::Resting || (m_step == Step::Down && !isUsable()))
-            m_replicaWatch.recordStreaming(false);
+            m_replicaWatch.updateStreamingAlarm(false);
         reportOutcomeAsync(done, Outcome::ok());
         return;
     }
-    m_localSession.ask(queries::progress(), config().timeouts.check,
-        [this, isOfMaster = activation.isOfMaster(), done](const Result<queries::Progress> &row) {
+    m_localSession.ask(queries::replicationProgress(), config().timeouts.check,
+        [this, isOfMaster = activation.isOfMaster(), done](
+            const Result<queries::ReplicationProgress> &row) {
             if (!row) {
                 done(Outcome::failed(row.error().text()));
                 return;
@@ -50,29 +51,29 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
             onProgress(*row);
             if (isOfMaster && row->isReplica)
                 done(Outcome::failed(u"the server is a replica"_s));
-            else if (isOfMaster && areWritesStalled(row->received))
+            else if (isOfMaster && areWritesStalled(row->receivedPosition))
                 done(Outcome::failed(m_diskProbe.hangDescription()));
             else
                 done(Outcome::ok());
         });
 }
 
-void PostgresqlDriver::onProgress(const queries::Progress &row)
+void PostgresqlDriver::onProgress(const queries::ReplicationProgress &row)
 {
     const bool isPaused = row.isReplayPaused;
     const bool isInConflict = row.isReplayBlocked;
-    ReplicaWatch::Progress progress{row.isReplica, row.isStreaming, row.received, row.replayed,
-        row.primaryEnd, {}, row.isReplayDelayed};
+    ReplicaLagMonitor::WalProgress progress{row.isReplica, row.isStreaming, row.receivedPosition,
+        row.replayedPosition, row.primaryWalEnd, {}, row.hasApplyDelay};
     if (isPaused)
-        progress.replayBlocker
+        progress.replayBlockedReason
             = u"WAL replay is paused here, so a failover to this machine would be slow. To fix: "
               u"run SELECT pg_wal_replay_resume()"_s;
     else if (isInConflict)
-        progress.replayBlocker
+        progress.replayBlockedReason
             = u"a query holds up the replay here; a switchover to this machine would "
               u"end it"_s;
     m_replicaWatch.recordProgress(progress);
-    if (progress.isReceiving && progress.masterEnd > 0)
+    if (progress.isStreaming && progress.primaryWalEnd > 0)
         m_repair.recordReplicaStreaming();
     recheckReplicaAccess();
     if (m_step != Step::Replica)

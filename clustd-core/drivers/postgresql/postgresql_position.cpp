@@ -21,8 +21,8 @@ constexpr Duration kWalDumpTimeout = 10min;
 void PostgresqlDriver::readPosition(
     const std::function<void(const std::optional<Position> &)> &then)
 {
-    m_localSession.ask(queries::localPosition(), config().timeouts.check,
-        [this, then](const Result<queries::LocalPosition> &row) {
+    m_localSession.ask(queries::localWalState(), config().timeouts.check,
+        [this, then](const Result<queries::LocalWalState> &row) {
             then(row ? positionFromQueryResult(*row) : std::nullopt);
         });
 }
@@ -31,12 +31,12 @@ void PostgresqlDriver::readPosition(
 /// but not yet replayed, because the replica has acknowledged that WAL. The write history in
 /// clustd's state files is preferred, because the history in the database covers only replayed WAL.
 std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionFromQueryResult(
-    const queries::LocalPosition &row)
+    const queries::LocalWalState &row)
 {
     const bool isReplica = row.isReplica;
-    const quint64 received = row.received;
-    const quint64 replayed = row.replayed;
-    const WriteHistory &known = row.history;
+    const quint64 received = row.receivedPosition;
+    const quint64 replayed = row.replayedPosition;
+    const WriteHistory &known = row.writeHistory;
     if (isReplica && received == 0 && !m_walEnd) {
         // Find the end of the WAL on disk first. The replica has received nothing since its start,
         // but may still have unreplayed WAL from before.

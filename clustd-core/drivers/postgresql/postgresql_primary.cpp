@@ -86,9 +86,9 @@ void PostgresqlDriver::promoteFrom(const Position &position)
 /// which would delay a running promotion by wal_retrieve_retry_interval.
 QString PostgresqlDriver::commitRuleUpdateSql()
 {
-    const QString rule = SynchronousStandbys::standbyNamesFor(m_commitRule);
+    const QString rule = SynchronousStandbys::formatStandbyNames(m_commitRule);
     const bool isPresent = std::exchange(m_appliedStandbyNames, rule) == rule;
-    return isPresent ? QString() : SynchronousStandbys::applySql(rule);
+    return isPresent ? QString() : SynchronousStandbys::setStandbyNamesSql(rule);
 }
 
 /// Polls until the server has left recovery, and terminates queries that block the replay.
@@ -98,7 +98,7 @@ void PostgresqlDriver::awaitPromotion(Instant until)
     const Instant now = clusterNow();
     const bool isGraceOver = now >= until - config().timeouts.start + kBlockingQueryGracePeriod;
     const QString end = isGraceOver ? terminateBlockingQueriesSql() + u';' : QString();
-    m_localSession.ask(afterStatements(end, queries::isInRecovery()), config().timeouts.check,
+    m_localSession.ask(prependStatements(end, queries::isInRecovery()), config().timeouts.check,
         guardedByCurrentStep([this, until](const Result<bool> &isInRecovery) {
             const bool isPastDeadline = clusterNow() >= until;
             if (!isInRecovery)
@@ -119,7 +119,7 @@ void PostgresqlDriver::awaitPromotion(Instant until)
 /// wait as usual.
 void PostgresqlDriver::recordTenureInWriteHistory()
 {
-    m_localSession.ask(afterStatements(commitRuleUpdateSql(), queries::tenureStart()),
+    m_localSession.ask(prependStatements(commitRuleUpdateSql(), queries::tenureStart()),
         config().timeouts.check,
         guardedByCurrentStep([this](const Result<queries::TenureStart> &tenure) {
             if (!tenure) {
@@ -128,13 +128,13 @@ void PostgresqlDriver::recordTenureInWriteHistory()
             }
             // All WAL is replayed, so the history in the tables is current.
             const Term token = m_activation.token;
-            WriteHistory history = tenure->history;
+            WriteHistory history = tenure->writeHistory;
             // Fall back to the history on disk if the database has none. That happens if someone
             // has dropped the database role that stores the history.
             if (history.last() == Term{})
                 history = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier);
             if (history.last() != token)
-                history.add({token, tenure->position});
+                history.add({token, tenure->walPosition});
             m_localSession.ask(ReplicationRole::storeHistorySql(history), config().timeouts.check,
                 guardedByCurrentStep([this, history](const Result<QStringList> &written) {
                     if (!written) {
@@ -194,15 +194,15 @@ void PostgresqlDriver::enterPrimaryRole()
     recordMasterPort(settings().port);
     if (!m_slotName.isEmpty())
         m_failoverSlots.begin();
-    m_serverWatch.begin(true);
+    m_serverWatch.startPolling(true);
     // Update `synchronous_standby_names` if the commit rule has changed since the setting was last
     // written.
     if (const QString statements = commitRuleUpdateSql(); !statements.isEmpty())
         m_localSession.ask(statements, config().timeouts.check, [](const auto &) {});
     if (isNew)
-        m_synchronousStandbys.begin();
+        m_synchronousStandbys.startForNewTenure();
     else
-        m_synchronousStandbys.resume();
+        m_synchronousStandbys.resumeAfterServerRestart();
 }
 
 } // namespace clustd::drivers

@@ -65,7 +65,7 @@ void PostgresqlDriver::setCommitRule(const CommitRule &rule)
 {
     if (std::exchange(m_commitRule, rule) == rule)
         return;
-    m_synchronousStandbys.setRule(rule);
+    m_synchronousStandbys.setCommitRule(rule);
     m_serverWatch.setSynchronous(rule.isSynchronous());
     if (m_step != Step::Replica)
         return;
@@ -83,8 +83,8 @@ void PostgresqlDriver::configureMasterSessions()
 {
     const ChildSpec psql
         = toolSpec(psqlCommand(settings().binDirectory, masterConninfo() + u" dbname=postgres"_s));
-    m_masterSession.setServer(psql);
-    m_masterPollSession.setServer(psql);
+    m_masterSession.setPsqlCommand(psql);
+    m_masterPollSession.setPsqlCommand(psql);
 }
 
 /// Switches the port for connections to the master between the local server's port and the port on
@@ -143,7 +143,7 @@ void PostgresqlDriver::pollMaster()
     }
     const bool isFollowing = m_step == Step::Replica && m_followedConninfo == masterConninfo()
         && m_followedMasterTerm == m_topology.fencingToken && !m_isRebuildRequested;
-    if (isFollowing && m_replicaWatch.timeWithoutProgress() < kStreamSilenceMax) {
+    if (isFollowing && m_replicaWatch.timeSinceReceiveProgress() < kStreamSilenceMax) {
         scheduleMasterPoll(kMasterPollInterval);
         return;
     }
@@ -166,7 +166,7 @@ void PostgresqlDriver::pollMaster()
 
 void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
 {
-    const WriteHistory masterHistory = master.history;
+    const WriteHistory masterHistory = master.writeHistory;
     // Retry shortly if the master is promoted but has not yet added its own term to the write
     // history.
     if (masterHistory.last() != m_topology.fencingToken) {
@@ -175,7 +175,7 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
     }
     m_masterHistory = masterHistory;
     m_masterSystemId = master.systemIdentifier;
-    m_memory.capPositionBeforeRepair({masterHistory.last(), master.flushed});
+    m_memory.capPositionBeforeRepair({masterHistory.last(), master.flushedPosition});
     using Contents = FollowDecisionInputs::DatabaseKind;
     const Contents surveyed
         = m_userDataSystemId == 0 ? Contents::UnmanagedEmpty : Contents::UnmanagedWithUserData;
@@ -203,7 +203,7 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
             u"it is left alone. Save what you need of it; 'clustd rebuild' here sets it aside "
             u"and fetches the master's"_s});
     case FollowStep::StartReplica:
-        return launch(StartAs::Replica);
+        return launch(ServerStartMode::Replica);
     case FollowStep::CompareWriteHistories:
         return readPosition(
             guardedByCurrentStep([this, masterHistory](const std::optional<Position> &own) {
@@ -223,7 +223,7 @@ void PostgresqlDriver::compareHistories(const Position &local, const WriteHistor
         .recordedDivergenceLsn = m_memory.divergenceLsn(),
         .isJustRepaired
         = m_memory.recordedRole() == PersistentReplicationState::Role::RepairedReplica,
-        .isStreaming = m_replicaWatch.timeWithoutProgress() < kStreamSilenceMax,
+        .isStreaming = m_replicaWatch.timeSinceReceiveProgress() < kStreamSilenceMax,
         .wasRewindAttempted = m_wasRewound});
     switch (step.action) {
     case HistoryComparisonResult::Action::Follow:
@@ -268,7 +268,7 @@ QString PostgresqlDriver::slotName() const
     static const QRegularExpression invalidCharacters(u"[^a-z0-9]"_s);
     const bool hasSlots = m_dataDirectory.majorVersion() >= kSlotSyncVersionMin
         && serverConfig().value(u"wal_level"_s).toLower() == u"logical";
-    return hasSlots ? truncatedServerName(
+    return hasSlots ? truncateToIdentifierLength(
                u"clustd_"_s + scope().node.toLower().replace(invalidCharacters, u"_"_s))
                     : QString();
 }
@@ -302,8 +302,9 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
 {
     // Set `synchronous_standby_names` while the server is still a replica. Even its first commit
     // after a promotion then waits for the other replicas.
-    const QString names = SynchronousStandbys::standbyNamesFor(m_commitRule);
-    const QString rule = names.isEmpty() ? QString() : SynchronousStandbys::applySql(names);
+    const QString names = SynchronousStandbys::formatStandbyNames(m_commitRule);
+    const QString rule
+        = names.isEmpty() ? QString() : SynchronousStandbys::setStandbyNamesSql(names);
     // The settings are reloaded at once, because commits may be waiting for this replica.
     m_localSession.ask(extraSql
             + u"ALTER SYSTEM SET primary_slot_name = '%1'; ALTER SYSTEM SET primary_conninfo = %2; "
@@ -363,7 +364,7 @@ void PostgresqlDriver::diagnoseStalledStream()
                     query, 5s, guardedByCurrentStep([this](const Result<bool> &hasWal) {
                         const bool isWaitingForArchive
                             = !serverConfig().value(u"restore_command"_s).isEmpty()
-                            && m_replicaWatch.timeWithoutProgress() < kArchiveRecoveryTimeout;
+                            && m_replicaWatch.timeSinceReceiveProgress() < kArchiveRecoveryTimeout;
                         if (hasWal && !*hasWal && !isWaitingForArchive)
                             takeBaseBackup(u"the master does not have the WAL that it needs next"_s,
                                 BaseBackupJob::LocalDataState::MissingOrBehind);
@@ -377,7 +378,7 @@ void PostgresqlDriver::diagnoseStalledStream()
 /// Checks the replication settings of the local server, which an operator may have reset.
 void PostgresqlDriver::verifyReplicationSettings()
 {
-    m_localSession.ask(queries::hasSettings({{u"primary_slot_name"_s, m_slotName},
+    m_localSession.ask(queries::hasSettingValues({{u"primary_slot_name"_s, m_slotName},
                            {u"primary_conninfo"_s, replicationConninfo(scope().node)}}),
         config().timeouts.check, guardedByCurrentStep([this](const Result<bool> &isConfigured) {
             // Configure replication again if the settings were changed. Also do so if the replica
@@ -420,7 +421,7 @@ void PostgresqlDriver::restartIfAllReplicasAreStreaming(const QString &why)
 {
     if (m_step != Step::Replica || isPaused() || m_topology.master.isEmpty())
         return;
-    m_masterSession.ask(queries::areAllStreaming(m_topology.machines), 5s,
+    m_masterSession.ask(queries::areAllReplicasStreaming(m_topology.machines), 5s,
         guardedByCurrentStep([this, why](const Result<bool> &areAllStreaming) {
             if (areAllStreaming && *areAllStreaming)
                 relaunch(why);
@@ -506,7 +507,7 @@ void PostgresqlDriver::onRepaired(bool isRepaired)
         m_memory.recordRoleAndHistory(
             PersistentReplicationState::Role::RepairedReplica, m_masterSystemId, m_masterHistory);
         m_memory.setDivergenceLsn({});
-        m_primarySettings.recordCopiedFrom(m_topology.master);
+        m_primarySettings.recordSettingsCopiedFrom(m_topology.master);
         m_surveyedPosition.reset();
     }
     if (m_queuedAction)
@@ -519,7 +520,7 @@ void PostgresqlDriver::onRepaired(bool isRepaired)
     }
 }
 
-void PostgresqlDriver::reportRepairTrouble(const RepairTrouble &trouble)
+void PostgresqlDriver::reportRepairTrouble(const RepairProblem &trouble)
 {
     Q_EMIT alarmed(u"replica-not-whole"_s, trouble.alarmText());
 }

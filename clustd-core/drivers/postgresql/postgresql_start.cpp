@@ -62,7 +62,7 @@ ChildSpec PostgresqlDriver::toolSpec(const QStringList &argv) const
 ServerConfig PostgresqlDriver::serverConfig() const
 {
     ServerConfig config(settings().postgresqlConfPath());
-    config.readOwnOf(settings().dataDirectory);
+    config.readAutoConf(settings().dataDirectory);
     for (const auto &[name, value] : settings().serverParameters)
         config.set(name, value);
     return config;
@@ -90,17 +90,17 @@ void PostgresqlDriver::onControlDataRead(const ControlData &control)
     m_walEnd.reset();
     if (!m_dataDirectory.isPointInTimeRecoveryPending() && !needsSurvey())
         detectManualPromotion();
-    switch (startStep(startFacts())) {
-    case StartStep::Survey:
+    switch (decideStartStep(startFacts())) {
+    case StartStep::InspectDatabase:
         return surveyDatabase(u"postgres"_s);
-    case StartStep::Rest:
+    case StartStep::StayShutDown:
         return stayShutDownUntilMasterIsKnown();
-    case StartStep::Replica:
-        return launch(StartAs::Replica);
-    case StartStep::Primary:
-        return launch(StartAs::Primary);
-    case StartStep::Recover:
-        return launch(StartAs::Restored);
+    case StartStep::StartAsReplica:
+        return launch(ServerStartMode::Replica);
+    case StartStep::StartAsPrimary:
+        return launch(ServerStartMode::Primary);
+    case StartStep::RunPointInTimeRecovery:
+        return launch(ServerStartMode::PointInTimeRecovery);
     }
 }
 
@@ -112,26 +112,27 @@ bool PostgresqlDriver::needsSurvey() const
         && !m_dataDirectory.hasStandbySignal();
 }
 
-StartFacts PostgresqlDriver::startFacts() const
+StartDecisionInputs PostgresqlDriver::startFacts() const
 {
-    using Copy = StartFacts::Copy;
-    using Master = StartFacts::Master;
+    using Copy = StartDecisionInputs::DataState;
+    using Master = StartDecisionInputs::MasterLocation;
     const Term written = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).last();
     const bool isUntouched
         = !m_dataDirectory.hasStandbySignal() && !m_memory.positionBeforeRepair();
     Copy copy = Copy::Replica;
     if (m_dataDirectory.isPointInTimeRecoveryPending())
-        copy = Copy::Restored;
+        copy = Copy::RestoredBackup;
     else if (needsSurvey())
-        copy = Copy::Unknown;
+        copy = Copy::NotInspected;
     else if (isUntouched && m_memory.recordedRole() == PersistentReplicationState::Role::Primary
         && written != Term{})
-        copy = written == m_activation.token ? Copy::Resumed : Copy::Primary;
+        copy = written == m_activation.token ? Copy::PrimaryInCurrentTenure
+                                             : Copy::PrimaryInEarlierTenure;
     else if (isUntouched && m_surveyedPosition)
-        copy = m_userDataSystemId == 0 ? Copy::Empty : Copy::Used;
+        copy = m_userDataSystemId == 0 ? Copy::UnmanagedEmpty : Copy::UnmanagedWithUserData;
     const bool isElsewhere = !m_topology.master.isEmpty() && m_topology.master != scope().node;
-    const Master master = m_activation.isOfMaster() ? Master::Here
-        : isElsewhere                               ? Master::Elsewhere
+    const Master master = m_activation.isOfMaster() ? Master::ThisMachine
+        : isElsewhere                               ? Master::OtherMachine
                                                     : Master::Unknown;
     return {copy, master, m_controlData->isShutDownAsPrimary(), m_wasServerLaunched, isPaused()};
 }
@@ -144,7 +145,8 @@ void PostgresqlDriver::surveyDatabase(const QString &database)
         settings().binDirectory + u"/postgres"_s, u"--single"_s, u"-D"_s, m_dataDirectory.path()};
     if (!settings().externalConfigFile.isEmpty())
         argv += {u"-c"_s, u"config_file="_s + settings().externalConfigFile};
-    argv += serverOptions(StartAs::Primary, settings(), serverConfig(), *m_controlData);
+    argv += serverCommandLineOptions(
+        ServerStartMode::Primary, settings(), serverConfig(), *m_controlData);
     for (const char *setting : {"lc_messages=C", "log_destination=stderr", "logging_collector=off",
              "default_transaction_read_only=off", "default_transaction_isolation=read committed",
              "statement_timeout=0"})
@@ -168,18 +170,19 @@ void PostgresqlDriver::surveyDatabase(const QString &database)
             else
                 fail(lines.error().text());
         }),
-        create + account + queries::survey().sql.toUtf8());
+        create + account + queries::inspectStoppedDatabase().sql.toUtf8());
 }
 
 void PostgresqlDriver::onDatabaseSurveyed(const QStringList &lines)
 {
-    const std::optional<queries::Survey> found = queries::survey().parse(lines);
+    const std::optional<queries::DatabaseInspection> found
+        = queries::inspectStoppedDatabase().parse(lines);
     if (!found) {
         fail(u"cannot be asked what its data are"_s, lines.isEmpty() ? QString() : lines.last());
         return;
     }
-    m_surveyedPosition = Position{found->history, 0};
-    m_userDataSystemId = found->hasUserData || found->history.last() != Term{}
+    m_surveyedPosition = Position{found->writeHistory, 0};
+    m_userDataSystemId = found->hasUserData || found->writeHistory.last() != Term{}
         ? m_controlData->systemIdentifier.toULongLong()
         : 0;
     prepareStart(); // The survey has changed pg_control, so read it again.
@@ -218,12 +221,12 @@ void PostgresqlDriver::stayShutDownUntilMasterIsKnown()
         = m_memory.recordedRole() == PersistentReplicationState::Role::Primary;
     if (wasManagedPrimary && !m_dataDirectory.isPointInTimeRecoveryPending())
         scheduleWithinCurrentStep(
-            kFormerPrimaryElectionTimeout, [this] { launch(StartAs::Replica); });
+            kFormerPrimaryElectionTimeout, [this] { launch(ServerStartMode::Replica); });
 }
 
 // ---- Launching the server
 
-void PostgresqlDriver::launch(StartAs as)
+void PostgresqlDriver::launch(ServerStartMode as)
 {
     setStep(Step::Launching);
     m_wasServerLaunched = true;
@@ -238,12 +241,12 @@ void PostgresqlDriver::launch(StartAs as)
     PostgresqlSettings effective = settings();
     effective.isSynchronous = effective.isSynchronous || m_commitRule.isSynchronous();
     m_hasSyncCommitOverrides = effective.isSynchronous;
-    m_serverOptions = serverOptions(as, effective, serverConfig(), *m_controlData);
+    m_serverOptions = serverCommandLineOptions(as, effective, serverConfig(), *m_controlData);
     // Allow ALTER SYSTEM, because the driver uses it to configure replication.
     if (m_dataDirectory.majorVersion() >= kAllowAlterSystemVersionMin)
         m_serverOptions += {u"-c"_s, u"allow_alter_system=on"_s};
-    m_hasRaisedSettings
-        = as == StartAs::Replica && !settingsBelowPrimary(serverConfig(), *m_controlData).isEmpty();
+    m_hasRaisedSettings = as == ServerStartMode::Replica
+        && !describeSettingsBelowPrimary(serverConfig(), *m_controlData).isEmpty();
     m_slotName = slotName();
     ExecDriver::start(m_activation, whenOperationEnds([this, as](const Outcome &outcome) {
         const QString fatalLine = outcome.isOk ? QString() : lastFatalLogLine();
@@ -254,9 +257,9 @@ void PostgresqlDriver::launch(StartAs as)
     }));
 }
 
-Result<void> PostgresqlDriver::writeStartFiles(StartAs as)
+Result<void> PostgresqlDriver::writeStartFiles(ServerStartMode as)
 {
-    const bool isReplica = as == StartAs::Replica;
+    const bool isReplica = as == ServerStartMode::Replica;
     // A server needs the master's WAL to start after a rewind or a base backup, or if it has lost
     // its own WAL.
     m_needsMasterWal = isReplica
@@ -267,17 +270,18 @@ Result<void> PostgresqlDriver::writeStartFiles(StartAs as)
         = m_needsMasterWal && !m_topology.master.isEmpty() && m_topology.master != scope().node
         ? replicationConninfo(u"clustd-mending"_s)
         : QString();
-    DataDirectory::AutoConfSettings own = parameterLines(settings());
+    DataDirectory::AutoConfSettings own = autoConfChangesForParameters(settings());
     own[u"primary_conninfo"_s] = from;
-    own.insert(slotLinesAtStart(isReplica, serverConfig()));
+    own.insert(autoConfChangesToResetSlots(isReplica, serverConfig()));
     const QString standbys = serverConfig().value(u"synchronous_standby_names"_s);
     if (m_commitRule.isSynchronous())
-        own[u"synchronous_standby_names"_s] = SynchronousStandbys::standbyNamesFor(m_commitRule);
-    else if (standbys.isEmpty() || SynchronousStandbys::isSetByClustd(standbys))
+        own[u"synchronous_standby_names"_s] = SynchronousStandbys::formatStandbyNames(m_commitRule);
+    else if (standbys.isEmpty() || SynchronousStandbys::isClustdStandbyNamesFormat(standbys))
         own[u"synchronous_standby_names"_s] = QString();
     m_appliedStandbyNames = own.value(u"synchronous_standby_names"_s);
-    Result<void> done
-        = as == StartAs::Restored ? Result<void>() : m_dataDirectory.setStandbySignal(isReplica);
+    Result<void> done = as == ServerStartMode::PointInTimeRecovery
+        ? Result<void>()
+        : m_dataDirectory.setStandbySignal(isReplica);
     if (done)
         done = m_dataDirectory.updateAutoConf(own);
     if (done)
@@ -313,7 +317,8 @@ void PostgresqlDriver::onAdjusted()
 {
     if (m_step != Step::Replica && m_step != Step::Primary)
         return;
-    if (const Result<void> written = m_dataDirectory.updateAutoConf(parameterLines(settings()));
+    if (const Result<void> written
+        = m_dataDirectory.updateAutoConf(autoConfChangesForParameters(settings()));
         !written) {
         qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(config().name, written.error().text());
         return;
@@ -328,7 +333,7 @@ void PostgresqlDriver::complete(ChildSpec &spec, const char *action, Duration /*
         spec.argv += m_serverOptions;
 }
 
-void PostgresqlDriver::onLaunched(StartAs as)
+void PostgresqlDriver::onLaunched(ServerStartMode as)
 {
     m_startOutput.clear();
     const auto server = m_dataDirectory.readPostmasterInfo();
@@ -339,12 +344,12 @@ void PostgresqlDriver::onLaunched(StartAs as)
     ChildSpec spec = toolSpec(psqlCommand(settings().binDirectory,
         u"host='%1' port=%2 user='%3' dbname=postgres"_s.arg(
             server->socketDirectory, QString::number(server->port), ownerName())));
-    m_localSession.setServer(spec);
-    m_slowSession.setServer(spec);
+    m_localSession.setPsqlCommand(spec);
+    m_slowSession.setPsqlCommand(spec);
     m_diskProbe.begin(config().timeouts.check);
     if (hasSettingsThatWeakenSyncCommits()) {
         relaunch(u"replication became synchronous while it started"_s);
-    } else if (as == StartAs::Primary) {
+    } else if (as == ServerStartMode::Primary) {
         setStep(Step::Promoting);
         m_isPrimaryRestartedInSameTerm
             = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).last()
@@ -353,14 +358,14 @@ void PostgresqlDriver::onLaunched(StartAs as)
             enterPrimaryRole();
         else
             recordTenureInWriteHistory();
-    } else if (as == StartAs::Restored) {
+    } else if (as == ServerStartMode::PointInTimeRecovery) {
         setStep(Step::Promoting);
         awaitPromotion(clusterNow() + config().timeouts.start);
     } else {
         setStep(Step::Replica);
         m_standbySignalWatcher.addPath(m_dataDirectory.standbySignalPath());
-        m_serverWatch.begin(false);
-        m_replicaWatch.recordStreaming(true); // Start measuring the time without a WAL stream.
+        m_serverWatch.startPolling(false);
+        m_replicaWatch.updateStreamingAlarm(true); // Start measuring the time without a WAL stream.
         checkSettingsAgainstPrimary();
         if (m_activation.isOfMaster()) {
             promote();
@@ -412,7 +417,7 @@ void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)
                 then(false);
                 return;
             }
-            const QStringList smaller = settingsBelowPrimary(serverConfig(), *control);
+            const QStringList smaller = describeSettingsBelowPrimary(serverConfig(), *control);
             const QString text = smaller.isEmpty() ? QString()
                                                    : smaller.join(u", "_s)
                     + u" -> the replica runs with the larger value. To fix: set it here too, or "
@@ -425,7 +430,7 @@ void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)
                 then(false);
                 return;
             }
-            m_localSession.ask(queries::hasSettingBelow(control->replicaSettingMinimums),
+            m_localSession.ask(queries::isAnySettingBelowMinimum(control->replicaSettingMinimums),
                 config().timeouts.check, guardedByCurrentStep([then](const Result<bool> &isBelow) {
                     then(isBelow && *isBelow);
                 }));

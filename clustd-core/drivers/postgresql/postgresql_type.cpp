@@ -33,7 +33,7 @@ const QStringList kReservedParameters{u"synchronous_standby_names"_s, u"primary_
     u"config_file"_s};
 
 /// Reads a size in PostgreSQL's notation, such as "16MB".
-std::optional<quint64> readSize(const yaml::Section &section, const QString &key)
+std::optional<quint64> readByteSize(const yaml::Section &section, const QString &key)
 {
     const std::optional<QString> text = section.text(key);
     if (!text)
@@ -54,7 +54,7 @@ std::optional<quint64> readSize(const yaml::Section &section, const QString &key
 }
 
 /// Warns if @p text contains a password, and returns @p text unchanged.
-QString warnOfPassword(const yaml::Section &section, const QString &text)
+QString warnIfContainsPassword(const yaml::Section &section, const QString &text)
 {
     if (text.contains("sslpassword"_L1))
         section.warn(u"connection"_s,
@@ -64,7 +64,7 @@ QString warnOfPassword(const yaml::Section &section, const QString &text)
 }
 
 /// Reads the extra libpq options, and rejects those that clustd sets itself.
-QString readConnection(const yaml::Section &section)
+QString readConnectionOptions(const yaml::Section &section)
 {
     QString text = section.text(u"connection"_s).value_or(QString()).trimmed();
     static const QRegularExpression form(u"^(\\w+ ?= ?('([^'\\\\]|\\\\.)*'|[^' ]+)( |$))*$"_s);
@@ -76,7 +76,7 @@ QString readConnection(const yaml::Section &section)
     else if (const auto match = ours.match(text); match.hasMatch())
         section.fault(u"connection"_s, match.captured(2) + u" is set by clustd"_s, u"remove it"_s);
     else
-        return warnOfPassword(section, text);
+        return warnIfContainsPassword(section, text);
     return {};
 }
 
@@ -115,9 +115,9 @@ public:
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override
     {
         PostgresqlSettings own;
-        readLocation(section, own);
-        resolveOwner(own);
-        const ServerConfig config = serverConfigOf(own);
+        readServerPaths(section, own);
+        resolveServerAccount(own);
+        const ServerConfig config = readServerConfig(own);
         const QString hbaFile = config.value(u"hba_file"_s);
         // A Debian cluster that does not exist yet will have pg_hba.conf next to postgresql.conf.
         const QDir folder(own.missingConfigFileError().isEmpty()
@@ -125,11 +125,11 @@ public:
                 : QFileInfo(own.externalConfigFile).path());
         own.hbaFile = folder.absoluteFilePath(hbaFile.isEmpty() ? u"pg_hba.conf"_s : hbaFile);
         own.port = quint16(section.integer(u"port"_s, 1, 65535)
-                               .value_or(config.number(u"port"_s, kDefaultServerPort)));
+                               .value_or(config.intValue(u"port"_s, kDefaultServerPort)));
         own.isSynchronous
             = section.choice<bool>(u"synchronous"_s, {{u"true"_s, true}, {u"false"_s, false}})
                   .value_or(false);
-        own.maxLagBytes = readSize(section, u"max_lag"_s).value_or(kDefaultMaxLagBytes);
+        own.maxLagBytes = readByteSize(section, u"max_lag"_s).value_or(kDefaultMaxLagBytes);
         const yaml::Section parameters = yaml::Section::ofAnyKeys(
             section.find(u"parameters"_s), section.path(u"parameters"_s), reading);
         const QStringList keys = parameters.keys();
@@ -138,9 +138,9 @@ public:
             if (kReservedParameters.contains(key, Qt::CaseInsensitive))
                 parameters.fault(key, u"is set by clustd"_s, u"remove it"_s);
         }
-        own.extraConninfo = readConnection(section);
+        own.extraConninfo = readConnectionOptions(section);
         own.customCopyCommand = readCommand(section, u"copy"_s, reading);
-        own.serverProcess = execSettingsOf(own);
+        own.serverProcess = buildExecSettings(own);
         return Settings(own);
     }
 
@@ -161,7 +161,7 @@ public:
         const QString key = own.externalConfigFile.isEmpty() ? u"data_dir"_s : u"cluster"_s;
         QList<ExclusiveResource> resources{ownedPath(own.dataDirectory, key),
             {ExclusiveResource::Kind::Port, QString::number(own.port), u"port"_s}};
-        if (const QString unit = unitOf(own); !unit.isEmpty())
+        if (const QString unit = packagedSystemdUnit(own); !unit.isEmpty())
             resources += ExclusiveResource{ExclusiveResource::Kind::Unit, unit, key};
         return resources;
     }
@@ -206,18 +206,18 @@ public:
         if (const QString missing = own.pathValidationError(); !missing.isEmpty())
             return {finding(
                 Health::Fault, missing.section(u"; "_s, 0, 0), missing.section(u"; "_s, 1))};
-        if (const QString why = serverConfigOf(own).refusal(); !why.isEmpty())
+        if (const QString why = readServerConfig(own).readError(); !why.isEmpty())
             return {finding(
                 Health::Fault, why, u"correct the includes of "_s + own.postgresqlConfPath())};
-        if (const QString unit = unitOf(own);
-            !unit.isEmpty() && ServerPlaces().isStartedAtBoot(unit)) {
+        if (const QString unit = packagedSystemdUnit(own);
+            !unit.isEmpty() && InstallationLocator().isUnitEnabled(unit)) {
             Finding enabled = finding(Health::Fault,
                 unit + u" is enabled: systemd starts the server at boot, whoever is master"_s,
                 u"run 'systemctl disable %1' on every machine"_s.arg(unit));
             enabled.enabledUnit = unit;
             return {enabled};
         }
-        for (const QString &path : writablePathsOf(own)) {
+        for (const QString &path : pathsNeedingWriteAccess(own)) {
             if (!QFileInfo::exists(path)
                 || ::access(QFile::encodeName(path).constData(), W_OK) == 0)
                 continue;
@@ -231,7 +231,7 @@ public:
         }
         QList<Finding> found{
             finding(Health::Ok, u"PostgreSQL is installed in "_s + own.binDirectory)};
-        const QStringList backups = walArchiveDirectories(archiveCommandOf(own),
+        const QStringList backups = walArchiveDirectories(readArchiveCommand(own),
             own.ownerAccount ? QFile::decodeName(own.ownerAccount->home) : QDir::homePath());
         for (const QString &path : backups) {
             // An archive directory that is read-only is only a warning, because a primary that
@@ -271,26 +271,26 @@ private:
 
     /// Returns the systemd unit that would start this server without clustd; empty if none is
     /// known.
-    static QString unitOf(const PostgresqlSettings &own)
+    static QString packagedSystemdUnit(const PostgresqlSettings &own)
     {
         // The path has the form "/etc/postgresql/15/main/postgresql.conf".
         return own.externalConfigFile.isEmpty()
-            ? ServerPlaces::unitFor(own.dataDirectory)
+            ? InstallationLocator::redHatSystemdUnit(own.dataDirectory)
             : u"postgresql@%1.service"_s.arg(
                 own.externalConfigFile.section(u'/', 3, 4).replace(u'/', u'-'));
     }
 
-    static ServerConfig serverConfigOf(const PostgresqlSettings &own)
+    static ServerConfig readServerConfig(const PostgresqlSettings &own)
     {
         const FileRights rights(own.ownerAccount);
         ServerConfig config(own.postgresqlConfPath());
-        config.readOwnOf(own.dataDirectory);
+        config.readAutoConf(own.dataDirectory);
         return config;
     }
 
-    static QString archiveCommandOf(const PostgresqlSettings &own)
+    static QString readArchiveCommand(const PostgresqlSettings &own)
     {
-        ServerConfig config = serverConfigOf(own);
+        ServerConfig config = readServerConfig(own);
         for (const auto &[name, value] : own.serverParameters)
             config.set(name, value);
         return config.value(u"archive_command"_s);
@@ -298,7 +298,7 @@ private:
 
     /// The paths that must be writable: the data directory, pg_hba.conf, the WAL directory, the
     /// tablespaces, and the directory that archive_command names.
-    static QStringList writablePathsOf(const PostgresqlSettings &own)
+    static QStringList pathsNeedingWriteAccess(const PostgresqlSettings &own)
     {
         QStringList places{QFileInfo::exists(own.dataDirectory)
                 ? own.dataDirectory
@@ -309,20 +309,20 @@ private:
         for (const QFileInfo &space : spaces)
             places += space.canonicalFilePath();
         static const QRegularExpression path(u"(?:^|[\\s\"'=])(/[^\\s\"';|&]+)/%f"_s);
-        if (const auto match = path.match(archiveCommandOf(own)); match.hasMatch())
+        if (const auto match = path.match(readArchiveCommand(own)); match.hasMatch())
             places += match.captured(1);
         places.removeAll(QString());
         return places;
     }
 
-    static void readLocation(const yaml::Section &section, PostgresqlSettings &own)
+    static void readServerPaths(const yaml::Section &section, PostgresqlSettings &own)
     {
         const std::optional<QString> cluster = section.text(u"cluster"_s);
         if (const auto folder = section.filePath(u"data_dir"_s); folder && !cluster) {
             own.dataDirectory = QDir::cleanPath(*folder);
             own.binDirectory = section.filePath(u"bin_dir"_s).value_or(QString());
             if (own.binDirectory.isEmpty())
-                own.binDirectory = ServerPlaces().binDirectoryFor(own.dataDirectory);
+                own.binDirectory = InstallationLocator().findBinDirectory(own.dataDirectory);
             return;
         }
         static const QRegularExpression form(u"^(\\d{2})/([\\w.-]+)$"_s);
@@ -338,14 +338,14 @@ private:
         const QString folder = u"/%1/%2"_s.arg(match.captured(1), match.captured(2));
         own.externalConfigFile = u"/etc/postgresql"_s + folder + u"/postgresql.conf"_s;
         own.binDirectory = u"/usr/lib/postgresql/%1/bin"_s.arg(match.captured(1));
-        const FileRights rights(accountOf(uidControllingPath(own.externalConfigFile)));
+        const FileRights rights(findNonRootAccount(uidControllingPath(own.externalConfigFile)));
         const QString data = ServerConfig(own.externalConfigFile).value(u"data_directory"_s);
         own.dataDirectory = data.isEmpty() ? u"/var/lib/postgresql"_s + folder : data;
     }
 
     /// Returns the account with the user id @p uid. Returns std::nullopt for root, or if this
     /// process cannot switch users.
-    static std::optional<Account> accountOf(uid_t uid)
+    static std::optional<Account> findNonRootAccount(uid_t uid)
     {
         if (uid == 0 || ::geteuid() != 0)
             return std::nullopt;
@@ -360,20 +360,20 @@ private:
     /// 2. The owner of the data directory.
     /// 3. The account `postgres`. It may not exist on a machine without PostgreSQL, such as a
     ///    witness.
-    static void resolveOwner(PostgresqlSettings &own)
+    static void resolveServerAccount(PostgresqlSettings &own)
     {
         uid_t uid
             = own.externalConfigFile.isEmpty() ? 0 : uidControllingPath(own.externalConfigFile);
         if (uid == 0)
             uid = uidControllingPath(own.dataDirectory);
-        own.ownerAccount = accountOf(uid);
+        own.ownerAccount = findNonRootAccount(uid);
         if (uid != 0 || ::geteuid() != 0)
             return;
         if (const Result<Account> usual = findAccount(u"postgres"_s, {}))
             own.ownerAccount = *usual;
     }
 
-    static ExecSettings execSettingsOf(const PostgresqlSettings &own)
+    static ExecSettings buildExecSettings(const PostgresqlSettings &own)
     {
         // Defaults that replication needs, unless `parameters` sets them. They are passed on the
         // command line, which overrides all of PostgreSQL's configuration files.

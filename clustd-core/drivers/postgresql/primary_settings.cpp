@@ -13,11 +13,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr qsizetype kRulesListedMax = 3;
+constexpr qsizetype kHbaRulesInAlarmMax = 3;
 
 /// Returns the pg_hba.conf rules that are in @p settings but not in @p others. Each rule is quoted
 /// for use in a message.
-QStringList rulesMissingFrom(const queries::FailoverRelevantSettings &settings,
+QStringList hbaRulesOnlyInFirst(const queries::FailoverRelevantSettings &settings,
     const queries::FailoverRelevantSettings &others)
 {
     QStringList rules;
@@ -29,12 +29,12 @@ QStringList rulesMissingFrom(const queries::FailoverRelevantSettings &settings,
     return rules;
 }
 
-QString abbreviatedList(const QStringList &rules)
+QString joinHbaRulesTruncated(const QStringList &rules)
 {
-    const QString named = rules.mid(0, kRulesListedMax).join(u", "_s);
-    return rules.size() <= kRulesListedMax
+    const QString named = rules.mid(0, kHbaRulesInAlarmMax).join(u", "_s);
+    return rules.size() <= kHbaRulesInAlarmMax
         ? named
-        : u"%1 and %2 more"_s.arg(named).arg(rules.size() - kRulesListedMax);
+        : u"%1 and %2 more"_s.arg(named).arg(rules.size() - kHbaRulesInAlarmMax);
 }
 
 } // namespace
@@ -54,9 +54,9 @@ DataDirectory::AutoConfSettings autoConfChangesToApply(
         managedNames += config->value(u"clustd.parameters"_s).split(u',');
     DataDirectory::AutoConfSettings changes;
     const auto valueIn = [](const ServerConfig &config, const QString &name) {
-        return config.has(name) ? std::optional(config.value(name)) : std::nullopt;
+        return config.contains(name) ? std::optional(config.value(name)) : std::nullopt;
     };
-    for (const QString &name : before.names() + now.names()) {
+    for (const QString &name : before.settingNames() + now.settingNames()) {
         const std::optional<QString> value = valueIn(now, name);
         if (value == valueIn(before, name) || value == valueIn(own, name)
             || notReplicated.match(name).hasMatch() || managedNames.contains(name))
@@ -66,27 +66,27 @@ DataDirectory::AutoConfSettings autoConfChangesToApply(
     return changes;
 }
 
-PrimarySettings::PrimarySettings(PsqlSession &server, const DataDirectory &folder,
+PrimarySettingsSync::PrimarySettingsSync(PsqlSession &server, const DataDirectory &folder,
     const ProcessScope &scope, QString driver, QObject *parent)
     : QObject(parent)
     , m_localSession(server)
     , m_dataDirectory(folder)
     , m_driverName(std::move(driver))
-    , m_lastSeenAutoConfFile(scope, m_driverName, u"settings"_s)
+    , m_primaryAutoConfSnapshot(scope, m_driverName, u"settings"_s)
 {
 }
 
-void PrimarySettings::recordCopiedFrom(const QString &master)
+void PrimarySettingsSync::recordSettingsCopiedFrom(const QString &master)
 {
-    m_lastSeenAutoConfFile.write(master.toUtf8() + '\n' + m_dataDirectory.autoConfText());
+    m_primaryAutoConfSnapshot.write(master.toUtf8() + '\n' + m_dataDirectory.autoConfText());
 }
 
-void PrimarySettings::end()
+void PrimarySettingsSync::clearAlarm()
 {
     reportDifferences({});
 }
 
-void PrimarySettings::syncFromPrimary(const QString &master, PsqlSession &primary)
+void PrimarySettingsSync::syncFromPrimary(const QString &master, PsqlSession &primary)
 {
     primary.ask(queries::autoConfText(), 5s, [this, master](const Result<QByteArray> &file) {
         if (file)
@@ -99,7 +99,7 @@ void PrimarySettings::syncFromPrimary(const QString &master, PsqlSession &primar
         m_localSession.ask(
             queries::failoverRelevantSettings(), 5s, [this, theirs](const Compared &own) {
                 if (own)
-                    compare(*theirs, *own);
+                    compareWithPrimary(*theirs, *own);
             });
     });
 }
@@ -107,10 +107,10 @@ void PrimarySettings::syncFromPrimary(const QString &master, PsqlSession &primar
 /// Updates the local postgresql.auto.conf with the changes made on the primary since the last poll.
 /// The first poll after a change of master only records the new primary's file as a baseline.
 /// Settings that are already in that file are therefore not copied.
-void PrimarySettings::applyAutoConfChanges(const QString &master, const QByteArray &file)
+void PrimarySettingsSync::applyAutoConfChanges(const QString &master, const QByteArray &file)
 {
     const QByteArray head = master.toUtf8() + '\n';
-    const QByteArray seen = m_lastSeenAutoConfFile.readAll();
+    const QByteArray seen = m_primaryAutoConfSnapshot.readAll();
     if (seen == head + file)
         return;
     const DataDirectory::AutoConfSettings changes = seen.startsWith(head)
@@ -126,27 +126,27 @@ void PrimarySettings::applyAutoConfChanges(const QString &master, const QByteArr
             m_driverName, master, changes.keys().join(u", "_s));
         m_localSession.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     }
-    m_lastSeenAutoConfFile.write(head + file);
+    m_primaryAutoConfSnapshot.write(head + file);
 }
 
-void PrimarySettings::compare(
+void PrimarySettingsSync::compareWithPrimary(
     const queries::FailoverRelevantSettings &theirs, const queries::FailoverRelevantSettings &own)
 {
     // Reload the local server if its pg_hba.conf has changed, because no systemd unit is there to
     // do so. The rules in `own` come from the file, and the server does not apply them until it
     // reloads.
-    if (const QStringList rules = rulesMissingFrom(own, {});
-        std::exchange(m_loadedAccessRules, rules) != rules)
+    if (const QStringList rules = hbaRulesOnlyInFirst(own, {});
+        std::exchange(m_loadedHbaRules, rules) != rules)
         m_localSession.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     QStringList texts;
-    if (const QStringList lacking = rulesMissingFrom(theirs, own); !lacking.isEmpty())
+    if (const QStringList lacking = hbaRulesOnlyInFirst(theirs, own); !lacking.isEmpty())
         texts += u"pg_hba.conf here lacks the primary's %1, so clients may be refused after a "
-                 u"failover. To fix: copy the lines here"_s.arg(abbreviatedList(lacking));
+                 u"failover. To fix: copy the lines here"_s.arg(joinHbaRulesTruncated(lacking));
     static const QRegularExpression refusal(u" reject'$"_s);
-    if (const QStringList more = rulesMissingFrom(own, theirs).filter(refusal); !more.isEmpty())
+    if (const QStringList more = hbaRulesOnlyInFirst(own, theirs).filter(refusal); !more.isEmpty())
         texts
             += u"pg_hba.conf has %1 here and not on the primary. To fix: make the files identical"_s
-                   .arg(abbreviatedList(more));
+                   .arg(joinHbaRulesTruncated(more));
     const QMap<QString, QString> &here = own.valuesByName;
     const QMap<QString, QString> &there = theirs.valuesByName;
     QStringList settings;
@@ -162,7 +162,7 @@ void PrimarySettings::compare(
     reportDifferences(texts.join(u"; "_s));
 }
 
-void PrimarySettings::reportDifferences(const QString &what)
+void PrimarySettingsSync::reportDifferences(const QString &what)
 {
     if (std::exchange(m_reportedDifferences, what) != what)
         Q_EMIT alarmed(u"differs-from-primary"_s, what);

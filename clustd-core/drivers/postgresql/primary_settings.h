@@ -24,13 +24,13 @@ namespace clustd::drivers {
 ///
 /// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
 /// next poll.
-class PrimarySettings : public QObject
+class PrimarySettingsSync : public QObject
 {
     Q_OBJECT
 public:
     /// Both @p server and @p folder must outlive this object.
     /// @param server a session with the local PostgreSQL server
-    PrimarySettings(PsqlSession &server, const DataDirectory &folder, const ProcessScope &scope,
+    PrimarySettingsSync(PsqlSession &server, const DataDirectory &folder, const ProcessScope &scope,
         QString driver, QObject *parent);
 
     /// Copies the primary's ALTER SYSTEM changes, and compares its other settings with the local
@@ -39,8 +39,8 @@ public:
     /// @param primary a session with the primary
     void syncFromPrimary(const QString &master, PsqlSession &primary);
     /// Records that the local data and settings have just been copied from @p master.
-    void recordCopiedFrom(const QString &master);
-    void end();
+    void recordSettingsCopiedFrom(const QString &master);
+    void clearAlarm();
 
 Q_SIGNALS:
     /// Raises or clears an alarm, like Driver::alarmed().
@@ -48,7 +48,7 @@ Q_SIGNALS:
 
 private:
     void applyAutoConfChanges(const QString &master, const QByteArray &file);
-    void compare(const queries::FailoverRelevantSettings &theirs,
+    void compareWithPrimary(const queries::FailoverRelevantSettings &theirs,
         const queries::FailoverRelevantSettings &own);
     void reportDifferences(const QString &what);
 
@@ -57,8 +57,8 @@ private:
     const QString m_driverName;
     /// A state file with the master's name on the first line, followed by the master's
     /// postgresql.auto.conf as it was last read.
-    const DriverStateFile m_lastSeenAutoConfFile;
-    QStringList m_loadedAccessRules; ///< The rules in the local pg_hba.conf at the last reload.
+    const DriverStateFile m_primaryAutoConfSnapshot;
+    QStringList m_loadedHbaRules; ///< The rules in the local pg_hba.conf at the last reload.
     QString m_reportedDifferences;
 };
 

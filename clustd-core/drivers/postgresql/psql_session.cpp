@@ -20,7 +20,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 /// The size limit for the result of one query. clustd's queries return only a few lines.
-constexpr qsizetype kAnswerBytesMax = 1 << 20;
+constexpr qsizetype kQueryResultBytesMax = 1 << 20;
 
 /// SQL that disables idle_session_timeout and transaction_timeout where the server has them. They
 /// cannot be passed as connection options, because an older server rejects options that it does not
@@ -46,10 +46,11 @@ QStringList psqlCommand(const QString &programs, const QString &connection)
 
 PsqlSession::PsqlSession(QObject *parent)
     : QObject(parent)
-    , m_timer(this)
+    , m_queryTimer(this)
 {
-    m_timer.setSingleShot(true);
-    connect(&m_timer, &QTimer::timeout, this, [this] { close(u"PostgreSQL does not answer"_s); });
+    m_queryTimer.setSingleShot(true);
+    connect(
+        &m_queryTimer, &QTimer::timeout, this, [this] { close(u"PostgreSQL does not answer"_s); });
 }
 
 PsqlSession::~PsqlSession()
@@ -58,12 +59,12 @@ PsqlSession::~PsqlSession()
     close({});
 }
 
-void PsqlSession::setServer(const ChildSpec &spec)
+void PsqlSession::setPsqlCommand(const ChildSpec &spec)
 {
-    if (m_spec.argv == spec.argv && m_spec.environment == spec.environment)
+    if (m_psqlCommand.argv == spec.argv && m_psqlCommand.environment == spec.environment)
         return;
     close(u"another server is asked from now on"_s);
-    m_spec = spec;
+    m_psqlCommand = spec;
 }
 
 Result<void> PsqlSession::open()
@@ -71,33 +72,33 @@ Result<void> PsqlSession::open()
     std::array<int, 2> ends{};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
         return fail(ErrorCode::System, {}, QString::fromLocal8Bit(std::strerror(errno)));
-    ChildSpec spec = m_spec;
+    ChildSpec spec = m_psqlCommand;
     if (m_usesReplicationConnection && !spec.argv.isEmpty())
         spec.argv.last() += u" replication=database"_s;
     spec.input = spec.output = ends[1];
     spec.keepsErrorsApart = true;
-    m_psql = std::make_unique<ChildProcess>();
-    const Result<void> started = m_psql->start(spec);
+    m_psqlProcess = std::make_unique<ChildProcess>();
+    const Result<void> started = m_psqlProcess->start(spec);
     ::close(ends[1]);
-    m_socket = ends[0];
+    m_stdioSocket = ends[0];
     if (!started) {
         close({});
         return fail(started.error());
     }
     m_partialLine.clear();
-    m_answerBytes = 0;
-    m_answerLines.clear();
-    m_errorPipe = Descriptor(m_psql->takeOutput());
-    m_errorText.clear();
-    m_socketNotifier = std::make_unique<QSocketNotifier>(m_socket, QSocketNotifier::Read);
+    m_currentResultBytes = 0;
+    m_currentResultLines.clear();
+    m_errorPipe = Descriptor(m_psqlProcess->takeOutput());
+    m_unconsumedErrorOutput.clear();
+    m_socketNotifier = std::make_unique<QSocketNotifier>(m_stdioSocket, QSocketNotifier::Read);
     connect(m_socketNotifier.get(), &QSocketNotifier::activated, this, &PsqlSession::onReadable);
     return {};
 }
 
-void PsqlSession::ask(const QString &sql, Duration timeout, Then then)
+void PsqlSession::ask(const QString &sql, Duration timeout, RowsCallback then)
 {
     const QByteArray endMarker = "clustd-" + QByteArray::number(++m_queryCount);
-    const bool isFirst = m_socket < 0;
+    const bool isFirst = m_stdioSocket < 0;
     if (isFirst) {
         if (const Result<void> opened = open(); !opened) {
             QMetaObject::invokeMethod(
@@ -111,59 +112,63 @@ void PsqlSession::ask(const QString &sql, Duration timeout, Then then)
         + sql.toUtf8() + "\n\\warn " + endMarker + "\n\\echo " + endMarker + '\n';
     // If the query cannot be sent in full, let it time out at once. A query is far smaller than the
     // socket's buffer, so a short write means that psql hangs.
-    if (::send(m_socket, text.constData(), std::size_t(text.size()), MSG_NOSIGNAL | MSG_DONTWAIT)
+    if (::send(
+            m_stdioSocket, text.constData(), std::size_t(text.size()), MSG_NOSIGNAL | MSG_DONTWAIT)
         != text.size())
         m_pendingQueries.back().deadline = clusterNow();
-    restartTimeout();
+    restartQueryTimer();
 }
 
-void PsqlSession::restartTimeout()
+void PsqlSession::restartQueryTimer()
 {
     if (m_pendingQueries.empty())
-        m_timer.stop();
+        m_queryTimer.stop();
     else
-        m_timer.start(timerSpan(
+        m_queryTimer.start(timerSpan(
             std::max(m_pendingQueries.front().deadline - clusterNow(), Duration::zero())));
 }
 
 void PsqlSession::onReadable()
 {
     std::array<char, 4096> bytes{};
-    const ssize_t count = ::recv(m_socket, bytes.data(), bytes.size(), MSG_DONTWAIT);
+    const ssize_t count = ::recv(m_stdioSocket, bytes.data(), bytes.size(), MSG_DONTWAIT);
     if (count < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (count <= 0) {
         m_usesReplicationConnection = !m_usesReplicationConnection;
-        const QString error = takeError({});
+        const QString error = consumeErrorOutput({});
         close(error.isEmpty() ? u"psql has ended"_s : error);
         return;
     }
     m_partialLine.append(bytes.data(), count);
-    m_answerBytes += count;
-    if (m_answerBytes > kAnswerBytesMax) {
+    m_currentResultBytes += count;
+    if (m_currentResultBytes > kQueryResultBytesMax) {
         close(u"the server's answer has no end"_s);
         return;
     }
-    for (qsizetype end = m_partialLine.indexOf('\n'); end >= 0 && m_socket >= 0;
+    for (qsizetype end = m_partialLine.indexOf('\n'); end >= 0 && m_stdioSocket >= 0;
          end = m_partialLine.indexOf('\n')) {
         const QByteArray line = m_partialLine.left(end);
         m_partialLine.remove(0, end + 1);
-        handleLine(line);
+        handleOutputLine(line);
     }
 }
 
 /// psql prints each query's end marker to standard error as well. The marker shows which of several
 /// queued queries an error message belongs to.
-QString PsqlSession::takeError(const QByteArray &endMarker)
+QString PsqlSession::consumeErrorOutput(const QByteArray &endMarker)
 {
     std::array<char, 4096> bytes{};
     ssize_t count = 0;
-    while (m_errorText.size() < kAnswerBytesMax
+    while (m_unconsumedErrorOutput.size() < kQueryResultBytesMax
         && (count = ::read(m_errorPipe.get(), bytes.data(), bytes.size())) > 0)
-        m_errorText.append(bytes.data(), count);
-    const qsizetype end = endMarker.isEmpty() ? -1 : m_errorText.indexOf(endMarker + '\n');
-    const QString text = QString::fromUtf8(m_errorText.left(end < 0 ? m_errorText.size() : end));
-    m_errorText = end < 0 ? QByteArray() : m_errorText.mid(end + endMarker.size() + 1);
+        m_unconsumedErrorOutput.append(bytes.data(), count);
+    const qsizetype end
+        = endMarker.isEmpty() ? -1 : m_unconsumedErrorOutput.indexOf(endMarker + '\n');
+    const QString text = QString::fromUtf8(
+        m_unconsumedErrorOutput.left(end < 0 ? m_unconsumedErrorOutput.size() : end));
+    m_unconsumedErrorOutput
+        = end < 0 ? QByteArray() : m_unconsumedErrorOutput.mid(end + endMarker.size() + 1);
     // Recognize an error by the prefix "psql:", because the server may translate the word "ERROR".
     // Warnings at the start of a session lack that prefix, so they are ignored.
     static const QRegularExpression form(
@@ -172,35 +177,36 @@ QString PsqlSession::takeError(const QByteArray &endMarker)
     return match.captured(1) + match.captured(2);
 }
 
-void PsqlSession::handleLine(const QByteArray &line)
+void PsqlSession::handleOutputLine(const QByteArray &line)
 {
     if (m_pendingQueries.empty() || line != m_pendingQueries.front().endMarker) {
-        m_answerLines += QString::fromUtf8(line);
+        m_currentResultLines += QString::fromUtf8(line);
         return;
     }
     const PendingQuery pending = std::move(m_pendingQueries.front());
     m_pendingQueries.pop_front();
-    m_answerBytes = m_partialLine.size();
-    const QStringList lines = std::exchange(m_answerLines, {});
-    const QString error = takeError(pending.endMarker);
-    restartTimeout();
-    pending.then(error.isEmpty() ? Result<QStringList>(lines) : fail(ErrorCode::System, {}, error));
+    m_currentResultBytes = m_partialLine.size();
+    const QStringList lines = std::exchange(m_currentResultLines, {});
+    const QString error = consumeErrorOutput(pending.endMarker);
+    restartQueryTimer();
+    pending.onResult(
+        error.isEmpty() ? Result<QStringList>(lines) : fail(ErrorCode::System, {}, error));
 }
 
 void PsqlSession::close(const QString &why)
 {
-    m_timer.stop();
+    m_queryTimer.stop();
     m_socketNotifier.reset();
     m_errorPipe.reset();
-    if (m_socket >= 0)
-        ::close(std::exchange(m_socket, -1));
-    if (m_psql) {
-        m_psql->signalGroup(SIGKILL);
-        m_psql.release()->deleteLater();
+    if (m_stdioSocket >= 0)
+        ::close(std::exchange(m_stdioSocket, -1));
+    if (m_psqlProcess) {
+        m_psqlProcess->signalGroup(SIGKILL);
+        m_psqlProcess.release()->deleteLater();
     }
     for (const PendingQuery &pending : std::exchange(m_pendingQueries, {})) {
         QMetaObject::invokeMethod(
-            this, [pending, why] { pending.then(fail(ErrorCode::System, {}, why)); },
+            this, [pending, why] { pending.onResult(fail(ErrorCode::System, {}, why)); },
             Qt::QueuedConnection);
     }
 }

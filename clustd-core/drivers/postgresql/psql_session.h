@@ -42,17 +42,17 @@ class PsqlSession : public QObject
     Q_OBJECT
 public:
     /// Receives the result as one line per row, with '|' between the columns.
-    using Then = std::function<void(const Result<QStringList> &)>;
+    using RowsCallback = std::function<void(const Result<QStringList> &)>;
 
     explicit PsqlSession(QObject *parent = nullptr);
     ~PsqlSession() override;
 
     /// Sets the PostgreSQL server to connect to. If it changes, the current connection is closed.
     /// @param spec the psql command and its environment
-    void setServer(const ChildSpec &spec);
+    void setPsqlCommand(const ChildSpec &spec);
     /// Runs @p sql asynchronously. The callback @p then is called once from the event loop, unless
     /// this object is destroyed first.
-    void ask(const QString &sql, Duration timeout, Then then);
+    void ask(const QString &sql, Duration timeout, RowsCallback then);
     /// Runs @p query and passes its parsed result to @p then as a Result<Value>. If the rows cannot
     /// be parsed, the result is a Malformed error.
     template <typename Value, typename Callback>
@@ -77,31 +77,32 @@ private:
     void onReadable();
     /// Consumes psql's error output up to @p endMarker, and returns the first error message in it.
     /// An empty marker consumes all error output.
-    [[nodiscard]] QString takeError(const QByteArray &endMarker);
-    void handleLine(const QByteArray &line);
-    void restartTimeout();
+    [[nodiscard]] QString consumeErrorOutput(const QByteArray &endMarker);
+    void handleOutputLine(const QByteArray &line);
+    void restartQueryTimer();
 
     struct PendingQuery
     {
         QByteArray endMarker; ///< The output line that ends this query's result.
         Instant deadline{};
-        Then then;
+        RowsCallback onResult;
     };
 
-    ChildSpec m_spec;
+    ChildSpec m_psqlCommand;
     /// Whether the next connection is a replication connection.
     bool m_usesReplicationConnection = false;
-    std::unique_ptr<ChildProcess> m_psql;
+    std::unique_ptr<ChildProcess> m_psqlProcess;
     std::unique_ptr<QSocketNotifier> m_socketNotifier;
-    int m_socket = -1;
+    int m_stdioSocket = -1;
     std::deque<PendingQuery> m_pendingQueries;
     quint64 m_queryCount = 0;
     QByteArray m_partialLine;
-    qsizetype m_answerBytes = 0; ///< The bytes received so far for the oldest pending query.
-    QStringList m_answerLines; ///< The lines received so far for the oldest pending query.
+    qsizetype m_currentResultBytes = 0; ///< The bytes received so far for the oldest pending query.
+    QStringList m_currentResultLines; ///< The lines received so far for the oldest pending query.
     Descriptor m_errorPipe; ///< The pipe from psql's standard error.
-    QByteArray m_errorText; ///< Error output that has been read and belongs to pending queries.
-    QTimer m_timer;
+    QByteArray m_unconsumedErrorOutput; ///< Error output that has been read and belongs to pending
+                                        ///< queries.
+    QTimer m_queryTimer;
 };
 
 } // namespace clustd::drivers

@@ -6,7 +6,7 @@ Query<bool> booleanQuery(const QString &sql)
 {
     return {sql, [](const QStringList &rows) {
                 RowReader row = RowReader::fromSingleRow(rows);
-                return row.ifComplete(row.boolean());
+                return row.valueIfFullyParsed(row.readBoolean());
             }};
 }
 
@@ -17,47 +17,47 @@ RowReader RowReader::fromSingleRow(const QStringList &rows)
     return reader;
 }
 
-QString RowReader::text()
+QString RowReader::readText()
 {
-    m_isValid = m_isValid && !m_columns.isEmpty();
-    return m_columns.isEmpty() ? QString() : m_columns.takeFirst();
+    m_isValid = m_isValid && !m_unreadColumns.isEmpty();
+    return m_unreadColumns.isEmpty() ? QString() : m_unreadColumns.takeFirst();
 }
 
-QString RowReader::remainder()
+QString RowReader::readRestOfRow()
 {
-    if (m_columns.size() > 1)
-        m_columns = QStringList{m_columns.join(u'|')};
-    return text();
+    if (m_unreadColumns.size() > 1)
+        m_unreadColumns = QStringList{m_unreadColumns.join(u'|')};
+    return readText();
 }
 
-bool RowReader::boolean()
+bool RowReader::readBoolean()
 {
-    const QString column = text();
+    const QString column = readText();
     m_isValid = m_isValid && (column == u"t" || column == u"f");
     return column == u"t";
 }
 
-qint64 RowReader::integer()
+qint64 RowReader::readInteger()
 {
     bool isNumber = false;
-    const qint64 value = text().toLongLong(&isNumber);
+    const qint64 value = readText().toLongLong(&isNumber);
     m_isValid = m_isValid && isNumber;
     return value;
 }
 
-quint64 RowReader::position()
+quint64 RowReader::readWalPosition()
 {
     bool isNumber = false;
-    const quint64 value = text().toULongLong(&isNumber);
+    const quint64 value = readText().toULongLong(&isNumber);
     m_isValid = m_isValid && isNumber;
     return value;
 }
 
-bool RowReader::skipNull()
+bool RowReader::skipIfNull()
 {
-    const bool isNull = !m_columns.isEmpty() && m_columns.constFirst().isEmpty();
+    const bool isNull = !m_unreadColumns.isEmpty() && m_unreadColumns.constFirst().isEmpty();
     if (isNull)
-        m_columns.removeFirst();
+        m_unreadColumns.removeFirst();
     return isNull;
 }
 

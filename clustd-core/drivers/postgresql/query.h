@@ -19,7 +19,7 @@ template <typename Value> struct Query
 
 /// Runs @p statements, ignores their rows, and then runs @p query, which must return one row.
 template <typename Value>
-[[nodiscard]] Query<Value> afterStatements(const QString &statements, const Query<Value> &query)
+[[nodiscard]] Query<Value> prependStatements(const QString &statements, const Query<Value> &query)
 {
     return {statements + query.sql, [parse = query.parse](const QStringList &rows) {
                 return parse(rows.isEmpty() ? rows : QStringList{rows.constLast()});
@@ -30,40 +30,40 @@ template <typename Value>
 [[nodiscard]] Query<bool> booleanQuery(const QString &sql);
 
 /// Reads the columns of one row from left to right. A missing or malformed column reads as a
-/// default value and makes isComplete() false. psql prints NULL as an empty column.
+/// default value and makes isFullyParsed() false. psql prints NULL as an empty column.
 ///
 /// Thread: any.
 class RowReader
 {
 public:
     explicit RowReader(const QString &row)
-        : m_columns(row.split(u'|'))
+        : m_unreadColumns(row.split(u'|'))
     {
     }
     /// Returns a reader for a result that must have exactly one row. If @p rows has any other size,
-    /// the reader's isComplete() always returns false.
+    /// the reader's isFullyParsed() always returns false.
     [[nodiscard]] static RowReader fromSingleRow(const QStringList &rows);
 
-    [[nodiscard]] QString text();
+    [[nodiscard]] QString readText();
     /// The rest of the row, for a last column that may contain '|'.
-    [[nodiscard]] QString remainder();
-    [[nodiscard]] bool boolean();
-    [[nodiscard]] qint64 integer();
+    [[nodiscard]] QString readRestOfRow();
+    [[nodiscard]] bool readBoolean();
+    [[nodiscard]] qint64 readInteger();
     /// Reads the next column as a WAL position, given as the number of bytes since 0/0.
-    [[nodiscard]] quint64 position();
+    [[nodiscard]] quint64 readWalPosition();
     /// Skips the next column if it is NULL, and returns whether it did.
-    [[nodiscard]] bool skipNull();
+    [[nodiscard]] bool skipIfNull();
 
     /// Whether all columns were read, and each had the expected type.
-    [[nodiscard]] bool isComplete() const { return m_isValid && m_columns.isEmpty(); }
+    [[nodiscard]] bool isFullyParsed() const { return m_isValid && m_unreadColumns.isEmpty(); }
     template <typename Value>
-    [[nodiscard]] std::optional<Value> ifComplete(const Value &value) const
+    [[nodiscard]] std::optional<Value> valueIfFullyParsed(const Value &value) const
     {
-        return isComplete() ? std::optional<Value>(value) : std::nullopt;
+        return isFullyParsed() ? std::optional<Value>(value) : std::nullopt;
     }
 
 private:
-    QStringList m_columns; ///< The columns that have not been read yet.
+    QStringList m_unreadColumns; ///< The columns that have not been read yet.
     bool m_isValid = true;
 };
 

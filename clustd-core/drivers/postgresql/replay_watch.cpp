@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::chrono::milliseconds kReplayPollInterval = 50ms;
-constexpr Duration kReplayWatchDurationMin = 2s;
+constexpr Duration kReplayPollingDurationMin = 2s;
 
 } // namespace
 
@@ -27,7 +27,7 @@ ReplayWatch::ReplayWatch(PsqlSession &server, QObject *parent)
 void ReplayWatch::begin(const QString &host)
 {
     m_masterHost = host;
-    m_pollUntil = clusterNow() + kReplayWatchDurationMin;
+    m_pollUntil = clusterNow() + kReplayPollingDurationMin;
     if (!m_timer.isActive())
         m_timer.start(kReplayPollInterval);
 }

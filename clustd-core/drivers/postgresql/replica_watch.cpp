@@ -18,41 +18,41 @@ constexpr qint64 kMiB = 1 << 20;
 
 } // namespace
 
-ReplicaWatch::ReplicaWatch(
+ReplicaLagMonitor::ReplicaLagMonitor(
     const ProcessScope &scope, const QString &driver, quint64 maxLag, QObject *parent)
     : QObject(parent)
     , m_maxLagExceededMarker(scope, driver, u"late"_s)
     , m_localMachine(scope.node)
-    , m_maxLag(qint64(maxLag))
+    , m_maxLagBytes(qint64(maxLag))
     , m_isMaxLagExceeded(m_maxLagExceededMarker.exists())
 {
 }
 
-void ReplicaWatch::recordProgress(const Progress &progress)
+void ReplicaLagMonitor::recordProgress(const WalProgress &progress)
 {
-    const qint64 reached = std::max(progress.received, progress.replayed);
-    const bool isAdvancing = std::exchange(m_walEnd, reached) != reached;
-    const bool isUpToDate = progress.isReceiving && reached >= m_topology.masterWritePosition;
-    recordStreaming(!progress.isReplica || isUpToDate || isAdvancing);
+    const qint64 reached = std::max(progress.receivedPosition, progress.replayedPosition);
+    const bool isAdvancing = std::exchange(m_localWalEnd, reached) != reached;
+    const bool isUpToDate = progress.isStreaming && reached >= m_topology.masterWritePosition;
+    updateStreamingAlarm(!progress.isReplica || isUpToDate || isAdvancing);
     updateReplayAlarm(progress);
     updateLag(progress);
 }
 
-void ReplicaWatch::updateLag(const Progress &progress)
+void ReplicaLagMonitor::updateLag(const WalProgress &progress)
 {
     // Use the highest known position as the end of the master's WAL. Ignore the position from the
     // WAL receiver unless it is streaming, because a stalled receiver's value is out of date.
-    const qint64 end = std::max(
-        {progress.isReceiving ? progress.masterEnd : 0, m_topology.masterWritePosition, m_walEnd});
+    const qint64 end = std::max({progress.isStreaming ? progress.primaryWalEnd : 0,
+        m_topology.masterWritePosition, m_localWalEnd});
     const auto wholeMiB = [](qint64 bytes) { return bytes / kMiB * kMiB; };
-    const auto lag
-        = progress.isReplica ? std::optional(wholeMiB(end - progress.replayed)) : std::nullopt;
+    const auto lag = progress.isReplica ? std::optional(wholeMiB(end - progress.replayedPosition))
+                                        : std::nullopt;
     const auto written
-        = progress.isReplica ? std::nullopt : std::optional(wholeMiB(progress.received));
-    const bool isLate = progress.isReplica && end - m_walEnd > m_maxLag;
+        = progress.isReplica ? std::nullopt : std::optional(wholeMiB(progress.receivedPosition));
+    const bool isLate = progress.isReplica && end - m_localWalEnd > m_maxLagBytes;
     const bool hasDelayChanged
-        = std::exchange(m_isReplayDelayed, progress.isDelayed) != progress.isDelayed;
-    if (lag == m_lag && written == m_primaryWalPosition && isLate == m_isMaxLagExceeded
+        = std::exchange(m_hasApplyDelay, progress.hasApplyDelay) != progress.hasApplyDelay;
+    if (lag == m_replayLagBytes && written == m_primaryWalPosition && isLate == m_isMaxLagExceeded
         && !hasDelayChanged)
         return;
     // Store on disk whether the replica lags too far to be a candidate in elections (rule D6).
@@ -61,26 +61,26 @@ void ReplicaWatch::updateLag(const Progress &progress)
         m_maxLagExceededMarker.write();
     else if (!isLate && m_isMaxLagExceeded)
         m_maxLagExceededMarker.remove();
-    m_lag = lag;
+    m_replayLagBytes = lag;
     m_primaryWalPosition = written;
     m_isMaxLagExceeded = isLate;
     Q_EMIT lagChanged();
 }
 
-void ReplicaWatch::pause()
+void ReplicaLagMonitor::clearLagAndAlarms()
 {
     m_notStreamingReason.clear();
-    recordStreaming(true);
+    updateStreamingAlarm(true);
     updateReplayAlarm({});
-    const bool wasKnown = m_lag || m_primaryWalPosition;
-    m_lag.reset();
+    const bool wasKnown = m_replayLagBytes || m_primaryWalPosition;
+    m_replayLagBytes.reset();
     m_primaryWalPosition.reset();
     if (wasKnown)
         Q_EMIT lagChanged();
 }
 
 /// Raises an alarm for a replica that receives no WAL, because it would otherwise appear healthy.
-void ReplicaWatch::recordStreaming(bool isReceiving)
+void ReplicaLagMonitor::updateStreamingAlarm(bool isReceiving)
 {
     const Instant now = clusterNow();
     if (isReceiving || m_topology.master.isEmpty() || m_topology.master == m_localMachine)
@@ -88,7 +88,7 @@ void ReplicaWatch::recordStreaming(bool isReceiving)
     if (isReceiving)
         m_notStreamingReason.clear();
     const QString text = now - m_lastReceiveProgressAt < kNotStreamingAlarmDelay ? QString()
-        : m_isReplayDelayed
+        : m_hasApplyDelay
         ? u"the replica here first replays what it has, with the delay that its settings ask for; until then it receives nothing from "_s
             + m_topology.master
         : m_notStreamingReason.isEmpty()
@@ -102,15 +102,18 @@ void ReplicaWatch::recordStreaming(bool isReceiving)
 
 /// Raises an alarm for blocked replay. Received WAL is safe, but the replica cannot be promoted
 /// until it has replayed that WAL.
-void ReplicaWatch::updateReplayAlarm(const Progress &progress)
+void ReplicaLagMonitor::updateReplayAlarm(const WalProgress &progress)
 {
     const Instant now = clusterNow();
-    const bool isHeld = !progress.replayBlocker.isEmpty() && progress.replayed < progress.received;
-    if (!isHeld || std::exchange(m_replayedPosition, progress.replayed) != progress.replayed)
+    const bool isHeld = !progress.replayBlockedReason.isEmpty()
+        && progress.replayedPosition < progress.receivedPosition;
+    if (!isHeld
+        || std::exchange(m_replayedPosition, progress.replayedPosition)
+            != progress.replayedPosition)
         m_lastReplayProgressAt = now;
     const QString text = now - m_lastReplayProgressAt < kReplayBlockedAlarmDelay
         ? QString()
-        : progress.replayBlocker;
+        : progress.replayBlockedReason;
     if (std::exchange(m_replayBlockedAlarmText, text) != text)
         Q_EMIT alarmed(u"replay-held-up"_s, text);
 }

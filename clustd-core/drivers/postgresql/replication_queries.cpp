@@ -12,7 +12,7 @@ using namespace Qt::Literals::StringLiterals;
 // The parsers below read a row's columns inside braced initializer lists. This is safe because C++
 // evaluates the elements of such a list from left to right.
 
-Query<Progress> progress()
+Query<ReplicationProgress> replicationProgress()
 {
     const QString sql
         = u"SELECT r, coalesce(%2, false), coalesce(CASE WHEN r THEN "
@@ -21,22 +21,23 @@ Query<Progress> progress()
           u"coalesce(latest_end_lsn - '0/0', 0)::bigint, CASE WHEN r THEN "
           u"pg_is_wal_replay_paused() ELSE false END, r AND %1, r AND "
           u"current_setting('recovery_min_apply_delay') <> '0' FROM (SELECT pg_is_in_recovery() "
-          u"AS r) s LEFT JOIN pg_stat_wal_receiver ON true;"_s.arg(kIsReplayBlocked, kIsStreaming);
+          u"AS r) s LEFT JOIN pg_stat_wal_receiver ON true;"_s.arg(
+              kIsReplayBlockedSql, kIsStreamingSql);
     const auto parse = [](const QStringList &rows) {
         RowReader row = RowReader::fromSingleRow(rows);
-        return row.ifComplete(Progress{.isReplica = row.boolean(),
-            .isStreaming = row.boolean(),
-            .received = row.integer(),
-            .replayed = row.integer(),
-            .primaryEnd = row.integer(),
-            .isReplayPaused = row.boolean(),
-            .isReplayBlocked = row.boolean(),
-            .isReplayDelayed = row.boolean()});
+        return row.valueIfFullyParsed(ReplicationProgress{.isReplica = row.readBoolean(),
+            .isStreaming = row.readBoolean(),
+            .receivedPosition = row.readInteger(),
+            .replayedPosition = row.readInteger(),
+            .primaryWalEnd = row.readInteger(),
+            .isReplayPaused = row.readBoolean(),
+            .isReplayBlocked = row.readBoolean(),
+            .hasApplyDelay = row.readBoolean()});
     };
     return {sql, parse};
 }
 
-Query<LocalPosition> localPosition()
+Query<LocalWalState> localWalState()
 {
     const QString sql
         = u"SELECT r, coalesce(CASE WHEN r THEN pg_last_wal_receive_lsn() END - '0/0', 0), "
@@ -45,11 +46,11 @@ Query<LocalPosition> localPosition()
           u"(SELECT pg_is_in_recovery() AS r) s;"_s.arg(kStoredWriteHistorySql);
     const auto parse = [](const QStringList &rows) {
         RowReader row = RowReader::fromSingleRow(rows);
-        return row.ifComplete(LocalPosition{.isReplica = row.boolean(),
-            .received = row.position(),
-            .replayed = row.position(),
-            .history = WriteHistory::fromText(row.text()),
-            .isReplayPaused = row.boolean()});
+        return row.valueIfFullyParsed(LocalWalState{.isReplica = row.readBoolean(),
+            .receivedPosition = row.readWalPosition(),
+            .replayedPosition = row.readWalPosition(),
+            .writeHistory = WriteHistory::fromText(row.readText()),
+            .isReplayPaused = row.readBoolean()});
     };
     return {sql, parse};
 }
@@ -62,10 +63,11 @@ Query<MasterState> masterState()
           u"pg_control_system();"_s.arg(kStoredWriteHistorySql);
     const auto parse = [](const QStringList &rows) {
         RowReader row = RowReader::fromSingleRow(rows);
-        return row.ifComplete(MasterState{.history = WriteHistory::fromText(row.text()),
-            .isPromoted = row.boolean(),
-            .systemIdentifier = QString::number(row.integer()),
-            .flushed = row.position()});
+        return row.valueIfFullyParsed(
+            MasterState{.writeHistory = WriteHistory::fromText(row.readText()),
+                .isPromoted = row.readBoolean(),
+                .systemIdentifier = QString::number(row.readInteger()),
+                .flushedPosition = row.readWalPosition()});
     };
     return {sql, parse};
 }
@@ -77,38 +79,40 @@ Query<TenureStart> tenureStart()
             kStoredWriteHistorySql);
     const auto parse = [](const QStringList &rows) {
         RowReader row = RowReader::fromSingleRow(rows);
-        return row.ifComplete(TenureStart{
-            .position = row.position(), .history = WriteHistory::fromText(row.remainder())});
+        return row.valueIfFullyParsed(TenureStart{.walPosition = row.readWalPosition(),
+            .writeHistory = WriteHistory::fromText(row.readRestOfRow())});
     };
     return {sql, parse};
 }
 
 /// The query puts application_name in the last column, because a program other than clustd may
 /// choose a name that contains the column separator '|'.
-Query<Standbys> standbys()
+Query<StreamingStatus> streamingStatus()
 {
     const QString sql = u"SELECT pg_current_wal_flush_lsn() - '0/0', "
                         u"translate(current_setting('synchronous_standby_names'), chr(10), ' '); "
                         u"SELECT flush_lsn - '0/0', application_name FROM pg_stat_replication "
                         u"WHERE state = 'streaming' AND flush_lsn IS NOT NULL;"_s;
-    const auto parse = [](const QStringList &rows) -> std::optional<Standbys> {
+    const auto parse = [](const QStringList &rows) -> std::optional<StreamingStatus> {
         RowReader first(rows.value(0));
-        Standbys result{
-            .flushed = first.position(), .synchronousNames = first.remainder(), .streaming = {}};
+        StreamingStatus result{.primaryFlushedPosition = first.readWalPosition(),
+            .synchronousStandbyNames = first.readRestOfRow(),
+            .streamingReplicas = {}};
         for (qsizetype i = 1; i < rows.size(); ++i) {
             RowReader row(rows.at(i));
-            result.streaming += Standbys::Standby{row.position(), row.remainder()};
-            if (!row.isComplete())
+            result.streamingReplicas
+                += StreamingStatus::Replica{row.readWalPosition(), row.readRestOfRow()};
+            if (!row.isFullyParsed())
                 return std::nullopt;
         }
-        return first.ifComplete(result);
+        return first.valueIfFullyParsed(result);
     };
     return {sql, parse};
 }
 
 /// The query does not count database roles as user data, because provisioning creates the same
 /// roles on every machine.
-Query<Survey> survey()
+Query<DatabaseInspection> inspectStoppedDatabase()
 {
     const QString sql
         = u"SELECT 'clustd:' || (EXISTS (SELECT FROM pg_database WHERE datname NOT IN "
@@ -116,17 +120,18 @@ Query<Survey> survey()
           u"pg_namespace n ON n.oid = relnamespace WHERE nspname !~ '^pg_' AND nspname <> "
           u"'information_schema') OR EXISTS (SELECT FROM pg_largeobject_metadata)) || ':' || %1 "
           u"|| ':'\n"_s.arg(kStoredWriteHistorySql);
-    const auto parse = [](const QStringList &lines) -> std::optional<Survey> {
+    const auto parse = [](const QStringList &lines) -> std::optional<DatabaseInspection> {
         static const QRegularExpression form(u"\"clustd:(true|false):([^:\\n]*):"_s);
         const QRegularExpressionMatch match = form.match(lines.join(u'\n'));
         if (!match.hasMatch())
             return std::nullopt;
-        return Survey{match.captured(1) == u"true", WriteHistory::fromText(match.captured(2))};
+        return DatabaseInspection{
+            match.captured(1) == u"true", WriteHistory::fromText(match.captured(2))};
     };
     return {sql, parse};
 }
 
-Query<BaseBackupDirectories::PrimaryLayout> tablespaces()
+Query<BaseBackupDirectories::PrimaryLayout> tablespaceLayout()
 {
     const QString sql
         = u"SELECT 'PG_' || current_setting('server_version_num')::int / 10000 || '_' || "
@@ -142,9 +147,9 @@ Query<BaseBackupDirectories::PrimaryLayout> tablespaces()
         result.versionDirectoryName = rows.constFirst();
         for (qsizetype i = 1; i < rows.size(); ++i) {
             RowReader row(rows.at(i));
-            const qint64 size = row.skipNull() ? 0 : row.integer();
-            result.tablespaces += BaseBackupDirectories::Tablespace{row.remainder(), size};
-            if (!row.isComplete())
+            const qint64 size = row.skipIfNull() ? 0 : row.readInteger();
+            result.tablespaces += BaseBackupDirectories::Tablespace{row.readRestOfRow(), size};
+            if (!row.isFullyParsed())
                 return std::nullopt;
         }
         return result;
@@ -163,23 +168,23 @@ Query<BackupProgress> backupProgress(const QString &applicationName)
             return BackupProgress();
         // Read only the first row. An earlier backup attempt may still be listed in a further row.
         RowReader row(rows.constFirst());
-        return row.ifComplete(BackupProgress{.isRunning = true,
-            .streamedBytes = row.integer(),
-            .totalBytes = row.skipNull() ? 0 : row.integer()});
+        return row.valueIfFullyParsed(BackupProgress{.isRunning = true,
+            .streamedBytes = row.readInteger(),
+            .totalBytes = row.skipIfNull() ? 0 : row.readInteger()});
     };
     return {sql, parse};
 }
 
-Query<quint64> checkpoint()
+Query<quint64> checkpointAndReadPosition()
 {
     const auto parse = [](const QStringList &rows) {
         RowReader row = RowReader::fromSingleRow(rows);
-        return row.ifComplete(row.position());
+        return row.valueIfFullyParsed(row.readWalPosition());
     };
     return {u"CHECKPOINT; SELECT pg_current_wal_flush_lsn() - '0/0';"_s, parse};
 }
 
-Query<QString> roleDigest()
+Query<QString> replicationRoleDigest()
 {
     const QString sql
         = u"SELECT md5(concat((SELECT concat(a, has_database_privilege(a.oid, 'postgres', "
@@ -200,7 +205,7 @@ Query<bool> isInRecovery()
     return booleanQuery(u"SELECT pg_is_in_recovery();"_s);
 }
 
-Query<bool> isReadyForRewind()
+Query<bool> isReadyAsRewindSource()
 {
     return booleanQuery(
         u"SELECT CASE WHEN pg_is_in_recovery() THEN false ELSE (SELECT lpad(upper(to_hex("
@@ -215,7 +220,7 @@ Query<bool> hasWalFile(const QString &nameEnd)
         u"'^[0-9A-F]{24}$' AND right(f, length(%1)) = %1);"_s.arg(sqlLiteral(nameEnd)));
 }
 
-Query<bool> hasSettings(const QMap<QString, QString> &values)
+Query<bool> hasSettingValues(const QMap<QString, QString> &values)
 {
     QStringList conditions;
     for (auto it = values.begin(); it != values.end(); ++it)
@@ -224,7 +229,7 @@ Query<bool> hasSettings(const QMap<QString, QString> &values)
     return booleanQuery(u"SELECT %1;"_s.arg(conditions.join(u" AND "_s)));
 }
 
-Query<bool> hasSettingBelow(const QMap<QString, int> &minimums)
+Query<bool> isAnySettingBelowMinimum(const QMap<QString, int> &minimums)
 {
     QStringList conditions;
     for (auto it = minimums.begin(); it != minimums.end(); ++it)
@@ -232,11 +237,11 @@ Query<bool> hasSettingBelow(const QMap<QString, int> &minimums)
     return booleanQuery(u"SELECT %1;"_s.arg(conditions.join(u" OR "_s)));
 }
 
-Query<bool> areAllStreaming(const QStringList &machines)
+Query<bool> areAllReplicasStreaming(const QStringList &machines)
 {
     QStringList names;
     for (const QString &machine : machines)
-        names += sqlLiteral(truncatedServerName(machine));
+        names += sqlLiteral(truncateToIdentifierLength(machine));
     return booleanQuery(
         u"SELECT count(DISTINCT application_name) >= %1 FROM pg_stat_replication WHERE state "
         u"= 'streaming' AND application_name IN (%2);"_s.arg(names.size() - 1)
@@ -247,11 +252,11 @@ Query<bool> unblockReplay(const QString &host)
 {
     const QString isCutOff
         = u"NOT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE %1 AND sender_host = %2)"_s.arg(
-            kIsStreaming, sqlLiteral(host));
-    return afterStatements(
+            kIsStreamingSql, sqlLiteral(host));
+    return prependStatements(
         u"%1 AND %2; SELECT CASE WHEN pg_is_wal_replay_paused() THEN pg_wal_replay_resume() END "
         u"WHERE pg_is_in_recovery() AND %2; "_s.arg(terminateBlockingQueriesSql(), isCutOff),
-        booleanQuery(u"SELECT %1;"_s.arg(kIsReplayBlocked)));
+        booleanQuery(u"SELECT %1;"_s.arg(kIsReplayBlockedSql)));
 }
 
 } // namespace clustd::drivers::queries

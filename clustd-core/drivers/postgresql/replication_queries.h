@@ -11,43 +11,43 @@
 /// are numbers of bytes since 0/0.
 namespace clustd::drivers::queries {
 
-struct Progress
+struct ReplicationProgress
 {
     bool isReplica = false;
     bool isStreaming = false;
     /// The end of the WAL that a replica has received, or that a primary has flushed.
-    qint64 received = 0;
-    qint64 replayed = 0;
+    qint64 receivedPosition = 0;
+    qint64 replayedPosition = 0;
     /// The end of the primary's WAL, as last reported over the replication connection; 0 if
     /// unknown.
-    qint64 primaryEnd = 0;
+    qint64 primaryWalEnd = 0;
     bool isReplayPaused = false;
     bool isReplayBlocked = false; ///< A query holds up the replay.
-    bool isReplayDelayed = false; ///< recovery_min_apply_delay is set.
+    bool hasApplyDelay = false; ///< recovery_min_apply_delay is set.
 };
-[[nodiscard]] Query<Progress> progress();
+[[nodiscard]] Query<ReplicationProgress> replicationProgress();
 
-struct LocalPosition
+struct LocalWalState
 {
     bool isReplica = false;
     /// The end of the WAL that a replica has received. It is 0 on a primary, and on a replica that
     /// has received nothing since it started.
-    quint64 received = 0;
+    quint64 receivedPosition = 0;
     /// The end of the WAL that a replica has replayed, or that a primary has flushed.
-    quint64 replayed = 0;
-    WriteHistory history;
+    quint64 replayedPosition = 0;
+    WriteHistory writeHistory;
     bool isReplayPaused = false;
 };
-[[nodiscard]] Query<LocalPosition> localPosition();
+[[nodiscard]] Query<LocalWalState> localWalState();
 
 /// The state of the master's server, as a replica reads it.
 struct MasterState
 {
-    WriteHistory history;
+    WriteHistory writeHistory;
     bool isPromoted = false;
     QString systemIdentifier;
     /// The WAL position that the master has flushed; 0 until its server is promoted.
-    quint64 flushed = 0;
+    quint64 flushedPosition = 0;
 };
 [[nodiscard]] Query<MasterState> masterState();
 
@@ -55,40 +55,40 @@ struct MasterState
 /// of which masters wrote the earlier WAL.
 struct TenureStart
 {
-    quint64 position = 0;
-    WriteHistory history;
+    quint64 walPosition = 0;
+    WriteHistory writeHistory;
 };
 [[nodiscard]] Query<TenureStart> tenureStart();
 
-struct Standbys
+struct StreamingStatus
 {
-    struct Standby
+    struct Replica
     {
-        quint64 flushed = 0;
+        quint64 flushedPosition = 0;
         /// The standby's application_name.
-        QString name;
+        QString applicationName;
     };
     /// The WAL position that the primary itself has flushed.
-    quint64 flushed = 0;
-    QString synchronousNames; ///< The value of synchronous_standby_names that is in force.
-    QList<Standby> streaming;
+    quint64 primaryFlushedPosition = 0;
+    QString synchronousStandbyNames; ///< The value of synchronous_standby_names that is in force.
+    QList<Replica> streamingReplicas;
 };
-[[nodiscard]] Query<Standbys> standbys();
+[[nodiscard]] Query<StreamingStatus> streamingStatus();
 
 /// The result of inspecting a data directory that clustd has never managed.
-struct Survey
+struct DatabaseInspection
 {
     bool hasUserData = false;
-    WriteHistory history;
+    WriteHistory writeHistory;
 };
 /// Checks whether a stopped database contains user data, and reads its stored write history. The
 /// SQL is run with `postgres --single` instead of psql, and the parser expects that program's
 /// output.
-[[nodiscard]] Query<Survey> survey();
+[[nodiscard]] Query<DatabaseInspection> inspectStoppedDatabase();
 
 /// Lists the primary's tablespaces with their sizes. The sizes are 0 if the role `clustd` may not
 /// read them, which is the case if the master runs an older clustd release.
-[[nodiscard]] Query<BaseBackupDirectories::PrimaryLayout> tablespaces();
+[[nodiscard]] Query<BaseBackupDirectories::PrimaryLayout> tablespaceLayout();
 
 struct BackupProgress
 {
@@ -100,23 +100,23 @@ struct BackupProgress
 [[nodiscard]] Query<BackupProgress> backupProgress(const QString &applicationName);
 
 /// Runs a checkpoint, and returns the flushed WAL position after that checkpoint.
-[[nodiscard]] Query<quint64> checkpoint();
+[[nodiscard]] Query<quint64> checkpointAndReadPosition();
 /// Returns a hash of the database role `clustd`, used to detect changes to that role. The hash
 /// covers the role's attributes, its privileges, and the write history stored in its settings.
-[[nodiscard]] Query<QString> roleDigest();
+[[nodiscard]] Query<QString> replicationRoleDigest();
 
 [[nodiscard]] Query<bool> isInRecovery();
 /// Whether the server is promoted and has had a checkpoint since. Before that checkpoint, pg_rewind
 /// would read the previous timeline.
-[[nodiscard]] Query<bool> isReadyForRewind();
+[[nodiscard]] Query<bool> isReadyAsRewindSource();
 /// Whether the server's pg_wal directory contains a given WAL file.
 /// @param nameEnd a whole WAL file name, or its last 16 digits to accept any timeline
 [[nodiscard]] Query<bool> hasWalFile(const QString &nameEnd);
-[[nodiscard]] Query<bool> hasSettings(const QMap<QString, QString> &values);
-[[nodiscard]] Query<bool> hasSettingBelow(const QMap<QString, int> &minimums);
+[[nodiscard]] Query<bool> hasSettingValues(const QMap<QString, QString> &values);
+[[nodiscard]] Query<bool> isAnySettingBelowMinimum(const QMap<QString, int> &minimums);
 /// Whether every replica is streaming from the primary.
 /// @param machines the names of the replicas' machines and of the primary's machine
-[[nodiscard]] Query<bool> areAllStreaming(const QStringList &machines);
+[[nodiscard]] Query<bool> areAllReplicasStreaming(const QStringList &machines);
 /// Terminates the queries that block WAL replay, and resumes a paused replay. Both steps are
 /// skipped if the replica is streaming from @p host. Returns whether replay is still blocked.
 [[nodiscard]] Query<bool> unblockReplay(const QString &host);

@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kRolePollInterval = 5s;
+constexpr std::chrono::milliseconds kReplicationRolePollInterval = 5s;
 
 /// The SQL functions that the database role `clustd` is allowed to execute. pg_rewind needs some of
 /// them (see its documentation), and replicas call the others on the primary.
@@ -48,7 +48,7 @@ void ReplicationRole::setPassword(const QByteArray &password)
 void ReplicationRole::begin(const WriteHistory &history)
 {
     m_history = history;
-    m_timer.start(kRolePollInterval);
+    m_timer.start(kReplicationRolePollInterval);
     createOrRestoreRole();
 }
 
@@ -67,7 +67,7 @@ void ReplicationRole::createOrRestoreRole()
           u"EXECUTE ON FUNCTION %3 TO clustd; GRANT SELECT ON pg_roles, pg_db_role_setting, "
           u"pg_settings TO clustd; "_s.arg(storeHistorySql(m_history),
               sqlLiteral(QString::fromLatin1(m_password)), kFunctionsGrantedToRole);
-    const Query<QString> query = afterStatements(sql, queries::roleDigest());
+    const Query<QString> query = prependStatements(sql, queries::replicationRoleDigest());
     m_localSession.ask(query, 1min, [this, password = m_password](const Result<QString> &digest) {
         if (digest && password == m_password)
             m_expectedRoleDigest = *digest;
@@ -81,7 +81,7 @@ void ReplicationRole::checkRole()
 {
     if (!m_localSession.isIdle())
         return;
-    m_localSession.ask(queries::roleDigest(), 5s, [this](const Result<QString> &digest) {
+    m_localSession.ask(queries::replicationRoleDigest(), 5s, [this](const Result<QString> &digest) {
         if (!digest || !m_timer.isActive() || *digest == m_expectedRoleDigest)
             return;
         if (!m_expectedRoleDigest.isEmpty())

@@ -13,25 +13,25 @@ namespace clustd::drivers {
 /// files in a separate directory.
 ///
 /// Thread: any. Errors: none; if the links cannot be created, a base backup may become necessary.
-class SavedWal
+class RewindWalBackup
 {
 public:
     /// @param dataFolder the data directory, whose server must be stopped
-    SavedWal(const QString &dataFolder, std::optional<Account> owner);
-    ~SavedWal();
-    Q_DISABLE_COPY_MOVE(SavedWal)
+    RewindWalBackup(const QString &dataFolder, std::optional<Account> owner);
+    ~RewindWalBackup();
+    Q_DISABLE_COPY_MOVE(RewindWalBackup)
 
     /// Restores the WAL files that pg_rewind deleted, if they end before @p divergencePoint. Such
     /// files are identical on all machines.
-    void restore(quint64 divergencePoint, quint64 fileSize) const;
+    void restoreDeletedSegments(quint64 divergencePoint, quint64 fileSize) const;
 
 private:
-    const std::optional<Account> m_owner;
+    const std::optional<Account> m_serverAccount;
     QString m_walDirectory;
-    QString m_linkDirectory; ///< The directory with the hard links; empty if there is none.
-    /// The account with whose privileges m_linkDirectory is created and removed; std::nullopt means
-    /// root.
-    std::optional<Account> m_parentDirectoryAccount;
+    QString m_hardLinkDirectory; ///< The directory with the hard links; empty if there is none.
+    /// The account with whose privileges m_hardLinkDirectory is created and removed; std::nullopt
+    /// means root.
+    std::optional<Account> m_hardLinkDirectoryCreator;
 };
 
 } // namespace clustd::drivers

@@ -13,32 +13,33 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr int kIncludeDepthMax = 10; ///< The same limit as PostgreSQL's.
-constexpr int kFilesMax = 100;
+constexpr int kIncludedFilesMax = 100;
 
 /// Decodes the escapes in a quoted value of postgresql.conf.
-QString unquoted(QString text)
+QString unescapeConfigValue(QString text)
 {
     return text.replace(u"''"_s, u"'"_s).replace(u"\\'"_s, u"'"_s).replace(u"\\\\"_s, u"\\"_s);
 }
 
 } // namespace
 
-int ServerConfig::number(const QString &name, int defaultValue) const
+int ServerConfig::intValue(const QString &name, int defaultValue) const
 {
     bool isNumber = false;
     const int found = value(name).toInt(&isNumber);
     return isNumber ? found : defaultValue;
 }
 
-void ServerConfig::read(const QString &file, int depth)
+void ServerConfig::readFile(const QString &file, int depth)
 {
     if (depth > kIncludeDepthMax || !m_readError.isEmpty())
         return;
     const std::optional<QByteArray> text = readUntrustedFile(file);
     if (!text)
         m_readError = file + u" is not a regular file of at most 1 MiB"_s;
-    else if (++m_fileCount > kFilesMax)
-        m_readError = u"%1 is one of more than %2 included files"_s.arg(file).arg(kFilesMax);
+    else if (++m_filesReadCount > kIncludedFilesMax)
+        m_readError
+            = u"%1 is one of more than %2 included files"_s.arg(file).arg(kIncludedFilesMax);
     else
         parse(*text, file, depth);
 }
@@ -60,27 +61,28 @@ void ServerConfig::parse(const QByteArray &text, const QString &file, int depth)
             continue;
         const QString name = match.captured(1).toLower();
         const QString value
-            = match.hasCaptured(3) ? match.captured(3) : unquoted(match.captured(2));
+            = match.hasCaptured(3) ? match.captured(3) : unescapeConfigValue(match.captured(2));
         if (name.startsWith("include"_L1))
-            include(name, QDir(QFileInfo(file).path()).absoluteFilePath(value), depth + 1);
+            handleIncludeDirective(
+                name, QDir(QFileInfo(file).path()).absoluteFilePath(value), depth + 1);
         else
             m_values[name] = value;
     }
 }
 
-void ServerConfig::include(const QString &directive, const QString &path, int depth)
+void ServerConfig::handleIncludeDirective(const QString &directive, const QString &path, int depth)
 {
     if (!m_readError.isEmpty())
         return;
     if (directive != u"include_dir") {
-        read(path, depth);
+        readFile(path, depth);
         return;
     }
     // PostgreSQL reads the files in C locale order. QDir already omits names that begin with a dot.
     QStringList names = QDir(path).entryList({u"*.conf"_s}, QDir::Files, QDir::NoSort);
     names.sort();
     for (const QString &name : names)
-        read(path + u'/' + name, depth);
+        readFile(path + u'/' + name, depth);
 }
 
 } // namespace clustd::drivers

@@ -9,41 +9,41 @@ namespace clustd::drivers {
 /// The settings in a PostgreSQL server's configuration files: postgresql.conf with its includes,
 /// then postgresql.auto.conf. As in the server, the last value of a setting wins.
 ///
-/// Thread: any. Errors: an unreadable file is skipped; see also refusal().
+/// Thread: any. Errors: an unreadable file is skipped; see also readError().
 class ServerConfig
 {
 public:
     /// @param file the absolute path of postgresql.conf
-    explicit ServerConfig(const QString &file) { read(file, 0); }
+    explicit ServerConfig(const QString &file) { readFile(file, 0); }
 
     /// Parses the content of a configuration file, and ignores its include directives.
     [[nodiscard]] static ServerConfig fromText(const QByteArray &text);
 
     /// Also reads postgresql.auto.conf, which ALTER SYSTEM writes in the data directory.
-    void readOwnOf(const QString &dataFolder)
+    void readAutoConf(const QString &dataFolder)
     {
-        read(dataFolder + QStringLiteral("/postgresql.auto.conf"), 0);
+        readFile(dataFolder + QStringLiteral("/postgresql.auto.conf"), 0);
     }
 
     /// An error message if reading stopped because a file was too large or not a regular file, or
     /// because too many files were included; empty otherwise.
-    [[nodiscard]] const QString &refusal() const { return m_readError; }
-    [[nodiscard]] QStringList names() const { return m_values.keys(); }
-    [[nodiscard]] bool has(const QString &name) const { return m_values.contains(name); }
+    [[nodiscard]] const QString &readError() const { return m_readError; }
+    [[nodiscard]] QStringList settingNames() const { return m_values.keys(); }
+    [[nodiscard]] bool contains(const QString &name) const { return m_values.contains(name); }
     /// The value of a setting; empty if it is not set.
     [[nodiscard]] QString value(const QString &name) const { return m_values.value(name); }
-    [[nodiscard]] int number(const QString &name, int defaultValue) const;
+    [[nodiscard]] int intValue(const QString &name, int defaultValue) const;
     /// Overrides the value that the configuration files give a setting.
     void set(const QString &name, const QString &value) { m_values[name.toLower()] = value; }
 
 private:
     ServerConfig() = default;
     void parse(const QByteArray &text, const QString &file, int depth);
-    void read(const QString &file, int depth);
-    void include(const QString &directive, const QString &path, int depth);
+    void readFile(const QString &file, int depth);
+    void handleIncludeDirective(const QString &directive, const QString &path, int depth);
 
     QMap<QString, QString> m_values; ///< The values by lower-case setting name.
-    int m_fileCount = 0;
+    int m_filesReadCount = 0;
     QString m_readError;
 };
 

@@ -10,7 +10,7 @@ namespace {
 
 constexpr int kWalSendersMin = 10; ///< PostgreSQL's default max_wal_senders.
 
-int serverDefaultOf(const QString &name)
+int builtInSettingDefault(const QString &name)
 {
     return name == u"max_connections"          ? 100
         : name == u"max_locks_per_transaction" ? 64
@@ -20,16 +20,16 @@ int serverDefaultOf(const QString &name)
 }
 
 /// Returns the value of the setting @p name with which the server will run. For max_wal_senders
-/// this is at least kWalSendersMin, because serverOptions() raises lower values.
-int effectiveValue(const ServerConfig &config, const QString &name)
+/// this is at least kWalSendersMin, because serverCommandLineOptions() raises lower values.
+int effectiveSettingValue(const ServerConfig &config, const QString &name)
 {
-    const int value = config.number(name, serverDefaultOf(name));
+    const int value = config.intValue(name, builtInSettingDefault(name));
     return name == u"max_wal_senders" ? std::max(value, kWalSendersMin) : value;
 }
 
 } // namespace
 
-QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
+QStringList serverCommandLineOptions(ServerStartMode as, const PostgresqlSettings &settings,
     const ServerConfig &config, const ControlData &control)
 {
     QStringList options;
@@ -39,10 +39,10 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
     set(u"hot_standby"_s, u"on"_s);
     if (config.value(u"wal_level"_s).toLower() == u"minimal")
         set(u"wal_level"_s, u"replica"_s);
-    if (config.number(u"max_wal_senders"_s, kWalSendersMin) < kWalSendersMin)
+    if (config.intValue(u"max_wal_senders"_s, kWalSendersMin) < kWalSendersMin)
         set(u"max_wal_senders"_s, QString::number(kWalSendersMin));
     if (config.value(u"unix_socket_directories"_s).isEmpty()
-        && config.has(u"unix_socket_directories"_s))
+        && config.contains(u"unix_socket_directories"_s))
         set(u"unix_socket_directories"_s, settings.dataDirectory);
     // Pass the following settings on the command line, so that they cannot be changed at run time.
     // A nonzero recovery_min_apply_delay would make a replica slow to follow a new master, because
@@ -57,7 +57,7 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
     if (const QString interval = config.value(u"wal_receiver_status_interval"_s);
         interval.isEmpty() || interval.startsWith(u'0'))
         set(u"wal_receiver_status_interval"_s, u"10s"_s);
-    if (as == StartAs::Restored) {
+    if (as == ServerStartMode::PointInTimeRecovery) {
         set(u"recovery_target_action"_s, u"promote"_s);
         return options;
     }
@@ -66,22 +66,22 @@ QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
     for (const char *name : {"recovery_target", "recovery_target_lsn", "recovery_target_name",
              "recovery_target_time", "recovery_target_xid"})
         set(QString::fromLatin1(name), {});
-    if (as == StartAs::Replica) {
+    if (as == ServerStartMode::Replica) {
         for (auto it = control.replicaSettingMinimums.begin();
              it != control.replicaSettingMinimums.end(); ++it) {
-            if (effectiveValue(config, it.key()) < it.value())
+            if (effectiveSettingValue(config, it.key()) < it.value())
                 set(it.key(), QString::number(it.value()));
         }
     }
     return options;
 }
 
-QStringList settingsBelowPrimary(const ServerConfig &config, const ControlData &control)
+QStringList describeSettingsBelowPrimary(const ServerConfig &config, const ControlData &control)
 {
     QStringList names;
     for (auto it = control.replicaSettingMinimums.begin();
          it != control.replicaSettingMinimums.end(); ++it) {
-        if (const int own = effectiveValue(config, it.key()); own < it.value())
+        if (const int own = effectiveSettingValue(config, it.key()); own < it.value())
             names
                 += u"%1 is %2 here and %3 on the primary"_s.arg(it.key()).arg(own).arg(it.value());
     }

@@ -9,23 +9,24 @@
 namespace clustd::drivers {
 
 /// The mode in which a server is started.
-enum class StartAs {
+enum class ServerStartMode {
     /// The server starts as a replica. A server that is about to be promoted also starts this way.
     Replica,
     /// The server was the primary when it stopped, and starts as the primary again.
     Primary,
-    Restored ///< A restored backup, which runs a point-in-time recovery and is then promoted.
+    PointInTimeRecovery ///< A restored backup, which runs a point-in-time recovery and is then
+                        ///< promoted.
 };
 
 /// The "-c name=value" options for starting the server. They override settings that would prevent
 /// replication, break clustd's guarantees, or keep clustd from connecting.
 /// @param config the settings from all other sources
-[[nodiscard]] QStringList serverOptions(StartAs as, const PostgresqlSettings &settings,
-    const ServerConfig &config, const ControlData &control);
+[[nodiscard]] QStringList serverCommandLineOptions(ServerStartMode as,
+    const PostgresqlSettings &settings, const ServerConfig &config, const ControlData &control);
 
 /// Returns a message for each setting, such as max_connections, that is lower here than on the
 /// primary. PostgreSQL does not run a replica with such a value.
-[[nodiscard]] QStringList settingsBelowPrimary(
+[[nodiscard]] QStringList describeSettingsBelowPrimary(
     const ServerConfig &config, const ControlData &control);
 
 } // namespace clustd::drivers

@@ -45,7 +45,7 @@ QString defaultSlotWalKeepSize(const QString &dataFolder)
 
 } // namespace
 
-DataDirectory::AutoConfSettings parameterLines(const PostgresqlSettings &settings)
+DataDirectory::AutoConfSettings autoConfChangesForParameters(const PostgresqlSettings &settings)
 {
     DataDirectory::AutoConfSettings lines;
     QMap<QString, QString> present;
@@ -55,8 +55,8 @@ DataDirectory::AutoConfSettings parameterLines(const PostgresqlSettings &setting
     const ServerConfig own(settings.dataDirectory + u"/postgresql.auto.conf"_s);
     const QStringList before = own.value(kManagedNamesSetting).split(u',', Qt::SkipEmptyParts);
     const auto needsDefault = [&](const QString &name) {
-        return !present.contains(name) && !userConfig.has(name)
-            && (!own.has(name) || before.contains(name));
+        return !present.contains(name) && !userConfig.contains(name)
+            && (!own.contains(name) || before.contains(name));
     };
     if (needsDefault(kWalKeepSizeSetting))
         present[kWalKeepSizeSetting] = defaultWalKeepSize(settings.dataDirectory);
@@ -74,7 +74,8 @@ DataDirectory::AutoConfSettings parameterLines(const PostgresqlSettings &setting
     return lines;
 }
 
-DataDirectory::AutoConfSettings slotLinesAtStart(bool isReplica, const ServerConfig &config)
+DataDirectory::AutoConfSettings autoConfChangesToResetSlots(
+    bool isReplica, const ServerConfig &config)
 {
     DataDirectory::AutoConfSettings lines;
     lines[u"primary_slot_name"_s] = u""_s; // A previous replication manager may have set it.

@@ -11,11 +11,12 @@ namespace clustd::drivers {
 /// `wal_keep_size` and `max_slot_wal_keep_size` in proportion to the disk, unless the user has set
 /// them.
 /// Thread: any.
-[[nodiscard]] DataDirectory::AutoConfSettings parameterLines(const PostgresqlSettings &settings);
+[[nodiscard]] DataDirectory::AutoConfSettings autoConfChangesForParameters(
+    const PostgresqlSettings &settings);
 
 /// Returns the changes to postgresql.auto.conf that reset replication slot settings before the
 /// server starts.
-[[nodiscard]] DataDirectory::AutoConfSettings slotLinesAtStart(
+[[nodiscard]] DataDirectory::AutoConfSettings autoConfChangesToResetSlots(
     bool isReplica, const ServerConfig &config);
 
 } // namespace clustd::drivers

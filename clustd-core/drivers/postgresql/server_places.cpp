@@ -10,19 +10,19 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-int ServerPlaces::versionOf(const QString &dataFolder) const
+int InstallationLocator::detectMajorVersion(const QString &dataFolder) const
 {
     const QByteArray version
-        = readUntrustedFile(m_root + dataFolder + u"/PG_VERSION"_s).value_or(QByteArray());
+        = readUntrustedFile(m_pathPrefix + dataFolder + u"/PG_VERSION"_s).value_or(QByteArray());
     return version.isEmpty() ? dataFolder.section(u'/', -2, -2).toInt() : version.trimmed().toInt();
 }
 
-QMap<int, QString> ServerPlaces::installedVersions() const
+QMap<int, QString> InstallationLocator::binDirectoriesByVersion() const
 {
     QMap<int, QString> found;
     const auto add = [this, &found](const QString &folder, const QString &before) {
         const QStringList names
-            = QDir(m_root + folder).entryList({before + u"[0-9]*"_s}, QDir::Dirs);
+            = QDir(m_pathPrefix + folder).entryList({before + u"[0-9]*"_s}, QDir::Dirs);
         for (const QString &name : names)
             found.insert(name.sliced(before.size()).toInt(), folder + u'/' + name + u"/bin"_s);
     };
@@ -31,21 +31,21 @@ QMap<int, QString> ServerPlaces::installedVersions() const
     return found;
 }
 
-QString ServerPlaces::binDirectoryFor(const QString &dataFolder) const
+QString InstallationLocator::findBinDirectory(const QString &dataFolder) const
 {
-    const int version = versionOf(dataFolder);
-    const QMap<int, QString> all = installedVersions();
+    const int version = detectMajorVersion(dataFolder);
+    const QMap<int, QString> all = binDirectoriesByVersion();
     if (all.contains(version))
         return all.value(version);
     if (version == 0 && !all.isEmpty())
         return all.last();
     // Red Hat's own packages install only one version, in /usr/bin.
-    if (QFileInfo(m_root + u"/usr/bin/postgres"_s).isExecutable())
+    if (QFileInfo(m_pathPrefix + u"/usr/bin/postgres"_s).isExecutable())
         return u"/usr/bin"_s;
     return u"/usr/lib/postgresql/%1/bin"_s.arg(version);
 }
 
-QString ServerPlaces::unitFor(const QString &dataFolder)
+QString InstallationLocator::redHatSystemdUnit(const QString &dataFolder)
 {
     static const QRegularExpression form(u"^/var/lib/pgsql/(?:(\\d+)/)?data$"_s);
     const QRegularExpressionMatch match = form.match(dataFolder);
@@ -55,9 +55,10 @@ QString ServerPlaces::unitFor(const QString &dataFolder)
     return version.isEmpty() ? u"postgresql.service"_s : u"postgresql-%1.service"_s.arg(version);
 }
 
-bool ServerPlaces::isStartedAtBoot(const QString &unit) const
+bool InstallationLocator::isUnitEnabled(const QString &unit) const
 {
-    return QFileInfo(m_root + u"/etc/systemd/system/multi-user.target.wants/"_s + unit).isSymLink();
+    return QFileInfo(m_pathPrefix + u"/etc/systemd/system/multi-user.target.wants/"_s + unit)
+        .isSymLink();
 }
 
 } // namespace clustd::drivers

@@ -9,12 +9,12 @@ namespace clustd::drivers {
 /// packages, and the postgresql.org packages for Red Hat.
 ///
 /// Thread: any. Errors: none.
-class ServerPlaces
+class InstallationLocator
 {
 public:
     /// @param root a prefix for all paths, for tests
-    explicit ServerPlaces(QString root = {})
-        : m_root(std::move(root))
+    explicit InstallationLocator(QString root = {})
+        : m_pathPrefix(std::move(root))
     {
     }
 
@@ -22,20 +22,20 @@ public:
     /// there is no data yet, the version is taken from the path, as in /var/lib/pgsql/15/data. If
     /// the path has none, the newest installed version is used. If PostgreSQL is not installed, the
     /// result is the directory that Debian would use.
-    [[nodiscard]] QString binDirectoryFor(const QString &dataFolder) const;
+    [[nodiscard]] QString findBinDirectory(const QString &dataFolder) const;
 
     /// The systemd unit with which Red Hat's packages start the server of @p dataFolder, such as
     /// "postgresql-15.service"; empty if there is none.
-    [[nodiscard]] static QString unitFor(const QString &dataFolder);
-    [[nodiscard]] bool isStartedAtBoot(const QString &unit) const;
+    [[nodiscard]] static QString redHatSystemdUnit(const QString &dataFolder);
+    [[nodiscard]] bool isUnitEnabled(const QString &unit) const;
 
 private:
     /// The major version of the data directory; 0 if it is unknown.
-    [[nodiscard]] int versionOf(const QString &dataFolder) const;
+    [[nodiscard]] int detectMajorVersion(const QString &dataFolder) const;
     /// The program directories by major version.
-    [[nodiscard]] QMap<int, QString> installedVersions() const;
+    [[nodiscard]] QMap<int, QString> binDirectoriesByVersion() const;
 
-    QString m_root;
+    QString m_pathPrefix;
 };
 
 } // namespace clustd::drivers

@@ -20,10 +20,10 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::chrono::milliseconds kServerPollInterval = 10s;
-constexpr int kFreePercentMin = 10; ///< Less free disk space than this raises an alarm.
+constexpr int kFreeDiskPercentMin = 10; ///< Less free disk space than this raises an alarm.
 constexpr Duration kArchiveAlarmDelay = 10min;
 constexpr Duration kStandbyNamesRestoredAlarmDuration = 1min;
-constexpr Duration kReplicaRestartTimeout = 1min;
+constexpr Duration kReplicaRestartWaitMax = 1min;
 
 /// Drops the slots of replicas that have been away so long that they need a base backup anyway.
 constexpr auto kDropStaleSlotsSql
@@ -36,7 +36,7 @@ constexpr int kFirstVersionWithCollationTracking = 15;
 /// Returns a message that names the running and the installed PostgreSQL version. Versions have the
 /// form "15.18 (Debian 15.18-0+deb12u1)". The part in parentheses is shown only if the version
 /// numbers are equal.
-QString versionChange(const QString &running, const QString &installed)
+QString describeVersionChange(const QString &running, const QString &installed)
 {
     const QString from = running.section(u' ', 0, 0);
     const QString to = installed.section(u' ', 0, 0);
@@ -57,42 +57,42 @@ bool usesReplacedLibrary(pid_t server)
 
 } // namespace
 
-DiskSpace diskSpaceOf(const QString &directory)
+DiskSpace readDiskSpace(const QString &directory)
 {
     const QStorageInfo disk(directory);
     return {disk.rootPath(), disk.bytesAvailable(), disk.bytesTotal()};
 }
 
-ServerWatch::ServerWatch(PsqlSession &server, std::function<ChildSpec()> versionCommand,
-    const PostgresqlSettings &settings, QObject *parent,
+ServerHealthMonitor::ServerHealthMonitor(PsqlSession &server,
+    std::function<ChildSpec()> versionCommand, const PostgresqlSettings &settings, QObject *parent,
     std::function<DiskSpace(const QString &)> spaceOf)
     : QObject(parent)
     , m_localSession(server)
     , m_versionCommand(std::move(versionCommand))
     , m_readDiskSpace(std::move(spaceOf))
-    , m_dataFolder(settings.dataDirectory)
-    , m_owner(settings.ownerAccount)
+    , m_dataDirectoryPath(settings.dataDirectory)
+    , m_serverAccount(settings.ownerAccount)
     , m_versionProcess(this)
-    , m_timer(this)
-    , m_diskTimer(this)
+    , m_pollTimer(this)
+    , m_diskSpaceTimer(this)
 {
-    connect(&m_diskTimer, &QTimer::timeout, this, &ServerWatch::checkDiskSpace);
-    m_diskTimer.start(kServerPollInterval);
-    connect(&m_timer, &QTimer::timeout, this, &ServerWatch::poll);
+    connect(&m_diskSpaceTimer, &QTimer::timeout, this, &ServerHealthMonitor::checkDiskSpace);
+    m_diskSpaceTimer.start(kServerPollInterval);
+    connect(&m_pollTimer, &QTimer::timeout, this, &ServerHealthMonitor::poll);
 }
 
-void ServerWatch::begin(bool isPrimary)
+void ServerHealthMonitor::startPolling(bool isPrimary)
 {
     m_isPrimary = isPrimary;
     m_archivingLastWorkedAt = clusterNow();
-    m_restartReasons.clear();
-    m_timer.start(kServerPollInterval);
-    QTimer::singleShot(0, this, &ServerWatch::poll);
+    m_pendingRestartReasons.clear();
+    m_pollTimer.start(kServerPollInterval);
+    QTimer::singleShot(0, this, &ServerHealthMonitor::poll);
 }
 
-void ServerWatch::end()
+void ServerHealthMonitor::stopPolling()
 {
-    m_timer.stop();
+    m_pollTimer.stop();
     m_standbyNamesRestoredAt.reset();
     QStringList codes = m_reportedAlarms.keys();
     codes.removeAll(u"disk-nearly-full"_s);
@@ -100,13 +100,13 @@ void ServerWatch::end()
         reportAlarm(code, {});
 }
 
-void ServerWatch::recordStandbyNamesRestored()
+void ServerHealthMonitor::recordStandbyNamesRestored()
 {
     m_standbyNamesRestoredAt = clusterNow();
     checkCommitSafety({});
 }
 
-void ServerWatch::reportAlarm(const QString &code, const QString &what)
+void ServerHealthMonitor::reportAlarm(const QString &code, const QString &what)
 {
     if (m_reportedAlarms.value(code) == what)
         return;
@@ -117,24 +117,24 @@ void ServerWatch::reportAlarm(const QString &code, const QString &what)
     Q_EMIT alarmed(code, what);
 }
 
-void ServerWatch::poll()
+void ServerHealthMonitor::poll()
 {
-    if (!m_timer.isActive())
+    if (!m_pollTimer.isActive())
         return;
     checkDiskSpace();
     checkCollations();
     Q_EMIT pollStarted();
     m_localSession.ask(queries::pendingRestartInfo(), 5s,
         [this](const Result<queries::PendingRestartInfo> &pending) {
-            if (pending && m_timer.isActive())
-                checkVersion(*pending);
+            if (pending && m_pollTimer.isActive())
+                collectRestartReasons(*pending);
         });
     if (!m_isPrimary)
         return;
     m_localSession.ask(QString::fromLatin1(kDropStaleSlotsSql), 5s, [](const auto &) {});
     m_localSession.ask(
         queries::primaryHealth(), 5s, [this](const Result<queries::PrimaryHealth> &health) {
-            if (!health || !m_timer.isActive())
+            if (!health || !m_pollTimer.isActive())
                 return;
             checkArchiving(health->failingArchiveCommand);
             reportAlarm(u"data-damaged"_s,
@@ -147,16 +147,17 @@ void ServerWatch::poll()
         });
 }
 
-void ServerWatch::checkCollations()
+void ServerHealthMonitor::checkCollations()
 {
-    if (DataDirectory(m_dataFolder, m_owner).majorVersion() < kFirstVersionWithCollationTracking)
+    if (DataDirectory(m_dataDirectoryPath, m_serverAccount).majorVersion()
+        < kFirstVersionWithCollationTracking)
         return;
     m_localSession.ask(
         queries::databasesWithCollationMismatch(), 5s, [this](const Result<QStringList> &lines) {
             // If the server itself rejects the query, a locale is missing on this machine. Other
             // failures, such as a lost connection, are ignored.
             const bool isRefused = !lines && lines.error().what.startsWith("ERROR:"_L1);
-            if (!m_timer.isActive() || (!lines && !isRefused))
+            if (!m_pollTimer.isActive() || (!lines && !isRefused))
                 return;
             const QString remedy = m_isPrimary
                 ? u"To fix: REINDEX each of them, then ALTER DATABASE ... REFRESH COLLATION VERSION"_s
@@ -174,19 +175,20 @@ void ServerWatch::checkCollations()
         });
 }
 
-void ServerWatch::checkVersion(const queries::PendingRestartInfo &pending)
+void ServerHealthMonitor::collectRestartReasons(const queries::PendingRestartInfo &pending)
 {
     const QString running = pending.runningVersion;
     m_mustPrimaryRestartFirst = pending.lowersHotStandbyParameter;
-    m_oldestReplicaAge = pending.oldestReplicaConnectionAge;
+    m_oldestReplicaConnectionAge = pending.oldestReplicaConnectionAge;
     QStringList waiting;
     if (!pending.changedSettingNames.isEmpty())
         waiting += pending.changedSettingNames + u" would be changed by a restart"_s;
     bool isReplaced = false;
-    if (const auto server = DataDirectory(m_dataFolder, m_owner).readPostmasterInfo()) {
+    if (const auto server
+        = DataDirectory(m_dataDirectoryPath, m_serverAccount).readPostmasterInfo()) {
         // Switch to the database's user, because root cannot read another user's /proc/PID/exe
         // without CAP_SYS_PTRACE.
-        const FileRights rights(m_owner);
+        const FileRights rights(m_serverAccount);
         isReplaced = QFileInfo(u"/proc/%1/exe"_s.arg(server->pid))
                          .symLinkTarget()
                          .endsWith(" (deleted)"_L1);
@@ -205,27 +207,28 @@ void ServerWatch::checkVersion(const queries::PendingRestartInfo &pending)
             const QString installed = output ? output->value(0).section(u") "_s, 1) : QString();
             // If postgres printed no version, its package is only partly installed. Wait for the
             // next poll.
-            if (m_timer.isActive() && !installed.isEmpty())
-                checkPendingRestart(waiting + QStringList{versionChange(running, installed)});
+            if (m_pollTimer.isActive() && !installed.isEmpty())
+                checkPendingRestart(
+                    waiting + QStringList{describeVersionChange(running, installed)});
         });
 }
 
 /// Handles a pending restart: a replica asks to be restarted, and a primary raises an alarm. This
 /// happens only when two consecutive polls find the same reasons, because a package installation or
 /// a file edit may still be in progress.
-void ServerWatch::checkPendingRestart(const QStringList &waiting)
+void ServerHealthMonitor::checkPendingRestart(const QStringList &waiting)
 {
     const QString what = waiting.join(u", and "_s);
-    if (std::exchange(m_restartReasons, what) != what) {
+    if (std::exchange(m_pendingRestartReasons, what) != what) {
         m_restartPendingSince = clusterNow();
         return;
     }
     if (!m_isPrimary) {
         if (!what.isEmpty())
-            Q_EMIT restartWanted(what);
+            Q_EMIT replicaRestartRequested(what);
         return;
     }
-    const QString remedy = what.isEmpty() ? QString() : restartRemedy();
+    const QString remedy = what.isEmpty() ? QString() : pendingRestartRemedy();
     if (what.isEmpty() || !remedy.isEmpty())
         reportAlarm(
             u"pending-restart"_s, what.isEmpty() ? QString() : what + u". To fix: "_s + remedy);
@@ -234,32 +237,32 @@ void ServerWatch::checkPendingRestart(const QStringList &waiting)
 /// Returns the advice for the operator when the primary needs a restart. The result is empty while
 /// the replicas may still be restarting, because a switchover helps only after they run with the
 /// new settings or version.
-QString ServerWatch::restartRemedy() const
+QString ServerHealthMonitor::pendingRestartRemedy() const
 {
     const Duration waited = clusterNow() - m_restartPendingSince;
-    const auto server = DataDirectory(m_dataFolder, m_owner).readPostmasterInfo();
+    const auto server = DataDirectory(m_dataDirectoryPath, m_serverAccount).readPostmasterInfo();
     if (m_mustPrimaryRestartFirst && server)
         return u"no replica can lower that before its primary: at a good moment, run 'kill -INT "
                u"%1' "
                u"here, and clustd starts the server again"_s.arg(server->pid);
-    if (m_oldestReplicaAge && *m_oldestReplicaAge < waited)
+    if (m_oldestReplicaConnectionAge && *m_oldestReplicaConnectionAge < waited)
         return u"run 'clustd switchover' at a good moment"_s;
-    if (waited < kReplicaRestartTimeout)
+    if (waited < kReplicaRestartWaitMax)
         return {};
     return u"see that the other machines have the same (settings: by 'parameters' in clustd's "
            u"configuration), then run 'clustd switchover'"_s;
 }
 
-void ServerWatch::checkDiskSpace()
+void ServerHealthMonitor::checkDiskSpace()
 {
-    const QStringList folders = storageDirectoriesOf(m_dataFolder);
+    const QStringList folders = storageDirectoriesOf(m_dataDirectoryPath);
     QStringList full;
     for (const QString &folder : folders) {
         const DiskSpace disk = m_readDiskSpace(folder);
         const QString text
             = u"%1 has %2 % free"_s.arg(disk.mountPoint)
                   .arg(disk.availableBytes * 100 / std::max<qint64>(disk.totalBytes, 1));
-        if (disk.totalBytes > 0 && disk.availableBytes * 100 < disk.totalBytes * kFreePercentMin
+        if (disk.totalBytes > 0 && disk.availableBytes * 100 < disk.totalBytes * kFreeDiskPercentMin
             && !full.contains(text))
             full += text;
     }
@@ -271,7 +274,7 @@ void ServerWatch::checkDiskSpace()
 
 /// Raises an alarm if WAL archiving has been failing for kArchiveAlarmDelay.
 /// @param failing the archive command that fails; empty if archiving works
-void ServerWatch::checkArchiving(const QString &failing)
+void ServerHealthMonitor::checkArchiving(const QString &failing)
 {
     const Instant now = clusterNow();
     if (failing.isEmpty())
@@ -285,7 +288,7 @@ void ServerWatch::checkArchiving(const QString &failing)
             : QString());
 }
 
-void ServerWatch::checkCommitSafety(const queries::PrimaryHealth &health)
+void ServerHealthMonitor::checkCommitSafety(const queries::PrimaryHealth &health)
 {
     QStringList trouble;
     if (m_standbyNamesRestoredAt

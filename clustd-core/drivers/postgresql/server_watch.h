@@ -21,26 +21,26 @@ struct DiskSpace
     qint64 availableBytes = 0;
     qint64 totalBytes = 0; ///< Not positive if the disk cannot be read.
 };
-[[nodiscard]] DiskSpace diskSpaceOf(const QString &directory);
+[[nodiscard]] DiskSpace readDiskSpace(const QString &directory);
 
 /// Warns early of conditions that would stop a database or break its guarantees: a nearly full
 /// disk, failing WAL archiving, settings that bypass synchronous commit, checksum failures,
 /// collation mismatches, and pending restarts.
 ///
 /// Thread: the driver chain's thread. Owner: the driver.
-class ServerWatch : public QObject
+class ServerHealthMonitor : public QObject
 {
     Q_OBJECT
 public:
     /// @param server a session with the local server
     /// @param versionCommand returns the command that prints the installed server's version
-    ServerWatch(PsqlSession &server, std::function<ChildSpec()> versionCommand,
+    ServerHealthMonitor(PsqlSession &server, std::function<ChildSpec()> versionCommand,
         const PostgresqlSettings &settings, QObject *parent,
-        std::function<DiskSpace(const QString &directory)> spaceOf = diskSpaceOf);
+        std::function<DiskSpace(const QString &directory)> spaceOf = readDiskSpace);
 
     /// Starts polling once the server is up. It may be called repeatedly.
-    void begin(bool isPrimary);
-    void end();
+    void startPolling(bool isPrimary);
+    void stopPolling();
     void setSynchronous(bool isSynchronous) { m_isSynchronous = isSynchronous; }
     /// Records that clustd had to restore synchronous_standby_names after an outside change.
     void recordStandbyNamesRestored();
@@ -56,15 +56,15 @@ Q_SIGNALS:
     /// Emitted at each poll, so that the driver can run its other periodic checks.
     void pollStarted();
     /// Asks the driver to restart the local replica, which does not interrupt the primary.
-    void restartWanted(const QString &why);
+    void replicaRestartRequested(const QString &why);
 
 private:
     void poll();
     void checkDiskSpace();
-    void checkVersion(const queries::PendingRestartInfo &pending);
+    void collectRestartReasons(const queries::PendingRestartInfo &pending);
     void checkPendingRestart(const QStringList &waiting);
     void checkCollations();
-    [[nodiscard]] QString restartRemedy() const;
+    [[nodiscard]] QString pendingRestartRemedy() const;
     void checkArchiving(const QString &failing);
     void checkCommitSafety(const queries::PrimaryHealth &health);
     void reportAlarm(const QString &code, const QString &what);
@@ -72,24 +72,25 @@ private:
     PsqlSession &m_localSession;
     const std::function<ChildSpec()> m_versionCommand;
     const std::function<DiskSpace(const QString &)> m_readDiskSpace;
-    const QString m_dataFolder;
-    const std::optional<Account> m_owner;
+    const QString m_dataDirectoryPath;
+    const std::optional<Account> m_serverAccount;
     bool m_isSynchronous = false;
     bool m_isPrimary = false;
     Instant m_archivingLastWorkedAt{}; ///< When archiving was last seen to work.
     std::optional<Instant> m_standbyNamesRestoredAt;
-    QString m_restartReasons; ///< Why a restart was pending at the last poll.
+    QString m_pendingRestartReasons; ///< Why a restart was pending at the last poll.
     Instant m_restartPendingSince{};
     /// True if a pending restart would lower a setting such as max_connections. The primary must
     /// lower such a setting before its replicas can.
     bool m_mustPrimaryRestartFirst = false;
-    std::optional<Duration> m_oldestReplicaAge; ///< How long the oldest replica has been connected.
+    std::optional<Duration>
+        m_oldestReplicaConnectionAge; ///< How long the oldest replica has been connected.
     QMap<QString, QString> m_reportedAlarms; ///< The text of each raised alarm, by alarm code.
     ToolRun m_versionProcess;
-    QTimer m_timer;
+    QTimer m_pollTimer;
     /// Triggers the disk space check. This timer also runs while the server is down, because a full
     /// disk may be the reason why it is down.
-    QTimer m_diskTimer;
+    QTimer m_diskSpaceTimer;
 };
 
 } // namespace clustd::drivers

@@ -14,7 +14,7 @@ inline constexpr QStringView kStoredWriteHistorySql
       u"LIKE 'clustd.history=%'), '')";
 
 /// An SQL condition that is true if a query blocks WAL replay on a replica.
-inline constexpr QStringView kIsReplayBlocked
+inline constexpr QStringView kIsReplayBlockedSql
     = u"EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND (wait_event_type "
       u"IN ('Lock', 'BufferPin') OR wait_event LIKE 'RecoveryConflict%'))";
 
@@ -22,7 +22,7 @@ inline constexpr QStringView kIsReplayBlocked
 /// stays 'streaming' if the receiver stalls or the primary dies, so the last message must also be
 /// recent. An idle primary sends a keepalive every 2.5 s (half of wal_sender_timeout). It sends
 /// none if the replica reports its status more often than that, so the time is then not checked.
-inline constexpr QStringView kIsStreaming
+inline constexpr QStringView kIsStreamingSql
     = u"(status = 'streaming' AND (last_msg_receipt_time > clock_timestamp() - interval '4s' OR "
       u"current_setting('wal_receiver_status_interval') IN ('1s', '2s')))";
 
@@ -33,11 +33,11 @@ inline constexpr QStringView kIsStreaming
     return QStringLiteral(
         "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type "
         "= 'client backend' AND state <> 'idle' AND pid <> pg_backend_pid() AND %1")
-        .arg(kIsReplayBlocked);
+        .arg(kIsReplayBlockedSql);
 }
 
 /// Truncates @p name as PostgreSQL truncates application names and slot names.
-[[nodiscard]] inline QString truncatedServerName(const QString &name)
+[[nodiscard]] inline QString truncateToIdentifierLength(const QString &name)
 {
     constexpr qsizetype kNameLengthMax = 63;
     return name.left(kNameLengthMax);

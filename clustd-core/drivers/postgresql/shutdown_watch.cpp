@@ -17,10 +17,10 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::chrono::milliseconds kShutdownPollInterval = 200ms;
-constexpr Duration kForeignReceiverTimeout = 2s;
+constexpr Duration kThirdPartyWalReceiverTimeout = 2s;
 constexpr Duration kArchiveStallTimeout = 3s;
 
-QString procFile(pid_t pid, const char *name)
+QString readProcFile(pid_t pid, const char *name)
 {
     QFile file(u"/proc/%1/%2"_s.arg(pid).arg(QLatin1StringView(name)));
     return file.open(QIODevice::ReadOnly) ? QString::fromUtf8(file.readAll()) : QString();
@@ -29,10 +29,10 @@ QString procFile(pid_t pid, const char *name)
 /// Returns the database user that is connected to the walsender process @p pid; empty for any other
 /// process. The name is read from the process title, which is never translated, for example
 /// "postgres: 15/main: walsender barman 10.0.0.9(4711) streaming 0/3000148".
-QString walSenderUserOf(pid_t pid)
+QString readWalSenderUser(pid_t pid)
 {
     static const QRegularExpression form(u": walsender (\\S+) "_s);
-    return form.match(procFile(pid, "cmdline")).captured(1);
+    return form.match(readProcFile(pid, "cmdline")).captured(1);
 }
 
 } // namespace
@@ -68,10 +68,10 @@ void ShutdownWatch::pollShutdown()
     bool isSending = false;
     for (const Process &process : all) {
         const QString receiver
-            = process.parent == m_serverPid ? walSenderUserOf(process.pid) : QString();
+            = process.parent == m_serverPid ? readWalSenderUser(process.pid) : QString();
         isSending = isSending || receiver == u"clustd";
         if (receiver.isEmpty() || receiver == u"clustd"
-            || now - m_shutdownStartedAt < kForeignReceiverTimeout)
+            || now - m_shutdownStartedAt < kThirdPartyWalReceiverTimeout)
             continue;
         qCInfo(lcDrivers).noquote()
             << u"%1: the shutdown would wait for %2 to receive its WAL -> disconnect it"_s.arg(

@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration kLostSlotAlarmDuration = 1h;
 
-QString idleMirrorSlotFromClause(const QString &name)
+QString inactivePhysicalSlotFromClause(const QString &name)
 {
     return u"FROM pg_replication_slots WHERE slot_name = %1 AND slot_type = 'physical' AND NOT "
            u"active"_s.arg(sqlLiteral(name));
@@ -30,57 +30,58 @@ QString syncMirrorSlotSql(const QString &name, const QString &position)
           u"xmin IS NOT NULL OR catalog_xmin IS NOT NULL); SELECT "
           u"pg_create_physical_replication_slot(%2, %3) WHERE NOT EXISTS (SELECT FROM "
           u"pg_replication_slots WHERE slot_name = %2); "_s.arg(
-              idleMirrorSlotFromClause(name), sqlLiteral(name), keeps);
+              inactivePhysicalSlotFromClause(name), sqlLiteral(name), keeps);
     if (!position.isEmpty())
         sql += u"SELECT pg_replication_slot_advance(slot_name, %2) %1 AND restart_lsn < least(%2, "
                u"pg_last_wal_replay_lsn()); "_s.arg(
-                   idleMirrorSlotFromClause(name), sqlLiteral(position));
+                   inactivePhysicalSlotFromClause(name), sqlLiteral(position));
     return sql;
 }
 
 } // namespace
 
-SlotWatch::SlotWatch(
+ThirdPartySlotMonitor::ThirdPartySlotMonitor(
     PsqlSession &server, const ProcessScope &scope, const QString &driver, QObject *parent)
     : QObject(parent)
     , m_localSession(server)
-    , m_knownSlotsFile(scope, driver, u"slots"_s)
+    , m_primarySlotNamesFile(scope, driver, u"slots"_s)
     , m_localMachine(scope.node)
 {
     // The state file holds the master's name and then its slot names: "cm-1 barman debezium".
     const QStringList words
-        = QString::fromUtf8(m_knownSlotsFile.readAll()).split(u' ', Qt::SkipEmptyParts);
-    m_master = words.value(0);
+        = QString::fromUtf8(m_primarySlotNamesFile.readAll()).split(u' ', Qt::SkipEmptyParts);
+    m_masterAtLastPoll = words.value(0);
     for (const QString &name : words.mid(1))
-        m_knownSlots += name;
+        m_primarySlotNames += name;
 }
 
-void SlotWatch::storeKnownSlots(const QString &master, const QSet<QString> &names)
+void ThirdPartySlotMonitor::storePrimarySlotNames(const QString &master, const QSet<QString> &names)
 {
-    const bool hasChanged = names != m_knownSlots || (master != m_master && !names.isEmpty());
-    m_master = master;
-    m_knownSlots = names;
+    const bool hasChanged
+        = names != m_primarySlotNames || (master != m_masterAtLastPoll && !names.isEmpty());
+    m_masterAtLastPoll = master;
+    m_primarySlotNames = names;
     if (hasChanged)
-        m_knownSlotsFile.write((QStringList{master} + names.values()).join(u' ').toUtf8());
+        m_primarySlotNamesFile.write((QStringList{master} + names.values()).join(u' ').toUtf8());
 }
 
-void SlotWatch::recordLocalSlots(const QStringList &names)
+void ThirdPartySlotMonitor::recordLocalPrimarySlots(const QStringList &names)
 {
     QSet<QString> others;
     for (const QString &name : names) {
         if (!name.startsWith("clustd_"_L1) && !name.startsWith("pg_"_L1))
             others += name;
     }
-    storeKnownSlots(m_localMachine, others);
+    storePrimarySlotNames(m_localMachine, others);
 }
 
-void SlotWatch::end()
+void ThirdPartySlotMonitor::clearAlarms()
 {
     reportAlarm(u"slot-lost"_s, {});
     reportAlarm(u"slot-unused"_s, {});
 }
 
-void SlotWatch::syncFromPrimary(const QString &master, PsqlSession &primary)
+void ThirdPartySlotMonitor::syncFromPrimary(const QString &master, PsqlSession &primary)
 {
     primary.ask(queries::thirdPartySlots(), 5s,
         [this, master, isLocalPrimary = &primary == &m_localSession](
@@ -90,7 +91,7 @@ void SlotWatch::syncFromPrimary(const QString &master, PsqlSession &primary)
         });
 }
 
-void SlotWatch::handlePrimarySlots(
+void ThirdPartySlotMonitor::handlePrimarySlots(
     const QString &master, const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary)
 {
     const Instant now = clusterNow();
@@ -106,16 +107,16 @@ void SlotWatch::handlePrimarySlots(
         if (!isLocalPrimary && slot.isPhysical)
             sql += syncMirrorSlotSql(slot.name, slot.restartLsn);
     }
-    for (const QString &gone : m_knownSlots - names) {
+    for (const QString &gone : m_primarySlotNames - names) {
         // Report a missing slot as lost only if the master has changed. Otherwise, somebody has
         // dropped the slot on purpose.
-        if (master != m_master)
+        if (master != m_masterAtLastPoll)
             m_lostSinceBySlot.insert(gone, now);
         if (!isLocalPrimary)
             sql += u"SELECT pg_drop_replication_slot(slot_name) %1; "_s.arg(
-                idleMirrorSlotFromClause(gone));
+                inactivePhysicalSlotFromClause(gone));
     }
-    storeKnownSlots(master, names);
+    storePrimarySlotNames(master, names);
     m_lostSinceBySlot.removeIf([&](const std::pair<const QString &, Instant &> &lost) {
         return names.contains(lost.first) || now - lost.second >= kLostSlotAlarmDuration;
     });
@@ -133,14 +134,15 @@ void SlotWatch::handlePrimarySlots(
         });
 }
 
-void SlotWatch::reportUnusedSlots(const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary)
+void ThirdPartySlotMonitor::reportUnusedSlots(
+    const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary)
 {
     QStringList texts;
     for (const queries::ReplicationSlot &slot : rows) {
         const QString &name = slot.name;
         // Do not report a replica's copies of the primary's physical slots. They are expected to
         // have no reader until a failover.
-        if (isLocalPrimary || !m_knownSlots.contains(name) || !slot.isPhysical)
+        if (isLocalPrimary || !m_primarySlotNames.contains(name) || !slot.isPhysical)
             texts
                 += u"nobody reads the replication slot %1, for which WAL is kept here. To fix: "
                    u"start its program, or SELECT pg_drop_replication_slot('%1') on this machine"_s
@@ -149,7 +151,7 @@ void SlotWatch::reportUnusedSlots(const QList<queries::ReplicationSlot> &rows, b
     reportAlarm(u"slot-unused"_s, texts.join(u"; "_s));
 }
 
-void SlotWatch::reportAlarm(const QString &code, const QString &what)
+void ThirdPartySlotMonitor::reportAlarm(const QString &code, const QString &what)
 {
     if (std::exchange(m_reportedAlarms[code], what) != what)
         Q_EMIT alarmed(code, what);

@@ -18,12 +18,12 @@ namespace clustd::drivers {
 ///
 /// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
 /// next poll.
-class SlotWatch : public QObject
+class ThirdPartySlotMonitor : public QObject
 {
     Q_OBJECT
 public:
     /// @param server a session with the local server
-    SlotWatch(
+    ThirdPartySlotMonitor(
         PsqlSession &server, const ProcessScope &scope, const QString &driver, QObject *parent);
 
     /// Reads the primary's slots, and updates the local mirrors and the alarms.
@@ -32,8 +32,8 @@ public:
     void syncFromPrimary(const QString &master, PsqlSession &primary);
     /// Records the names of the local primary's replication slots when the server stops. This
     /// catches slots that were created after the last poll.
-    void recordLocalSlots(const QStringList &names);
-    void end();
+    void recordLocalPrimarySlots(const QStringList &names);
+    void clearAlarms();
 
 Q_SIGNALS:
     /// Raises or clears an alarm, like Driver::alarmed().
@@ -43,16 +43,16 @@ private:
     void handlePrimarySlots(
         const QString &master, const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary);
     void reportUnusedSlots(const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary);
-    void storeKnownSlots(const QString &master, const QSet<QString> &names);
+    void storePrimarySlotNames(const QString &master, const QSet<QString> &names);
     void reportAlarm(const QString &code, const QString &what);
 
     PsqlSession &m_localSession;
     /// The state file that keeps the master's name and its replication slot names across restarts.
-    const DriverStateFile m_knownSlotsFile;
+    const DriverStateFile m_primarySlotNamesFile;
     const QString m_localMachine;
-    QString m_master;
+    QString m_masterAtLastPoll;
     /// The names of other programs' replication slots on the master, as of the last poll.
-    QSet<QString> m_knownSlots;
+    QSet<QString> m_primarySlotNames;
     QMap<QString, Instant> m_lostSinceBySlot; ///< When each lost slot was found missing.
     /// The last reported text of each alarm, by alarm code.
     QMap<QString, QString> m_reportedAlarms;

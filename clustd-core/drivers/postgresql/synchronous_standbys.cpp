@@ -16,13 +16,13 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::chrono::milliseconds kReplicaPollInterval = 100ms;
-constexpr std::chrono::milliseconds kSettingPollInterval = 20ms;
+constexpr std::chrono::milliseconds kStandbyNamesPollInterval = 20ms;
 constexpr Duration kQueryTimeout = 5s;
-constexpr Duration kReloadTimeout = 1s;
+constexpr Duration kStandbyNamesReloadTimeout = 1s;
 constexpr Duration kCheckpointTimeout = 1h;
 /// How long commits may be blocked by missing replicas before an alarm is raised. Replicas normally
 /// connect to a new primary in less than this time.
-constexpr Duration kCommitDelayAlarmAfter = 5s;
+constexpr Duration kCommitsBlockedAlarmDelay = 5s;
 
 } // namespace
 
@@ -30,38 +30,38 @@ SynchronousStandbys::SynchronousStandbys(
     PsqlSession &localSession, PsqlSession &slowSession, QString driver, QObject *parent)
     : QObject(parent)
     , m_localSession(localSession)
-    , m_slowSession(slowSession)
+    , m_slowQuerySession(slowSession)
     , m_driverName(std::move(driver))
     , m_pollTimer(this)
 {
     connect(&m_pollTimer, &QTimer::timeout, this, &SynchronousStandbys::pollReplicas);
 }
 
-QString SynchronousStandbys::standbyNamesFor(const CommitRule &rule)
+QString SynchronousStandbys::formatStandbyNames(const CommitRule &rule)
 {
     QStringList names;
     for (const QString &machine : rule.members)
-        names += truncatedServerName(machine);
+        names += truncateToIdentifierLength(machine);
     return rule.isSynchronous()
         ? u"ANY %1 (\"%2\")"_s.arg(rule.requiredAckCount).arg(names.join(u"\", \""_s))
         : QString();
 }
 
-bool SynchronousStandbys::isSetByClustd(const QString &value)
+bool SynchronousStandbys::isClustdStandbyNamesFormat(const QString &value)
 {
     static const QRegularExpression form(u"^ANY \\d+ \\((\"[^\"]+\"(, )?)+\\)$"_s);
     return form.match(value).hasMatch();
 }
 
-QString SynchronousStandbys::applySql(const QString &names)
+QString SynchronousStandbys::setStandbyNamesSql(const QString &names)
 {
     return u"ALTER SYSTEM SET synchronous_standby_names = %1; SELECT pg_reload_conf(); "_s.arg(
         sqlLiteral(names));
 }
 
-void SynchronousStandbys::setRule(const CommitRule &rule)
+void SynchronousStandbys::setCommitRule(const CommitRule &rule)
 {
-    const CommitRule before = std::exchange(m_rule, rule);
+    const CommitRule before = std::exchange(m_commitRule, rule);
     if (before == rule)
         return;
     // When replication changes from asynchronous to synchronous, commits must wait for replicas. An
@@ -78,39 +78,39 @@ void SynchronousStandbys::setRule(const CommitRule &rule)
     applyStandbyNames(doCommitsWait);
 }
 
-void SynchronousStandbys::begin()
+void SynchronousStandbys::startForNewTenure()
 {
-    m_wasBeginCalled = true;
+    m_wasEverStarted = true;
     m_doCommitsWaitForReplicas = true;
-    m_lastReport = {m_lastReport.sequenceNumber + 1, {}};
-    Q_EMIT copiesSeen(m_lastReport);
-    resume();
+    m_lastCaughtUpReport = {m_lastCaughtUpReport.sequenceNumber + 1, {}};
+    Q_EMIT caughtUpReplicasReported(m_lastCaughtUpReport);
+    resumeAfterServerRestart();
 }
 
-void SynchronousStandbys::resume()
+void SynchronousStandbys::resumeAfterServerRestart()
 {
-    // If begin() was never called, this object was created by a configuration reload. Start from
-    // scratch, so that commits wait for replicas even if they did not before the reload.
-    if (!m_wasBeginCalled) {
-        begin();
+    // If startForNewTenure() was never called, this object was created by a configuration reload.
+    // Start from scratch, so that commits wait for replicas even if they did not before the reload.
+    if (!m_wasEverStarted) {
+        startForNewTenure();
         return;
     }
     m_isPrimary = true;
-    if (!m_rule.isSynchronous())
+    if (!m_commitRule.isSynchronous())
         return;
     m_commitsLastUnblockedAt = clusterNow();
     m_areStandbyNamesLoaded = m_wereStandbyNamesEverLoaded = false;
     m_pollTimer.start(kReplicaPollInterval);
-    awaitStandbyNamesLoaded(clusterNow() + kReloadTimeout);
+    awaitStandbyNamesLoaded(clusterNow() + kStandbyNamesReloadTimeout);
 }
 
-void SynchronousStandbys::end()
+void SynchronousStandbys::stop()
 {
     m_isPrimary = false;
     m_pollTimer.stop();
-    ++m_generation;
-    if (std::exchange(m_isDelayReported, false))
-        Q_EMIT delayed(false);
+    ++m_queryGeneration;
+    if (std::exchange(m_areCommitsReportedBlocked, false))
+        Q_EMIT commitsBlockedChanged(false);
 }
 
 void SynchronousStandbys::applyStandbyNames(bool doCommitsWait)
@@ -118,14 +118,14 @@ void SynchronousStandbys::applyStandbyNames(bool doCommitsWait)
     const bool before = std::exchange(m_doCommitsWaitForReplicas, doCommitsWait);
     m_areStandbyNamesLoaded = false;
     m_synchronousSinceWalPosition.reset();
-    ++m_generation;
-    m_localSession.ask(applySql(wantedStandbyNames()), kQueryTimeout,
-        [this, before, generation = m_generation](const Result<QStringList> &result) {
-            if (generation != m_generation)
+    ++m_queryGeneration;
+    m_localSession.ask(setStandbyNamesSql(wantedStandbyNames()), kQueryTimeout,
+        [this, before, generation = m_queryGeneration](const Result<QStringList> &result) {
+            if (generation != m_queryGeneration)
                 return;
             if (!result)
                 m_doCommitsWaitForReplicas = before; // The next poll tries again.
-            awaitStandbyNamesLoaded(clusterNow() + kReloadTimeout);
+            awaitStandbyNamesLoaded(clusterNow() + kStandbyNamesReloadTimeout);
         });
 }
 
@@ -135,17 +135,17 @@ void SynchronousStandbys::applyStandbyNames(bool doCommitsWait)
 /// @param until if the server does not have the value by this deadline, the value is written again
 void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
 {
-    const quint64 generation = ++m_generation;
+    const quint64 generation = ++m_queryGeneration;
     m_synchronousSinceWalPosition.reset();
     const Query<bool> query
-        = queries::hasSettings({{u"synchronous_standby_names"_s, wantedStandbyNames()}});
-    m_slowSession.ask(
+        = queries::hasSettingValues({{u"synchronous_standby_names"_s, wantedStandbyNames()}});
+    m_slowQuerySession.ask(
         query, kQueryTimeout, [this, generation, until](const Result<bool> &isApplied) {
-            if (generation != m_generation)
+            if (generation != m_queryGeneration)
                 return;
             if (!isApplied || !*isApplied) {
-                QTimer::singleShot(kSettingPollInterval, this, [this, generation, until] {
-                    if (generation != m_generation)
+                QTimer::singleShot(kStandbyNamesPollInterval, this, [this, generation, until] {
+                    if (generation != m_queryGeneration)
                         return;
                     if (clusterNow() < until)
                         awaitStandbyNamesLoaded(until);
@@ -155,21 +155,22 @@ void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
                 return;
             }
             m_areStandbyNamesLoaded = m_wereStandbyNamesEverLoaded = true;
-            if (!m_doCommitsWaitForReplicas || !m_rule.isSynchronous())
+            if (!m_doCommitsWaitForReplicas || !m_commitRule.isSynchronous())
                 return;
-            m_slowSession.ask(queries::checkpoint(), kCheckpointTimeout,
+            m_slowQuerySession.ask(queries::checkpointAndReadPosition(), kCheckpointTimeout,
                 [this, generation, until](const Result<quint64> &end) {
-                    if (generation != m_generation)
+                    if (generation != m_queryGeneration)
                         return;
                     if (end)
                         m_synchronousSinceWalPosition = *end;
                     else
                         // Retry the checkpoint. Until one succeeds, no replica is reported as
                         // having all commits.
-                        QTimer::singleShot(kSettingPollInterval, this, [this, generation, until] {
-                            if (generation == m_generation)
-                                awaitStandbyNamesLoaded(until);
-                        });
+                        QTimer::singleShot(
+                            kStandbyNamesPollInterval, this, [this, generation, until] {
+                                if (generation == m_queryGeneration)
+                                    awaitStandbyNamesLoaded(until);
+                            });
                 });
         });
 }
@@ -187,45 +188,47 @@ void SynchronousStandbys::restoreStandbyNames()
         << u"%1: synchronous_standby_names is not as clustd has set it -> set it again"_s.arg(
                m_driverName);
     applyStandbyNames(m_doCommitsWaitForReplicas);
-    Q_EMIT restored();
+    Q_EMIT standbyNamesRestored();
 }
 
 void SynchronousStandbys::pollReplicas()
 {
-    m_localSession.ask(
-        queries::standbys(), kQueryTimeout, [this](const Result<queries::Standbys> &standbys) {
+    m_localSession.ask(queries::streamingStatus(), kQueryTimeout,
+        [this](const Result<queries::StreamingStatus> &standbys) {
             if (standbys && m_pollTimer.isActive())
                 handleReplicaStates(*standbys);
         });
 }
 
-void SynchronousStandbys::handleReplicaStates(const queries::Standbys &standbys)
+void SynchronousStandbys::handleReplicaStates(const queries::StreamingStatus &standbys)
 {
-    if (m_areStandbyNamesLoaded && !m_rule.isSynchronous()) { // Synchronous replication has ended.
+    if (m_areStandbyNamesLoaded
+        && !m_commitRule.isSynchronous()) { // Synchronous replication has ended.
         m_pollTimer.stop();
-        updateDelayAlarm(true);
-        m_lastReport = {m_lastReport.sequenceNumber + 1, {}};
-        Q_EMIT copiesSeen(m_lastReport);
+        updateCommitsBlockedAlarm(true);
+        m_lastCaughtUpReport = {m_lastCaughtUpReport.sequenceNumber + 1, {}};
+        Q_EMIT caughtUpReplicasReported(m_lastCaughtUpReport);
         return;
     }
-    if (m_areStandbyNamesLoaded && standbys.synchronousNames != wantedStandbyNames()) {
+    if (m_areStandbyNamesLoaded && standbys.synchronousStandbyNames != wantedStandbyNames()) {
         restoreStandbyNames();
         return;
     }
     const ReplicaSummary replicas
-        = summarizeReplicas(standbys, m_rule.members, m_synchronousSinceWalPosition);
-    updateDelayAlarm(replicas.isAnyNearlyCaughtUp);
-    const CommitRule obeyed = m_synchronousSinceWalPosition ? m_rule : CommitRule();
-    if (replicas.caughtUpMachines != m_lastReport.caughtUpMachines
-        || obeyed != m_lastReport.enforcedCommitRule) {
-        m_lastReport = {m_lastReport.sequenceNumber + 1, replicas.caughtUpMachines, obeyed};
-        Q_EMIT copiesSeen(m_lastReport);
+        = summarizeReplicas(standbys, m_commitRule.members, m_synchronousSinceWalPosition);
+    updateCommitsBlockedAlarm(replicas.isAnyNearlyCaughtUp);
+    const CommitRule obeyed = m_synchronousSinceWalPosition ? m_commitRule : CommitRule();
+    if (replicas.caughtUpMachines != m_lastCaughtUpReport.caughtUpMachines
+        || obeyed != m_lastCaughtUpReport.enforcedCommitRule) {
+        m_lastCaughtUpReport
+            = {m_lastCaughtUpReport.sequenceNumber + 1, replicas.caughtUpMachines, obeyed};
+        Q_EMIT caughtUpReplicasReported(m_lastCaughtUpReport);
     }
     const CommitWaitStep step
         = nextCommitWaitStep({.areCommitsSynchronous = m_doCommitsWaitForReplicas,
             .isAnyReplicaNearlyCaughtUp = replicas.isAnyNearlyCaughtUp,
-            .latestReplicaReportSequence = m_lastReport.sequenceNumber,
-            .commitAloneReportSequence = m_reportNumberAllowingUnreplicatedCommits});
+            .latestReplicaReportSequence = m_lastCaughtUpReport.sequenceNumber,
+            .commitAloneReportSequence = m_commitAloneReportSequence});
     if (step == CommitWaitStep::NoChange)
         return;
     const bool isBack = step == CommitWaitStep::WaitForReplicas;
@@ -237,16 +240,16 @@ void SynchronousStandbys::handleReplicaStates(const queries::Standbys &standbys)
     applyStandbyNames(isBack);
 }
 
-/// Emits delayed() when commits become blocked by missing replicas, and when they are unblocked.
-/// The operator needs this alarm, because to clients the database just appears to hang.
-void SynchronousStandbys::updateDelayAlarm(bool isAnyNearlyCaughtUp)
+/// Emits commitsBlockedChanged() when commits become blocked by missing replicas, and when they are
+/// unblocked. The operator needs this alarm, because to clients the database just appears to hang.
+void SynchronousStandbys::updateCommitsBlockedAlarm(bool isAnyNearlyCaughtUp)
 {
     const Instant now = clusterNow();
     if (isAnyNearlyCaughtUp || !m_doCommitsWaitForReplicas)
         m_commitsLastUnblockedAt = now;
-    const bool isDelayed = now - m_commitsLastUnblockedAt >= kCommitDelayAlarmAfter;
-    if (std::exchange(m_isDelayReported, isDelayed) != isDelayed)
-        Q_EMIT delayed(isDelayed);
+    const bool isDelayed = now - m_commitsLastUnblockedAt >= kCommitsBlockedAlarmDelay;
+    if (std::exchange(m_areCommitsReportedBlocked, isDelayed) != isDelayed)
+        Q_EMIT commitsBlockedChanged(isDelayed);
 }
 
 } // namespace clustd::drivers

@@ -26,58 +26,59 @@ public:
         PsqlSession &localSession, PsqlSession &slowSession, QString driver, QObject *parent);
 
     /// Returns `synchronous_standby_names` for @p rule; empty if the rule is asynchronous.
-    [[nodiscard]] static QString standbyNamesFor(const CommitRule &rule);
+    [[nodiscard]] static QString formatStandbyNames(const CommitRule &rule);
     /// Whether a value of `synchronous_standby_names` has the format that clustd writes. A server
     /// may still have such a value after synchronous replication has been turned off.
-    [[nodiscard]] static bool isSetByClustd(const QString &value);
+    [[nodiscard]] static bool isClustdStandbyNamesFormat(const QString &value);
     /// Returns the SQL that sets `synchronous_standby_names` to @p names and reloads.
-    [[nodiscard]] static QString applySql(const QString &names);
+    [[nodiscard]] static QString setStandbyNamesSql(const QString &names);
 
     void setTopology(const Topology &topology)
     {
-        m_reportNumberAllowingUnreplicatedCommits = topology.commitAloneReportSequence;
+        m_commitAloneReportSequence = topology.commitAloneReportSequence;
     }
     /// Sets which replicas a commit waits for, and how many. A running primary applies the change
     /// without a restart.
-    void setRule(const CommitRule &rule);
+    void setCommitRule(const CommitRule &rule);
     /// Starts managing the primary after this machine has become master. At first, no replica is
     /// known to have all acknowledged commits.
-    void begin();
+    void startForNewTenure();
     /// Continues managing the primary after its server has restarted while this machine remained
     /// master.
-    void resume();
-    void end();
+    void resumeAfterServerRestart();
+    void stop();
 
 Q_SIGNALS:
-    void copiesSeen(const clustd::drivers::CaughtUpReplicasReport &seen);
+    void caughtUpReplicasReported(const clustd::drivers::CaughtUpReplicasReport &seen);
     /// Emitted with true when no replica has been nearly up to date for several seconds, so that
     /// commits are blocked. Emitted with false when commits can proceed again.
-    void delayed(bool isDelayed);
+    void commitsBlockedChanged(bool isDelayed);
     /// Emitted after clustd has restored `synchronous_standby_names`, which someone else had
     /// changed. Commits made in the meantime may not have waited for replicas.
-    void restored();
+    void standbyNamesRestored();
 
 private:
     void applyStandbyNames(bool doCommitsWait);
     void awaitStandbyNamesLoaded(Instant until);
     void restoreStandbyNames();
     void pollReplicas();
-    void handleReplicaStates(const queries::Standbys &standbys);
-    void updateDelayAlarm(bool isAnyNearlyCaughtUp);
+    void handleReplicaStates(const queries::StreamingStatus &standbys);
+    void updateCommitsBlockedAlarm(bool isAnyNearlyCaughtUp);
     [[nodiscard]] QString wantedStandbyNames() const
     {
-        return m_doCommitsWaitForReplicas ? standbyNamesFor(m_rule) : QString();
+        return m_doCommitsWaitForReplicas ? formatStandbyNames(m_commitRule) : QString();
     }
 
     PsqlSession &m_localSession;
-    PsqlSession &m_slowSession;
+    PsqlSession &m_slowQuerySession;
     const QString m_driverName;
-    CommitRule m_rule;
+    CommitRule m_commitRule;
     /// The election's approval to commit alone (D4), or 0 if there is none. The value is the number
-    /// of the copiesSeen() report on which the approval is based. Copied from
+    /// of the caughtUpReplicasReported() report on which the approval is based. Copied from
     /// Topology::commitAloneReportSequence.
-    quint64 m_reportNumberAllowingUnreplicatedCommits = 0;
-    bool m_isPrimary = false; ///< True from begin() or resume() until end().
+    quint64 m_commitAloneReportSequence = 0;
+    bool m_isPrimary
+        = false; ///< True from startForNewTenure() or resumeAfterServerRestart() until stop().
     /// True if commits wait for replicas; false while the primary commits alone (D4).
     bool m_doCommitsWaitForReplicas = true;
     /// True once the server has loaded the intended `synchronous_standby_names`.
@@ -85,19 +86,19 @@ private:
     /// True if the server has loaded the intended `synchronous_standby_names` at least once. If the
     /// value differs later, someone has changed it outside clustd.
     bool m_wereStandbyNamesEverLoaded = false;
-    quint64 m_generation = 0; ///< Incremented to discard the results of earlier queries.
+    quint64 m_queryGeneration = 0; ///< Incremented to discard the results of earlier queries.
     /// The WAL position after which every commit has waited for replicas. A replica that has
     /// reached this position has every acknowledged commit.
     std::optional<quint64> m_synchronousSinceWalPosition;
     /// The last report that told the election which replicas have all acknowledged commits. Report
     /// numbers start at the current time, so that a new object does not reuse earlier numbers.
-    CaughtUpReplicasReport m_lastReport{
+    CaughtUpReplicasReport m_lastCaughtUpReport{
         quint64(clusterNow().time_since_epoch() / std::chrono::milliseconds(1)), {}};
-    bool m_wasBeginCalled = false;
+    bool m_wasEverStarted = false;
     /// The last time at which commits were not blocked by missing replicas. The delay before the
     /// alarm about blocked commits is measured from this time.
     Instant m_commitsLastUnblockedAt{};
-    bool m_isDelayReported = false;
+    bool m_areCommitsReportedBlocked = false;
     QTimer m_pollTimer;
 };
 

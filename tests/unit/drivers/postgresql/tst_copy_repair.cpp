@@ -89,7 +89,7 @@ private Q_SLOTS:
         m_memory = std::make_unique<PersistentReplicationState>(scope, u"db"_s);
         m_data = std::make_unique<DataDirectory>(settings.dataDirectory, std::nullopt);
         m_master = new PsqlSession(m_owner.get());
-        m_master->setServer(spec({at(u"psql"_s)}));
+        m_master->setPsqlCommand(spec({at(u"psql"_s)}));
         m_repair = new ReplicaRepair(
             settings, *m_data, *m_memory, *m_master, spec, scope, u"db"_s, m_owner.get());
         m_ended = std::make_unique<QSignalSpy>(m_repair, &ReplicaRepair::ended);

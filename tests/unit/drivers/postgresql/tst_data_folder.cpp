@@ -155,10 +155,10 @@ private Q_SLOTS:
         QCOMPARE(folder.backupLabelStartWalFile(), u"000000010000000000000002"_s);
         QCOMPARE(folder.walSegmentSize(), quint64(16));
         {
-            const SavedWal shelter(folder.path(), {});
+            const RewindWalBackup shelter(folder.path(), {});
             for (int number : {1, 2, 3})
                 QVERIFY(QFile::remove(m_folder.filePath(file(number))));
-            shelter.restore(3 * 16 + 5, folder.walSegmentSize());
+            shelter.restoreDeletedSegments(3 * 16 + 5, folder.walSegmentSize());
         }
         QVERIFY(QFile::exists(m_folder.filePath(file(1))));
         QVERIFY(QFile::exists(m_folder.filePath(file(2))));

@@ -97,8 +97,8 @@ private Q_SLOTS:
         QVERIFY(QFile::link(at(u"roots"_s), at(u"home/data.clustd-wal"_s)));
         const QStringList before = whatIsRoots();
         {
-            const SavedWal shelter(at(u"home/data"_s), m_owner);
-            shelter.restore(1 << 30, 1 << 24);
+            const RewindWalBackup shelter(at(u"home/data"_s), m_owner);
+            shelter.restoreDeletedSegments(1 << 30, 1 << 24);
         }
         QCOMPARE(whatIsRoots(), before);
     }
@@ -145,7 +145,7 @@ private Q_SLOTS:
         makeFolder(u"roots/15/data/pg_wal"_s, m_owner.uid);
         const QString shelter = data + u".clustd-wal"_s;
         {
-            const SavedWal sheltered(data, m_owner);
+            const RewindWalBackup sheltered(data, m_owner);
             QCOMPARE(QFileInfo(shelter).ownerId(), m_owner.uid);
         }
         QVERIFY(!QFile::exists(shelter));

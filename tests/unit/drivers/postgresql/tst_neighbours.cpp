@@ -34,17 +34,19 @@ private Q_SLOTS:
     void whatTheMasterHasWrittenOutweighsAReceiverThatStandsStill()
     {
         constexpr qint64 kMegabyte = 1 << 20;
-        ReplicaWatch watch({u"c"_s, u"cm-2"_s, m_root.path()}, u"db"_s, 16 * kMegabyte, nullptr);
-        const ReplicaWatch::Progress frozen{true, true, kMegabyte, kMegabyte, kMegabyte, {}, false};
+        ReplicaLagMonitor watch(
+            {u"c"_s, u"cm-2"_s, m_root.path()}, u"db"_s, 16 * kMegabyte, nullptr);
+        const ReplicaLagMonitor::WalProgress frozen{
+            true, true, kMegabyte, kMegabyte, kMegabyte, {}, false};
         watch.recordProgress(frozen);
-        QVERIFY(!watch.isLate());
+        QVERIFY(!watch.isMaxLagExceeded());
         Topology topology;
         topology.master = u"cm-1"_s;
         topology.masterWritePosition = 60 * kMegabyte;
         watch.setTopology(topology);
         watch.recordProgress(frozen);
-        QVERIFY(watch.isLate());
-        QCOMPARE(watch.lag(), std::optional(59 * kMegabyte));
+        QVERIFY(watch.isMaxLagExceeded());
+        QCOMPARE(watch.replayLagBytes(), std::optional(59 * kMegabyte));
     }
 
     void aReplicaTakesOverChangesButNothingOfOneMachine()
@@ -74,18 +76,18 @@ private Q_SLOTS:
     {
         const QString name = u"synchronized_standby_slots"_s;
         const auto ours = ServerConfig::fromText("synchronized_standby_slots = 'clustd_cm_2'\n");
-        const DataDirectory::AutoConfSettings lines = slotLinesAtStart(true, ours);
+        const DataDirectory::AutoConfSettings lines = autoConfChangesToResetSlots(true, ours);
         QVERIFY(lines.contains(name) && lines.value(name).isNull());
-        QVERIFY(!slotLinesAtStart(false, ours).contains(name));
+        QVERIFY(!autoConfChangesToResetSlots(false, ours).contains(name));
         const auto users = ServerConfig::fromText("synchronized_standby_slots = 'barman'\n");
-        QVERIFY(!slotLinesAtStart(true, users).contains(name));
+        QVERIFY(!autoConfChangesToResetSlots(true, users).contains(name));
     }
 
     void onlyARemedyAsksTheOperatorToAct()
     {
-        QCOMPARE(RepairTrouble().alarmText(), QString());
-        QVERIFY(RepairTrouble{u"a -> b: no such link"_s}.alarmText().contains(u"is being mended"));
-        const RepairTrouble full{u"the disk is full"_s, u"make room"_s};
+        QCOMPARE(RepairProblem().alarmText(), QString());
+        QVERIFY(RepairProblem{u"a -> b: no such link"_s}.alarmText().contains(u"is being mended"));
+        const RepairProblem full{u"the disk is full"_s, u"make room"_s};
         QCOMPARE(full.alarmText(),
             u"the disk is full. This machine cannot become master. To fix: make room"_s);
     }
@@ -123,7 +125,7 @@ private Q_SLOTS:
 
     void aLongNameIsCutAsTheServerCutsIt()
     {
-        QCOMPARE(SynchronousStandbys::standbyNamesFor({{u"a"_s, QString(64, u'b')}, 1}),
+        QCOMPARE(SynchronousStandbys::formatStandbyNames({{u"a"_s, QString(64, u'b')}, 1}),
             u"ANY 1 (\"a\", \"%1\")"_s.arg(QString(63, u'b')));
     }
 };

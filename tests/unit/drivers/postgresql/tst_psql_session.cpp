@@ -28,7 +28,7 @@ private Q_SLOTS:
         ChildSpec spec;
         spec.argv = {u"/bin/sh"_s, u"-c"_s, psql};
         PsqlSession session;
-        session.setServer(spec);
+        session.setPsqlCommand(spec);
         QStringList answers;
         for (const QString &statement : {u"row f"_s, u"bad"_s, u"row t"_s}) {
             session.ask(statement, std::chrono::minutes(1), [&answers](const auto &rows) {

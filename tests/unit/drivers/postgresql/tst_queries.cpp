@@ -40,41 +40,42 @@ QString shown(const QStringList &value)
     return value.join(u'+');
 }
 
-QString shown(const queries::Progress &row)
+QString shown(const queries::ReplicationProgress &row)
 {
-    return joined(row.isReplica, row.isStreaming, row.received, row.replayed, row.primaryEnd,
-        row.isReplayPaused, row.isReplayBlocked, row.isReplayDelayed);
+    return joined(row.isReplica, row.isStreaming, row.receivedPosition, row.replayedPosition,
+        row.primaryWalEnd, row.isReplayPaused, row.isReplayBlocked, row.hasApplyDelay);
 }
 
-QString shown(const queries::LocalPosition &row)
+QString shown(const queries::LocalWalState &row)
 {
-    return joined(
-        row.isReplica, row.received, row.replayed, row.history.toText(), row.isReplayPaused);
+    return joined(row.isReplica, row.receivedPosition, row.replayedPosition,
+        row.writeHistory.toText(), row.isReplayPaused);
 }
 
 QString shown(const queries::MasterState &row)
 {
-    return joined(row.history.toText(), row.isPromoted, row.systemIdentifier, row.flushed);
+    return joined(
+        row.writeHistory.toText(), row.isPromoted, row.systemIdentifier, row.flushedPosition);
 }
 
 QString shown(const queries::TenureStart &row)
 {
-    return joined(row.position, row.history.toText());
+    return joined(row.walPosition, row.writeHistory.toText());
 }
-QString shown(const queries::Survey &row)
+QString shown(const queries::DatabaseInspection &row)
 {
-    return joined(row.hasUserData, row.history.toText());
+    return joined(row.hasUserData, row.writeHistory.toText());
 }
 QString shown(const queries::SynchronizedStandbySlotsUpdate &row)
 {
     return joined(row.isNeeded, row.slotNames);
 }
 
-QString shown(const queries::Standbys &row)
+QString shown(const queries::StreamingStatus &row)
 {
-    QString text = joined(row.flushed, row.synchronousNames);
-    for (const queries::Standbys::Standby &standby : row.streaming)
-        text += u'+' + joined(standby.name, standby.flushed);
+    QString text = joined(row.primaryFlushedPosition, row.synchronousStandbyNames);
+    for (const queries::StreamingStatus::Replica &standby : row.streamingReplicas)
+        text += u'+' + joined(standby.applicationName, standby.flushedPosition);
     return text;
 }
 
@@ -156,12 +157,12 @@ private Q_SLOTS:
                 {"t|t\n", kMalformed}, {"t\nt\n", kMalformed}});
         addRows("after statements", queries::unblockReplay(u"a"_s),
             {{"t\n\nf\n", "false"}, {"t\n", "true"}, {"", kMalformed}, {"t\n\n", kMalformed}});
-        addRows("progress", queries::progress(),
+        addRows("progress", queries::replicationProgress(),
             {{"t|f|3|2|4|t|f|f\n", "true;false;3;2;4;true;false;false"},
                 {"f|t|3|0|0|f|t|f\n", "false;true;3;0;0;false;true;false"}, {"", kMalformed},
                 {"t|f|3|2|4|t|f\n", kMalformed}, {"t|f|3|2|4|t|f|f|f\n", kMalformed},
                 {"t|f|x|2|4|t|f|f\n", kMalformed}, {"|f|3|2|4|t|f|f\n", kMalformed}});
-        addRows("position", queries::localPosition(),
+        addRows("position", queries::localWalState(),
             {{"t|9|8|5@1,7@6|f\n", "true;9;8;5@1,7@6;false"},
                 {"f|0|18446744073709551615||f\n", "false;0;18446744073709551615;;false"},
                 {"t||8||f\n", kMalformed}, {"t|-1|8||f\n", kMalformed}});
@@ -171,20 +172,20 @@ private Q_SLOTS:
                 {"5@1|t|7\n", kMalformed}});
         addRows("tenure", queries::tenureStart(),
             {{"9|5@1\n", "9;5@1"}, {"9|\n", "9;"}, {"9\n", kMalformed}, {"|5@1\n", kMalformed}});
-        addRows("standbys", queries::standbys(),
+        addRows("standbys", queries::streamingStatus(),
             {{"9|\n", "9;"}, {"9|ANY 1 (\"a\")\n8|a\n7|x|y,a=9\n", "9;ANY 1 (\"a\")+a;8+x|y,a=9;7"},
                 {"", kMalformed}, {"|\n", kMalformed}, {"9|\n|a\n", kMalformed}});
-        addRows("survey", queries::survey(),
+        addRows("survey", queries::inspectStoppedDatabase(),
             {{"backend>\n\t 1: ?column? = \"clustd:true:5@1:\"\t(typeid = 25)\n", "true;5@1"},
                 {"\"clustd:false::\"\n", "false;"}, {"\"clustd:tr\n", kMalformed}});
-        addRows("tablespaces", queries::tablespaces(),
+        addRows("tablespaces", queries::tablespaceLayout(),
             {{"PG_15_1\n10|\n|/a|b\n", "PG_15_1+;10+/a|b;0"}, {"PG_15_1\n", kMalformed},
                 {"\n10|\n", kMalformed}, {"PG_15_1\n/a\n", kMalformed}});
         addRows("backup", queries::backupProgress(u"a"_s),
             {{"", "false;0;0"}, {"1|2\n", "true;1;2"}, {"0|\n", "true;0;0"}, {"1\n", kMalformed}});
-        addRows("checkpoint", queries::checkpoint(),
+        addRows("checkpoint", queries::checkpointAndReadPosition(),
             {{"42\n", "42"}, {"", kMalformed}, {"\n", kMalformed}});
-        addRows("digest", queries::roleDigest(),
+        addRows("digest", queries::replicationRoleDigest(),
             {{"d41d8cd98f00b204e9800998ecf8427e\n", "d41d8cd98f00b204e9800998ecf8427e"},
                 {"", kMalformed}});
         addRows("pending", queries::pendingRestartInfo(),

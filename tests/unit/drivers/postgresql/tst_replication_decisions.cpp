@@ -211,7 +211,7 @@ private Q_SLOTS:
     {
         const QString longName(70, u'a'); // The server truncates application_name.
         const QStringList members{u"b"_s, u"c"_s, longName};
-        const queries::Standbys standbys{
+        const queries::StreamingStatus standbys{
             500, {}, {{400, u"b"_s}, {399, u"c"_s}, {500, u"other"_s}, {500, longName.left(63)}}};
         const QStringList complete{longName, u"b"_s};
         QCOMPARE(summarizeReplicas(standbys, members, 400).caughtUpMachines, complete);
@@ -222,7 +222,7 @@ private Q_SLOTS:
     void onlyMembersWithLittleLagAreNear()
     {
         const auto isNear = [](quint64 flushed, const QString &name) {
-            const queries::Standbys standbys{
+            const queries::StreamingStatus standbys{
                 kNearlyCaughtUpLagBytesMax + 100, {}, {{flushed, name}}};
             return summarizeReplicas(standbys, {u"b"_s}, std::nullopt).isAnyNearlyCaughtUp;
         };

@@ -62,14 +62,14 @@ private Q_SLOTS:
         write(u"conf.d/30-c.conf.off"_s, "port = 1\n");
         write(u"more/own.conf"_s, "hba_file = '/srv/hba.conf'\ninclude 'own.conf'\n");
         ServerConfig config(file);
-        QCOMPARE(config.number(u"port"_s, 0), 5436);
+        QCOMPARE(config.intValue(u"port"_s, 0), 5436);
         QCOMPARE(config.value(u"data_directory"_s), u"/srv/it's"_s);
         QCOMPARE(config.value(u"hba_file"_s), u"/srv/hba.conf"_s);
-        QVERIFY(config.has(u"listen_addresses"_s) && !config.has(u"wal_level"_s));
+        QVERIFY(config.contains(u"listen_addresses"_s) && !config.contains(u"wal_level"_s));
         write(u"data/postgresql.auto.conf"_s, "port = '5437'\n");
-        config.readOwnOf(m_folder.filePath(u"data"_s));
-        QCOMPARE(config.number(u"port"_s, 0), 5437);
-        QCOMPARE(ServerConfig(m_folder.filePath(u"none"_s)).number(u"port"_s, 7), 7);
+        config.readAutoConf(m_folder.filePath(u"data"_s));
+        QCOMPARE(config.intValue(u"port"_s, 0), 5437);
+        QCOMPARE(ServerConfig(m_folder.filePath(u"none"_s)).intValue(u"port"_s, 7), 7);
     }
 
     void parametersComeAndGoWithTheFile()
@@ -79,18 +79,18 @@ private Q_SLOTS:
         settings.serverParameters
             = {{u"Work_Mem"_s, u"8MB"_s}, {u"log_line_prefix"_s, u"a\\b'c\nd"_s}};
         write(u"own/postgresql.auto.conf"_s, "clustd.parameters = 'jit,work_mem'\njit = 'off'\n");
-        const DataDirectory::AutoConfSettings lines = parameterLines(settings);
+        const DataDirectory::AutoConfSettings lines = autoConfChangesForParameters(settings);
         QCOMPARE(lines[u"work_mem"_s], u"8MB"_s);
         QVERIFY(lines.contains(u"jit"_s) && lines[u"jit"_s].isEmpty());
         QVERIFY(lines[u"wal_keep_size"_s].chopped(2).toInt() >= 512);
         QVERIFY(DataDirectory(settings.dataDirectory, std::nullopt).updateAutoConf(lines));
         ServerConfig config(m_folder.filePath(u"own/postgresql.auto.conf"_s));
-        QVERIFY(!config.has(u"jit"_s));
+        QVERIFY(!config.contains(u"jit"_s));
         QCOMPARE(config.value(u"clustd.parameters"_s),
             u"log_line_prefix,max_slot_wal_keep_size,wal_keep_size,work_mem"_s);
         // What somebody has set in postgresql.conf stays.
         write(u"own/postgresql.conf"_s, "wal_keep_size = 3GB\n");
-        QVERIFY(parameterLines(settings).value(u"wal_keep_size"_s).isEmpty());
+        QVERIFY(autoConfChangesForParameters(settings).value(u"wal_keep_size"_s).isEmpty());
     }
 
     void controlDataNameWhatAReplicaNeeds()
@@ -162,21 +162,23 @@ private Q_SLOTS:
             "recovery_target_time = '2020-01-01'\nmax_connections = 100\n"));
         PostgresqlSettings settings;
         settings.isSynchronous = true;
-        const QStringList replica = serverOptions(StartAs::Replica, settings, config, control(200));
+        const QStringList replica
+            = serverCommandLineOptions(ServerStartMode::Replica, settings, config, control(200));
         for (const char *option : {"hot_standby=on", "wal_level=replica", "max_wal_senders=10",
                  "synchronous_commit=on", "recovery_target_time=", "max_connections=200"})
             QVERIFY2(replica.contains(QString::fromLatin1(option)), option);
-        const QStringList primary = serverOptions(StartAs::Primary, settings, config, control(200));
+        const QStringList primary
+            = serverCommandLineOptions(ServerStartMode::Primary, settings, config, control(200));
         QVERIFY(!primary.contains(u"max_connections=200"_s));
         // Whoever restores to a moment has named it there.
-        const QStringList restored
-            = serverOptions(StartAs::Restored, settings, config, control(200));
+        const QStringList restored = serverCommandLineOptions(
+            ServerStartMode::PointInTimeRecovery, settings, config, control(200));
         QVERIFY(!restored.contains(u"recovery_target_time="_s));
-        QCOMPARE(settingsBelowPrimary(config, control(200)),
+        QCOMPARE(describeSettingsBelowPrimary(config, control(200)),
             QStringList{u"max_connections is 100 here and 200 on the primary"_s});
-        QVERIFY(settingsBelowPrimary(config, control(50)).isEmpty());
+        QVERIFY(describeSettingsBelowPrimary(config, control(50)).isEmpty());
         config.set(u"synchronous_commit"_s, u"remote_apply"_s);
-        QVERIFY(serverOptions(StartAs::Primary, settings, config, control(1))
+        QVERIFY(serverCommandLineOptions(ServerStartMode::Primary, settings, config, control(1))
                     .contains(u"synchronous_commit=remote_apply"_s));
     }
 
@@ -209,21 +211,22 @@ private Q_SLOTS:
         for (const QString &file : files)
             QVERIFY(
                 QFile::setPermissions(write(root + file, {}), QFile::ReadOwner | QFile::ExeOwner));
-        QTEST(ServerPlaces(m_folder.filePath(root)).binDirectoryFor(data), "programs");
+        QTEST(InstallationLocator(m_folder.filePath(root)).findBinDirectory(data), "programs");
     }
 
     void whatStartsAServerAtBootIsFound()
     {
-        const QString unit = ServerPlaces::unitFor(u"/var/lib/pgsql/15/data"_s);
+        const QString unit = InstallationLocator::redHatSystemdUnit(u"/var/lib/pgsql/15/data"_s);
         QCOMPARE(unit, u"postgresql-15.service"_s);
-        QCOMPARE(ServerPlaces::unitFor(u"/var/lib/pgsql/data"_s), u"postgresql.service"_s);
-        QCOMPARE(ServerPlaces::unitFor(u"/srv/pgsql/15/data"_s), QString());
-        const ServerPlaces places(m_folder.path());
-        QVERIFY(!places.isStartedAtBoot(unit));
+        QCOMPARE(InstallationLocator::redHatSystemdUnit(u"/var/lib/pgsql/data"_s),
+            u"postgresql.service"_s);
+        QCOMPARE(InstallationLocator::redHatSystemdUnit(u"/srv/pgsql/15/data"_s), QString());
+        const InstallationLocator places(m_folder.path());
+        QVERIFY(!places.isUnitEnabled(unit));
         const QString wants = u"etc/systemd/system/multi-user.target.wants/"_s;
         QVERIFY(QDir(m_folder.path()).mkpath(wants));
         QVERIFY(QFile::link(u"/usr/lib/systemd/system/"_s + unit, m_folder.filePath(wants + unit)));
-        QVERIFY(places.isStartedAtBoot(unit));
+        QVERIFY(places.isUnitEnabled(unit));
     }
 };
 

@@ -40,11 +40,11 @@ private Q_SLOTS:
         settings.dataDirectory = directory.path();
         PsqlSession session;
         qint64 available = 0;
-        ServerWatch watch(session, {}, settings, nullptr, [&available](const QString &) {
+        ServerHealthMonitor watch(session, {}, settings, nullptr, [&available](const QString &) {
             return DiskSpace{u"/srv"_s, available, 100};
         });
         QStringList texts;
-        connect(&watch, &ServerWatch::alarmed, this,
+        connect(&watch, &ServerHealthMonitor::alarmed, this,
             [&texts](const QString &code, const QString &what) {
                 if (code == u"disk-nearly-full")
                     texts += what;
@@ -55,8 +55,8 @@ private Q_SLOTS:
 
         QTRY_COMPARE(texts.size(), 1);
         QVERIFY(texts.constLast().startsWith(u"/srv has 0 % free"));
-        watch.begin(false);
-        watch.end();
+        watch.startPolling(false);
+        watch.stopPolling();
         QCOMPARE(texts.size(), 1);
         available = 50;
         QTRY_COMPARE(texts.size(), 2);
@@ -67,16 +67,17 @@ private Q_SLOTS:
     {
         const QTemporaryDir directory;
         PsqlSession session;
-        SlotWatch watch(session, {u"c"_s, u"cm-1"_s, directory.path()}, u"db"_s, nullptr);
+        ThirdPartySlotMonitor watch(
+            session, {u"c"_s, u"cm-1"_s, directory.path()}, u"db"_s, nullptr);
         QMap<QString, QString> alarms;
-        connect(&watch, &SlotWatch::alarmed, this,
+        connect(&watch, &ThirdPartySlotMonitor::alarmed, this,
             [&alarms](const QString &code, const QString &what) { alarms[code] = what; });
 
-        session.setServer(psqlWithSlot(u"debezium|logical||lost"_s));
+        session.setPsqlCommand(psqlWithSlot(u"debezium|logical||lost"_s));
         watch.syncFromPrimary(u"cm-1"_s, session);
         QTRY_VERIFY(alarms.value(u"slot-lost"_s).contains(u"debezium has fallen behind"));
 
-        session.setServer(psqlWithSlot(u"debezium|logical|0/3A|reserved"_s));
+        session.setPsqlCommand(psqlWithSlot(u"debezium|logical|0/3A|reserved"_s));
         watch.syncFromPrimary(u"cm-1"_s, session);
         QTRY_COMPARE(alarms.value(u"slot-lost"_s), QString());
     }

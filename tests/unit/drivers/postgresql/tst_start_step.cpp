@@ -16,28 +16,29 @@ private Q_SLOTS:
     /// served.
     void allStates_data()
     {
-        using Copy = StartFacts::Copy;
+        using Copy = StartDecisionInputs::DataState;
         QTest::addColumn<Copy>("copy");
         QTest::addColumn<QByteArray>("steps");
-        QTest::newRow("unknown") << Copy::Unknown << QByteArray("SSSS SSSS SSSS");
-        QTest::newRow("empty") << Copy::Empty << QByteArray("RPRP RRRR R-RR");
-        QTest::newRow("used") << Copy::Used << QByteArray("RPRP R-RR R-RR");
-        QTest::newRow("restored") << Copy::Restored << QByteArray("BBBB ---- ----");
+        QTest::newRow("unknown") << Copy::NotInspected << QByteArray("SSSS SSSS SSSS");
+        QTest::newRow("empty") << Copy::UnmanagedEmpty << QByteArray("RPRP RRRR R-RR");
+        QTest::newRow("used") << Copy::UnmanagedWithUserData << QByteArray("RPRP R-RR R-RR");
+        QTest::newRow("restored") << Copy::RestoredBackup << QByteArray("BBBB ---- ----");
         QTest::newRow("replica") << Copy::Replica << QByteArray("RRRR RRRR RRRR");
-        QTest::newRow("primary") << Copy::Primary << QByteArray("RPRP RRRR R-RR");
-        QTest::newRow("resumed") << Copy::Resumed << QByteArray("PPPP RRRR --RR");
+        QTest::newRow("primary") << Copy::PrimaryInEarlierTenure << QByteArray("RPRP RRRR R-RR");
+        QTest::newRow("resumed") << Copy::PrimaryInCurrentTenure << QByteArray("PPPP RRRR --RR");
     }
 
     void allStates()
     {
-        QFETCH(StartFacts::Copy, copy);
+        QFETCH(StartDecisionInputs::DataState, copy);
         QFETCH(QByteArray, steps);
-        using Master = StartFacts::Master;
+        using Master = StartDecisionInputs::MasterLocation;
         QByteArray found;
-        for (const Master master : {Master::Here, Master::Elsewhere, Master::Unknown}) {
+        for (const Master master : {Master::ThisMachine, Master::OtherMachine, Master::Unknown}) {
             for (const bool hasServerRun : {false, true}) {
                 for (const bool isShutDown : {false, true})
-                    found += "S-RPB"[int(startStep({copy, master, isShutDown, hasServerRun}))];
+                    found
+                        += "S-RPB"[int(decideStartStep({copy, master, isShutDown, hasServerRun}))];
             }
             found += ' ';
         }
