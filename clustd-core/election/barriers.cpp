@@ -4,26 +4,27 @@
 
 namespace clustd::election {
 
-void Barriers::requestUntil(Instant until)
+void Barriers::requestPollingUntil(Instant until)
 {
-    m_requestedUntil = std::max(m_requestedUntil, until);
+    m_pollingRequestedUntil = std::max(m_pollingRequestedUntil, until);
 }
 
 void Barriers::add(const DataPosition &position, Instant askedAt)
 {
-    m_readings.push_back({position, askedAt});
+    m_positionSamples.push_back({position, askedAt});
 }
 
-void Barriers::dropBefore(Instant time)
+void Barriers::dropRequestedBefore(Instant time)
 {
-    std::erase_if(m_readings, [time](const Reading &reading) { return reading.askedAt < time; });
+    std::erase_if(m_positionSamples,
+        [time](const PrimaryPositionSample &reading) { return reading.requestedAt < time; });
 }
 
-std::optional<DataPosition> Barriers::oldestPositionSince(Instant time) const
+std::optional<DataPosition> Barriers::firstPositionRequestedSince(Instant time) const
 {
-    const auto found = std::find_if(m_readings.begin(), m_readings.end(),
-        [time](const Reading &reading) { return reading.askedAt >= time; });
-    return found == m_readings.end() ? std::nullopt : std::optional(found->position);
+    const auto found = std::find_if(m_positionSamples.begin(), m_positionSamples.end(),
+        [time](const PrimaryPositionSample &reading) { return reading.requestedAt >= time; });
+    return found == m_positionSamples.end() ? std::nullopt : std::optional(found->position);
 }
 
 } // namespace clustd::election

@@ -18,25 +18,25 @@ class Barriers
 public:
     /// Requests that the master keep polling the primary's write position, at least until the given
     /// time.
-    void requestUntil(Instant until);
-    [[nodiscard]] bool areRequested(Instant now) const { return now < m_requestedUntil; }
+    void requestPollingUntil(Instant until);
+    [[nodiscard]] bool areRequested(Instant now) const { return now < m_pollingRequestedUntil; }
 
     /// Records a position of the primary.
     /// @param askedAt the time at which the read was requested
     void add(const DataPosition &position, Instant askedAt);
-    void dropBefore(Instant time);
+    void dropRequestedBefore(Instant time);
 
     /// Returns the oldest barrier whose read was requested at or after @p time, if there is one.
-    [[nodiscard]] std::optional<DataPosition> oldestPositionSince(Instant time) const;
+    [[nodiscard]] std::optional<DataPosition> firstPositionRequestedSince(Instant time) const;
 
 private:
-    struct Reading
+    struct PrimaryPositionSample
     {
         DataPosition position;
-        Instant askedAt;
+        Instant requestedAt;
     };
-    std::deque<Reading> m_readings;
-    Instant m_requestedUntil = Instant::min();
+    std::deque<PrimaryPositionSample> m_positionSamples;
+    Instant m_pollingRequestedUntil = Instant::min();
 };
 
 } // namespace clustd::election

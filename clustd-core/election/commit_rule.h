@@ -14,8 +14,9 @@ struct CommitRule
 {
     /// The machines whose acknowledgements of a write count towards `acks`. The list may include
     /// the master.
-    std::vector<NodeId> members;
-    std::uint32_t acks = 0; ///< The number of replicas that must have a write. 0: asynchronous.
+    std::vector<NodeId> acknowledgingMachines;
+    std::uint32_t requiredAckCount
+        = 0; ///< The number of replicas that must have a write. 0: asynchronous.
 
     friend bool operator==(const CommitRule &, const CommitRule &) = default;
 };

@@ -12,7 +12,7 @@ namespace clustd::election {
 namespace {
 /// The maximum age of a barrier (barriers.h), as a multiple of failover_within. A replica that lags
 /// by more than this time has not caught up (Ongaro 2014, §4.2.1).
-constexpr int kBarrierLifetimeFactor = 4;
+constexpr int kBarrierAgeMaxInFailoverTimes = 4;
 } // namespace
 
 // ---- Synchronous replication (J1)
@@ -40,13 +40,13 @@ void ElectionEngine::updateCommitRule()
         return;
     }
     CommitRule rule;
-    rule.acks = std::uint32_t(m_set->majority() - (isVoter() ? 1 : 0));
+    rule.requiredAckCount = std::uint32_t(m_set->majority() - (isVoter() ? 1 : 0));
     for (const Member &member : m_set->members()) {
         // Do not count acknowledgements from machines that the local configuration file lists as
         // witnesses. This is safe even if the file is wrong, because fewer members only make the
         // rule stricter.
         if (!isWitnessByFile(member.id))
-            rule.members.push_back(member.id);
+            rule.acknowledgingMachines.push_back(member.id);
     }
     if (!m_commitRule || *m_commitRule != rule)
         m_commitRule = std::make_shared<const CommitRule>(std::move(rule));
@@ -66,8 +66,8 @@ bool ElectionEngine::areCommitsProtected() const
     // It is enough that the primary has confirmed some synchronous commit rule, even if that is not
     // the latest one. While the primary changes rules, every commit obeys either the old rule or
     // the new one.
-    return isStored && m_mandate->endsSynchronousSince == kNever && m_replication.rule.acks > 0
-        && !isAlone();
+    return isStored && m_mandate->endsSynchronousSince == kNever
+        && m_replication.rule.requiredAckCount > 0 && !isAlone();
 }
 
 /// Returns the configured value of `synchronous` if all reachable machines with data agree on it.
@@ -103,8 +103,8 @@ void ElectionEngine::endSynchronous()
 {
     std::optional<DataPosition> floor = DataPosition{};
     if (m_machine.data) {
-        m_mandate->barriers.requestUntil(m_now + m_timing.failoverWithin);
-        floor = m_mandate->barriers.oldestPositionSince(m_mandate->endsSynchronousSince);
+        m_mandate->barriers.requestPollingUntil(m_now + m_timing.failoverWithin);
+        floor = m_mandate->barriers.firstPositionRequestedSince(m_mandate->endsSynchronousSince);
     }
     if (floor)
         issueSet(m_set->members(), m_set->identity(), {Replication::Asynchronous, *floor},
@@ -115,7 +115,8 @@ void ElectionEngine::endSynchronous()
 
 void ElectionEngine::readBarrier()
 {
-    m_mandate->barriers.dropBefore(m_now - kBarrierLifetimeFactor * m_timing.failoverWithin);
+    m_mandate->barriers.dropRequestedBefore(
+        m_now - kBarrierAgeMaxInFailoverTimes * m_timing.failoverWithin);
     if (m_machine.data && m_mandate->barriers.areRequested(m_now))
         m_effects.isDataWanted = true;
 }
@@ -143,9 +144,9 @@ bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
             || std::ranges::count(m_replication.whole, id) > 0;
     if (!peer.membership.wantsSynchronous) // The peer keeps no data.
         return false;
-    m_mandate->barriers.requestUntil(m_now + m_timing.failoverWithin);
+    m_mandate->barriers.requestPollingUntil(m_now + m_timing.failoverWithin);
     const std::optional<DataPosition> barrier
-        = m_mandate->barriers.oldestPositionSince(std::max(since, peer.incarnationSince));
+        = m_mandate->barriers.firstPositionRequestedSince(std::max(since, peer.incarnationSince));
     return barrier && peer.reached && peer.reached->token == barrier->token
         && (*peer.reached >= *barrier || mayLack(*peer.reached, *barrier));
 }

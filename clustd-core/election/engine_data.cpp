@@ -94,7 +94,7 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
         const FirstCopy theirs{*position, peer ? peer->service.origin : 0};
         if (FirstCopy{own, m_dataRead->origin}.yieldsTo(theirs))
             return std::nullopt;
-        if (theirs.origin != m_dataRead->origin)
+        if (theirs.databaseId != m_dataRead->origin)
             return Refusal::OlderData;
     }
     // Refuse a candidate that the local configuration does not list, provided that this machine has
@@ -119,7 +119,7 @@ bool ElectionEngine::mayLack(const DataPosition &behind, const DataPosition &new
 {
     const bool hasFloor = behind >= m_set->policy().floor || mutated(Mutation::NoFloor);
     return !isSynchronous() && hasFloor && behind.token == newest.token
-        && newest.offset - behind.offset <= m_machine.data->maxLag;
+        && newest.offset - behind.offset <= m_machine.data->electableLagMax;
 }
 
 /// Whether the data at this position contain no write from any master of this cluster (D8). Before

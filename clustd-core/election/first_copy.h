@@ -13,14 +13,14 @@ struct FirstCopy
 {
     DataPosition position;
     /// Identifies the database; 0 if it is empty or unknown. See ServiceRecord::origin.
-    std::uint64_t origin = 0;
+    std::uint64_t databaseId = 0;
 
     /// Whether the database holds no data worth keeping.
-    [[nodiscard]] bool isEmpty() const { return origin == 0 && position.token == Term{}; }
+    [[nodiscard]] bool isEmpty() const { return databaseId == 0 && position.token == Term{}; }
     /// Whether this database and @p other both hold data and are unrelated.
     [[nodiscard]] bool isUnrelatedDatabase(const FirstCopy &other) const
     {
-        return origin != 0 && other.origin != 0 && origin != other.origin;
+        return databaseId != 0 && other.databaseId != 0 && databaseId != other.databaseId;
     }
     /// Whether @p other may replace this database without loss of data.
     [[nodiscard]] bool yieldsTo(const FirstCopy &other) const

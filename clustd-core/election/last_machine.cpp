@@ -6,7 +6,7 @@
 
 namespace clustd::election {
 
-bool isLastMachine(const View &view, const NodeId &self, bool isListedAlone)
+bool isLastMachineInCluster(const View &view, const NodeId &self, bool isListedAlone)
 {
     if (mutated(Mutation::LastByFile))
         return isListedAlone;

@@ -9,6 +9,6 @@ namespace clustd::election {
 /// must confirm this; the configuration file alone is not enough (J1).
 ///
 /// @param isListedAlone true if this machine's configuration lists no other machine
-[[nodiscard]] bool isLastMachine(const View &view, const NodeId &self, bool isListedAlone);
+[[nodiscard]] bool isLastMachineInCluster(const View &view, const NodeId &self, bool isListedAlone);
 
 } // namespace clustd::election

@@ -6,7 +6,7 @@
 namespace clustd::election {
 namespace {
 
-std::string claimKey(std::string name)
+std::string lowerCaseMachineName(std::string name)
 {
     std::ranges::transform(
         name, name.begin(), [](unsigned char letter) { return char(std::tolower(letter)); });
@@ -15,35 +15,39 @@ std::string claimKey(std::string name)
 
 } // namespace
 
-std::optional<std::string> NameClaims::claim(
+std::optional<std::string> JoinNameReservations::reserveOrGetConflictingHost(
     const std::string &name, const std::string &address, Instant now)
 {
-    std::erase_if(m_claims, [now](const auto &entry) { return entry.second.until <= now; });
+    std::erase_if(
+        m_reservationsByName, [now](const auto &entry) { return entry.second.expiresAt <= now; });
     NameReservation &held
-        = m_claims.try_emplace(claimKey(name), NameReservation{address, now}).first->second;
-    if (held.address != address)
-        return held.address;
-    held.until = now + kLifetime;
+        = m_reservationsByName
+              .try_emplace(lowerCaseMachineName(name), NameReservation{address, now})
+              .first->second;
+    if (held.hostAddress != address)
+        return held.hostAddress;
+    held.expiresAt = now + kLifetime;
     return std::nullopt;
 }
 
-void NameClaims::commit(const std::string &name, MachineRole role)
+void JoinNameReservations::recordRole(const std::string &name, MachineRole role)
 {
-    if (const auto held = m_claims.find(claimKey(name)); held != m_claims.end())
+    if (const auto held = m_reservationsByName.find(lowerCaseMachineName(name));
+        held != m_reservationsByName.end())
         held->second.role = role;
 }
 
-void NameClaims::release(const std::string &name)
+void JoinNameReservations::release(const std::string &name)
 {
-    m_claims.erase(claimKey(name));
+    m_reservationsByName.erase(lowerCaseMachineName(name));
 }
 
-std::map<std::string, MachineRole> NameClaims::rolesOfOtherJoiningHosts(
+std::map<std::string, MachineRole> JoinNameReservations::rolesOfOtherJoiningHosts(
     const std::string &name, Instant now) const
 {
     std::map<std::string, MachineRole> roles;
-    for (const auto &[key, held] : m_claims) {
-        if (held.role && now < held.until && key != claimKey(name))
+    for (const auto &[key, held] : m_reservationsByName) {
+        if (held.role && now < held.expiresAt && key != lowerCaseMachineName(name))
             roles[key] = *held.role;
     }
     return roles;

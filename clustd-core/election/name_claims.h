@@ -12,7 +12,7 @@ namespace clustd::election {
 /// The machine names that the master has reserved for joining hosts, so that two hosts cannot join
 /// under one name (J3). A reservation protects the name until the configuration lists the new
 /// machine. Names are case-insensitive, like host names.
-class NameClaims
+class JoinNameReservations
 {
 public:
     /// How long a name stays reserved after a joining host last claimed it. The host must be added
@@ -22,16 +22,16 @@ public:
     /// Reserves a machine name for the joining host at the given address.
     /// @return nothing on success, or the address of another host that has already reserved the
     /// name
-    [[nodiscard]] std::optional<std::string> claim(
+    [[nodiscard]] std::optional<std::string> reserveOrGetConflictingHost(
         const std::string &name, const std::string &address, Instant now);
     /// Records the role of the joining host that reserved @p name. Call this when the host is about
     /// to write its configuration file.
-    void commit(const std::string &name, MachineRole role);
+    void recordRole(const std::string &name, MachineRole role);
     /// Frees the name and the reserved role of a machine that leaves the cluster.
     void release(const std::string &name);
 
-    /// Returns the roles that other joining hosts have announced with commit(), keyed by machine
-    /// name in lower case.
+    /// Returns the roles that other joining hosts have announced with recordRole(), keyed by
+    /// machine name in lower case.
     /// @param name the host to leave out of the result
     [[nodiscard]] std::map<std::string, MachineRole> rolesOfOtherJoiningHosts(
         const std::string &name, Instant now) const;
@@ -39,11 +39,11 @@ public:
 private:
     struct NameReservation
     {
-        std::string address;
-        Instant until;
+        std::string hostAddress;
+        Instant expiresAt;
         std::optional<MachineRole> role = {};
     };
-    std::map<std::string, NameReservation> m_claims;
+    std::map<std::string, NameReservation> m_reservationsByName;
 };
 
 } // namespace clustd::election

@@ -14,9 +14,9 @@ Transition::Transition(
 {
     if (!stored || stored->commitment.elector == elector || mutated(Mutation::NoTransition))
         return;
-    m_previousMethod = stored->commitment.elector;
+    m_previousElectionMethod = stored->commitment.elector;
     m_previousMachines = stored->commitment.others;
-    if (m_previousMethod == kByVotes && stored->set) {
+    if (m_previousElectionMethod == kByVotes && stored->set) {
         m_previousVoters = stored->set;
         for (const Member &member : m_previousVoters->members())
             m_previousMachines.push_back(member.id);
@@ -24,16 +24,17 @@ Transition::Transition(
     endIfEnoughSwitched();
 }
 
-bool Transition::hasSwitched(const NodeId &id) const
+bool Transition::hasSwitchedMethod(const NodeId &id) const
 {
     return std::find(m_switchedMachines.begin(), m_switchedMachines.end(), id)
         != m_switchedMachines.end()
-        || std::find(m_declaredGone.begin(), m_declaredGone.end(), id) != m_declaredGone.end();
+        || std::find(m_machinesDeclaredGone.begin(), m_machinesDeclaredGone.end(), id)
+        != m_machinesDeclaredGone.end();
 }
 
 void Transition::noteHere(const NodeId &id)
 {
-    if (isOver() || hasSwitched(id))
+    if (isOver() || hasSwitchedMethod(id))
         return;
     m_switchedMachines.push_back(id);
     endIfEnoughSwitched();
@@ -46,13 +47,13 @@ void Transition::noteGone(const NodeId &id)
 
 void Transition::giveUp(const std::vector<NodeId> &gone)
 {
-    m_declaredGone.insert(m_declaredGone.end(), gone.begin(), gone.end());
+    m_machinesDeclaredGone.insert(m_machinesDeclaredGone.end(), gone.begin(), gone.end());
     endIfEnoughSwitched();
 }
 
 void Transition::endIfEnoughSwitched()
 {
-    const auto hasSwitched = [this](const NodeId &id) { return this->hasSwitched(id); };
+    const auto hasSwitched = [this](const NodeId &id) { return this->hasSwitchedMethod(id); };
     const bool haveEnoughSwitched = m_previousVoters
         ? isMajority(*m_previousVoters, hasSwitched)
         : std::all_of(m_previousMachines.begin(), m_previousMachines.end(), hasSwitched);
@@ -65,7 +66,8 @@ std::vector<NodeId> Transition::waitingFor() const
     std::vector<NodeId> missing;
     if (!isOver()) {
         std::copy_if(m_previousMachines.begin(), m_previousMachines.end(),
-            std::back_inserter(missing), [this](const NodeId &id) { return !hasSwitched(id); });
+            std::back_inserter(missing),
+            [this](const NodeId &id) { return !hasSwitchedMethod(id); });
     }
     return missing;
 }

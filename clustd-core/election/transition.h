@@ -22,14 +22,14 @@ public:
     /// @param elector the current election method, as in Commitment::elector
     Transition(const std::optional<DurableState> &stored, const std::string &elector, NodeId self);
 
-    [[nodiscard]] bool isOver() const { return m_previousMethod.empty(); }
+    [[nodiscard]] bool isOver() const { return m_previousElectionMethod.empty(); }
     /// Records that machine @p id uses the current election method.
     void noteHere(const NodeId &id);
     /// Records that machine @p id may have returned to the previous election method.
     void noteGone(const NodeId &id);
     /// Ends the transition. Call this once the new method has elected a master. The machines that
     /// elected that master have already completed their own transition.
-    void end() { m_previousMethod.clear(); }
+    void end() { m_previousElectionMethod.clear(); }
     /// Stops waiting for the given machines to switch to the new election method, because an
     /// operator has declared them permanently gone.
     void giveUp(const std::vector<NodeId> &gone);
@@ -42,17 +42,17 @@ public:
     [[nodiscard]] std::string text() const;
 
 private:
-    [[nodiscard]] bool hasSwitched(const NodeId &id) const;
+    [[nodiscard]] bool hasSwitchedMethod(const NodeId &id) const;
     void endIfEnoughSwitched();
 
     /// The election method that the cluster used before the change. Empty once the transition is
     /// over.
-    std::string m_previousMethod;
+    std::string m_previousElectionMethod;
     /// The voters of the previous election method. Null unless that method was the quorum election.
     SharedVoterSet m_previousVoters;
     std::vector<NodeId> m_previousMachines;
     std::vector<NodeId> m_switchedMachines;
-    std::vector<NodeId> m_declaredGone;
+    std::vector<NodeId> m_machinesDeclaredGone;
 };
 
 /// The names under which the election methods `quorum` and `naive` are stored on disk

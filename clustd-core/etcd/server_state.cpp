@@ -14,11 +14,11 @@ constexpr qsizetype kMetricsBytesMax = qsizetype{4} * 1024 * 1024;
 
 struct MetricsPoll
 {
-    qsizetype pendingReplies = 0;
-    std::vector<ServerState> states;
+    qsizetype pendingReplyCount = 0;
+    std::vector<ServerState> serverStates;
 };
 
-double usedFraction(const Fill &fill)
+double usedQuotaFraction(const Fill &fill)
 {
     return double(fill.used) / double(fill.quota);
 }
@@ -28,20 +28,20 @@ double usedFraction(const Fill &fill)
 void lookAtServers(Servers &servers, std::function<void(const std::vector<ServerState> &)> done)
 {
     const auto metricsPoll = std::make_shared<MetricsPoll>();
-    metricsPoll->pendingReplies = servers.count();
+    metricsPoll->pendingReplyCount = servers.count();
     for (qsizetype server = 0; server < servers.count(); ++server) {
-        metricsPoll->states.push_back({servers.nameOf(server), {}, QSslCertificate()});
+        metricsPoll->serverStates.push_back({servers.nameOf(server), {}, QSslCertificate()});
         QNetworkReply *reply = servers.read(server, u"/metrics"_s);
         reply->setParent(&servers);
         QObject::connect(
             reply, &QNetworkReply::finished, &servers, [reply, metricsPoll, done, server] {
                 reply->deleteLater();
-                ServerState &state = metricsPoll->states[std::size_t(server)];
+                ServerState &state = metricsPoll->serverStates[std::size_t(server)];
                 state.certificate = reply->sslConfiguration().peerCertificate();
                 if (reply->error() == QNetworkReply::NoError)
                     state.fill = fillOf(reply->read(kMetricsBytesMax));
-                if (--metricsPoll->pendingReplies == 0)
-                    done(metricsPoll->states);
+                if (--metricsPoll->pendingReplyCount == 0)
+                    done(metricsPoll->serverStates);
             });
     }
 }
@@ -51,7 +51,8 @@ const ServerState *fullestOf(const std::vector<ServerState> &servers)
     const ServerState *fullest = nullptr;
     for (const ServerState &one : servers) {
         if (one.fill
-            && (fullest == nullptr || usedFraction(*one.fill) > usedFraction(*fullest->fill)))
+            && (fullest == nullptr
+                || usedQuotaFraction(*one.fill) > usedQuotaFraction(*fullest->fill)))
             fullest = &one;
     }
     return fullest;

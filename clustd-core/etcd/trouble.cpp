@@ -14,10 +14,10 @@ using namespace Qt::Literals::StringLiterals;
 namespace clustd::etcd {
 namespace {
 
-constexpr int kBadRequest = 400;
-constexpr int kNotFound = 404;
+constexpr int kHttpBadRequest = 400;
+constexpr int kHttpNotFound = 404;
 
-bool isForServersOnly(const QSslCertificate &certificate)
+bool lacksClientAuthKeyUsage(const QSslCertificate &certificate)
 {
     auto *x509 = static_cast<X509 *>(certificate.handle());
     return x509 != nullptr && (X509_get_extended_key_usage(x509) & XKU_SSL_CLIENT) == 0;
@@ -27,20 +27,20 @@ bool isForServersOnly(const QSslCertificate &certificate)
 /// forwards them to the etcd server as a gRPC client.
 /// @param isPlainText true if the reply is not JSON, which means that the gateway rejected the
 /// request without forwarding it
-QString remedyFor(int code, const QNetworkReply &reply, bool isPlainText)
+QString suggestRemedy(int code, const QNetworkReply &reply, bool isPlainText)
 {
     const int status = reply.attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
-    if (status == kNotFound && isPlainText)
+    if (status == kHttpNotFound && isPlainText)
         return u"its JSON interface is off: start etcd with --enable-grpc-gateway (in a "
                u"configuration file of etcd: 'enable-grpc-gateway: true')"_s;
     const QSslConfiguration tls = reply.sslConfiguration();
-    if (status == kBadRequest && isPlainText
+    if (status == kHttpBadRequest && isPlainText
         && !tls.localCertificate().subjectInfo(QSslCertificate::CommonName).isEmpty())
         return u"where etcd has users, its JSON interface refuses certificates with a common name: "
                u"use one without, or a password alone"_s;
     switch (code) {
     case kUnavailable:
-        return isForServersOnly(tls.peerCertificate())
+        return lacksClientAuthKeyUsage(tls.peerCertificate())
             ? u"etcd's certificate lacks the extended key usage 'clientAuth', which its JSON "
               u"interface needs as a client of etcd: create one with both"_s
             : QString();
@@ -59,7 +59,7 @@ QString remedyFor(int code, const QNetworkReply &reply, bool isPlainText)
 
 } // namespace
 
-std::optional<Trouble> errorInAnswer(const QJsonObject &answer)
+std::optional<Trouble> parseErrorResponse(const QJsonObject &answer)
 {
     const QJsonValue error = answer[u"error"];
     const QJsonObject refusal = error.isObject() ? error.toObject() : answer;
@@ -74,14 +74,14 @@ std::optional<Trouble> troubleOf(const QNetworkReply &reply, const QByteArray &b
 {
     constexpr qsizetype kTextMax = 200;
     const QJsonDocument answer = QJsonDocument::fromJson(body);
-    std::optional<Trouble> trouble = errorInAnswer(answer.object());
+    std::optional<Trouble> trouble = parseErrorResponse(answer.object());
     if (!trouble && reply.error() == QNetworkReply::NoError && answer.isObject())
         return std::nullopt;
     if (!trouble)
         trouble = Trouble{0, visible(QString::fromUtf8(body.left(kTextMax)).simplified()), {}};
     if (trouble->what.isEmpty())
         trouble->what = reply.errorString();
-    trouble->remedy = remedyFor(trouble->code, reply, !answer.isObject() && !body.isEmpty());
+    trouble->remedy = suggestRemedy(trouble->code, reply, !answer.isObject() && !body.isEmpty());
     return trouble;
 }
 

@@ -11,7 +11,7 @@ class QNetworkReply;
 namespace clustd::etcd {
 
 /// The gRPC status codes that etcd's JSON gateway passes on.
-enum Code : int {
+enum GrpcStatusCode : int {
     /// etcd also returns this code for a wrong user name or password, and for an authentication
     /// token that a change to etcd's user accounts has invalidated.
     kInvalidArgument = 3,
@@ -34,7 +34,7 @@ struct Trouble
 /// Extracts the error from etcd's JSON @p answer, or returns nothing if there is none. In streaming
 /// calls, the error is nested one level deeper. The error's field names differ between etcd
 /// releases.
-[[nodiscard]] std::optional<Trouble> errorInAnswer(const QJsonObject &answer);
+[[nodiscard]] std::optional<Trouble> parseErrorResponse(const QJsonObject &answer);
 
 /// Returns the error of a finished HTTP request to etcd, or nothing if the request succeeded.
 [[nodiscard]] std::optional<Trouble> troubleOf(const QNetworkReply &reply, const QByteArray &body);

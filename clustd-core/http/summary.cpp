@@ -15,7 +15,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-QString toneOf(const control::ClusterStatus &status)
+QString statusSeverityName(const control::ClusterStatus &status)
 {
     const control::Verdict verdict = control::verdictOf(status);
     return verdict == control::Verdict::Ok      ? u"good"_s
@@ -46,7 +46,7 @@ std::string summaryText(const control::ClusterStatus &status, const QJsonArray &
 {
     const QJsonObject summary{{u"schema"_s, control::kSchema},
         {u"line"_s, control::statusLine(status, QDateTime::currentDateTimeUtc())},
-        {u"tone"_s, toneOf(status)}, {u"remedy"_s, control::quorumRemedy(status)},
+        {u"tone"_s, statusSeverityName(status)}, {u"remedy"_s, control::quorumRemedy(status)},
         {u"stories"_s, stories}, {u"cluster"_s, control::toJson(control::withholdOutput(status))}};
     return QJsonDocument(summary).toJson(QJsonDocument::Compact).toStdString();
 }

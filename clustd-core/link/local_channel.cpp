@@ -23,7 +23,8 @@ namespace {
 constexpr qsizetype kLengthPrefixBytes = 4;
 
 /// Calls bind(2) or connect(2), passed as @p call, with the Unix socket address for the given name.
-template <typename Call> bool callWithAddress(Call call, int socket, const QByteArray &name)
+template <typename Call>
+bool callWithUnixSocketAddress(Call call, int socket, const QByteArray &name)
 {
     sockaddr_un address{};
     if (name.size() >= qsizetype(sizeof address.sun_path)) {
@@ -38,20 +39,21 @@ template <typename Call> bool callWithAddress(Call call, int socket, const QByte
 } // namespace
 
 LocalAddress::LocalAddress(const QString &path)
-    : m_directory(::open(QFile::encodeName(QFileInfo(path).path()).constData(), O_PATH | O_CLOEXEC))
-    , m_procPath("/proc/self/fd/" + QByteArray::number(m_directory.get()) + '/'
+    : m_socketDirectoryFd(
+        ::open(QFile::encodeName(QFileInfo(path).path()).constData(), O_PATH | O_CLOEXEC))
+    , m_pathViaProcSelfFd("/proc/self/fd/" + QByteArray::number(m_socketDirectoryFd.get()) + '/'
           + QFile::encodeName(QFileInfo(path).fileName()))
 {
 }
 
 bool LocalAddress::bind(int socket) const
 {
-    return callWithAddress(::bind, socket, m_procPath);
+    return callWithUnixSocketAddress(::bind, socket, m_pathViaProcSelfFd);
 }
 
 bool LocalAddress::connect(int socket) const
 {
-    return callWithAddress(::connect, socket, m_procPath);
+    return callWithUnixSocketAddress(::connect, socket, m_pathViaProcSelfFd);
 }
 
 LocalChannel::LocalChannel(
@@ -62,15 +64,15 @@ LocalChannel::LocalChannel(
     , m_messageBytesMax(messageBytesMax)
 {
     m_socket->setParent(this);
-    connect(m_socket, &QLocalSocket::readyRead, this, &LocalChannel::read);
+    connect(m_socket, &QLocalSocket::readyRead, this, &LocalChannel::readMessages);
     connect(m_socket, &QLocalSocket::disconnected, this, [this] { closeWithReason(u"closed"_s); });
     // Data that arrived before this object existed will not trigger readyRead again.
-    QMetaObject::invokeMethod(this, &LocalChannel::read, Qt::QueuedConnection);
+    QMetaObject::invokeMethod(this, &LocalChannel::readMessages, Qt::QueuedConnection);
 }
 
 bool LocalChannel::send(const wire::Content &content)
 {
-    if (m_isLost)
+    if (m_isDisconnected)
         return false;
     const QByteArray bytes = wire::encode(content);
     char prefix[kLengthPrefixBytes];
@@ -84,27 +86,27 @@ qint64 LocalChannel::queuedBytes() const
     return m_socket->bytesToWrite();
 }
 
-void LocalChannel::read()
+void LocalChannel::readMessages()
 {
-    m_buffer += m_socket->readAll();
-    while (!m_isLost && m_buffer.size() >= kLengthPrefixBytes) {
-        const auto size = qFromBigEndian<quint32>(m_buffer.constData());
+    m_receiveBuffer += m_socket->readAll();
+    while (!m_isDisconnected && m_receiveBuffer.size() >= kLengthPrefixBytes) {
+        const auto size = qFromBigEndian<quint32>(m_receiveBuffer.constData());
         if (size > m_messageBytesMax)
             return closeWithReason(u"a message is too long"_s);
-        if (m_buffer.size() - kLengthPrefixBytes < qsizetype(size))
+        if (m_receiveBuffer.size() - kLengthPrefixBytes < qsizetype(size))
             return;
-        const auto content
-            = wire::decode(m_buffer.mid(kLengthPrefixBytes, qsizetype(size)), m_peerRole, false);
+        const auto content = wire::decode(
+            m_receiveBuffer.mid(kLengthPrefixBytes, qsizetype(size)), m_peerRole, false);
         if (!content)
             return closeWithReason(u"a message is malformed"_s);
-        m_buffer.remove(0, kLengthPrefixBytes + qsizetype(size));
+        m_receiveBuffer.remove(0, kLengthPrefixBytes + qsizetype(size));
         Q_EMIT received(*content);
     }
 }
 
 void LocalChannel::closeWithReason(const QString &why)
 {
-    if (std::exchange(m_isLost, true))
+    if (std::exchange(m_isDisconnected, true))
         return;
     m_socket->abort();
     Q_EMIT lost(why);

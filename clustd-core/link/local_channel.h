@@ -25,8 +25,9 @@ public:
     [[nodiscard]] bool connect(int socket) const;
 
 private:
-    Descriptor m_directory;
-    QByteArray m_procPath; ///< Valid only in this process, and only while this object exists.
+    Descriptor m_socketDirectoryFd;
+    QByteArray
+        m_pathViaProcSelfFd; ///< Valid only in this process, and only while this object exists.
 };
 
 /// Exchanges messages over a Unix socket between the daemon and a local client. Each message has a
@@ -59,14 +60,14 @@ Q_SIGNALS:
     void lost(const QString &why);
 
 private:
-    void read();
+    void readMessages();
     void closeWithReason(const QString &why);
 
     QLocalSocket *m_socket;
     const crypto::PeerRole m_peerRole;
     const quint32 m_messageBytesMax;
-    QByteArray m_buffer;
-    bool m_isLost = false;
+    QByteArray m_receiveBuffer;
+    bool m_isDisconnected = false;
 };
 
 } // namespace clustd::link

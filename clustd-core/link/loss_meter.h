@@ -23,36 +23,37 @@ public:
     void add(std::int64_t sent, std::int64_t lost, Instant now)
     {
         const std::int64_t number = now.time_since_epoch() / kPeriod;
-        Period &period = m_periods[std::size_t(number % 2)];
-        if (period.number != number)
+        PeriodCounters &period = m_lastTwoPeriods[std::size_t(number % 2)];
+        if (period.periodIndex != number)
             period = {number};
-        period.sent += sent;
-        period.lost += lost;
+        period.segmentsSent += sent;
+        period.segmentsLost += lost;
     }
 
     /// The loss rate in parts per million.
     [[nodiscard]] std::int64_t lossPpm(Instant now) const
     {
-        Period all;
-        for (const Period &period : m_periods) {
-            if (period.number + 1 < now.time_since_epoch() / kPeriod)
+        PeriodCounters all;
+        for (const PeriodCounters &period : m_lastTwoPeriods) {
+            if (period.periodIndex + 1 < now.time_since_epoch() / kPeriod)
                 continue;
-            all.sent += period.sent;
-            all.lost += period.lost;
+            all.segmentsSent += period.segmentsSent;
+            all.segmentsLost += period.segmentsLost;
         }
-        return all.sent == 0
+        return all.segmentsSent == 0
             ? 0
-            : std::clamp<std::int64_t>(all.lost, 0, all.sent) * 1'000'000 / all.sent;
+            : std::clamp<std::int64_t>(all.segmentsLost, 0, all.segmentsSent) * 1'000'000
+                / all.segmentsSent;
     }
 
 private:
-    struct Period
+    struct PeriodCounters
     {
-        std::int64_t number = 0;
-        std::int64_t sent = 0;
-        std::int64_t lost = 0;
+        std::int64_t periodIndex = 0;
+        std::int64_t segmentsSent = 0;
+        std::int64_t segmentsLost = 0;
     };
-    std::array<Period, 2> m_periods;
+    std::array<PeriodCounters, 2> m_lastTwoPeriods;
 };
 
 } // namespace clustd::link

@@ -71,7 +71,7 @@ void markAsControlTraffic(qintptr socket)
     set(SOL_SOCKET, SO_PRIORITY, kInteractive);
 }
 
-void keepNeighbourEntry(const QHostAddress &address)
+void refreshNeighbourCacheEntry(const QHostAddress &address)
 {
     // MSG_PROXY is glibc's name for the kernel's MSG_PROBE flag. With it, the kernel looks up the
     // route but sends no packet.

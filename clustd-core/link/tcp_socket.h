@@ -44,6 +44,6 @@ void markAsControlTraffic(qintptr socket);
 /// valid. No packet is sent. This keeps the entry from expiring during a network outage. The kernel
 /// retries a failed entry only once a second, which would prolong the outage by up to a second.
 /// Thread: any.
-void keepNeighbourEntry(const QHostAddress &address);
+void refreshNeighbourCacheEntry(const QHostAddress &address);
 
 } // namespace clustd::link

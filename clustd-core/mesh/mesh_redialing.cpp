@@ -58,7 +58,7 @@ void Mesh::Private::redial(Target &target, const Peer &peer)
         return;
     if (!target.lastAddress.isNull())
         settings.uri.setHost(target.lastAddress.toString());
-    link::keepNeighbourEntry(QHostAddress(settings.uri.host()));
+    link::refreshNeighbourCacheEntry(QHostAddress(settings.uri.host()));
     target.redialAt = clock.now() + 2 * peer.rtt;
 
     // The peer limits concurrent handshakes from one machine. At that limit, abandon the oldest

@@ -17,10 +17,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr int kProbersMax = 3;
+constexpr int kProbingMachinesMax = 3;
 /// The maximum number of simultaneous connection attempts. Attempts overlap, because a round trip
 /// may take longer than the interval between two attempts.
-constexpr std::size_t kOpenProbesMax = 4;
+constexpr std::size_t kConcurrentProbesMax = 4;
 constexpr auto kInterfacesPollInterval = 60s;
 
 bool isPrivateAddress(const QHostAddress &address)
@@ -35,7 +35,8 @@ bool isPrivateAddress(const QHostAddress &address)
 /// Returns true if this machine should be able to reach @p address. A private address qualifies
 /// only if this machine is in its subnet. A witness at another site, for example, may have no route
 /// to the address, although the clients can reach it.
-bool isWithinReach(const QHostAddress &address, const QList<QNetworkInterface> &interfaces)
+bool shouldBeReachableFromHere(
+    const QHostAddress &address, const QList<QNetworkInterface> &interfaces)
 {
     if (!address.isGlobal())
         return false;
@@ -60,9 +61,9 @@ AddressProbe::AddressProbe(const OwnMachine &self, const Peers &peers,
     , m_election(election)
     , m_alarms(alarms)
 {
-    m_timer.setSingleShot(true);
-    m_timer.setTimerType(Qt::PreciseTimer);
-    connect(&m_timer, &QTimer::timeout, this, &AddressProbe::startAttempt);
+    m_nextAttemptTimer.setSingleShot(true);
+    m_nextAttemptTimer.setTimerType(Qt::PreciseTimer);
+    connect(&m_nextAttemptTimer, &QTimer::timeout, this, &AddressProbe::startConnectionAttempt);
     connect(&peers, &Peers::changed, this, &AddressProbe::updateMaster);
 }
 
@@ -91,12 +92,13 @@ void AddressProbe::updateTargets()
         m_configuredTargets = configured;
         m_targetsUpdatedAt = now;
         const QList<QNetworkInterface> interfaces = QNetworkInterface::allInterfaces();
-        std::erase_if(configured,
-            [&](const Target &target) { return !isWithinReach(target.address, interfaces); });
-        if (configured != m_targets) {
-            m_targets = std::move(configured);
-            closeAttempts(0);
-            m_schedule.setAddressCount(m_targets.size());
+        std::erase_if(configured, [&](const Target &target) {
+            return !shouldBeReachableFromHere(target.address, interfaces);
+        });
+        if (configured != m_targetsToProbe) {
+            m_targetsToProbe = std::move(configured);
+            closeOldestAttempts(0);
+            m_schedule.setAddressCount(m_targetsToProbe.size());
         }
     }
     updateMaster();
@@ -109,7 +111,7 @@ bool AddressProbe::isChosenToProbe() const
     const auto isBefore = [this](const auto &peer) {
         return peer.first < m_self.nodeId() && peer.second.detail.probe && m_peers.isUp(peer.first);
     };
-    return std::ranges::count_if(m_peers.all(), isBefore) < kProbersMax;
+    return std::ranges::count_if(m_peers.all(), isBefore) < kProbingMachinesMax;
 }
 
 void AddressProbe::updateMaster()
@@ -122,23 +124,23 @@ void AddressProbe::updateMaster()
     std::uint64_t activeTerm = isServing ? situation.term.value() : 0;
     if (master != nullptr) {
         m_master = *situation.master;
-        m_port = static_cast<quint16>(QUrl(master->detail.uri).port(m_port));
+        m_masterPort = static_cast<quint16>(QUrl(master->detail.uri).port(m_masterPort));
         if (master->status.state == "active")
             activeTerm = master->status.term.value();
     }
-    if (m_port == 0)
-        m_port = static_cast<quint16>(m_self.config.server.remoteAddress.port(3001));
+    if (m_masterPort == 0)
+        m_masterPort = static_cast<quint16>(m_self.config.server.remoteAddress.port(3001));
 
-    const bool isProbing = !m_targets.empty() && !isServing && isChosenToProbe();
+    const bool isProbing = !m_targetsToProbe.empty() && !isServing && isChosenToProbe();
     const bool hasMoved = m_schedule.setActiveTerm(activeTerm, m_self.clock.now());
     const bool hasToggled = std::exchange(m_isProbing, isProbing) != isProbing;
     if (!hasMoved && !hasToggled)
         return;
-    closeAttempts(0);
+    closeOldestAttempts(0);
     if (isProbing) {
         scheduleAttempt({});
     } else {
-        m_timer.stop();
+        m_nextAttemptTimer.stop();
         m_schedule.interrupt();
     }
     // Defer the alarm update and resultChanged() to the event loop. Both can trigger a step of the
@@ -155,28 +157,28 @@ void AddressProbe::updateMaster()
 
 void AddressProbe::scheduleAttempt(Duration delay)
 {
-    m_timer.start(std::chrono::ceil<std::chrono::milliseconds>(delay));
+    m_nextAttemptTimer.start(std::chrono::ceil<std::chrono::milliseconds>(delay));
 }
 
-void AddressProbe::startAttempt()
+void AddressProbe::startConnectionAttempt()
 {
-    closeAttempts(kOpenProbesMax - 1);
+    closeOldestAttempts(kConcurrentProbesMax - 1);
     scheduleAttempt(m_schedule.recordAttempt(m_self.clock.now()));
     auto *socket = new QTcpSocket(this);
-    m_attempts.push_back(socket);
+    m_attemptSockets.push_back(socket);
     socket->setProxy(QNetworkProxy::NoProxy);
-    connect(socket, &QTcpSocket::connected, this, &AddressProbe::handleAnswer);
+    connect(socket, &QTcpSocket::connected, this, &AddressProbe::handleTargetReachable);
     connect(socket, &QTcpSocket::errorOccurred, this, [this](QAbstractSocket::SocketError error) {
         if (error == QAbstractSocket::ConnectionRefusedError)
-            handleAnswer();
+            handleTargetReachable();
     });
-    socket->connectToHost(m_targets[m_schedule.addressIndex()].address, m_port);
+    socket->connectToHost(m_targetsToProbe[m_schedule.addressIndex()].address, m_masterPort);
     updateAlarm();
 }
 
-void AddressProbe::handleAnswer()
+void AddressProbe::handleTargetReachable()
 {
-    closeAttempts(0);
+    closeOldestAttempts(0);
     const control::ProbeRow before = m_schedule.result();
     scheduleAttempt(m_schedule.recordAnswer(m_self.clock.now()));
     updateAlarm();
@@ -184,11 +186,11 @@ void AddressProbe::handleAnswer()
         Q_EMIT resultChanged();
 }
 
-void AddressProbe::closeAttempts(std::size_t keepCount)
+void AddressProbe::closeOldestAttempts(std::size_t keepCount)
 {
-    for (; m_attempts.size() > keepCount; m_attempts.pop_front()) {
-        m_attempts.front()->disconnect(this);
-        m_attempts.front()->deleteLater();
+    for (; m_attemptSockets.size() > keepCount; m_attemptSockets.pop_front()) {
+        m_attemptSockets.front()->disconnect(this);
+        m_attemptSockets.front()->deleteLater();
     }
 }
 
@@ -204,9 +206,9 @@ bool AddressProbe::isNetworkPathAtFault(const Target &target, Instant silentSinc
         || m_self.clock.now() - silentSince > m_self.config.timing.failoverWithin + 2s;
     return isAlive
         && std::ranges::any_of(master->detail.drivers, [&target](const control::DriverRow &row) {
-               const auto written = row.keys.find(target.key);
-               return row.name == target.driver && row.isUp() && row.healthy
-                   && written != row.keys.end() && written->second == target.checksum;
+               const auto written = row.keys.find(target.configKey);
+               return row.name == target.driverName && row.isUp() && row.healthy
+                   && written != row.keys.end() && written->second == target.configValueChecksum;
            });
 }
 
@@ -215,7 +217,7 @@ void AddressProbe::updateAlarm()
     const QString code = u"address-unreachable"_s;
     const std::optional<Instant> since = m_isProbing ? m_schedule.silentSince() : std::nullopt;
     const bool isRaised
-        = since && isNetworkPathAtFault(m_targets[m_schedule.addressIndex()], *since);
+        = since && isNetworkPathAtFault(m_targetsToProbe[m_schedule.addressIndex()], *since);
     const QString master = text(m_master);
     m_alarms.clearWhere(
         code, [&](const QString &machine) { return !isRaised || machine != master; });
@@ -227,8 +229,8 @@ void AddressProbe::updateAlarm()
         u"most hosting providers do: move the address with the provider's API "
         u"(/usr/share/doc/clustd/PROVIDERS.md). Other causes are that %1 or %3 has lost its "
         u"link to the clients' network, and a firewall that drops port %4 at this address"_s.arg(
-            master, m_targets[m_schedule.addressIndex()].address.toString(), m_self.id(),
-            QString::number(m_port)));
+            master, m_targetsToProbe[m_schedule.addressIndex()].address.toString(), m_self.id(),
+            QString::number(m_masterPort)));
 }
 
 } // namespace clustd::node

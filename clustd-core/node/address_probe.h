@@ -47,21 +47,21 @@ private:
     struct Target
     {
         QHostAddress address;
-        QString driver;
+        QString driverName;
         /// The configuration key that holds the virtual IP in the driver's entry.
-        QString key;
+        QString configKey;
         /// A checksum of the configured virtual IP. It is compared with the checksum that the
         /// master reports, to verify that both machines have the same address configured.
-        QString checksum;
+        QString configValueChecksum;
 
         friend bool operator==(const Target &, const Target &) = default;
     };
 
     [[nodiscard]] bool isChosenToProbe() const;
     [[nodiscard]] bool isNetworkPathAtFault(const Target &target, Instant silentSince) const;
-    void startAttempt();
-    void handleAnswer();
-    void closeAttempts(std::size_t keepCount);
+    void startConnectionAttempt();
+    void handleTargetReachable();
+    void closeOldestAttempts(std::size_t keepCount);
     void updateAlarm();
     void scheduleAttempt(Duration delay);
 
@@ -71,16 +71,16 @@ private:
     Alarms &m_alarms;
     std::vector<Target> m_configuredTargets;
     /// The configured virtual IPs that this machine should be able to reach.
-    std::vector<Target> m_targets;
+    std::vector<Target> m_targetsToProbe;
     Instant m_targetsUpdatedAt{};
     ProbeSchedule m_schedule;
     NodeId m_master;
     /// The TCP port on which the daemon of the most recent master listens.
-    quint16 m_port = 0;
+    quint16 m_masterPort = 0;
     bool m_isProbing = false;
     /// The open connection attempts, oldest first. The sockets are QObject children of the probe.
-    std::deque<QTcpSocket *> m_attempts;
-    QTimer m_timer;
+    std::deque<QTcpSocket *> m_attemptSockets;
+    QTimer m_nextAttemptTimer;
 };
 
 } // namespace clustd::node

@@ -52,7 +52,7 @@ const QString *Alarms::find(const QString &code, const QString &machine) const
     return known == m_alarms.end() ? nullptr : &known->second.text;
 }
 
-std::vector<control::AlarmRow> Alarms::rows() const
+std::vector<control::AlarmRow> Alarms::raisedAlarms() const
 {
     std::vector<control::AlarmRow> rows;
     for (const auto &entry : m_alarms)

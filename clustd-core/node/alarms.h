@@ -25,7 +25,7 @@ public:
     /// machine.
     template <typename Predicate> void clearWhere(const QString &code, Predicate isOver)
     {
-        for (const control::AlarmRow &alarm : rows()) {
+        for (const control::AlarmRow &alarm : raisedAlarms()) {
             if (alarm.code == code && isOver(alarm.node))
                 set(false, code, alarm.node, {});
         }
@@ -37,7 +37,7 @@ public:
 
     /// Returns the text of the alarm, or null if it is not raised.
     [[nodiscard]] const QString *find(const QString &code, const QString &machine) const;
-    [[nodiscard]] std::vector<control::AlarmRow> rows() const;
+    [[nodiscard]] std::vector<control::AlarmRow> raisedAlarms() const;
 
 Q_SIGNALS:
     void raised(const clustd::control::AlarmRow &alarm);

@@ -22,53 +22,54 @@ constexpr std::chrono::milliseconds kApprovalRetryInterval = 50ms;
 
 } // namespace
 
-Approvals::Approvals(const OwnMachine &self, const DriverRollout &rollout,
+MembershipApprovals::MembershipApprovals(const OwnMachine &self, const DriverRollout &rollout,
     mastership::ElectionLoop &election, serving::ControlServer &control)
     : m_self(self)
-    , m_rollout(rollout)
+    , m_driverRollout(rollout)
     , m_election(election)
-    , m_control(control)
+    , m_controlServer(control)
 {
-    QObject::connect(&election, &mastership::ElectionLoop::approvalDecided, &m_context,
+    QObject::connect(&election, &mastership::ElectionLoop::approvalDecided, &m_callbackContext,
         [this](const election::Approval &approval) { replyWithDecision(approval); });
 }
 
-void Approvals::obtain(const ApprovalRequest &request, const serving::Reply &reply)
+void MembershipApprovals::requestWithRetries(
+    const ApprovalRequest &request, const serving::Reply &reply)
 {
-    requestApprovalUntil(request, reply, m_self.clock.now() + kApprovalTimeout);
+    requestUntilDeadline(request, reply, m_self.clock.now() + kApprovalTimeout);
 }
 
-void Approvals::requestApprovalUntil(
+void MembershipApprovals::requestUntilDeadline(
     const ApprovalRequest &request, const serving::Reply &reply, Instant deadline)
 {
-    askOnce(request, [this, request, reply, deadline](const auto &answer) {
+    requestOnce(request, [this, request, reply, deadline](const auto &answer) {
         const QString code = answer ? QString() : answer.error().code;
         const bool isWorthWaiting
             = code == u"busy" || (code == u"no-master" && isMasterExpectedSoon());
         if (!isWorthWaiting || m_self.clock.now() >= deadline)
             return reply(answer);
-        QTimer::singleShot(kApprovalRetryInterval, &m_context,
-            [this, request, reply, deadline] { requestApprovalUntil(request, reply, deadline); });
+        QTimer::singleShot(kApprovalRetryInterval, &m_callbackContext,
+            [this, request, reply, deadline] { requestUntilDeadline(request, reply, deadline); });
     });
 }
 
 /// Whether this machine is likely to know a master soon. An election is likely if this machine is
 /// eligible and the cluster is not paused. A daemon that has just started may simply not have heard
 /// from the master yet.
-bool Approvals::isMasterExpectedSoon() const
+bool MembershipApprovals::isMasterExpectedSoon() const
 {
     const election::View view = m_election.view();
     return (view.isEligible && !view.isPaused)
         || m_self.clock.now() < m_self.startedAt + kApprovalTimeout;
 }
 
-void Approvals::askOnce(const ApprovalRequest &request, const serving::Reply &reply)
+void MembershipApprovals::requestOnce(const ApprovalRequest &request, const serving::Reply &reply)
 {
     if (m_self.config.cluster.election != config::ElectionMode::Quorum)
         return refuse(reply, u"unsupported"_s, u"this cluster has no voter set"_s);
     const std::optional<NodeId> master = m_election.situation().master;
     if (master == m_self.nodeId())
-        return decide(request, reply);
+        return decideAsMaster(request, reply);
     const auto translate = [reply](const tl::expected<QCborMap, wire::ResponseError> &answer) {
         const QString code = answer ? QString() : answer.error().code;
         if (code == u"unknown-method")
@@ -78,11 +79,12 @@ void Approvals::askOnce(const ApprovalRequest &request, const serving::Reply &re
         else
             refuse(reply, u"no-master"_s, answer.error().message);
     };
-    if (!master || !m_control.askApproval(*master, request, translate))
+    if (!master || !m_controlServer.askApproval(*master, request, translate))
         refuse(reply, u"no-master"_s, u"this machine does not hear a master"_s);
 }
 
-void Approvals::decide(const ApprovalRequest &request, const serving::Reply &reply)
+void MembershipApprovals::decideAsMaster(
+    const ApprovalRequest &request, const serving::Reply &reply)
 {
     if (m_self.config.cluster.election != config::ElectionMode::Quorum
         || m_election.situation().master != m_self.nodeId())
@@ -90,7 +92,7 @@ void Approvals::decide(const ApprovalRequest &request, const serving::Reply &rep
     if (request.command == ApprovalRequest::Command::Join)
         return decideJoin(request, reply);
     if (request.command == ApprovalRequest::Command::Leave && !request.isDryRun)
-        m_nameClaims.release(request.id.toStdString());
+        m_nameReservations.release(request.id.toStdString());
     using Command = election::ApprovalAsked::Command;
     m_pendingReplies.push_back(reply);
     m_election.feed(election::ApprovalAsked{
@@ -98,7 +100,7 @@ void Approvals::decide(const ApprovalRequest &request, const serving::Reply &rep
         NodeId{request.id.toStdString()}, request.isDryRun});
 }
 
-void Approvals::replyWithDecision(const election::Approval &approval)
+void MembershipApprovals::replyWithDecision(const election::Approval &approval)
 {
     const serving::Reply reply = std::move(m_pendingReplies.front());
     m_pendingReplies.pop_front();
@@ -115,7 +117,7 @@ void Approvals::replyWithDecision(const election::Approval &approval)
 
 // ---- names and roles of joining hosts
 
-QString Approvals::hostOf(const QString &name) const
+QString MembershipApprovals::configuredHostAddress(const QString &name) const
 {
     if (name.compare(m_self.id(), Qt::CaseInsensitive) == 0)
         return m_self.config.server.remoteAddress.host();
@@ -126,9 +128,10 @@ QString Approvals::hostOf(const QString &name) const
     return {};
 }
 
-QString Approvals::nameConflictError(const QString &name, const QStringList &addresses) const
+QString MembershipApprovals::nameConflictError(
+    const QString &name, const QStringList &addresses) const
 {
-    const QString host = hostOf(name);
+    const QString host = configuredHostAddress(name);
     if (host.isEmpty() || addresses.contains(host))
         return {};
     return u"the name %1 belongs to the machine at %2, even while that is off. If this is "
@@ -136,11 +139,11 @@ QString Approvals::nameConflictError(const QString &name, const QStringList &add
            u"that machine, use a join command from 'clustd invite --new %1'"_s.arg(name, host);
 }
 
-void Approvals::decideJoin(const ApprovalRequest &request, const serving::Reply &reply)
+void MembershipApprovals::decideJoin(const ApprovalRequest &request, const serving::Reply &reply)
 {
     if (const QString why = nameConflictError(request.id, request.addresses); !why.isEmpty())
         return refuse(reply, u"refused"_s, why);
-    const std::optional<std::string> holder = m_nameClaims.claim(
+    const std::optional<std::string> holder = m_nameReservations.reserveOrGetConflictingHost(
         request.id.toStdString(), request.addresses.value(0).toStdString(), m_self.clock.now());
     if (holder)
         return refuse(reply, u"refused"_s,
@@ -151,7 +154,7 @@ void Approvals::decideJoin(const ApprovalRequest &request, const serving::Reply 
             = *request.isWitness ? election::MachineRole::Witness : election::MachineRole::Voter;
         if (const QString why = joiningRoleError(request.id, role); !why.isEmpty())
             return refuse(reply, u"refused"_s, why);
-        m_nameClaims.commit(request.id.toStdString(), role);
+        m_nameReservations.recordRole(request.id.toStdString(), role);
     }
     reply(QCborMap());
 }
@@ -159,18 +162,19 @@ void Approvals::decideJoin(const ApprovalRequest &request, const serving::Reply 
 /// Returns an error message if admitting host @p name with @p role would make synchronous
 /// replication impossible. Otherwise returns an empty string. The joining host cannot check this
 /// itself, because it does not know which other hosts are joining at the same time.
-QString Approvals::joiningRoleError(const QString &name, election::MachineRole role) const
+QString MembershipApprovals::joiningRoleError(const QString &name, election::MachineRole role) const
 {
-    const drivers::DriverConfig *driver = dataDriverOf(m_rollout.wanted());
-    if (driver == nullptr || !driver->type->data(driver->own)->isSynchronous || isListed(name))
+    const drivers::DriverConfig *driver = dataDriverOf(m_driverRollout.wanted());
+    if (driver == nullptr || !driver->type->data(driver->own)->isSynchronous
+        || isMachineConfigured(name))
         return {};
     std::vector<election::MachineRole> roles = config::rolesOf(m_self.config.cluster);
     roles.push_back(role);
     QStringList joining;
     for (const auto &[other, otherRole] :
-        m_nameClaims.rolesOfOtherJoiningHosts(name.toStdString(), m_self.clock.now())) {
+        m_nameReservations.rolesOfOtherJoiningHosts(name.toStdString(), m_self.clock.now())) {
         joining += text(other);
-        if (!isListed(text(other)))
+        if (!isMachineConfigured(text(other)))
             roles.push_back(otherRole);
     }
     if (config::allowsSynchronous(roles))

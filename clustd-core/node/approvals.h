@@ -23,20 +23,20 @@ namespace clustd::node {
 ///   release.
 ///
 /// Thread: the cluster thread.
-class Approvals
+class MembershipApprovals
 {
 public:
     /// All arguments must outlive this object. The constructor does not use @p control.
-    Approvals(const OwnMachine &self, const DriverRollout &rollout,
+    MembershipApprovals(const OwnMachine &self, const DriverRollout &rollout,
         mastership::ElectionLoop &election, serving::ControlServer &control);
 
     /// Asks the master to approve the request. Retries for a few seconds if the master cannot
     /// decide yet, or if an election is probably in progress.
-    void obtain(const serving::ApprovalRequest &request, const serving::Reply &reply);
+    void requestWithRetries(const serving::ApprovalRequest &request, const serving::Reply &reply);
     /// Asks the master to approve the request, without retrying.
-    void askOnce(const serving::ApprovalRequest &request, const serving::Reply &reply);
+    void requestOnce(const serving::ApprovalRequest &request, const serving::Reply &reply);
     /// Approves or refuses @p request. Fails with `no-master` unless this machine is master.
-    void decide(const serving::ApprovalRequest &request, const serving::Reply &reply);
+    void decideAsMaster(const serving::ApprovalRequest &request, const serving::Reply &reply);
 
     /// Returns an error message if the configuration lists @p name at an address that is not among
     /// @p addresses. Otherwise returns an empty string. A host that replaces a machine must join as
@@ -44,28 +44,31 @@ public:
     [[nodiscard]] QString nameConflictError(
         const QString &name, const QStringList &addresses) const;
     /// Whether this machine's configuration has an entry for @p name.
-    [[nodiscard]] bool isListed(const QString &name) const { return !hostOf(name).isEmpty(); }
+    [[nodiscard]] bool isMachineConfigured(const QString &name) const
+    {
+        return !configuredHostAddress(name).isEmpty();
+    }
 
 private:
-    void requestApprovalUntil(
+    void requestUntilDeadline(
         const serving::ApprovalRequest &request, const serving::Reply &reply, Instant deadline);
     [[nodiscard]] bool isMasterExpectedSoon() const;
     [[nodiscard]] QString joiningRoleError(const QString &name, election::MachineRole role) const;
     void decideJoin(const serving::ApprovalRequest &request, const serving::Reply &reply);
     void replyWithDecision(const election::Approval &approval);
-    [[nodiscard]] QString hostOf(const QString &name) const;
+    [[nodiscard]] QString configuredHostAddress(const QString &name) const;
 
     const OwnMachine &m_self;
-    const DriverRollout &m_rollout;
+    const DriverRollout &m_driverRollout;
     mastership::ElectionLoop &m_election;
-    serving::ControlServer &m_control;
-    election::NameClaims m_nameClaims;
+    serving::ControlServer &m_controlServer;
+    election::JoinNameReservations m_nameReservations;
     /// The replies to the requests that the election has not decided yet, in the order in which it
     /// will decide them.
     std::deque<serving::Reply> m_pendingReplies;
     /// The context object for timers and signal connections, so that they end when this object is
     /// destroyed.
-    QObject m_context;
+    QObject m_callbackContext;
 };
 
 } // namespace clustd::node

@@ -12,30 +12,31 @@ namespace {
 /// sample remains.
 constexpr std::size_t kClockSamplesMax = 12;
 constexpr std::int64_t kClockToleranceMs = 1000;
-constexpr std::int64_t kWallMsMax = 253'402'300'799'000; ///< The end of the year 9999.
+constexpr std::int64_t kUnixTimeMsMax = 253'402'300'799'000; ///< The end of the year 9999.
 
-std::int64_t bootMs(Instant instant)
+std::int64_t millisecondsSinceBoot(Instant instant)
 {
     return instant.time_since_epoch() / std::chrono::milliseconds(1);
 }
 
 } // namespace
 
-void ClockOffset::record(std::int64_t sentMs, Instant receivedAt)
+void PeerClockOffset::recordPeerTimestamp(std::int64_t sentMs, Instant receivedAt)
 {
-    m_samplesMs.push_back(std::clamp<std::int64_t>(sentMs, 0, kWallMsMax) - bootMs(receivedAt));
-    if (m_samplesMs.size() > kClockSamplesMax)
-        m_samplesMs.pop_front();
+    m_offsetSamplesMs.push_back(
+        std::clamp<std::int64_t>(sentMs, 0, kUnixTimeMsMax) - millisecondsSinceBoot(receivedAt));
+    if (m_offsetSamplesMs.size() > kClockSamplesMax)
+        m_offsetSamplesMs.pop_front();
 }
 
-std::int64_t ClockOffset::offsetMs(std::int64_t wallMs, Instant now) const
+std::int64_t PeerClockOffset::offsetMs(std::int64_t wallMs, Instant now) const
 {
-    if (m_samplesMs.empty())
+    if (m_offsetSamplesMs.empty())
         return 0;
     // Use the highest sample. It is the most accurate, because network delay can only lower a
     // sample.
-    const std::int64_t peerMs
-        = bootMs(now) + *std::max_element(m_samplesMs.begin(), m_samplesMs.end());
+    const std::int64_t peerMs = millisecondsSinceBoot(now)
+        + *std::max_element(m_offsetSamplesMs.begin(), m_offsetSamplesMs.end());
     return std::abs(wallMs - peerMs) < kClockToleranceMs ? 0 : wallMs - peerMs;
 }
 

@@ -9,11 +9,11 @@ namespace clustd::node {
 
 /// Estimates how far the wall clock of a peer differs from this machine's, from the times in the
 /// peer's status messages. Only the event history uses the result; no decision depends on it.
-class ClockOffset
+class PeerClockOffset
 {
 public:
     /// Records a message that the peer sent at @p sentMs by its wall clock.
-    void record(std::int64_t sentMs, Instant receivedAt);
+    void recordPeerTimestamp(std::int64_t sentMs, Instant receivedAt);
 
     /// Returns the milliseconds to add to a peer's timestamp to convert it to this machine's wall
     /// clock. Returns 0 if the clocks agree within a second.
@@ -24,7 +24,7 @@ public:
 private:
     /// One sample for each recent message: the peer's wall clock minus this machine's monotonic
     /// clock.
-    std::deque<std::int64_t> m_samplesMs;
+    std::deque<std::int64_t> m_offsetSamplesMs;
 };
 
 } // namespace clustd::node

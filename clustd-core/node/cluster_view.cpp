@@ -21,7 +21,7 @@ using election::Role;
 
 namespace {
 
-QString linkText(mesh::LinkState state)
+QString linkStateText(mesh::LinkState state)
 {
     switch (state) {
     case mesh::LinkState::Up:
@@ -36,12 +36,12 @@ QString linkText(mesh::LinkState state)
     return {};
 }
 
-qint64 microseconds(Duration span)
+qint64 toMicroseconds(Duration span)
 {
     return std::chrono::duration_cast<std::chrono::microseconds>(span).count();
 }
 
-QStringList idTexts(const std::vector<NodeId> &ids)
+QStringList nodeIdsToStrings(const std::vector<NodeId> &ids)
 {
     QStringList list;
     for (const NodeId &id : ids)
@@ -49,7 +49,7 @@ QStringList idTexts(const std::vector<NodeId> &ids)
     return list;
 }
 
-control::SetRow setRow(const election::VoterSet &set)
+control::SetRow toVoterSetRow(const election::VoterSet &set)
 {
     control::SetRow row;
     row.term = set.epoch().term.value();
@@ -71,7 +71,7 @@ QString outputOfFailedDrivers(const std::vector<control::DriverRow> &drivers)
     return outputs.join(u"; "_s);
 }
 
-QString isoText(const QDateTime &time)
+QString toIsoUtcText(const QDateTime &time)
 {
     return time.isValid() ? time.toUTC().toString(Qt::ISODateWithMs) : QString();
 }
@@ -82,11 +82,11 @@ void fillMaintenance(control::NodeRow &row, const PeerDetail &detail)
     row.fencing = detail.fencing;
     const storage::Maintenance &order = detail.maintenance;
     if (row.maintenance)
-        row.maintenanceOrder = {order.by, order.reason, isoText(order.until)};
+        row.maintenanceOrder = {order.by, order.reason, toIsoUtcText(order.until)};
 }
 
 /// Returns the mechanisms that stop the services if this process fails to do so.
-QStringList fencingChainOf(const OwnMachine &self)
+QStringList activeFencingMechanisms(const OwnMachine &self)
 {
     QStringList chain{u"guard"_s, u"fencer"_s};
     if (!self.config.watchdog.isEmpty())
@@ -98,7 +98,7 @@ QStringList fencingChainOf(const OwnMachine &self)
 
 } // namespace
 
-QString ClusterView::ownState(const election::View &view) const
+QString ClusterView::localStateText(const election::View &view) const
 {
     if (view.phase != Phase::None)
         return QString::fromLatin1(election::stateText(view.phase));
@@ -111,9 +111,9 @@ QString ClusterView::ownState(const election::View &view) const
     return isStarting ? u"starting"_s : u"follower"_s;
 }
 
-std::vector<control::AlarmRow> ClusterView::ownAlarms(const election::View &view) const
+std::vector<control::AlarmRow> ClusterView::localAlarms(const election::View &view) const
 {
-    std::vector<control::AlarmRow> rows = m_sources.alarms.rows();
+    std::vector<control::AlarmRow> rows = m_sources.alarms.raisedAlarms();
     for (control::AlarmRow &alarm : rows) {
         if (alarm.code == u"service-unhealthy" || alarm.code == u"driver-down")
             alarm.output = outputOfFailedDrivers(m_sources.services.drivers());
@@ -137,7 +137,7 @@ PeerDetail ClusterView::ownDetail() const
     detail.isHealthy = !m_sources.policy.policy().service().isFailing();
     detail.isInMaintenance = m_sources.settings.isInMaintenance();
     detail.maintenance = m_sources.settings.now().maintenance;
-    detail.fencing = fencingChainOf(self);
+    detail.fencing = activeFencingMechanisms(self);
     detail.version = self.version;
     detail.uptimeSeconds = (self.clock.now() - self.startedAt) / std::chrono::seconds(1);
     detail.drivers = m_sources.services.drivers();
@@ -148,13 +148,13 @@ PeerDetail ClusterView::ownDetail() const
         control::LinkRow row;
         row.from = m_sources.self.id();
         row.to = text(peer.id);
-        row.state = linkText(peer.state);
-        row.rttUs = microseconds(peer.rtt);
+        row.state = linkStateText(peer.state);
+        row.rttUs = toMicroseconds(peer.rtt);
         row.lossPpm = peer.lossPpm;
         detail.links.push_back(row);
         detail.usesOldKey = detail.usesOldKey || peer.usesPreviousSecret;
     }
-    detail.alarms = ownAlarms(view);
+    detail.alarms = localAlarms(view);
     detail.areCommitsProtected = m_sources.election.situation().areCommitsProtected;
     detail.isSuspendable = m_sources.policy.policy().isSuspendable();
     detail.keepsData = self.dataDriver() != nullptr;
@@ -169,14 +169,14 @@ PeerDetail ClusterView::ownDetail() const
     return detail;
 }
 
-control::NodeRow ClusterView::ownRow(const election::View &view) const
+control::NodeRow ClusterView::localNodeRow(const election::View &view) const
 {
     const PeerDetail detail = ownDetail();
     control::NodeRow row;
     row.id = m_sources.self.id();
     row.uri = detail.uri;
     row.role = detail.role;
-    row.state = ownState(view);
+    row.state = localStateText(view);
     row.priority = m_sources.suitability.priority();
     row.link = u"self"_s;
     row.term = view.term.value();
@@ -190,14 +190,14 @@ control::NodeRow ClusterView::ownRow(const election::View &view) const
     return row;
 }
 
-control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
+control::NodeRow ClusterView::peerNodeRow(const mesh::PeerView &peer) const
 {
     control::NodeRow row;
     row.id = text(peer.id);
     row.uri = peer.uri.toString();
-    row.link = linkText(peer.state);
+    row.link = linkStateText(peer.state);
     row.detail = peer.detail;
-    row.rttUs = microseconds(peer.rtt);
+    row.rttUs = toMicroseconds(peer.rtt);
     row.state = u"unreachable"_s;
     for (const config::Machine &machine : m_sources.self.config.cluster.machines) {
         if (machine.uri == peer.uri)
@@ -239,7 +239,7 @@ control::NodeRow ClusterView::peerRow(const mesh::PeerView &peer) const
 
 /// Fills in which machine is master, since when, and whether it is active. Also corrects the state
 /// of any machine whose row contradicts that information.
-void ClusterView::fillMaster(control::ClusterStatus &status, const election::View &view) const
+void ClusterView::fillMasterFields(control::ClusterStatus &status, const election::View &view) const
 {
     const std::optional<NodeId> master = m_sources.peers.master(view);
     status.since = m_sources.history.since().toString(Qt::ISODateWithMs);
@@ -370,7 +370,7 @@ void ClusterView::fillFailureTolerance(
     }
 }
 
-quint64 ClusterView::clusterNumber() const
+quint64 ClusterView::clusterIdentityNumber() const
 {
     const election::SharedVoterSet set = m_sources.election.view().set;
     return set && set->identity().isSettled ? set->identity().number : 0;
@@ -394,29 +394,29 @@ control::ClusterStatus ClusterView::status() const
     status.paused = view.isPaused;
     if (view.isPaused)
         status.pause = {m_sources.settings.now().pause.by, m_sources.settings.now().pause.reason,
-            isoText(m_sources.settings.now().pause.until)};
-    status.nodes.push_back(ownRow(view));
+            toIsoUtcText(m_sources.settings.now().pause.until)};
+    status.nodes.push_back(localNodeRow(view));
     for (const mesh::PeerView &peer : m_sources.peers.machines())
-        status.nodes.push_back(peerRow(peer));
+        status.nodes.push_back(peerNodeRow(peer));
     std::sort(status.nodes.begin(), status.nodes.end(),
         [](const control::NodeRow &a, const control::NodeRow &b) { return isBefore(a.id, b.id); });
 
-    const QStringList learners = idTexts(view.learners);
+    const QStringList learners = nodeIdsToStrings(view.learners);
     for (control::NodeRow &node : status.nodes) {
         node.learner = learners.contains(node.id);
         if (node.learner && node.detail.isEmpty())
             node.detail = u"learner: its vote counts once its data have caught up"_s;
     }
-    fillMaster(status, view);
+    fillMasterFields(status, view);
     if (view.set) {
         status.quorum.voters = int(view.set->size());
         status.quorum.needed = int(view.set->majority());
         // During a membership change, show the old voter set as current and the new one as the
         // target. The old set is still in force, because decisions need a majority of both sets
         // (joint consensus, rule S3).
-        status.set = setRow(view.oldSet ? *view.oldSet : *view.set);
+        status.set = toVoterSetRow(view.oldSet ? *view.oldSet : *view.set);
         if (view.oldSet)
-            status.newSet = setRow(*view.set);
+            status.newSet = toVoterSetRow(*view.set);
         // Add a note to each machine that is configured as a voter but is a witness in the voter
         // set. The master temporarily demotes a voter in this way when its replica is lost (rule
         // D4).
@@ -445,7 +445,7 @@ control::ClusterStatus ClusterView::status() const
         = m_sources.self.config.lastResort == config::LastResort::Reset ? u"reset"_s : u"alarm"_s;
     status.watchdog = m_sources.self.config.watchdog;
     status.instances = m_sources.self.instances.toStdMap();
-    status.waitingFor = idTexts(view.waitingFor);
+    status.waitingFor = nodeIdsToStrings(view.waitingFor);
     if (view.isRecovering) {
         for (const mesh::MachineAddress &machine : m_sources.mesh.roster().machines) {
             if (!machine.id)
@@ -456,7 +456,7 @@ control::ClusterStatus ClusterView::status() const
         status.leaseMsLeft
             = std::max<qint64>(0, (*view.leaseUntil - now) / std::chrono::milliseconds(1));
 
-    status.alarms = ownAlarms(view);
+    status.alarms = localAlarms(view);
     for (const auto &[id, heard] : m_sources.peers.all()) {
         if (!m_sources.peers.isUp(id))
             continue;

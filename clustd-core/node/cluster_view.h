@@ -28,15 +28,15 @@ public:
     /// Returns the network connections between machines: this machine's own, and the ones that its
     /// peers report.
     [[nodiscard]] std::vector<control::LinkRow> links() const;
-    [[nodiscard]] quint64 clusterNumber() const;
+    [[nodiscard]] quint64 clusterIdentityNumber() const;
     [[nodiscard]] PeerDetail ownDetail() const;
 
 private:
-    [[nodiscard]] QString ownState(const election::View &view) const;
-    [[nodiscard]] std::vector<control::AlarmRow> ownAlarms(const election::View &view) const;
-    [[nodiscard]] control::NodeRow ownRow(const election::View &view) const;
-    [[nodiscard]] control::NodeRow peerRow(const mesh::PeerView &peer) const;
-    void fillMaster(control::ClusterStatus &status, const election::View &view) const;
+    [[nodiscard]] QString localStateText(const election::View &view) const;
+    [[nodiscard]] std::vector<control::AlarmRow> localAlarms(const election::View &view) const;
+    [[nodiscard]] control::NodeRow localNodeRow(const election::View &view) const;
+    [[nodiscard]] control::NodeRow peerNodeRow(const mesh::PeerView &peer) const;
+    void fillMasterFields(control::ClusterStatus &status, const election::View &view) const;
     [[nodiscard]] bool isDisconnected(const NodeId &id) const;
     void fillOutage(control::ClusterStatus &status) const;
     void fillFailureTolerance(control::ClusterStatus &status, const election::View &view) const;

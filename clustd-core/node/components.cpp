@@ -26,7 +26,7 @@ std::unique_ptr<election::Election> createElection(
     return election::makeElectionEngine(std::move(options), start);
 }
 
-mastership::MastershipPolicy::Options policyOptionsOf(
+mastership::MastershipPolicy::Options mastershipPolicyOptions(
     const OwnMachine &self, const Suitability &suitability)
 {
     return {suitability.now(), self.config.cluster.election != config::ElectionMode::Naive,
@@ -50,9 +50,10 @@ std::unique_ptr<election::Election> createElection(
     options.registerName = "etcd";
     options.registerKey
         = (self.config.cluster.etcd.prefix + u'/' + self.config.cluster.name).toStdString();
-    options.machine = mastership::MastershipPolicy(policyOptionsOf(self, parts.suitability)).self();
+    options.machine
+        = mastership::MastershipPolicy(mastershipPolicyOptions(self, parts.suitability)).self();
     options.random = Random(QRandomGenerator::system()->generate64());
-    options.isPaused = parts.settings.isPaused();
+    options.isPaused = parts.persistentSettings.isPaused();
     options.trace = lcElection().isDebugEnabled();
     return createElection(self.config.cluster.election, std::move(options), self.startedAt);
 }
@@ -65,28 +66,28 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
         setup.hasServiceManager, {}}
     , store(std::move(setup.store))
     , events(std::move(setup.journal), alarms)
-    , settings(*store, alarms, self.clock, self.id())
+    , persistentSettings(*store, alarms, self.clock, self.id())
     , mesh(meshConfig(self), clock)
     , services(std::move(setup.services))
-    , suitability(self, settings, *services)
+    , suitability(self, persistentSettings, *services)
     , election(createElection(*this, setup, std::move(stored)), clock,
           self.config.timing.uncappedHeartbeat)
-    , policy(policyOptionsOf(self, suitability), election, *services, clock)
+    , policy(mastershipPolicyOptions(self, suitability), election, *services, clock)
     , peers(self, mesh, election, alarms)
     , rollout(self, peers, election, alarms)
     , history(self)
     , change(self.nodeId(), clock)
     , lookout(self, peers, election, policy, change)
     , probe(self, peers, election, alarms)
-    , failures(self, settings, history)
+    , failures(self, persistentSettings, history)
     , notifications(self.config, events.journal(), clock, setup.makeSender)
     , fleet(self.config.cluster.election == config::ElectionMode::Etcd
               ? std::make_unique<EtcdFleet>(self, election, peers, events, alarms)
               : nullptr)
-    , facts{self, mesh, peers, election, policy, *services, settings, suitability, history, lookout,
-          alarms, notifications, events.journal(), fleet, probe}
-    , explanations(facts)
-    , clusterView(facts, explanations)
+    , viewSources{self, mesh, peers, election, policy, *services, persistentSettings, suitability,
+          history, lookout, alarms, notifications, events.journal(), fleet, probe}
+    , explanations(viewSources)
+    , clusterView(viewSources, explanations)
     , sender(self, mesh,
           [this] {
               PeerDetail detail = clusterView.ownDetail();
@@ -97,27 +98,27 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , topology(self, mesh, peers, election, *services)
     , disk(*store, alarms, self.id(), self.config.timing, clock)
     , nearMiss(self.config.timing)
-    , pause(self, settings, peers, election, policy, events)
+    , pause(self, persistentSettings, peers, election, policy, events)
     , file(self, rollout, *services, events, alarms, setup.reread, std::move(applyConfig))
-    , role({self, peers, explanations, settings, suitability, failures, change, events, election,
-          policy})
-    , approvals(self, rollout, election, control)
-    , membership({facts, explanations, alarms, approvals, role})
-    , joining(self, mesh, events, approvals, setup)
-    , requests({facts, clusterView, explanations, events, role, pause, file, joining, notifications,
-          *services, approvals, membership})
+    , role({self, peers, explanations, persistentSettings, suitability, failures, change, events,
+          election, policy})
+    , membershipApprovals(self, rollout, election, control)
+    , membership({viewSources, explanations, alarms, membershipApprovals, role})
+    , joining(self, mesh, events, membershipApprovals, setup)
+    , requests({viewSources, clusterView, explanations, events, role, pause, file, joining,
+          notifications, *services, membershipApprovals, membership})
     , localClients(setup.localSocket.isOpen()
               ? std::make_unique<serving::LocalClients>(std::move(setup.localSocket), self.id())
               : nullptr)
     , control(requests, mesh, localClients.get())
-    , http(facts, clusterView, control, alarms, std::move(setup.httpPorts))
+    , http(viewSources, clusterView, control, alarms, std::move(setup.httpPorts))
 {
     events.follow(election);
     // Update the mastership policy as soon as the stored settings change. They include this
     // machine's failure record, which the master needs promptly: without it, the master could fail
     // back to this machine too early.
-    QObject::connect(
-        &settings, &KeptSettings::changed, &policy, [this] { policy.tell(suitability.now()); });
+    QObject::connect(&persistentSettings, &KeptSettings::changed, &policy,
+        [this] { policy.tell(suitability.now()); });
 }
 
 } // namespace clustd::node

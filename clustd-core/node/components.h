@@ -30,7 +30,7 @@ struct Components
     std::unique_ptr<storage::StateStore> store;
     Alarms alarms;
     EventLog events;
-    KeptSettings settings;
+    KeptSettings persistentSettings;
     mesh::Mesh mesh;
     /// Limits how often refused connections are logged. Otherwise a non-member that keeps retrying
     /// could push important events out of the journal.
@@ -51,7 +51,7 @@ struct Components
     /// Exchanges status with the other machines through etcd. Null unless etcd elects the master.
     std::unique_ptr<EtcdFleet> fleet;
 
-    const ViewSources facts;
+    const ViewSources viewSources;
     Explanations explanations;
     ClusterView clusterView;
 
@@ -62,7 +62,7 @@ struct Components
     PauseOrders pause;
     FileOrders file;
     RoleOrders role;
-    Approvals approvals;
+    MembershipApprovals membershipApprovals;
     MembershipRequests membership;
     Joining joining;
     Requests requests;

@@ -14,14 +14,14 @@ namespace clustd::node {
 /// class reads no clock; the caller supplies the time.
 ///
 /// Thread: any single thread.
-class DelayRecord
+class HeartbeatDelayStatistics
 {
 public:
     struct HeartbeatArrival
     {
         Term term;
-        std::uint64_t seq = 0;
-        Instant at;
+        std::uint64_t sequenceNumber = 0;
+        Instant arrivedAt;
     };
 
     /// Records the arrival of a heartbeat or of a heartbeat acknowledgement.
@@ -29,11 +29,11 @@ public:
     /// `pace.promise` is not recorded, because it is an outage and not merely a delay.
     void recordHeartbeat(
         const NodeId &from, const HeartbeatArrival &beat, const election::Pace &pace);
-    void recordWrite(Duration took) { m_lastWriteDuration = took; }
+    void recordDiskWriteDuration(Duration took) { m_lastDiskWriteDuration = took; }
 
     /// Returns the heartbeat delay statistics that the cluster status shows.
     /// @param rtt the longest round-trip time of this machine's links
-    [[nodiscard]] control::DelayRow row(Duration rtt) const;
+    [[nodiscard]] control::DelayRow toStatusRow(Duration rtt) const;
 
 private:
     /// The statistics for 24 hours of observed heartbeats.
@@ -45,8 +45,8 @@ private:
 
     std::map<NodeId, HeartbeatArrival> m_lastHeartbeats;
     Instant m_observedTimeCountedUntil{};
-    std::deque<DailyStatistics> m_days; ///< The newest day is last.
-    Duration m_lastWriteDuration{};
+    std::deque<DailyStatistics> m_dailyStatistics; ///< The newest day is last.
+    Duration m_lastDiskWriteDuration{};
 };
 
 } // namespace clustd::node

@@ -41,7 +41,7 @@ QString duplicateNameRefusal(const QString &id, const control::ClusterStatus &cl
 } // namespace
 
 Joining::Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events,
-    Approvals &approvals, const Setup &setup)
+    MembershipApprovals &approvals, const Setup &setup)
     : m_self(self)
     , m_mesh(mesh)
     , m_events(events)
@@ -124,11 +124,11 @@ void Joining::decideJoin(const QString &invitation, const serving::Joiner &joine
         {u"admissions"_s, QCborArray::fromStringList(handout.admissions)},
         {u"seal"_s, QString::fromLatin1(handout.seal)},
         {u"has_master"_s, cluster.master.has_value()}, {u"reserves_role"_s, true}};
-    if (!isOpen || m_approvals.isListed(id))
+    if (!isOpen || m_approvals.isMachineConfigured(id))
         return sendConfig(invitation, joiner, id, data, reply);
     // Ask the master to approve the join, because only the master knows which other hosts are
     // joining and under which names (rule J3).
-    m_approvals.obtain(
+    m_approvals.requestWithRetries(
         {serving::ApprovalRequest::Command::Join, id, false, addresses, joiner.isWitness},
         [=, this](const auto &answer) {
             if (answer || answer.error().code == u"unsupported")

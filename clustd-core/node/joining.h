@@ -23,8 +23,8 @@ class Joining
 {
 public:
     /// All arguments except @p setup must outlive this object.
-    Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events, Approvals &approvals,
-        const Setup &setup);
+    Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events,
+        MembershipApprovals &approvals, const Setup &setup);
 
     /// Whether @p name identifies a valid join token.
     [[nodiscard]] bool isInvited(const std::string &name) const;
@@ -66,7 +66,7 @@ private:
     const OwnMachine &m_self;
     const mesh::Mesh &m_mesh;
     EventLog &m_events;
-    Approvals &m_approvals;
+    MembershipApprovals &m_approvals;
     const decltype(Setup::handout) m_prepareJoinConfig;
     const std::function<void(const QString &)> m_forwardAdmission;
     serving::Invitations m_invitations;

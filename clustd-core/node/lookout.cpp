@@ -315,7 +315,7 @@ void Lookout::addToDetail(PeerDetail &detail, const election::View &view) const
     std::int64_t rttUs = 0;
     for (const control::LinkRow &link : detail.links)
         rttUs = std::max(rttUs, link.rttUs);
-    detail.delays = m_delays.row(std::chrono::microseconds(rttUs));
+    detail.delays = m_delays.toStatusRow(std::chrono::microseconds(rttUs));
 }
 
 } // namespace clustd::node

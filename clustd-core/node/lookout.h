@@ -31,7 +31,7 @@ public:
     /// Records the arrival of a heartbeat or an acknowledgement, for the delay statistics.
     void noteBeat(const NodeId &from, Term term, std::uint64_t seq);
     /// Records how long it took to store the election state.
-    void noteWrite(Duration took) { m_delays.recordWrite(took); }
+    void noteWrite(Duration took) { m_delays.recordDiskWriteDuration(took); }
 
     /// Adds this machine's observations of connectivity, heartbeat delays and outages to the status
     /// that it sends to its peers.
@@ -71,7 +71,7 @@ private:
     const mastership::ElectionLoop &m_election;
     const mastership::PolicyLoop &m_policy;
     RoleChange &m_change;
-    DelayRecord m_delays;
+    HeartbeatDelayStatistics m_delays;
     std::optional<Outage> m_outage;
     std::optional<Outage> m_reportedOutage;
     election::Phase m_phase = election::Phase::None;

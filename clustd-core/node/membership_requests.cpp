@@ -32,7 +32,8 @@ void MembershipRequests::maintenance(
     // Ask the master to approve the maintenance. Proceed after any error except `busy`, because
     // maintenance must also work without a master. RoleOrders still refuses the request if this
     // machine is master and no other machine can take over.
-    m_parts.approvals.obtain({ApprovalRequest::Command::Maintenance, m_parts.sources.self.id()},
+    m_parts.approvals.requestWithRetries(
+        {ApprovalRequest::Command::Maintenance, m_parts.sources.self.id()},
         [this, request, reply](const auto &answer) {
             if (!answer && answer.error().code == u"busy")
                 reply(answer);
@@ -56,7 +57,7 @@ bool MembershipRequests::isLastMachine(bool isForced) const
     const config::Cluster &cluster = self.config.cluster;
     if (cluster.election != config::ElectionMode::Quorum)
         return cluster.election == config::ElectionMode::Naive && cluster.machines.empty();
-    if (!election::isLastMachine(
+    if (!election::isLastMachineInCluster(
             m_parts.sources.election.view(), self.nodeId(), cluster.machines.empty()))
         return false;
     const auto couldServe = [this](const mesh::PeerView &peer) {
@@ -93,14 +94,14 @@ void MembershipRequests::leave(const serving::LeaveRequest &request, const servi
     if (isDeparting()) {
         // This machine has already begun to leave, so a repeated request always succeeds. Send the
         // master a dry run, only to find out what the departure is waiting for.
-        m_parts.approvals.askOnce(
+        m_parts.approvals.requestOnce(
             {asked.command, asked.id, true}, [this, reply](const auto &answer) {
                 reply(departureReply(
                     answer ? *answer : QCborMap{{u"waits_for"_s, answer.error().message}}, false));
             });
         return;
     }
-    m_parts.approvals.obtain(asked, [this, request, reply](const auto &answer) {
+    m_parts.approvals.requestWithRetries(asked, [this, request, reply](const auto &answer) {
         if (!answer && answer.error().code == u"unsupported")
             return refuse(reply, u"refused"_s, answer.error().message + u"; upgrade it first"_s);
         if (!answer)

@@ -17,7 +17,7 @@ public:
         const ViewSources &sources;
         const Explanations &explanations;
         Alarms &alarms;
-        Approvals &approvals;
+        MembershipApprovals &approvals;
         RoleOrders &role;
     };
     /// All references must outlive this object.

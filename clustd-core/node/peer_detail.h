@@ -141,7 +141,7 @@ struct HeardPeer
         detailReceivedAt; ///< When `detail` was received; empty if none has arrived yet.
     Incarnation incarnation;
     std::optional<Instant> expiredAt; ///< When the peer's entry in etcd expired, if it has.
-    ClockOffset clock;
+    PeerClockOffset clock;
 };
 
 } // namespace clustd::node

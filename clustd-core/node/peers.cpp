@@ -125,7 +125,7 @@ void Peers::take(const election::NodeIncarnation &machine, const wire::NodeStatu
         peer.detailReceivedAt = peer.heardAt - std::chrono::milliseconds(sentAt.msecsTo(wall));
         peer.detail = detailFromCbor(*message.detail, text(machine.machine), sentAt);
         if (peer.detail.clockMs > 0)
-            peer.clock.record(peer.detail.clockMs, peer.heardAt);
+            peer.clock.recordPeerTimestamp(peer.detail.clockMs, peer.heardAt);
         compareAccess(machine.machine, peer.detail);
         Q_EMIT detailHeard(machine.machine);
     }

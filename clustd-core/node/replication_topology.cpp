@@ -30,9 +30,9 @@ void ReplicationTopology::sendCommitRule(const election::Situation &situation)
     m_sentCommitRule = situation.commitRule;
     drivers::CommitRule rule;
     if (situation.commitRule) {
-        for (const NodeId &id : situation.commitRule->members)
+        for (const NodeId &id : situation.commitRule->acknowledgingMachines)
             rule.members += text(id);
-        rule.requiredAckCount = situation.commitRule->acks;
+        rule.requiredAckCount = situation.commitRule->requiredAckCount;
     }
     m_services.tell(rule);
 }

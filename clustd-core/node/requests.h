@@ -26,7 +26,7 @@ public:
         Joining &joining;
         notify::Notifications &notifications;
         mastership::Services &services;
-        Approvals &approvals;
+        MembershipApprovals &approvals;
         MembershipRequests &membership;
     };
     /// All references must outlive this object.
@@ -45,7 +45,7 @@ public:
     }
     [[nodiscard]] quint64 clusterNumber() const override
     {
-        return m_parts.clusterView.clusterNumber();
+        return m_parts.clusterView.clusterIdentityNumber();
     }
     [[nodiscard]] std::vector<control::LinkRow> links() const override
     {
@@ -82,7 +82,7 @@ public:
     }
     void approve(const serving::ApprovalRequest &request, const serving::Reply &reply) override
     {
-        m_parts.approvals.decide(request, reply);
+        m_parts.approvals.decideAsMaster(request, reply);
     }
     void adopt(const QStringList &ids, const serving::Asker &asker, serving::Reply reply) override
     {

@@ -76,7 +76,7 @@ QString unitEntries(const NewCluster &cluster)
     QString text;
     for (const QString &unit : cluster.services) {
         names += driverNameFor(unit, names);
-        text += drivers::systemdEntry(names.last(), unit, cluster.checks.value(unit));
+        text += drivers::systemdDriverYaml(names.last(), unit, cluster.checks.value(unit));
         if (cluster.areServicesEverywhere)
             text += kRunsEverywhere;
         else if (isServiceUnit(unit)) // Only a .service unit has processes to suspend.
@@ -168,7 +168,7 @@ QByteArray configTextOf(const NewCluster &cluster)
         text += u"state_dir: %1\n"_s.arg(cluster.stateDir);
     QString entries = optionEntries(cluster, TypeOption::StartOrder::First) + unitEntries(cluster);
     if (!cluster.address.isEmpty())
-        entries += drivers::vipEntry(
+        entries += drivers::vipDriverYaml(
             kVipDriverName, {cluster.address, cluster.interface}, cluster.isOnlyAddress);
     entries += optionEntries(cluster, TypeOption::StartOrder::Last);
     if (!entries.isEmpty())

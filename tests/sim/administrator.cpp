@@ -145,7 +145,7 @@ void Administrator::leave(std::size_t host)
     m_cluster.say(host, "clustd leave");
     Machine &machine = m_cluster.machine(host);
     if (machine.isWell()
-        && election::isLastMachine(
+        && election::isLastMachineInCluster(
             machine.view(), machine.id(), machine.configuration().size() == 1)) {
         // The command would end the cluster and keep the service here. The run goes on instead.
         // A master that needs this machine's vote ends with its lease, which the command waits for.
@@ -212,7 +212,7 @@ void Administrator::putBackOldFile(std::size_t host, std::size_t forgotten, bool
             [&](const auto &entry) { return entry.first == m_cluster.machine(forgotten).id(); });
     machine.setFile(std::move(file));
     if (!keepsSynchronous && machine.keepsData())
-        machine.setDataRules(election::DataRules{false, m_rules->maxLag});
+        machine.setDataRules(election::DataRules{false, m_rules->electableLagMax});
 }
 
 election::SharedVoterSet Administrator::newestSet() const

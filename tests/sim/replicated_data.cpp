@@ -147,7 +147,8 @@ bool ReplicatedData::isDown(std::size_t machine) const
 bool ReplicatedData::isCounted(std::size_t master, std::size_t other) const
 {
     return other != master
-        && std::ranges::count(m_confirmations[master].rule.members, m_cluster.machine(other).id())
+        && std::ranges::count(
+               m_confirmations[master].rule.acknowledgingMachines, m_cluster.machine(other).id())
         > 0;
 }
 
@@ -179,7 +180,7 @@ void ReplicatedData::follow(std::size_t machine, const election::Situation &situ
         const election::CommitRule rule = sent ? *sent : election::CommitRule();
         if (rule == own.rule)
             return;
-        own.isWaiting = own.isWaiting || own.rule.acks == 0;
+        own.isWaiting = own.isWaiting || own.rule.requiredAckCount == 0;
         own.rule = rule;
         own.wholeFrom = m_replicas[machine].log.size();
     });
@@ -206,7 +207,8 @@ void ReplicatedData::considerCopies(std::size_t master)
         own.reportedRule = obeyed;
         tell(master);
     }
-    if (own.isWaiting && own.rule.acks > 0 && !isAnyNear && own.aloneSince == own.number) {
+    if (own.isWaiting && own.rule.requiredAckCount > 0 && !isAnyNear
+        && own.aloneSince == own.number) {
         own.isWaiting = false;
     } else if (!own.isWaiting && isAnyNear) {
         own.isWaiting = true;
@@ -287,7 +289,7 @@ void ReplicatedData::confirm(std::size_t master)
             reached.push_back(copy.log.size());
     }
     std::sort(reached.begin(), reached.end(), std::greater<>());
-    const std::size_t acks = own.isWaiting ? own.rule.acks : 0;
+    const std::size_t acks = own.isWaiting ? own.rule.requiredAckCount : 0;
     const std::size_t far = acks < reached.size() ? reached[acks] : 0;
     if (far > m_confirmed.size() && log[far - 1].token == log.back().token)
         m_confirmed.assign(log.begin(), log.begin() + std::ptrdiff_t(far));

@@ -42,7 +42,7 @@ BaseBackupJob::BaseBackupJob(PostgresqlSettings settings, PersistentReplicationS
     m_retryTimer.setSingleShot(true);
     connect(&m_retryTimer, &QTimer::timeout, this, &BaseBackupJob::prepareDirectories);
     connect(&m_progressTimer, &QTimer::timeout, this, &BaseBackupJob::pollProgress);
-    connect(&m_toolRunner, &ToolRun::said, this, [this](const QStringList &lines) {
+    connect(&m_toolRunner, &ToolRun::outputCollected, this, [this](const QStringList &lines) {
         for (const QString &line : lines)
             qCInfo(lcOutput).noquote() << u"%1: %2"_s.arg(m_driverName, line);
     });

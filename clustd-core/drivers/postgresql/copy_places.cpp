@@ -110,7 +110,7 @@ Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QStr
     places.m_versionDirectoryName = wanted.versionDirectoryName;
     places.m_ownerAccount = owner;
     if (!QFileInfo::exists(dataFolder)) {
-        const auto keeper = accountForChangesIn(nearestExistingPath(dataFolder), owner);
+        const auto keeper = safeAccountToModifyDirectory(nearestExistingPath(dataFolder), owner);
         if (const Result<void> made = places.createDirectory(dataFolder, keeper); !made)
             return fail(made.error());
     }
@@ -138,7 +138,7 @@ Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QStr
                 return pathError(path, u"is used by the server in "_s + other);
         }
     }
-    const FileRights rights(owner);
+    const ScopedFileSystemUser rights(owner);
     for (const Tablespace &one : std::as_const(places.m_primaryTablespaces)) {
         const QStringList there = places.listDatabaseEntries(one.path);
         if (!places.m_oldTablespacePaths.contains(one.path) && !there.isEmpty())
@@ -212,8 +212,9 @@ bool BaseBackupDirectories::canPreserveOldData() const
         || isMountPoint(m_dataDirectory))
         return false;
     // Test for write access by creating a directory. access(2) is unsuitable, because it checks the
-    // real user id and not the account to which FileRights switches.
-    const FileRights rights(accountForChangesIn(dataDirectoryParent(), m_ownerAccount));
+    // real user id and not the account to which ScopedFileSystemUser switches.
+    const ScopedFileSystemUser rights(
+        safeAccountToModifyDirectory(dataDirectoryParent(), m_ownerAccount));
     const QByteArray trial = QFile::encodeName(m_dataDirectory + u".clustd-trial"_s);
     // Remove the test directory that a killed process may have left behind.
     (void)::rmdir(trial.constData());
@@ -228,7 +229,7 @@ QString BaseBackupDirectories::dataDirectoryParent() const
 Result<void> BaseBackupDirectories::createDirectory(
     const QString &path, const std::optional<Account> &keeper) const
 {
-    const FileRights rights(keeper);
+    const ScopedFileSystemUser rights(keeper);
     if (!QDir().mkpath(path))
         return pathError(path, u"cannot be created"_s);
     (void)QFile::setPermissions(path, QFile::ReadOwner | QFile::WriteOwner | QFile::ExeOwner);
@@ -265,7 +266,7 @@ Result<void> BaseBackupDirectories::copyFiles(
 
 Result<void> BaseBackupDirectories::moveOldDataToTrash() const
 {
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     QStringList places = m_oldTablespacePaths;
     places += m_dataDirectory;
     if (!m_walDirectory.isEmpty())
@@ -289,8 +290,8 @@ Result<QString> BaseBackupDirectories::preserveOldData() const
 {
     const QFileInfo data(m_dataDirectory);
     const std::optional<Account> keeper
-        = accountForChangesIn(dataDirectoryParent(), m_ownerAccount);
-    const FileRights rights(keeper);
+        = safeAccountToModifyDirectory(dataDirectoryParent(), m_ownerAccount);
+    const ScopedFileSystemUser rights(keeper);
     if (listDatabaseEntries(m_dataDirectory).isEmpty())
         return QString();
     const QString kept = data.fileName() + u".replaced-"_s
@@ -302,7 +303,7 @@ Result<QString> BaseBackupDirectories::preserveOldData() const
         return pathError(
             m_dataDirectory, u"cannot be moved to %1: %2"_s.arg(path, currentErrnoMessage()));
     Result<void> done = createDirectory(m_dataDirectory, keeper);
-    const FileRights ownerRights(m_ownerAccount);
+    const ScopedFileSystemUser ownerRights(m_ownerAccount);
     if (done && QFileInfo::exists(stagingSubdirectory(path)))
         done = moveEntries(path, m_dataDirectory, {QFileInfo(stagingDirectory()).fileName()});
     if (!done)
@@ -312,7 +313,7 @@ Result<QString> BaseBackupDirectories::preserveOldData() const
 
 Result<void> BaseBackupDirectories::installStagedBackup() const
 {
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     const QString made = stagingDirectory();
     Result<void> done;
     if (!m_walDirectory.isEmpty()) {

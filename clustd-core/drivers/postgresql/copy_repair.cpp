@@ -54,7 +54,7 @@ ReplicaRepair::ReplicaRepair(const PostgresqlSettings &settings, const DataDirec
     , m_baseBackup(settings, memory, master, spec, scope, driver, this)
 {
     m_retryTimer.setSingleShot(true);
-    connect(&m_rewindRunner, &ToolRun::said, this, [this](const QStringList &lines) {
+    connect(&m_rewindRunner, &ToolRun::outputCollected, this, [this](const QStringList &lines) {
         for (const QString &line : lines)
             qCInfo(lcOutput).noquote() << u"%1: %2"_s.arg(m_driverName, line);
     });

@@ -34,7 +34,7 @@ bool DataDirectory::hasData() const
 
 std::optional<DataDirectory::PostmasterInfo> DataDirectory::readPostmasterInfo() const
 {
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     QFile file(m_path + u"/postmaster.pid"_s);
     if (!file.open(QIODevice::ReadOnly))
         return std::nullopt;
@@ -72,7 +72,7 @@ bool DataDirectory::isServerRunning() const
 
 Result<void> DataDirectory::setStandbySignal(bool isStandby) const
 {
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     QFile file(standbySignalPath());
     if (!isStandby) {
         if (file.exists() && !file.remove())
@@ -88,7 +88,7 @@ Result<void> DataDirectory::setStandbySignal(bool isStandby) const
 
 Result<void> DataDirectory::removeRecoverySignal() const
 {
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     QFile file(recoverySignalPath());
     if (file.exists() && !file.remove())
         return fileError(file.fileName(), file.errorString());
@@ -108,7 +108,7 @@ bool DataDirectory::isPointInTimeRecoveryPending() const
 /// Parses the line "START WAL LOCATION: 0/24000028 (file 000000010000000000000024)".
 QString DataDirectory::backupLabelStartWalFile() const
 {
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     QFile file(m_path + u"/backup_label"_s);
     const QString first
         = file.open(QIODevice::ReadOnly) ? QString::fromLatin1(file.readLine()) : QString();
@@ -124,7 +124,7 @@ quint64 DataDirectory::walSegmentSize() const
 
 int DataDirectory::majorVersion() const
 {
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     QFile file(m_path + u"/PG_VERSION"_s);
     return file.open(QIODevice::ReadOnly) ? file.readAll().trimmed().toInt() : 0;
 }
@@ -135,7 +135,7 @@ bool DataDirectory::hasShutdownCheckpoint() const
 {
     constexpr qint64 kStateOffset = 16;
     constexpr qint32 kShutDown = 1;
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     QFile file(m_path + u"/global/pg_control"_s);
     qint32 state = 0;
     return file.open(QIODevice::ReadOnly) && file.seek(kStateOffset)
@@ -145,7 +145,7 @@ bool DataDirectory::hasShutdownCheckpoint() const
 
 qsizetype DataDirectory::unarchivedWalFileCount() const
 {
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     return QDir(m_path + u"/pg_wal/archive_status"_s)
         .entryList({u"*.ready"_s}, QDir::Files, QDir::NoSort)
         .size();
@@ -153,13 +153,13 @@ qsizetype DataDirectory::unarchivedWalFileCount() const
 
 QStringList DataDirectory::slotNames() const
 {
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     return QDir(m_path + u"/pg_replslot"_s).entryList(QDir::Dirs | QDir::NoDotAndDotDot);
 }
 
 QByteArray DataDirectory::autoConfText() const
 {
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     QFile file(m_path + u"/postgresql.auto.conf"_s);
     return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
 }
@@ -177,7 +177,7 @@ Result<void> DataDirectory::writeFileAtomically(const QString &path, const QByte
 Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
 {
     const QByteArray before = autoConfText();
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     const QString path = m_path + u"/postgresql.auto.conf"_s;
     QByteArray lines;
     for (const QByteArray &line : before.split('\n')) {
@@ -200,7 +200,7 @@ Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
 
 Result<void> DataDirectory::writePasswordFile(const QByteArray &password) const
 {
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     const QByteArray text = "*:*:*:clustd:" + password + '\n';
     QFile present(passwordFilePath());
     const bool isUpToDate = present.open(QIODevice::ReadOnly) && present.readAll() == text;
@@ -210,7 +210,7 @@ Result<void> DataDirectory::writePasswordFile(const QByteArray &password) const
 
 void DataDirectory::removeUnusedTimelineHistories(quint32 own) const
 {
-    const FileRights rights(m_ownerAccount);
+    const ScopedFileSystemUser rights(m_ownerAccount);
     const QDir folder(m_path + u"/pg_wal"_s);
     for (const QString &name : folder.entryList({u"????????.history"_s}, QDir::Files)) {
         const QString timeline = name.left(8);
@@ -226,12 +226,12 @@ std::optional<Account> accountForEditingFile(
 {
     const QFileInfo info(file);
     const bool isBeside = !configFile.isEmpty() && info.path() == QFileInfo(configFile).path();
-    return isBeside && !info.isSymLink() ? accountForChangesIn(info.path(), owner) : owner;
+    return isBeside && !info.isSymLink() ? safeAccountToModifyDirectory(info.path(), owner) : owner;
 }
 
 Result<bool> disableDebianAutoStart(const QString &startFile, const std::optional<Account> &keeper)
 {
-    const FileRights rights(keeper);
+    const ScopedFileSystemUser rights(keeper);
     QFile file(startFile);
     // Debian treats a missing start.conf as 'auto'.
     const QByteArray text = file.exists() ? readUntrustedFile(startFile).value_or("") : "auto\n";
@@ -259,7 +259,7 @@ QString requiredHbaRules(const QString &owner)
 Result<bool> addRequiredHbaRules(
     const QString &hbaFile, const QString &owner, const std::optional<Account> &keeper)
 {
-    const FileRights rights(keeper);
+    const ScopedFileSystemUser rights(keeper);
     QFile file(hbaFile);
     if (!file.open(QIODevice::ReadOnly))
         return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(hbaFile, file.errorString()));

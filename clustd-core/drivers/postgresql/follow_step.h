@@ -100,14 +100,14 @@ struct HistoryComparisonResult
         // replays that master's entry in the write history. Until that replay, it seems to have
         // diverged.
         if (facts.isJustRepaired && facts.isStreaming
-            && facts.masterHistory.includes(facts.localHistory))
+            && facts.masterHistory.extendsOrEquals(facts.localHistory))
             return {Action::Wait};
     }
     if (facts.wasRewindAttempted)
         return {Action::Clone};
     return {Action::Rewind,
         facts.recordedDivergenceLsn.value_or(
-            facts.localHistory.divergenceFrom(facts.masterHistory, facts.localEndLsn))};
+            facts.localHistory.findDivergenceLsn(facts.masterHistory, facts.localEndLsn))};
 }
 
 } // namespace clustd::drivers

@@ -143,7 +143,7 @@ std::optional<Account> LocalDatabase::hbaFileAccount() const
 
 std::optional<QString> LocalDatabase::readHbaFile() const
 {
-    const FileRights rights(hbaFileAccount());
+    const ScopedFileSystemUser rights(hbaFileAccount());
     QFile file(m_settings.hbaFile);
     if (!QFileInfo(file).isFile() || !file.open(QIODevice::ReadOnly))
         return std::nullopt;
@@ -176,7 +176,7 @@ Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
         return {};
     const QByteArray text = mergeHbaRules(*before, rules).fileContent.toLatin1();
     const std::optional<Account> account = hbaFileAccount();
-    const FileRights rights(account);
+    const ScopedFileSystemUser rights(account);
     const QFileInfo present(QFileInfo(m_settings.hbaFile).canonicalFilePath());
     QSaveFile file(present.filePath());
     // Give the new file the owner of the old one. A failure to do so is an error only for root. An

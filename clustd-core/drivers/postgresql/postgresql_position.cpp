@@ -46,7 +46,8 @@ std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionFromQueryRes
     const quint64 end
         = isReplica ? std::max(replayed, received > 0 ? received : *m_walEnd) : replayed;
     const WriteHistory recorded = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier);
-    const WriteHistory history = recorded.includes(known) ? recorded.upTo(end) : known;
+    const WriteHistory history
+        = recorded.extendsOrEquals(known) ? recorded.truncatedAt(end) : known;
     // Report no position if the master was re-elected after this replica last read the master's
     // write history. The unreplayed WAL could then belong to either the old or the new term.
     const bool isHistoryStale = isReplica && replayed < end
@@ -62,7 +63,7 @@ void PostgresqlDriver::findWalEnd(const std::function<void(quint64)> &then)
     if (m_onlineToolRunner.isRunning() || !m_controlData)
         return;
     const QString folder = m_dataDirectory.path() + u"/pg_wal"_s;
-    if (const auto file = WalFile::last(folder, m_controlData->walSegmentSize))
+    if (const auto file = WalFile::findNewestInUse(folder, m_controlData->walSegmentSize))
         findWalEnd(*file, then);
 }
 
@@ -74,12 +75,15 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
             m_dataDirectory.path() + u"/pg_wal/"_s + file.name()}),
         u"pg_waldump"_s, kWalDumpTimeout,
         guardedByCurrentStep([this, file, then](const Result<QStringList> &lines) {
-            const auto end = lines ? file.endOfRecord(lines->value(0), m_controlData->walPageSize)
-                                   : std::nullopt;
+            const auto end = lines
+                ? file.recordEndLsnFromWaldump(lines->value(0), m_controlData->walPageSize)
+                : std::nullopt;
             if (end)
                 then(*end);
-            else if (lines && file.begin >= file.size) // No record begins in this file.
-                findWalEnd(WalFile{file.timeline, file.begin - file.size, file.size}, then);
+            else if (lines && file.startLsn >= file.segmentBytes) // No record begins in this file.
+                findWalEnd(
+                    WalFile{file.timeline, file.startLsn - file.segmentBytes, file.segmentBytes},
+                    then);
         }));
 }
 
@@ -87,8 +91,8 @@ DataCopy PostgresqlDriver::toDataCopy(const Position &position) const
 {
     // A database without user data reports offset 1. In the election it then ranks above a machine
     // with no database, and below every database with user data (D8).
-    const bool isEmpty = position.history.last() == Term{} && m_userDataSystemId == 0;
-    return {position.history.last(), isEmpty ? 1 : position.end, true, m_userDataSystemId};
+    const bool isEmpty = position.history.lastEntryTerm() == Term{} && m_userDataSystemId == 0;
+    return {position.history.lastEntryTerm(), isEmpty ? 1 : position.end, true, m_userDataSystemId};
 }
 
 void PostgresqlDriver::readData(const DataRead &then)
@@ -109,39 +113,40 @@ void PostgresqlDriver::readData(const DataRead &then)
         copy.isReplicating = m_step == Step::Primary
             || (position->hasReceived && m_followedConninfo == masterConninfo()
                 && m_followedMasterTerm == m_topology.fencingToken);
-        const RunningPosition vote = runningPosition({.current = copy,
-            .beforeRepair = m_memory.positionBeforeRepair(),
+        const RunningPositionChoice vote = chooseRunningServerPosition({.currentPosition = copy,
+            .positionBeforeRepair = m_memory.positionBeforeRepair(),
             .hasDiverged = m_memory.divergenceLsn().has_value()});
         if (vote.isRepairComplete)
             m_memory.clearPositionBeforeRepair();
-        then(vote.reported);
+        then(vote.positionToReport);
     }));
 }
 
 void PostgresqlDriver::readStoppedPosition(const DataRead &then)
 {
     // Access the data directory only where the result depends on it, because the disk may hang.
-    StoppedPositionFacts facts;
+    StoppedServerFacts facts;
     facts.isUnderRepair = m_memory.positionBeforeRepair().has_value();
-    facts.isUsable = !facts.isUnderRepair && isUsable();
-    facts.isSynchronous = m_commitRule.isSynchronous();
-    facts.hadData = facts.isSynchronous && m_memory.hasEverHadData();
+    facts.isDataDirectoryUsable = !facts.isUnderRepair && isUsable();
+    facts.isReplicationSynchronous = m_commitRule.isSynchronous();
+    facts.hasEverHadData = facts.isReplicationSynchronous && m_memory.hasEverHadData();
     facts.isWalReadable = (m_step == Step::Resting || m_step == Step::Launching) && m_controlData;
-    facts.isRestoredBackup
-        = facts.isUsable && facts.isWalReadable && m_dataDirectory.isPointInTimeRecoveryPending();
-    facts.isHistoryKnown = m_surveyedPosition
+    facts.isRestoredBackup = facts.isDataDirectoryUsable && facts.isWalReadable
+        && m_dataDirectory.isPointInTimeRecoveryPending();
+    facts.isWriteHistoryAvailable = m_surveyedPosition
         || (m_controlData
-            && m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).last() != Term{});
-    switch (stoppedPosition(facts)) {
-    case StoppedPosition::Unknown:
+            && m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).lastEntryTerm()
+                != Term{});
+    switch (chooseStoppedServerPosition(facts)) {
+    case StoppedPositionChoice::Unknown:
         return;
-    case StoppedPosition::BeforeRepair:
+    case StoppedPositionChoice::BeforeRepair:
         return then(*m_memory.positionBeforeRepair());
-    case StoppedPosition::NoData:
+    case StoppedPositionChoice::NoData:
         return then({{}, 0, true, 0});
-    case StoppedPosition::Oldest:
+    case StoppedPositionChoice::LowestRanking:
         return then({{}, 1, true, m_userDataSystemId});
-    case StoppedPosition::EndOfWal:
+    case StoppedPositionChoice::EndOfWal:
         return readEndOfWal(then);
     }
 }
@@ -153,7 +158,7 @@ void PostgresqlDriver::readEndOfWal(const DataRead &then)
     const auto report = [this, then, recorded, isResting](quint64 end) {
         m_walEnd = end;
         DataCopy copy = toDataCopy(
-            {m_surveyedPosition ? m_surveyedPosition->history : recorded.upTo(end), end});
+            {m_surveyedPosition ? m_surveyedPosition->history : recorded.truncatedAt(end), end});
         // After clustd has restarted, add one byte to the position of a former primary that is
         // still shut down. It then wins the election over its replicas, which lack the contents of
         // unlogged tables. A primary that has just stepped down gets no extra byte.

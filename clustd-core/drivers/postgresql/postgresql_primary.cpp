@@ -67,7 +67,7 @@ void PostgresqlDriver::beginPromotion()
 void PostgresqlDriver::promoteFrom(const Position &position)
 {
     WriteHistory history = position.history;
-    if (history.last() != m_activation.token)
+    if (history.lastEntryTerm() != m_activation.token)
         history.add({m_activation.token, position.end});
     m_memory.recordRoleAndHistory(
         PersistentReplicationState::Role::Primary, m_controlData->systemIdentifier, history);
@@ -131,9 +131,9 @@ void PostgresqlDriver::recordTenureInWriteHistory()
             WriteHistory history = tenure->writeHistory;
             // Fall back to the history on disk if the database has none. That happens if someone
             // has dropped the database role that stores the history.
-            if (history.last() == Term{})
+            if (history.lastEntryTerm() == Term{})
                 history = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier);
-            if (history.last() != token)
+            if (history.lastEntryTerm() != token)
                 history.add({token, tenure->walPosition});
             m_localSession.ask(ReplicationRole::storeHistorySql(history), config().timeouts.check,
                 guardedByCurrentStep([this, history](const Result<QStringList> &written) {

@@ -169,13 +169,13 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
     const WriteHistory masterHistory = master.writeHistory;
     // Retry shortly if the master is promoted but has not yet added its own term to the write
     // history.
-    if (masterHistory.last() != m_topology.fencingToken) {
+    if (masterHistory.lastEntryTerm() != m_topology.fencingToken) {
         scheduleMasterPoll(kMasterPollRetryDelay);
         return;
     }
     m_masterHistory = masterHistory;
     m_masterSystemId = master.systemIdentifier;
-    m_memory.capPositionBeforeRepair({masterHistory.last(), master.flushedPosition});
+    m_memory.capPositionBeforeRepair({masterHistory.lastEntryTerm(), master.flushedPosition});
     using Contents = FollowDecisionInputs::DatabaseKind;
     const Contents surveyed
         = m_userDataSystemId == 0 ? Contents::UnmanagedEmpty : Contents::UnmanagedWithUserData;

@@ -116,7 +116,8 @@ StartDecisionInputs PostgresqlDriver::startFacts() const
 {
     using Copy = StartDecisionInputs::DataState;
     using Master = StartDecisionInputs::MasterLocation;
-    const Term written = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).last();
+    const Term written
+        = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).lastEntryTerm();
     const bool isUntouched
         = !m_dataDirectory.hasStandbySignal() && !m_memory.positionBeforeRepair();
     Copy copy = Copy::Replica;
@@ -182,7 +183,7 @@ void PostgresqlDriver::onDatabaseSurveyed(const QStringList &lines)
         return;
     }
     m_surveyedPosition = Position{found->writeHistory, 0};
-    m_userDataSystemId = found->hasUserData || found->writeHistory.last() != Term{}
+    m_userDataSystemId = found->hasUserData || found->writeHistory.lastEntryTerm() != Term{}
         ? m_controlData->systemIdentifier.toULongLong()
         : 0;
     prepareStart(); // The survey has changed pg_control, so read it again.
@@ -197,17 +198,18 @@ void PostgresqlDriver::detectManualPromotion()
         && !m_dataDirectory.hasStandbySignal() && m_controlData->lastRanAsPrimary()
         && !m_memory.positionBeforeRepair();
     const WriteHistory history = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier);
-    if (!hasLeftRecovery || history.last() == Term{})
+    if (!hasLeftRecovery || history.lastEntryTerm() == Term{})
         return;
     // If the promotion created a timeline, its start is the divergence point. Otherwise the point
     // is unknown, which is recorded as 0.
-    const quint64 newest = beginOfNewestTimeline(m_dataDirectory.path() + u"/pg_wal"_s);
-    const quint64 divergence = newest > history.lastEntryStartPosition() ? newest : 0;
+    const quint64 newest = readNewestTimelineStartLsn(m_dataDirectory.path() + u"/pg_wal"_s);
+    const quint64 divergence = newest > history.lastEntryStartLsn() ? newest : 0;
     qCWarning(lcDrivers).noquote()
         << u"%1: this copy was a primary without clustd's order -> take back what only it has"_s
                .arg(config().name);
     m_memory.recordPositionBeforeRepair(
-        {history.upTo(divergence > 0 ? divergence : m_controlData->checkpointLsn).last(),
+        {history.truncatedAt(divergence > 0 ? divergence : m_controlData->checkpointLsn)
+                .lastEntryTerm(),
             divergence > 0 ? divergence : m_controlData->checkpointLsn, false});
     m_memory.setDivergenceLsn(divergence);
 }
@@ -264,7 +266,7 @@ Result<void> PostgresqlDriver::writeStartFiles(ServerStartMode as)
     // its own WAL.
     m_needsMasterWal = isReplica
         && (m_memory.recordedRole() == PersistentReplicationState::Role::RepairedReplica
-            || !WalFile::last(
+            || !WalFile::findNewestInUse(
                 m_dataDirectory.path() + u"/pg_wal"_s, m_controlData->walSegmentSize));
     const QString from
         = m_needsMasterWal && !m_topology.master.isEmpty() && m_topology.master != scope().node
@@ -352,7 +354,7 @@ void PostgresqlDriver::onLaunched(ServerStartMode as)
     } else if (as == ServerStartMode::Primary) {
         setStep(Step::Promoting);
         m_isPrimaryRestartedInSameTerm
-            = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).last()
+            = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).lastEntryTerm()
             == m_activation.token;
         if (m_isPrimaryRestartedInSameTerm)
             enterPrimaryRole();
@@ -450,7 +452,7 @@ void PostgresqlDriver::recordStartOutput(const QString &line)
 QStringList PostgresqlDriver::recentLogLines() const
 {
     constexpr qint64 kLogTailBytes = 8192;
-    const FileRights rights(settings().ownerAccount);
+    const ScopedFileSystemUser rights(settings().ownerAccount);
     QFile current(m_dataDirectory.path() + u"/current_logfiles"_s);
     if (!current.open(QIODevice::ReadOnly))
         return m_startOutput;

@@ -282,7 +282,7 @@ private:
 
     static ServerConfig readServerConfig(const PostgresqlSettings &own)
     {
-        const FileRights rights(own.ownerAccount);
+        const ScopedFileSystemUser rights(own.ownerAccount);
         ServerConfig config(own.postgresqlConfPath());
         config.readAutoConf(own.dataDirectory);
         return config;
@@ -338,7 +338,8 @@ private:
         const QString folder = u"/%1/%2"_s.arg(match.captured(1), match.captured(2));
         own.externalConfigFile = u"/etc/postgresql"_s + folder + u"/postgresql.conf"_s;
         own.binDirectory = u"/usr/lib/postgresql/%1/bin"_s.arg(match.captured(1));
-        const FileRights rights(findNonRootAccount(uidControllingPath(own.externalConfigFile)));
+        const ScopedFileSystemUser rights(
+            findNonRootAccount(uidControllingPath(own.externalConfigFile)));
         const QString data = ServerConfig(own.externalConfigFile).value(u"data_directory"_s);
         own.dataDirectory = data.isEmpty() ? u"/var/lib/postgresql"_s + folder : data;
     }

@@ -25,16 +25,17 @@ RewindWalBackup::RewindWalBackup(const QString &dataFolder, std::optional<Accoun
     m_hardLinkDirectory
         = (m_walDirectory.startsWith(data + u'/') ? data : m_walDirectory) + u".clustd-wal"_s;
     m_hardLinkDirectoryCreator
-        = accountForChangesIn(QFileInfo(m_hardLinkDirectory).path(), m_serverAccount);
-    if (const FileRights rights(m_hardLinkDirectoryCreator); !QDir().mkpath(m_hardLinkDirectory)
+        = safeAccountToModifyDirectory(QFileInfo(m_hardLinkDirectory).path(), m_serverAccount);
+    if (const ScopedFileSystemUser rights(m_hardLinkDirectoryCreator);
+        !QDir().mkpath(m_hardLinkDirectory)
         || (m_serverAccount && !m_hardLinkDirectoryCreator
             && ::lchown(QFile::encodeName(m_hardLinkDirectory).constData(), m_serverAccount->uid,
                    m_serverAccount->gid)
                 != 0))
         return;
-    const FileRights rights(m_serverAccount);
+    const ScopedFileSystemUser rights(m_serverAccount);
     for (const QString &name : QDir(m_walDirectory).entryList(QDir::Files)) {
-        if (WalFile::beginOf(name, 1))
+        if (WalFile::startLsnFromName(name, 1))
             (void)::link(QFile::encodeName(m_walDirectory + u'/' + name).constData(),
                 QFile::encodeName(m_hardLinkDirectory + u'/' + name).constData());
     }
@@ -44,11 +45,12 @@ RewindWalBackup::~RewindWalBackup()
 {
     if (m_hardLinkDirectory.isEmpty())
         return;
-    if (const FileRights rights(m_serverAccount); QDir(m_hardLinkDirectory).removeRecursively())
+    if (const ScopedFileSystemUser rights(m_serverAccount);
+        QDir(m_hardLinkDirectory).removeRecursively())
         return;
     // The removal failed, presumably because the database's user may not write to the parent
     // directory. Remove the emptied directory with the account that created it.
-    const FileRights rights(m_hardLinkDirectoryCreator);
+    const ScopedFileSystemUser rights(m_hardLinkDirectoryCreator);
     ::rmdir(QFile::encodeName(m_hardLinkDirectory).constData());
 }
 
@@ -56,9 +58,9 @@ void RewindWalBackup::restoreDeletedSegments(quint64 divergencePoint, quint64 fi
 {
     if (m_hardLinkDirectory.isEmpty())
         return;
-    const FileRights rights(m_serverAccount);
+    const ScopedFileSystemUser rights(m_serverAccount);
     for (const QString &name : QDir(m_hardLinkDirectory).entryList(QDir::Files)) {
-        const auto begin = WalFile::beginOf(name, fileSize);
+        const auto begin = WalFile::startLsnFromName(name, fileSize);
         if (begin && *begin + fileSize <= divergencePoint
             && !QFileInfo::exists(m_walDirectory + u'/' + name))
             (void)QFile::rename(m_hardLinkDirectory + u'/' + name, m_walDirectory + u'/' + name);

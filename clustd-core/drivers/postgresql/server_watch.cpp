@@ -188,7 +188,7 @@ void ServerHealthMonitor::collectRestartReasons(const queries::PendingRestartInf
         = DataDirectory(m_dataDirectoryPath, m_serverAccount).readPostmasterInfo()) {
         // Switch to the database's user, because root cannot read another user's /proc/PID/exe
         // without CAP_SYS_PTRACE.
-        const FileRights rights(m_serverAccount);
+        const ScopedFileSystemUser rights(m_serverAccount);
         isReplaced = QFileInfo(u"/proc/%1/exe"_s.arg(server->pid))
                          .symLinkTarget()
                          .endsWith(" (deleted)"_L1);

@@ -10,46 +10,47 @@
 // acknowledged commits up to that position (D5 of docs/RULES.md).
 namespace clustd::drivers {
 
-/// The inputs from which runningPosition() chooses the WAL position that a running server reports
-/// to the election.
-struct RunningPositionFacts
+/// The inputs from which chooseRunningServerPosition() chooses the WAL position that a running
+/// server reports to the election.
+struct RunningServerFacts
 {
-    DataCopy current;
+    DataCopy currentPosition;
     /// The replica's WAL position before its repair began; empty if no repair is in progress.
-    std::optional<DataCopy> beforeRepair = {};
+    std::optional<DataCopy> positionBeforeRepair = {};
     bool hasDiverged = false; ///< The server was promoted by hand and is not yet rewound.
 };
 
-struct RunningPosition
+struct RunningPositionChoice
 {
-    DataCopy reported;
+    DataCopy positionToReport;
     /// True if the repaired replica has caught up, so its saved position from before the repair can
     /// be deleted.
     bool isRepairComplete = false;
 };
 
-[[nodiscard]] inline RunningPosition runningPosition(const RunningPositionFacts &facts)
+[[nodiscard]] inline RunningPositionChoice chooseRunningServerPosition(
+    const RunningServerFacts &facts)
 {
-    if (!facts.beforeRepair)
-        return {facts.current, false};
-    DataCopy before = *facts.beforeRepair;
-    const bool isBehind = std::pair(facts.current.token, facts.current.offset)
+    if (!facts.positionBeforeRepair)
+        return {facts.currentPosition, false};
+    DataCopy before = *facts.positionBeforeRepair;
+    const bool isBehind = std::pair(facts.currentPosition.token, facts.currentPosition.offset)
         < std::pair(before.token, before.offset);
     if (!facts.hasDiverged && !isBehind)
-        return {facts.current, true};
+        return {facts.currentPosition, true};
     before.isReplicating = false;
     return {before, false};
 }
 
 /// The state of a data directory whose server does not accept queries.
-struct StoppedPositionFacts
+struct StoppedServerFacts
 {
     /// True if a repair has begun, and the replica's WAL position from before it is still saved.
     bool isUnderRepair = false;
     /// False if the data directory is empty or broken, for example by an interrupted repair.
-    bool isUsable = true;
-    bool isSynchronous = false; ///< Replication is synchronous.
-    bool hadData = false; ///< This machine has had data, and may have acknowledged commits.
+    bool isDataDirectoryUsable = true;
+    bool isReplicationSynchronous = false; ///< Replication is synchronous.
+    bool hasEverHadData = false; ///< This machine has had data, and may have acknowledged commits.
     /// True if the end of the WAL can be read from disk. For that, clustd must have read
     /// pg_control. The server must also be either starting, or left shut down until a master is
     /// known.
@@ -57,35 +58,38 @@ struct StoppedPositionFacts
     /// True if an operator has restored a backup into the data directory for recovery.
     bool isRestoredBackup = false;
     /// True if the database's WriteHistory is available without querying the server.
-    bool isHistoryKnown = false;
+    bool isWriteHistoryAvailable = false;
 };
 
-enum class StoppedPosition {
+enum class StoppedPositionChoice {
     Unknown, ///< Report no position.
     BeforeRepair, ///< Report the position that was recorded before the repair.
     NoData, ///< Report that this machine has no data.
     /// Report a minimal position, so that every database with user data ranks higher.
-    Oldest,
+    LowestRanking,
     EndOfWal ///< Report the end of the WAL on disk.
 };
 
-[[nodiscard]] constexpr StoppedPosition stoppedPosition(const StoppedPositionFacts &facts)
+[[nodiscard]] constexpr StoppedPositionChoice chooseStoppedServerPosition(
+    const StoppedServerFacts &facts)
 {
     if (facts.isUnderRepair)
-        return StoppedPosition::BeforeRepair;
+        return StoppedPositionChoice::BeforeRepair;
     // With synchronous replication, a machine that has lost its data reports no position and so
     // does not vote. It may have acknowledged commits, and voting as an empty machine could elect a
     // master that lacks those commits.
-    if (!facts.isUsable)
-        return facts.isSynchronous && facts.hadData ? StoppedPosition::Unknown
-                                                    : StoppedPosition::NoData;
+    if (!facts.isDataDirectoryUsable)
+        return facts.isReplicationSynchronous && facts.hasEverHadData
+            ? StoppedPositionChoice::Unknown
+            : StoppedPositionChoice::NoData;
     if (!facts.isWalReadable)
-        return StoppedPosition::Unknown;
+        return StoppedPositionChoice::Unknown;
     // A restored backup ranks below every database in use, so its machine becomes master only if an
     // operator chooses it.
     if (facts.isRestoredBackup)
-        return StoppedPosition::Oldest;
-    return facts.isHistoryKnown ? StoppedPosition::EndOfWal : StoppedPosition::Unknown;
+        return StoppedPositionChoice::LowestRanking;
+    return facts.isWriteHistoryAvailable ? StoppedPositionChoice::EndOfWal
+                                         : StoppedPositionChoice::Unknown;
 }
 
 } // namespace clustd::drivers

@@ -21,33 +21,33 @@ namespace {
 // access/xlog_internal.h.
 constexpr quint64 kDefaultWalPageBytes = 8192;
 constexpr quint64 kPageHeaderBytes = 24;
-constexpr quint64 kFileHeaderBytes = 40;
-constexpr quint64 kAlignment = 8;
+constexpr quint64 kLongPageHeaderBytes = 40;
+constexpr quint64 kWalRecordAlignment = 8;
 /// The offset of the page's WAL position in its header.
-constexpr qsizetype kPagePositionOffset = 8;
+constexpr qsizetype kPageHeaderLsnOffset = 8;
 
-quint64 aligned(quint64 position)
+quint64 roundUpToRecordAlignment(quint64 position)
 {
-    return (position + kAlignment - 1) / kAlignment * kAlignment;
+    return (position + kWalRecordAlignment - 1) / kWalRecordAlignment * kWalRecordAlignment;
 }
 
 /// Whether the WAL file is in use. A recycled file still has its old position in its first page.
-bool isInUse(const QString &path, quint64 begin)
+bool isWalFileInUse(const QString &path, quint64 begin)
 {
     QFile file(path);
     if (!file.open(QIODevice::ReadOnly))
         return false;
     const QByteArray header = file.read(qsizetype(kPageHeaderBytes));
     quint64 position = 0;
-    if (header.size() < kPagePositionOffset + qsizetype(sizeof position))
+    if (header.size() < kPageHeaderLsnOffset + qsizetype(sizeof position))
         return false;
-    std::memcpy(&position, header.constData() + kPagePositionOffset, sizeof position);
+    std::memcpy(&position, header.constData() + kPageHeaderLsnOffset, sizeof position);
     return position == begin;
 }
 
 } // namespace
 
-std::optional<quint64> WalFile::beginOf(const QString &name, quint64 size)
+std::optional<quint64> WalFile::startLsnFromName(const QString &name, quint64 size)
 {
     static const QRegularExpression form(u"^[0-9A-F]{8}([0-9A-F]{8})([0-9A-F]{8})$"_s);
     const QRegularExpressionMatch match = form.match(name);
@@ -59,14 +59,14 @@ std::optional<quint64> WalFile::beginOf(const QString &name, quint64 size)
         * size;
 }
 
-std::optional<WalFile> WalFile::last(const QString &folder, quint64 size)
+std::optional<WalFile> WalFile::findNewestInUse(const QString &folder, quint64 size)
 {
     // Sort by timeline and then by segment, newest first.
     QStringList names = QDir(folder).entryList(QDir::Files, QDir::NoSort);
     std::sort(names.begin(), names.end(), std::greater<>());
     for (const QString &name : names) {
-        const std::optional<quint64> begin = beginOf(name, size);
-        if (begin && isInUse(folder + u'/' + name, *begin))
+        const std::optional<quint64> begin = startLsnFromName(name, size);
+        if (begin && isWalFileInUse(folder + u'/' + name, *begin))
             return WalFile{name.left(8).toUInt(nullptr, 16), *begin, size};
     }
     return std::nullopt;
@@ -74,15 +74,15 @@ std::optional<WalFile> WalFile::last(const QString &folder, quint64 size)
 
 QString WalFile::name() const
 {
-    const quint64 segmentsPer4GiB = (1ULL << 32U) / size;
-    const quint64 number = begin / size;
+    const quint64 segmentsPer4GiB = (1ULL << 32U) / segmentBytes;
+    const quint64 number = startLsn / segmentBytes;
     return u"%1%2%3"_s.arg(timeline, 8, 16, '0'_L1)
         .arg(number / segmentsPer4GiB, 8, 16, '0'_L1)
         .arg(number % segmentsPer4GiB, 8, 16, '0'_L1)
         .toUpper();
 }
 
-std::optional<quint64> WalFile::endOfRecord(const QString &line, quint64 page) const
+std::optional<quint64> WalFile::recordEndLsnFromWaldump(const QString &line, quint64 page) const
 {
     if (page == 0)
         page = kDefaultWalPageBytes;
@@ -93,19 +93,19 @@ std::optional<quint64> WalFile::endOfRecord(const QString &line, quint64 page) c
     if (!match.hasMatch() || !from)
         return std::nullopt;
     if (match.captured(3) == u"SWITCH") // After a SWITCH record, the rest of the file is unused.
-        return (*from / size + 1) * size;
+        return (*from / segmentBytes + 1) * segmentBytes;
     quint64 at = *from;
     for (quint64 left = match.captured(1).toULongLong(); left > 0;) {
         const quint64 part = std::min(left, page - at % page);
         at += part;
         left -= part;
         if (left > 0) // The record continues after the next page's header.
-            at += at % size == 0 ? kFileHeaderBytes : kPageHeaderBytes;
+            at += at % segmentBytes == 0 ? kLongPageHeaderBytes : kPageHeaderBytes;
     }
-    return aligned(at);
+    return roundUpToRecordAlignment(at);
 }
 
-quint64 beginOfNewestTimeline(const QString &folder)
+quint64 readNewestTimelineStartLsn(const QString &folder)
 {
     const QStringList names
         = QDir(folder).entryList({u"????????.history"_s}, QDir::Files, QDir::Name);

@@ -14,27 +14,29 @@ namespace clustd::drivers {
 struct WalFile
 {
     quint32 timeline = 0;
-    quint64 begin = 0; ///< The WAL position of the file's first byte.
-    quint64 size = 0;
+    quint64 startLsn = 0; ///< The WAL position of the file's first byte.
+    quint64 segmentBytes = 0;
 
     /// The newest WAL file in use. Files that were recycled for future use are skipped.
     /// @param folder the pg_wal directory
-    [[nodiscard]] static std::optional<WalFile> last(const QString &folder, quint64 size);
+    [[nodiscard]] static std::optional<WalFile> findNewestInUse(
+        const QString &folder, quint64 size);
     /// The file name, such as "000000020000000000000001".
     [[nodiscard]] QString name() const;
     /// The position at which the WAL file @p name begins; nothing if it is not a WAL file name.
     /// @param size the segment size in bytes
-    [[nodiscard]] static std::optional<quint64> beginOf(const QString &name, quint64 size);
+    [[nodiscard]] static std::optional<quint64> startLsnFromName(const QString &name, quint64 size);
 
     /// The end position of the record that pg_waldump describes in @p line; nothing if the line
     /// describes no record.
     /// @param page the WAL page size in bytes; 0 means the default
-    [[nodiscard]] std::optional<quint64> endOfRecord(const QString &line, quint64 page = 0) const;
+    [[nodiscard]] std::optional<quint64> recordEndLsnFromWaldump(
+        const QString &line, quint64 page = 0) const;
 };
 
 /// Returns the WAL position at which the newest timeline began; 0 if there are no timeline history
 /// files.
 /// @param folder the pg_wal directory
-[[nodiscard]] quint64 beginOfNewestTimeline(const QString &folder);
+[[nodiscard]] quint64 readNewestTimelineStartLsn(const QString &folder);
 
 } // namespace clustd::drivers

@@ -10,7 +10,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr std::size_t kEntriesMax = 100;
+constexpr std::size_t kWriteHistoryEntriesMax = 100;
 
 } // namespace
 
@@ -33,25 +33,25 @@ QString WriteHistory::toText() const
 {
     QStringList parts;
     for (const Entry &entry : m_entries)
-        parts += u"%1@%2"_s.arg(entry.token.value()).arg(entry.from);
+        parts += u"%1@%2"_s.arg(entry.masterTerm.value()).arg(entry.startLsn);
     return parts.join(u',');
 }
 
 void WriteHistory::add(const Entry &entry)
 {
     m_entries.push_back(entry);
-    if (m_entries.size() > kEntriesMax)
+    if (m_entries.size() > kWriteHistoryEntriesMax)
         m_entries.erase(m_entries.begin());
 }
 
-WriteHistory WriteHistory::upTo(quint64 end) const
+WriteHistory WriteHistory::truncatedAt(quint64 end) const
 {
     WriteHistory part = *this;
-    std::erase_if(part.m_entries, [end](const Entry &entry) { return entry.from >= end; });
+    std::erase_if(part.m_entries, [end](const Entry &entry) { return entry.startLsn >= end; });
     return part;
 }
 
-bool WriteHistory::includes(const WriteHistory &older) const
+bool WriteHistory::extendsOrEquals(const WriteHistory &older) const
 {
     return older.m_entries.empty()
         || std::find(m_entries.begin(), m_entries.end(), older.m_entries.back()) != m_entries.end();
@@ -68,10 +68,10 @@ bool WriteHistory::isPrefixOf(const WriteHistory &master, quint64 end) const
     }
     // `next` is the master's first tenure that is missing from the local history. The local WAL is
     // a prefix if there is no such tenure, or if the WAL ends at or before that tenure's start.
-    return next == master.m_entries.end() || end <= next->from;
+    return next == master.m_entries.end() || end <= next->startLsn;
 }
 
-quint64 WriteHistory::divergenceFrom(const WriteHistory &master, quint64 end) const
+quint64 WriteHistory::findDivergenceLsn(const WriteHistory &master, quint64 end) const
 {
     // Find the first common entry, because either history may have dropped its oldest entries.
     auto own = m_entries.begin();
@@ -85,8 +85,8 @@ quint64 WriteHistory::divergenceFrom(const WriteHistory &master, quint64 end) co
         ++own;
         ++theirs;
     }
-    const quint64 ownNext = own == m_entries.end() ? end : own->from;
-    return theirs == master.m_entries.end() ? ownNext : std::min(ownNext, theirs->from);
+    const quint64 ownNext = own == m_entries.end() ? end : own->startLsn;
+    return theirs == master.m_entries.end() ? ownNext : std::min(ownNext, theirs->startLsn);
 }
 
 } // namespace clustd::drivers

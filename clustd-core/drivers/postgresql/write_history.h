@@ -18,9 +18,9 @@ public:
     struct Entry
     {
         /// The master's fencing token, which is the term in which it was elected.
-        Term token;
+        Term masterTerm;
         /// The WAL position at which this master began to write.
-        quint64 from = 0;
+        quint64 startLsn = 0;
         friend bool operator==(const Entry &, const Entry &) = default;
     };
 
@@ -30,18 +30,21 @@ public:
 
     /// Appends @p entry, and drops the oldest entry if the history is full.
     void add(const Entry &entry);
-    [[nodiscard]] Term last() const { return m_entries.empty() ? Term{} : m_entries.back().token; }
-
-    [[nodiscard]] quint64 lastEntryStartPosition() const
+    [[nodiscard]] Term lastEntryTerm() const
     {
-        return m_entries.empty() ? 0 : m_entries.back().from;
+        return m_entries.empty() ? Term{} : m_entries.back().masterTerm;
+    }
+
+    [[nodiscard]] quint64 lastEntryStartLsn() const
+    {
+        return m_entries.empty() ? 0 : m_entries.back().startLsn;
     }
 
     /// Returns a copy of the history without the entries that begin at or after the WAL position
     /// @p end.
-    [[nodiscard]] WriteHistory upTo(quint64 end) const;
+    [[nodiscard]] WriteHistory truncatedAt(quint64 end) const;
     /// Whether this history extends @p older or is equal to it.
-    [[nodiscard]] bool includes(const WriteHistory &older) const;
+    [[nodiscard]] bool extendsOrEquals(const WriteHistory &older) const;
 
     /// Whether the local WAL is a prefix of the master's WAL, so that the replica can follow
     /// without a rewind.
@@ -53,7 +56,7 @@ public:
     /// two histories have no entry in common.
     /// @param master the master's history
     /// @param end the position at which the local WAL ends
-    [[nodiscard]] quint64 divergenceFrom(const WriteHistory &master, quint64 end) const;
+    [[nodiscard]] quint64 findDivergenceLsn(const WriteHistory &master, quint64 end) const;
 
     friend bool operator==(const WriteHistory &, const WriteHistory &) = default;
 

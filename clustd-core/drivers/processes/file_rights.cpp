@@ -12,7 +12,7 @@
 
 namespace clustd::drivers {
 
-FileRights::FileRights(const std::optional<Account> &user)
+ScopedFileSystemUser::ScopedFileSystemUser(const std::optional<Account> &user)
 {
     if (!user)
         return;
@@ -30,7 +30,7 @@ FileRights::FileRights(const std::optional<Account> &user)
     ::prctl(PR_SET_DUMPABLE, isDumpable);
 }
 
-FileRights::~FileRights()
+ScopedFileSystemUser::~ScopedFileSystemUser()
 {
     if (!m_hasSwitchedUser)
         return;
@@ -41,7 +41,7 @@ FileRights::~FileRights()
     ::prctl(PR_SET_DUMPABLE, isDumpable);
 }
 
-std::optional<Account> accountForChangesIn(
+std::optional<Account> safeAccountToModifyDirectory(
     const QString &folder, const std::optional<Account> &owner)
 {
     const bool isTrusted = owner && TrustedFolder::open(QFile::encodeName(folder).toStdString());

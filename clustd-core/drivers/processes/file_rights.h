@@ -15,13 +15,13 @@ namespace clustd::drivers {
 /// user. This keeps that user from using a symbolic link to trick root into changing other files.
 ///
 /// Thread: the creating thread, which must not start a process while the object exists.
-class FileRights
+class ScopedFileSystemUser
 {
 public:
     /// Switches the thread's file access to the given user. If no user is given, nothing changes.
-    explicit FileRights(const std::optional<Account> &user);
-    ~FileRights();
-    Q_DISABLE_COPY_MOVE(FileRights)
+    explicit ScopedFileSystemUser(const std::optional<Account> &user);
+    ~ScopedFileSystemUser();
+    Q_DISABLE_COPY_MOVE(ScopedFileSystemUser)
 
 private:
     bool m_hasSwitchedUser = false;
@@ -34,7 +34,7 @@ private:
 /// std::nullopt, which means root, if no other user can have placed a symbolic link in the path of
 /// @p folder. Otherwise returns @p owner.
 /// @param owner the owner of the subdirectory
-[[nodiscard]] std::optional<Account> accountForChangesIn(
+[[nodiscard]] std::optional<Account> safeAccountToModifyDirectory(
     const QString &folder, const std::optional<Account> &owner);
 
 } // namespace clustd::drivers

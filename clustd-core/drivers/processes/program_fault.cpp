@@ -21,13 +21,13 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr qint64 kHeaderBytes = 4096;
+constexpr qint64 kExecutableHeaderBytes = 4096;
 /// The longest chain of interpreters to follow. An interpreter may itself be a script (execve(2)).
-constexpr int kInterpretersMax = 4;
+constexpr int kInterpreterDepthMax = 4;
 
 /// Returns the path of an ELF program's dynamic loader, or an empty string if it needs none.
 /// @param bytes the beginning of the program file
-template <typename Header, typename Segment> QString loaderOf(const QByteArray &bytes)
+template <typename Header, typename Segment> QString elfDynamicLoaderPath(const QByteArray &bytes)
 {
     Header header{};
     if (std::size_t(bytes.size()) < sizeof header)
@@ -46,7 +46,7 @@ template <typename Header, typename Segment> QString loaderOf(const QByteArray &
     return {};
 }
 
-QString faultOf(const QString &path, int depth)
+QString whyNotExecutable(const QString &path, int depth)
 {
     const QFileInfo info(path);
     if (!info.isFile())
@@ -63,11 +63,11 @@ QString faultOf(const QString &path, int depth)
         return u"is on a file system that is mounted with noexec"_s;
     QFile file(path);
     const QByteArray begin
-        = file.open(QIODevice::ReadOnly) ? file.read(kHeaderBytes) : QByteArray();
+        = file.open(QIODevice::ReadOnly) ? file.read(kExecutableHeaderBytes) : QByteArray();
     if (begin.startsWith(ELFMAG)) {
         const QString loader = begin.size() > EI_CLASS && begin[EI_CLASS] == ELFCLASS32
-            ? loaderOf<Elf32_Ehdr, Elf32_Phdr>(begin)
-            : loaderOf<Elf64_Ehdr, Elf64_Phdr>(begin);
+            ? elfDynamicLoaderPath<Elf32_Ehdr, Elf32_Phdr>(begin)
+            : elfDynamicLoaderPath<Elf64_Ehdr, Elf64_Phdr>(begin);
         return loader.isEmpty() || QFileInfo::exists(loader)
             ? QString()
             : u"is made for another system: %1, which loads it, is not here"_s.arg(loader);
@@ -82,7 +82,8 @@ QString faultOf(const QString &path, int depth)
             .arg(interpreter);
     if (!QFileInfo::exists(interpreter))
         return u"needs the interpreter %1, which does not exist"_s.arg(visible(interpreter));
-    const QString fault = depth < kInterpretersMax ? faultOf(interpreter, depth + 1) : QString();
+    const QString fault
+        = depth < kInterpreterDepthMax ? whyNotExecutable(interpreter, depth + 1) : QString();
     return fault.isEmpty() ? fault
                            : u"needs the interpreter %1, which %2"_s.arg(interpreter, fault);
 }
@@ -91,7 +92,7 @@ QString faultOf(const QString &path, int depth)
 
 QString programFault(const QString &program, const QString &folder)
 {
-    return faultOf(QDir(folder).absoluteFilePath(program), 0);
+    return whyNotExecutable(QDir(folder).absoluteFilePath(program), 0);
 }
 
 QString programFaultIn(const Command &command, const QString &folder)

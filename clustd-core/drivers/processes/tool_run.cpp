@@ -31,8 +31,8 @@ QString reasonIn(const QStringList &printed, const QString &otherwise)
     return reason != lines.cend() ? *reason : lines.isEmpty() ? otherwise : lines.constLast();
 }
 
-void ToolRun::start(
-    ChildSpec spec, const QString &what, Duration timeout, Then then, const QByteArray &input)
+void ToolRun::start(ChildSpec spec, const QString &what, Duration timeout, ResultCallback then,
+    const QByteArray &input)
 {
     Result<MemoryFile> output = MemoryFile::room(kOutputBytesMax);
     Result<MemoryFile> inputFile = MemoryFile::of(input);
@@ -42,25 +42,25 @@ void ToolRun::start(
             Qt::QueuedConnection);
         return;
     }
-    m_output.emplace(std::move(*output));
-    m_input.emplace(std::move(*inputFile));
-    spec.output = m_output->descriptor();
-    spec.input = m_input->descriptor();
+    m_outputFile.emplace(std::move(*output));
+    m_stdinFile.emplace(std::move(*inputFile));
+    spec.output = m_outputFile->descriptor();
+    spec.input = m_stdinFile->descriptor();
     auto *run = new CommandRun(this);
-    m_run = run;
+    m_runningCommand = run;
     run->start(spec, what, {timeout, Duration::zero(), kKillWithin},
         [this, run, then = std::move(then)](const Outcome &outcome) {
             run->deleteLater();
-            if (run != m_run) { // This run was cancelled, and the next run has begun.
+            if (run != m_runningCommand) { // This run was cancelled, and the next run has begun.
                 then(fail(ErrorCode::System, {}, outcome.why));
                 return;
             }
-            m_run = nullptr;
+            m_runningCommand = nullptr;
             const QStringList lines
-                = QString::fromUtf8(m_output->written()).split(u'\n', Qt::SkipEmptyParts);
-            m_output.reset();
-            m_input.reset();
-            Q_EMIT said(lines);
+                = QString::fromUtf8(m_outputFile->written()).split(u'\n', Qt::SkipEmptyParts);
+            m_outputFile.reset();
+            m_stdinFile.reset();
+            Q_EMIT outputCollected(lines);
             if (outcome.isOk)
                 then(lines);
             else

@@ -26,30 +26,30 @@ class ToolRun : public QObject
     Q_OBJECT
 public:
     using QObject::QObject;
-    ~ToolRun() override { delete m_run; }
+    ~ToolRun() override { delete m_runningCommand; }
 
-    using Then = std::function<void(const Result<QStringList> &lines)>;
+    using ResultCallback = std::function<void(const Result<QStringList> &lines)>;
     /// Starts the command, and passes its output or its error to the callback.
     /// @param what the command's name in error messages
     /// @param input the command's standard input; may be empty
-    void start(ChildSpec spec, const QString &what, Duration timeout, Then then,
+    void start(ChildSpec spec, const QString &what, Duration timeout, ResultCallback then,
         const QByteArray &input = {});
     /// Aborts the command. The callback receives a failure once the process has exited.
     void cancel()
     {
-        if (m_run)
-            m_run->cutShort(QStringLiteral("something else is to be done"));
+        if (m_runningCommand)
+            m_runningCommand->cutShort(QStringLiteral("something else is to be done"));
     }
-    [[nodiscard]] bool isRunning() const { return m_run != nullptr; }
+    [[nodiscard]] bool isRunning() const { return m_runningCommand != nullptr; }
 
 Q_SIGNALS:
     /// Emitted with the command's complete output, before the callback is called.
-    void said(const QStringList &lines);
+    void outputCollected(const QStringList &lines);
 
 private:
-    CommandRun *m_run = nullptr;
-    std::optional<MemoryFile> m_input;
-    std::optional<MemoryFile> m_output;
+    CommandRun *m_runningCommand = nullptr;
+    std::optional<MemoryFile> m_stdinFile;
+    std::optional<MemoryFile> m_outputFile;
 };
 
 } // namespace clustd::drivers

@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kOrderingCallTimeout = 5s;
+constexpr Duration kShutdownOrderDbusTimeout = 5s;
 
 } // namespace
 
@@ -21,7 +21,7 @@ void findShutdownOrder(SystemdBus &bus, const QString &slice, const QStringList 
     // INVOCATION_ID is set if clustd runs as a systemd service.
     if (!qEnvironmentVariableIsSet("INVOCATION_ID"))
         return;
-    bus.callManager(u"GetUnitByPID"_s, {static_cast<uint>(::getpid())}, kOrderingCallTimeout,
+    bus.callManager(u"GetUnitByPID"_s, {static_cast<uint>(::getpid())}, kShutdownOrderDbusTimeout,
         [slice, units, then](const QDBusMessage &reply) {
             const QString path = reply.arguments().value(0).value<QDBusObjectPath>().path();
             const QString own = QString::fromUtf8(
@@ -40,7 +40,7 @@ void findShutdownOrder(SystemdBus &bus, const QString &slice, const QStringList 
 
 void releaseShutdownOrder(SystemdBus &bus, const QString &slice)
 {
-    bus.callManager(u"StopUnit"_s, {slice, u"ignore-dependencies"_s}, kOrderingCallTimeout);
+    bus.callManager(u"StopUnit"_s, {slice, u"ignore-dependencies"_s}, kShutdownOrderDbusTimeout);
 }
 
 } // namespace clustd::drivers

@@ -61,7 +61,7 @@ void SystemdDriver::onLooked(const QList<UnitState> &units)
         return;
     }
     if (m_step == Step::Starting || m_step == Step::Probing || m_step == Step::Up)
-        m_timerWatch.update(units);
+        m_timerWatch.updateAlarms(units);
     switch (m_step) {
     case Step::Starting:
         if (unit.isUp())

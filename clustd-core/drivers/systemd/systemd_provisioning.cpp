@@ -48,7 +48,7 @@ const TypeProvisioning &systemdProvisioning()
     return hooks;
 }
 
-QString systemdEntry(const QString &name, const QString &unit, const QUrl &check)
+QString systemdDriverYaml(const QString &name, const QString &unit, const QUrl &check)
 {
     QString text = u"  - name: %1\n"
                    "    type: systemd\n"

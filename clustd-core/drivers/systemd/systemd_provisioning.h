@@ -10,6 +10,7 @@ namespace clustd::drivers {
 [[nodiscard]] const TypeProvisioning &systemdProvisioning();
 
 /// Returns the entry of `drivers:` that `init --service` writes. An empty @p check is omitted.
-[[nodiscard]] QString systemdEntry(const QString &name, const QString &unit, const QUrl &check);
+[[nodiscard]] QString systemdDriverYaml(
+    const QString &name, const QString &unit, const QUrl &check);
 
 } // namespace clustd::drivers

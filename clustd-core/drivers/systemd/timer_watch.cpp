@@ -22,18 +22,18 @@ namespace {
 /// of master. It allows for stopping the other drivers on the previous master, and for starting
 /// them on this machine.
 constexpr Duration kMasterChangeMargin = 10s;
-constexpr Duration kCalendarTimeout = 10s;
+constexpr Duration kSystemdAnalyzeTimeout = 10s;
 /// How long the alarm `job-skipped` stays raised. This leaves enough time to send a notification.
-constexpr std::chrono::milliseconds kSkippedAlarmDuration = 5min;
+constexpr std::chrono::milliseconds kSkippedRunAlarmDuration = 5min;
 
-qulonglong timestampOf(const UnitState &unit, const QString &transition)
+qulonglong unitTransitionTimestamp(const UnitState &unit, const QString &transition)
 {
     return unit.properties().value(transition + u"TimestampMonotonic"_s).toULongLong();
 }
 
 /// Returns the timer's OnCalendar= expressions. The D-Bus property has the type a(sst): each entry
 /// holds a key, an expression and the next trigger time.
-QStringList calendarsOf(const UnitState &timer)
+QStringList onCalendarExpressions(const UnitState &timer)
 {
     const QVariant property = timer.properties().value(u"TimersCalendar"_s);
     if (!property.canConvert<QDBusArgument>())
@@ -86,25 +86,25 @@ TimerWatch::TimerWatch(QObject *parent)
 
 void TimerWatch::expectStart(const Activation &activation)
 {
-    if (!activation.previousMaster.isEmpty() && activation.token != m_lastCheckedTerm)
+    if (!activation.previousMaster.isEmpty() && activation.token != m_lastSkippedRunCheckTerm)
         m_tenureToCheckForSkippedRun = activation;
 }
 
-void TimerWatch::update(const QList<UnitState> &units)
+void TimerWatch::updateAlarms(const QList<UnitState> &units)
 {
     const UnitState &timer = units.first();
     if (units.size() < 2 || !timer.unit().endsWith(u".timer") || !timer.isUp())
         return;
     const UnitState &job = units.at(1);
     m_triggeredUnit = job.unit();
-    const qulonglong startedAt = timestampOf(job, u"InactiveExit"_s);
+    const qulonglong startedAt = unitTransitionTimestamp(job, u"InactiveExit"_s);
     if (std::exchange(m_jobStartedAt, startedAt) < startedAt) {
         m_hasJobFailedToStart = false;
-        clearSkippedRun();
+        clearSkippedRunAlarm();
     }
     if (const std::optional<Activation> move
         = std::exchange(m_tenureToCheckForSkippedRun, std::nullopt)) {
-        m_lastCheckedTerm = move->token;
+        m_lastSkippedRunCheckTerm = move->token;
         checkForSkippedRun(timer, *move);
     }
     if (m_hasJobFailedToStart)
@@ -113,10 +113,11 @@ void TimerWatch::update(const QList<UnitState> &units)
     // an earlier period as master.
     const QString state = job.text(u"ActiveState"_s);
     if (state == u"failed"
-        && timestampOf(job, u"InactiveEnter"_s) >= timestampOf(timer, u"ActiveEnter"_s))
-        setFailure(u"%1 (result: %2)"_s.arg(unitReason(job, {}), job.text(u"Result"_s)));
+        && unitTransitionTimestamp(job, u"InactiveEnter"_s)
+            >= unitTransitionTimestamp(timer, u"ActiveEnter"_s))
+        setJobFailedAlarm(u"%1 (result: %2)"_s.arg(unitReason(job, {}), job.text(u"Result"_s)));
     else if (state == u"inactive")
-        setFailure({});
+        setJobFailedAlarm({});
 }
 
 void TimerWatch::handleJobEnd(const QString &unit, const QString &result)
@@ -124,7 +125,7 @@ void TimerWatch::handleJobEnd(const QString &unit, const QString &result)
     if (unit != m_triggeredUnit || (result != u"dependency" && result != u"assert"))
         return;
     m_hasJobFailedToStart = true;
-    setFailure(u"%1 was not started (result: %2)"_s.arg(unit, result));
+    setJobFailedAlarm(u"%1 was not started (result: %2)"_s.arg(unit, result));
 }
 
 void TimerWatch::stop()
@@ -132,10 +133,10 @@ void TimerWatch::stop()
     m_triggeredUnit.clear();
     m_tenureToCheckForSkippedRun.reset();
     m_hasJobFailedToStart = false;
-    if (ToolRun *calendar = std::exchange(m_calendarCommand, nullptr))
+    if (ToolRun *calendar = std::exchange(m_systemdAnalyzeRun, nullptr))
         calendar->cancel();
-    setFailure({});
-    clearSkippedRun();
+    setJobFailedAlarm({});
+    clearSkippedRunAlarm();
 }
 
 /// Raises an alarm if the job was due during the change of master, when no machine ran the timer.
@@ -143,7 +144,7 @@ void TimerWatch::stop()
 /// AccuracySec= and RandomizedDelaySec= are added, because they can postpone a run into the gap.
 void TimerWatch::checkForSkippedRun(const UnitState &timer, const Activation &activation)
 {
-    const QStringList calendars = calendarsOf(timer);
+    const QStringList calendars = onCalendarExpressions(timer);
     if (calendars.isEmpty())
         return;
     const Duration lookBack = kMasterChangeMargin + 2 * activation.outageTolerance
@@ -160,14 +161,14 @@ void TimerWatch::checkForSkippedRun(const UnitState &timer, const Activation &ac
         + calendars;
     spec.environment = withEnvironment(inheritedEnvironment(), {"SYSTEMD_COLORS=0"});
     auto *tool = new ToolRun(this);
-    m_calendarCommand = tool;
-    tool->start(std::move(spec), u"systemd-analyze"_s, kCalendarTimeout,
+    m_systemdAnalyzeRun = tool;
+    tool->start(std::move(spec), u"systemd-analyze"_s, kSystemdAnalyzeTimeout,
         [this, tool, started, previous = activation.previousMaster](
             const Result<QStringList> &lines) {
             tool->deleteLater();
-            if (m_calendarCommand != tool)
+            if (m_systemdAnalyzeRun != tool)
                 return;
-            m_calendarCommand = nullptr;
+            m_systemdAnalyzeRun = nullptr;
             if (!lines) {
                 qCWarning(lcDrivers).noquote()
                     << u"cannot tell whether a run of %1 was skipped: %2"_s.arg(
@@ -177,7 +178,7 @@ void TimerWatch::checkForSkippedRun(const UnitState &timer, const Activation &ac
             const QDateTime due = latestTriggerTimeUpTo(*lines, started);
             if (!due.isValid())
                 return;
-            m_skippedRunAlarmTimer.start(kSkippedAlarmDuration);
+            m_skippedRunAlarmTimer.start(kSkippedRunAlarmDuration);
             Q_EMIT alarmed(u"job-skipped"_s,
                 u"%1 was due at %2, around the change of master, so that run may have been skipped "
                 u"or interrupted; remedy: see 'journalctl -u %1' on %3, and if the run is missing, "
@@ -186,15 +187,15 @@ void TimerWatch::checkForSkippedRun(const UnitState &timer, const Activation &ac
         });
 }
 
-void TimerWatch::setFailure(const QString &why)
+void TimerWatch::setJobFailedAlarm(const QString &why)
 {
-    if (std::exchange(m_failure, why) == why)
+    if (std::exchange(m_jobFailureReason, why) == why)
         return;
     Q_EMIT alarmed(u"job-failed"_s,
         why.isEmpty() ? why : u"%1; remedy: see 'journalctl -u %2'"_s.arg(why, m_triggeredUnit));
 }
 
-void TimerWatch::clearSkippedRun()
+void TimerWatch::clearSkippedRunAlarm()
 {
     if (!m_skippedRunAlarmTimer.isActive())
         return;

@@ -25,12 +25,12 @@ public:
     explicit TimerWatch(QObject *parent);
 
     /// Call this before starting the stopped timer. If this machine has just taken over from a
-    /// previous master, the next update() checks whether a run was skipped in between.
+    /// previous master, the next updateAlarms() checks whether a run was skipped in between.
     void expectStart(const Activation &activation);
     /// Raises or clears the alarms according to the current state of the timer and its job.
     /// @param units the timer, followed by the unit that it triggers. The call does nothing unless
     /// the first unit is an active timer.
-    void update(const QList<UnitState> &units);
+    void updateAlarms(const QList<UnitState> &units);
     /// Handles systemd's report that a start or stop of @p unit has ended. Raises an alarm if the
     /// unit that the timer triggers could not start because of a failed dependency or assertion.
     void handleJobEnd(const QString &unit, const QString &result);
@@ -43,22 +43,22 @@ Q_SIGNALS:
 
 private:
     void checkForSkippedRun(const UnitState &timer, const Activation &activation);
-    void setFailure(const QString &why);
-    void clearSkippedRun();
+    void setJobFailedAlarm(const QString &why);
+    void clearSkippedRunAlarm();
 
     QString m_triggeredUnit; ///< The unit that the timer triggers; empty while no timer is active
     qulonglong m_jobStartedAt = 0; ///< Monotonic timestamp of the job's most recent start
     /// Why the most recent run of the job failed. Empty if the run did not fail.
-    QString m_failure;
+    QString m_jobFailureReason;
     /// True if systemd could not start the most recent run of the job. systemd does not mark the
     /// unit as "failed" in that case.
     bool m_hasJobFailedToStart = false;
     /// Set when this machine has become master and has not yet checked whether the timer skipped a
     /// run.
     std::optional<Activation> m_tenureToCheckForSkippedRun;
-    Term m_lastCheckedTerm;
+    Term m_lastSkippedRunCheckTerm;
     /// The running systemd-analyze command, or null. A QObject child.
-    ToolRun *m_calendarCommand = nullptr;
+    ToolRun *m_systemdAnalyzeRun = nullptr;
     /// Runs while the alarm `job-skipped` is raised, and clears the alarm when it expires.
     QTimer m_skippedRunAlarmTimer;
 };

@@ -30,7 +30,7 @@ bool isAssignedOnThisHost(const InterfaceAddress &vip)
 
 /// Adds the virtual IP to its interface and announces it, unless this host already has it. The
 /// address is missing if this machine was not master when clustd stopped.
-Result<void> addIfMissing(const InterfaceAddress &vip)
+Result<void> addVipIfMissing(const InterfaceAddress &vip)
 {
     if (isAssignedOnThisHost(vip))
         return {};
@@ -51,7 +51,7 @@ Result<void> addIfMissing(const InterfaceAddress &vip)
 /// Removes clustd's virtual IP if the interface has that address twice. This happens when
 /// keepalived has added it with a different prefix length. keepalived would later remove only its
 /// own entry, so the address would remain on this machine.
-void removeIfDuplicate(const InterfaceAddress &vip)
+void removeVipIfDuplicate(const InterfaceAddress &vip)
 {
     const QString host = vip.address.section(u'/', 0, 0);
     const Result<QString> listing = runProgram(
@@ -120,8 +120,8 @@ public:
     {
         for (const InterfaceAddress &vip : driver.own.as<VipSettings>().addresses) {
             if (context.doesKeepalivedManageVirtualIps)
-                removeIfDuplicate(vip);
-            else if (const Result<void> added = addIfMissing(vip); !added)
+                removeVipIfDuplicate(vip);
+            else if (const Result<void> added = addVipIfMissing(vip); !added)
                 return fail(added.error());
         }
         return context.doesKeepalivedManageVirtualIps
@@ -139,7 +139,7 @@ const TypeProvisioning &vipProvisioning()
     return hooks;
 }
 
-QString vipEntry(const QString &name, const InterfaceAddress &vip, bool isOnlyAddress)
+QString vipDriverYaml(const QString &name, const InterfaceAddress &vip, bool isOnlyAddress)
 {
     QString text
         = u"  - name: %1\n"

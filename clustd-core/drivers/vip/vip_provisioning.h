@@ -9,7 +9,7 @@ namespace clustd::drivers {
 
 /// Returns the entry of `drivers:` that `init --vip` writes.
 /// @param isOnlyAddress true if the virtual IP is already on the interface, as its only address
-[[nodiscard]] QString vipEntry(
+[[nodiscard]] QString vipDriverYaml(
     const QString &name, const InterfaceAddress &vip, bool isOnlyAddress);
 
 } // namespace clustd::drivers

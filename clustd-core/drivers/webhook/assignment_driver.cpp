@@ -17,12 +17,12 @@ namespace {
 
 /// The driver's intervals are fractions or multiples of `move_timeout`, the time that the provider
 /// may need to move the address. A slower provider therefore receives fewer requests.
-constexpr int kFirstIntervalDivisor = 30;
-constexpr int kResendDivisor = 3;
+constexpr int kFirstPollsPerMoveTimeout = 30;
+constexpr int kResendsPerMoveTimeout = 3;
 /// How long the driver polls more often after gaining the address, in units of `move_timeout`. A
 /// late request of the previous master may need one `move_timeout` to reach the provider, and
 /// another to take effect.
-constexpr int kWatchFactor = 2;
+constexpr int kFastPollSpanInMoveTimeouts = 2;
 constexpr int kFailedRoundsForAlarm = 3;
 
 } // namespace
@@ -125,7 +125,7 @@ void AssignmentDriver::reassert()
 
 Duration AssignmentDriver::firstInterval() const
 {
-    return std::min(readBack().moveTimeout / kFirstIntervalDivisor, readBack().lookEvery);
+    return std::min(readBack().moveTimeout / kFirstPollsPerMoveTimeout, readBack().lookEvery);
 }
 
 WebCall AssignmentDriver::webCall(const NetworkTask &task, const WebRequest &request,
@@ -173,7 +173,8 @@ void AssignmentDriver::readHolder(
                 then({false, reply.failure(), reply.mayRetry});
                 return;
             }
-            const std::optional<QString> value = jsonField(reply.answer.body, readBack().field);
+            const std::optional<QString> value
+                = jsonValueAtPath(reply.answer.body, readBack().field);
             if (!value) {
                 then({false, Outcome::failed(reply.text + u", but not with JSON"_s, reply.excerpt),
                     true});
@@ -223,7 +224,7 @@ void AssignmentDriver::assign(NetworkTask *task)
             }
             Q_EMIT output(u"assignment to %1: %2"_s.arg(own().target, reply.text));
             if (reply.isExpected)
-                m_resendAt = sentAt + readBack().moveTimeout / kResendDivisor;
+                m_resendAt = sentAt + readBack().moveTimeout / kResendsPerMoveTimeout;
             // Read the assignment back, whether the provider accepted or refused the request. A
             // refusal may only mean "already assigned".
             readHolder(task, [this, task, reply](const Holder &holder) {
@@ -249,7 +250,7 @@ void AssignmentDriver::handleSuccess()
 {
     const Instant now = clusterNow();
     if (!std::exchange(m_isConfirmed, true)) {
-        m_watchUntil = now + kWatchFactor * readBack().moveTimeout;
+        m_watchUntil = now + kFastPollSpanInMoveTimeouts * readBack().moveTimeout;
         m_interval = firstInterval();
     }
     m_failedRounds = 0;

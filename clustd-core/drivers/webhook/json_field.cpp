@@ -8,7 +8,7 @@
 
 namespace clustd::drivers {
 
-std::optional<QString> jsonField(const QByteArray &json, const QString &path)
+std::optional<QString> jsonValueAtPath(const QByteArray &json, const QString &path)
 {
     const QJsonDocument document = QJsonDocument::fromJson(json);
     if (document.isNull())

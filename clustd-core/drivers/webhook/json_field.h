@@ -11,6 +11,6 @@ namespace clustd::drivers {
 /// if there is no such value, which is how APIs report an unassigned address. Returns std::nullopt
 /// if @p json is not valid JSON.
 /// @param path keys and array indices, separated by dots: "addresses.0.server.id"
-[[nodiscard]] std::optional<QString> jsonField(const QByteArray &json, const QString &path);
+[[nodiscard]] std::optional<QString> jsonValueAtPath(const QByteArray &json, const QString &path);
 
 } // namespace clustd::drivers

@@ -14,7 +14,7 @@ namespace clustd::drivers {
 struct ReadBack
 {
     WebRequest request;
-    QString field; ///< See jsonField(). Its value must equal WebhookSettings::target.
+    QString field; ///< See jsonValueAtPath(). Its value must equal WebhookSettings::target.
     Duration lookEvery = std::chrono::seconds(30);
     Duration moveTimeout = std::chrono::seconds(30); ///< The longest that an assignment takes
 

@@ -85,7 +85,7 @@ private Q_SLOTS:
         ElectionByHand hand(setup);
         configureDatabase(hand, wantsSynchronous);
         const SharedCommitRule rule = hand.situation().commitRule;
-        QCOMPARE(rule ? int(rule->acks) : 0, acks);
+        QCOMPARE(rule ? int(rule->requiredAckCount) : 0, acks);
     }
 
     void aLearnersVoteCountsOnlyIfAllGrant()
@@ -237,23 +237,26 @@ private Q_SLOTS:
 
     void aNameIsReservedForOneHost()
     {
-        NameClaims claims;
-        QVERIFY(!claims.claim("debian", "10.0.0.2", at(0s)));
-        QVERIFY(!claims.claim("debian", "10.0.0.2", at(1s)));
-        QCOMPARE(claims.claim("Debian", "10.0.0.4", at(2s)).value(), std::string("10.0.0.2"));
-        QVERIFY(!claims.claim("debian", "10.0.0.4", at(1s + NameClaims::kLifetime)));
+        JoinNameReservations claims;
+        QVERIFY(!claims.reserveOrGetConflictingHost("debian", "10.0.0.2", at(0s)));
+        QVERIFY(!claims.reserveOrGetConflictingHost("debian", "10.0.0.2", at(1s)));
+        QCOMPARE(claims.reserveOrGetConflictingHost("Debian", "10.0.0.4", at(2s)).value(),
+            std::string("10.0.0.2"));
+        QVERIFY(!claims.reserveOrGetConflictingHost(
+            "debian", "10.0.0.4", at(1s + JoinNameReservations::kLifetime)));
     }
 
     void aRoleIsReservedFromTheLastRequestUntilTheMachineLeaves()
     {
-        NameClaims claims;
-        QVERIFY(!claims.claim("cm-3", "10.0.0.3", at(0s)));
+        JoinNameReservations claims;
+        QVERIFY(!claims.reserveOrGetConflictingHost("cm-3", "10.0.0.3", at(0s)));
         QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(1s)).empty());
-        claims.commit("CM-3", MachineRole::Witness);
-        QVERIFY(!claims.claim("cm-3", "10.0.0.3", at(1s)));
+        claims.recordRole("CM-3", MachineRole::Witness);
+        QVERIFY(!claims.reserveOrGetConflictingHost("cm-3", "10.0.0.3", at(1s)));
         QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(2s)).at("cm-3") == MachineRole::Witness);
         QVERIFY(claims.rolesOfOtherJoiningHosts("cm-3", at(2s)).empty());
-        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(1s + NameClaims::kLifetime)).empty());
+        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(1s + JoinNameReservations::kLifetime))
+                    .empty());
         claims.release("cm-3");
         QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(2s)).empty());
     }

@@ -32,7 +32,7 @@ private Q_SLOTS:
     {
         QFETCH(QByteArray, answer);
         QFETCH(int, code);
-        const auto refusal = errorInAnswer(QJsonDocument::fromJson(answer).object());
+        const auto refusal = parseErrorResponse(QJsonDocument::fromJson(answer).object());
         QVERIFY(refusal);
         QCOMPARE(refusal->code, code);
         QCOMPARE(refusal->what, u"etcdserver: invalid auth token"_s);
@@ -42,7 +42,7 @@ private Q_SLOTS:
     {
         for (const char *answer :
             {R"({"header":{"revision":"4"}})", R"({"result":{"ID":"7","TTL":"60"}})", "{}"})
-            QVERIFY2(!errorInAnswer(QJsonDocument::fromJson(answer).object()), answer);
+            QVERIFY2(!parseErrorResponse(QJsonDocument::fromJson(answer).object()), answer);
     }
 };
 

@@ -19,7 +19,7 @@ private Q_SLOTS:
         alarms.set(true, u"slow-disk"_s, u"cm-2"_s, u"400 ms"_s);
         QCOMPARE(raised.size(), 2);
         QCOMPARE(*alarms.find(u"slow-disk"_s, u"cm-1"_s), u"500 ms"_s);
-        QCOMPARE(alarms.rows().size(), 2U);
+        QCOMPARE(alarms.raisedAlarms().size(), 2U);
     }
 
     void whatIsClearedIsToldOnce()

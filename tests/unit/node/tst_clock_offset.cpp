@@ -18,30 +18,30 @@ class TestClockOffset : public QObject
 private Q_SLOTS:
     void onlyADifferenceOfASecondIsCorrected()
     {
-        ClockOffset close;
+        PeerClockOffset close;
         QCOMPARE(close.offsetMs(kWallMs, kNow), 0);
-        close.record(kWallMs - 900, kNow);
+        close.recordPeerTimestamp(kWallMs - 900, kNow);
         QCOMPARE(close.offsetMs(kWallMs, kNow), 0);
 
-        ClockOffset ahead;
-        ahead.record(kWallMs + 3'600'000, kNow);
+        PeerClockOffset ahead;
+        ahead.recordPeerTimestamp(kWallMs + 3'600'000, kNow);
         QCOMPARE(ahead.offsetMs(kWallMs + 5000, kNow + 5s), -3'600'000);
     }
 
     void aStallOfTheReceiverIsNoOffset()
     {
-        ClockOffset offset;
-        offset.record(kWallMs, kNow);
-        offset.record(kWallMs + 5000, kNow + 20s);
+        PeerClockOffset offset;
+        offset.recordPeerTimestamp(kWallMs, kNow);
+        offset.recordPeerTimestamp(kWallMs + 5000, kNow + 20s);
         QCOMPARE(offset.offsetMs(kWallMs + 20'000, kNow + 20s), 0);
     }
 
     void aCorrectedClockIsFollowed()
     {
-        ClockOffset offset;
-        offset.record(kWallMs + 3'600'000, kNow);
+        PeerClockOffset offset;
+        offset.recordPeerTimestamp(kWallMs + 3'600'000, kNow);
         for (std::int64_t i = 1; i <= 12; ++i)
-            offset.record(kWallMs + i * 5000, kNow + i * 5s);
+            offset.recordPeerTimestamp(kWallMs + i * 5000, kNow + i * 5s);
         QCOMPARE(offset.offsetMs(kWallMs + 60'000, kNow + 60s), 0);
         // A step of this machine's own clock takes effect at once.
         QCOMPARE(offset.offsetMs(kWallMs + 90'000, kNow + 60s), 30'000);

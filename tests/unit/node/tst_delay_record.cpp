@@ -13,15 +13,15 @@ struct Beats
 {
     void after(Duration span, std::uint64_t steps = 1)
     {
-        beat.at += span;
-        beat.seq += steps;
+        beat.arrivedAt += span;
+        beat.sequenceNumber += steps;
         record.recordHeartbeat(NodeId{"cm-2"}, beat, pace);
         record.recordHeartbeat(NodeId{"cm-3"}, beat, pace);
     }
 
     election::Pace pace{200ms, 1200ms};
-    node::DelayRecord::HeartbeatArrival beat{Term{1}, 0, {}};
-    node::DelayRecord record;
+    node::HeartbeatDelayStatistics::HeartbeatArrival beat{Term{1}, 0, {}};
+    node::HeartbeatDelayStatistics record;
 };
 
 } // namespace
@@ -36,8 +36,8 @@ private Q_SLOTS:
         Beats beats;
         for (const Duration span : {200ms, 200ms, 230ms, 170ms, 200ms, 200ms})
             beats.after(span);
-        beats.record.recordWrite(4ms);
-        QCOMPARE(beats.record.row(1ms), (control::DelayRow{31'000, 4000, 1}));
+        beats.record.recordDiskWriteDuration(4ms);
+        QCOMPARE(beats.record.toStatusRow(1ms), (control::DelayRow{31'000, 4000, 1}));
     }
 
     void outagesAreNoDelays()
@@ -48,7 +48,7 @@ private Q_SLOTS:
         beats.after(600ms, 3); // The link was down.
         beats.beat.term = Term{2};
         beats.after(900ms);
-        QCOMPARE(beats.record.row(0ms), control::DelayRow());
+        QCOMPARE(beats.record.toStatusRow(0ms), control::DelayRow());
     }
 
     void aWeekLaterItIsForgotten()
@@ -59,10 +59,10 @@ private Q_SLOTS:
         beats.after(1h + 50ms);
         for (int hour = 0; hour < 6 * 24; ++hour)
             beats.after(1h);
-        QCOMPARE(beats.record.row(0ms).worstUs, 50'000);
+        QCOMPARE(beats.record.toStatusRow(0ms).worstUs, 50'000);
         for (int hour = 0; hour < 2 * 24; ++hour)
             beats.after(1h);
-        QCOMPARE(beats.record.row(0ms).worstUs, 0);
+        QCOMPARE(beats.record.toStatusRow(0ms).worstUs, 0);
     }
 };
 

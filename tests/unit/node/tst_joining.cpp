@@ -26,7 +26,8 @@ private Q_SLOTS:
         QStringList passedOn;
         Setup setup;
         setup.admit = [&passedOn](const QString &line) { passedOn += line; };
-        Joining joining(f.parts.self, f.parts.mesh, f.parts.events, f.parts.approvals, setup);
+        Joining joining(
+            f.parts.self, f.parts.mesh, f.parts.events, f.parts.membershipApprovals, setup);
         QStringList flood;
         for (int i = 0; i < 2000; ++i)
             flood += u"false %1"_s.arg(i);

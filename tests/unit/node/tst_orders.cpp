@@ -29,7 +29,7 @@ private Q_SLOTS:
         node::Components &p = machine.parts;
         machine.hear("cm-2", "active", pauseOf(Term{5}, true));
         QVERIFY(p.pause.isOn());
-        QVERIFY(p.settings.isPaused());
+        QVERIFY(p.persistentSettings.isPaused());
         // An older word does not end it, nor does one that no election can reach.
         machine.hear("cm-3", "follower", pauseOf(Term{4}, false));
         machine.hear("cm-3", "follower", pauseOf(Term{std::uint64_t(1) << 60U}, false));
@@ -61,7 +61,7 @@ private Q_SLOTS:
         machine.clock.advance(std::chrono::minutes(1)); // It no longer expects to hear a master.
         p.requests.maintenance({true, u"cm-1"_s, 0, u"new disk"_s, u"admin/a"_s},
             [](const auto &answer) { QVERIFY(answer.has_value()); });
-        QVERIFY(!p.settings.isInMaintenance()); // Its time is over at once.
+        QVERIFY(!p.persistentSettings.isInMaintenance()); // Its time is over at once.
         p.role.look();
         QCOMPARE(machine.events(), (QStringList{u"maintenance-on"_s, u"maintenance-off"_s}));
     }
@@ -70,7 +70,7 @@ private Q_SLOTS:
     void anOrderLastsItsSpanWhateverTheWallClockSays()
     {
         node::PartsByHand machine;
-        node::KeptSettings &settings = machine.parts.settings;
+        node::KeptSettings &settings = machine.parts.persistentSettings;
         settings.change([](storage::Settings &kept) {
             kept.pause.on = true;
             kept.pause.until = QDateTime::currentDateTimeUtc().addSecs(3600);
@@ -110,14 +110,14 @@ private Q_SLOTS:
         if (isKept)
             p.failures.noteLoss();
         p.failures.recall(p.events.journal());
-        QCOMPARE(p.settings.now().failures.count(), 1);
+        QCOMPARE(p.persistentSettings.now().failures.count(), 1);
     }
 
     void settingsThatCannotBeReadAreAnAlarmAndTheDefaults()
     {
         const node::PartsByHand machine("{ \"maintenance\": ");
         QVERIFY(machine.parts.alarms.find(u"settings-lost"_s, u"cm-1"_s));
-        QVERIFY(!machine.parts.settings.isInMaintenance());
+        QVERIFY(!machine.parts.persistentSettings.isInMaintenance());
         QCOMPARE(machine.events(), (QStringList{u"alarm"_s}));
     }
 

@@ -25,7 +25,7 @@ private Q_SLOTS:
         const PersistentReplicationState later(m_scope, u"db"_s);
         QCOMPARE(later.recordedRole(), PersistentReplicationState::Role::Replica);
         QCOMPARE(later.writeHistoryForSystemId(u"77"_s).toText(), history.toText());
-        QCOMPARE(later.writeHistoryForSystemId(u"78"_s).last(), Term{});
+        QCOMPARE(later.writeHistoryForSystemId(u"78"_s).lastEntryTerm(), Term{});
         QVERIFY(later.hasEverHadData());
     }
 
@@ -48,11 +48,11 @@ private Q_SLOTS:
     void theEndOfTheDataTellsWhoseTheyAre()
     {
         const auto history = WriteHistory::fromText(u"3@100,5@200,7@300"_s);
-        QCOMPARE(history.upTo(250).last(), Term{5});
-        QCOMPARE(history.upTo(200).last(), Term{3}); // Nothing of 5 is there yet.
-        QVERIFY(history.includes(history.upTo(150)));
-        QVERIFY(!history.upTo(250).includes(history));
-        QVERIFY(!history.includes(WriteHistory::fromText(u"3@100,4@200"_s)));
+        QCOMPARE(history.truncatedAt(250).lastEntryTerm(), Term{5});
+        QCOMPARE(history.truncatedAt(200).lastEntryTerm(), Term{3}); // Nothing of 5 is there yet.
+        QVERIFY(history.extendsOrEquals(history.truncatedAt(150)));
+        QVERIFY(!history.truncatedAt(250).extendsOrEquals(history));
+        QVERIFY(!history.extendsOrEquals(WriteHistory::fromText(u"3@100,4@200"_s)));
     }
 };
 

@@ -133,47 +133,59 @@ private Q_SLOTS:
         QFETCH(bool, hasDiverged);
         QFETCH(bool, isComplete);
         const DataCopy current{Term{std::uint64_t(term)}, quint64(offset), true, 42};
-        const RunningPosition vote
-            = runningPosition({current, DataCopy{Term{5}, 200, false}, hasDiverged});
+        const RunningPositionChoice vote
+            = chooseRunningServerPosition({current, DataCopy{Term{5}, 200, false}, hasDiverged});
         const DataCopy notReplicating{Term{5}, 200, false, 0, false};
         QCOMPARE(vote.isRepairComplete, isComplete);
-        QCOMPARE(vote.reported, isComplete ? current : notReplicating);
+        QCOMPARE(vote.positionToReport, isComplete ? current : notReplicating);
 
-        const RunningPosition withoutRepair = runningPosition({current, std::nullopt, hasDiverged});
-        QCOMPARE(withoutRepair.reported, current);
+        const RunningPositionChoice withoutRepair
+            = chooseRunningServerPosition({current, std::nullopt, hasDiverged});
+        QCOMPARE(withoutRepair.positionToReport, current);
         QVERIFY(!withoutRepair.isRepairComplete);
     }
 
     void positionWithoutServer_data()
     {
-        using Position = StoppedPosition;
-        QTest::addColumn<StoppedPositionFacts>("facts");
+        using Position = StoppedPositionChoice;
+        QTest::addColumn<StoppedServerFacts>("facts");
         QTest::addColumn<Position>("position");
-        const auto row = [](const char *name, const StoppedPositionFacts &facts, Position result) {
+        const auto row = [](const char *name, const StoppedServerFacts &facts, Position result) {
             QTest::newRow(name) << facts << result;
         };
         row("during a base backup",
-            {.isUnderRepair = true, .isUsable = false, .isSynchronous = true, .hadData = true},
+            {.isUnderRepair = true,
+                .isDataDirectoryUsable = false,
+                .isReplicationSynchronous = true,
+                .hasEverHadData = true},
             Position::BeforeRepair);
         row("starting after a rewind",
-            {.isUnderRepair = true, .isWalReadable = true, .isHistoryKnown = true},
+            {.isUnderRepair = true, .isWalReadable = true, .isWriteHistoryAvailable = true},
             Position::BeforeRepair);
-        row("new machine", {.isUsable = false, .isSynchronous = true}, Position::NoData);
-        row("data lost, asynchronous", {.isUsable = false, .hadData = true}, Position::NoData);
-        row("data lost, synchronous", {.isUsable = false, .isSynchronous = true, .hadData = true},
+        row("new machine", {.isDataDirectoryUsable = false, .isReplicationSynchronous = true},
+            Position::NoData);
+        row("data lost, asynchronous", {.isDataDirectoryUsable = false, .hasEverHadData = true},
+            Position::NoData);
+        row("data lost, synchronous",
+            {.isDataDirectoryUsable = false,
+                .isReplicationSynchronous = true,
+                .hasEverHadData = true},
             Position::Unknown);
-        row("stopped", {.isRestoredBackup = true, .isHistoryKnown = true}, Position::Unknown);
-        row("restored", {.isWalReadable = true, .isRestoredBackup = true, .isHistoryKnown = true},
-            Position::Oldest);
+        row("stopped", {.isRestoredBackup = true, .isWriteHistoryAvailable = true},
+            Position::Unknown);
+        row("restored",
+            {.isWalReadable = true, .isRestoredBackup = true, .isWriteHistoryAvailable = true},
+            Position::LowestRanking);
         row("history only in the tables", {.isWalReadable = true}, Position::Unknown);
-        row("starting", {.isWalReadable = true, .isHistoryKnown = true}, Position::EndOfWal);
+        row("starting", {.isWalReadable = true, .isWriteHistoryAvailable = true},
+            Position::EndOfWal);
     }
 
     void positionWithoutServer()
     {
-        QFETCH(StoppedPositionFacts, facts);
-        QFETCH(StoppedPosition, position);
-        QCOMPARE(stoppedPosition(facts), position);
+        QFETCH(StoppedServerFacts, facts);
+        QFETCH(StoppedPositionChoice, position);
+        QCOMPARE(chooseStoppedServerPosition(facts), position);
     }
 
     /// Each letter is a step: keep (-), commit Alone or Wait. In the first group commits wait, and

@@ -114,18 +114,18 @@ private Q_SLOTS:
     void theNewestWalIsThatOfTheNewestTimeline()
     {
         const QString folder = m_folder.filePath(u"pg_wal"_s);
-        QVERIFY(!WalFile::last(folder, kSegment));
+        QVERIFY(!WalFile::findNewestInUse(folder, kSegment));
         writeWal(u"000000010000000000000009"_s, 9 * kSegment);
         writeWal(u"000000020000000000000007"_s, 7 * kSegment);
         writeWal(u"000000020000000100000000"_s, 256 * kSegment);
         writeWal(u"000000020000000100000001"_s, 3 * kSegment); // Kept for later
-        const auto last = WalFile::last(folder, kSegment);
+        const auto last = WalFile::findNewestInUse(folder, kSegment);
         QVERIFY(last);
         QCOMPARE(last->timeline, 2U);
-        QCOMPARE(last->begin, 256 * kSegment);
+        QCOMPARE(last->startLsn, 256 * kSegment);
         QCOMPARE(last->name(), u"000000020000000100000000"_s);
         write(u"pg_wal/00000002.history"_s, "1\t0/3000148\tno recovery target specified\n");
-        QCOMPARE(beginOfNewestTimeline(folder), 0x3000148ULL);
+        QCOMPARE(readNewestTimelineStartLsn(folder), 0x3000148ULL);
     }
 
     void aRecordEndsBehindTheHeadersThatItCrosses_data()
@@ -151,8 +151,8 @@ private Q_SLOTS:
             = u"rmgr: Heap        len (rec/tot):     59/%1, tx:        724, lsn: %2, "
               u"prev 0/01B377E8, desc: %3 off 108 flags 0x00"_s.arg(size, 6)
                   .arg(from, kind);
-        QCOMPARE(file.endOfRecord(line), std::optional(end));
-        QVERIFY(!file.endOfRecord(u"first record is after 0/1000000, at 0/1000028"_s));
+        QCOMPARE(file.recordEndLsnFromWaldump(line), std::optional(end));
+        QVERIFY(!file.recordEndLsnFromWaldump(u"first record is after 0/1000000, at 0/1000028"_s));
     }
 
     void whatAReplicaCannotLiveWithIsOutweighed()

@@ -65,7 +65,7 @@ private Q_SLOTS:
         QFETCH(quint64, end);
         QFETCH(quint64, parting);
         const WriteHistory master = WriteHistory::fromText(u"2@100,5@300,6@400"_s);
-        QCOMPARE(WriteHistory::fromText(own).divergenceFrom(master, end), parting);
+        QCOMPARE(WriteHistory::fromText(own).findDivergenceLsn(master, end), parting);
     }
 
     void aLongHistoryKeepsTheNewest()
@@ -74,7 +74,7 @@ private Q_SLOTS:
         for (quint64 token = 1; token <= 250; ++token)
             history.add({Term{token}, token * 10});
         const WriteHistory read = WriteHistory::fromText(history.toText());
-        QCOMPARE(read.last(), Term{250});
+        QCOMPARE(read.lastEntryTerm(), Term{250});
         QCOMPARE(read.toText(), history.toText());
         QVERIFY(WriteHistory::fromText(u"249@2490"_s).isPrefixOf(read, 2500));
         QVERIFY(!WriteHistory::fromText(u"1@10"_s).isPrefixOf(read, 20));

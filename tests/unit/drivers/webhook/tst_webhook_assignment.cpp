@@ -261,11 +261,11 @@ private Q_SLOTS:
     void findsJsonFields()
     {
         const QByteArray json = R"({"a": [{"id": 9007199254740993}, {"id": "x"}], "b": null})";
-        QCOMPARE(jsonField(json, u"a.0.id"_s), u"9007199254740993"_s);
-        QCOMPARE(jsonField(json, u"a.1.id"_s), u"x"_s);
+        QCOMPARE(jsonValueAtPath(json, u"a.0.id"_s), u"9007199254740993"_s);
+        QCOMPARE(jsonValueAtPath(json, u"a.1.id"_s), u"x"_s);
         for (const QString &path : {u"a.2.id"_s, u"a.-1"_s, u"a"_s, u"b.id"_s, u"c"_s})
-            QCOMPARE(jsonField(json, path), QString());
-        QVERIFY(!jsonField("<html>", u"a"_s));
+            QCOMPARE(jsonValueAtPath(json, path), QString());
+        QVERIFY(!jsonValueAtPath("<html>", u"a"_s));
     }
 };
 
