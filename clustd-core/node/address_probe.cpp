@@ -69,7 +69,7 @@ AddressProbe::AddressProbe(const OwnMachine &self, const Peers &peers,
 
 std::optional<control::ProbeRow> AddressProbe::result() const
 {
-    return m_isProbing ? std::optional(m_schedule.result()) : std::nullopt;
+    return m_isProbing ? std::optional(m_schedule.downtimeMeasurement()) : std::nullopt;
 }
 
 void AddressProbe::updateTargets()
@@ -109,7 +109,8 @@ void AddressProbe::updateTargets()
 bool AddressProbe::isChosenToProbe() const
 {
     const auto isBefore = [this](const auto &peer) {
-        return peer.first < m_self.nodeId() && peer.second.detail.probe && m_peers.isUp(peer.first);
+        return peer.first < m_self.nodeId() && peer.second.detail.virtualIpProbe
+            && m_peers.isUp(peer.first);
     };
     return std::ranges::count_if(m_peers.all(), isBefore) < kProbingMachinesMax;
 }
@@ -141,7 +142,7 @@ void AddressProbe::updateMaster()
         scheduleAttempt({});
     } else {
         m_nextAttemptTimer.stop();
-        m_schedule.interrupt();
+        m_schedule.abortDowntimeMeasurement();
     }
     // Defer the alarm update and resultChanged() to the event loop. Both can trigger a step of the
     // election, and this function may itself be running inside such a step.
@@ -172,17 +173,17 @@ void AddressProbe::startConnectionAttempt()
         if (error == QAbstractSocket::ConnectionRefusedError)
             handleTargetReachable();
     });
-    socket->connectToHost(m_targetsToProbe[m_schedule.addressIndex()].address, m_masterPort);
+    socket->connectToHost(m_targetsToProbe[m_schedule.currentAddressIndex()].address, m_masterPort);
     updateAlarm();
 }
 
 void AddressProbe::handleTargetReachable()
 {
     closeOldestAttempts(0);
-    const control::ProbeRow before = m_schedule.result();
+    const control::ProbeRow before = m_schedule.downtimeMeasurement();
     scheduleAttempt(m_schedule.recordAnswer(m_self.clock.now()));
     updateAlarm();
-    if (m_schedule.result() != before)
+    if (m_schedule.downtimeMeasurement() != before)
         Q_EMIT resultChanged();
 }
 
@@ -202,7 +203,7 @@ bool AddressProbe::isNetworkPathAtFault(const Target &target, Instant silentSinc
     const HeardPeer *master = m_peers.find(m_master);
     if (master == nullptr || master->detail.pause.on)
         return false;
-    const bool isAlive = std::max(master->heardAt, master->heartbeatAt) > silentSince + 2s
+    const bool isAlive = std::max(master->statusReceivedAt, master->heartbeatAt) > silentSince + 2s
         || m_self.clock.now() - silentSince > m_self.config.timing.failoverWithin + 2s;
     return isAlive
         && std::ranges::any_of(master->detail.drivers, [&target](const control::DriverRow &row) {
@@ -215,9 +216,9 @@ bool AddressProbe::isNetworkPathAtFault(const Target &target, Instant silentSinc
 void AddressProbe::updateAlarm()
 {
     const QString code = u"address-unreachable"_s;
-    const std::optional<Instant> since = m_isProbing ? m_schedule.silentSince() : std::nullopt;
+    const std::optional<Instant> since = m_isProbing ? m_schedule.unansweredSince() : std::nullopt;
     const bool isRaised
-        = since && isNetworkPathAtFault(m_targetsToProbe[m_schedule.addressIndex()], *since);
+        = since && isNetworkPathAtFault(m_targetsToProbe[m_schedule.currentAddressIndex()], *since);
     const QString master = text(m_master);
     m_alarms.clearWhere(
         code, [&](const QString &machine) { return !isRaised || machine != master; });
@@ -229,8 +230,8 @@ void AddressProbe::updateAlarm()
         u"most hosting providers do: move the address with the provider's API "
         u"(/usr/share/doc/clustd/PROVIDERS.md). Other causes are that %1 or %3 has lost its "
         u"link to the clients' network, and a firewall that drops port %4 at this address"_s.arg(
-            master, m_targetsToProbe[m_schedule.addressIndex()].address.toString(), m_self.id(),
-            QString::number(m_masterPort)));
+            master, m_targetsToProbe[m_schedule.currentAddressIndex()].address.toString(),
+            m_self.id(), QString::number(m_masterPort)));
 }
 
 } // namespace clustd::node

@@ -164,7 +164,8 @@ void MembershipApprovals::decideJoin(const ApprovalRequest &request, const servi
 /// itself, because it does not know which other hosts are joining at the same time.
 QString MembershipApprovals::joiningRoleError(const QString &name, election::MachineRole role) const
 {
-    const drivers::DriverConfig *driver = dataDriverOf(m_driverRollout.wanted());
+    const drivers::DriverConfig *driver
+        = findReplicatedDataDriver(m_driverRollout.acceptedDrivers());
     if (driver == nullptr || !driver->type->data(driver->own)->isSynchronous
         || isMachineConfigured(name))
         return {};

@@ -79,7 +79,7 @@ QString toIsoUtcText(const QDateTime &time)
 void fillMaintenance(control::NodeRow &row, const PeerDetail &detail)
 {
     row.maintenance = detail.isInMaintenance;
-    row.fencing = detail.fencing;
+    row.fencing = detail.fencingMechanisms;
     const storage::Maintenance &order = detail.maintenance;
     if (row.maintenance)
         row.maintenanceOrder = {order.by, order.reason, toIsoUtcText(order.until)};
@@ -131,20 +131,21 @@ PeerDetail ClusterView::ownDetail() const
     const OwnMachine &self = m_sources.self;
     const election::View view = m_sources.election.view();
     PeerDetail detail;
-    detail.uri = (m_sources.fleet ? m_sources.fleet->address() : self.config.server.remoteAddress)
+    detail.uri = (m_sources.fleet ? m_sources.fleet->advertisedAddress()
+                                  : self.config.server.remoteAddress)
                      .toString();
     detail.role = mesh::roleText(m_sources.self.config.cluster.role);
     detail.isHealthy = !m_sources.policy.policy().service().isFailing();
     detail.isInMaintenance = m_sources.settings.isInMaintenance();
-    detail.maintenance = m_sources.settings.now().maintenance;
-    detail.fencing = activeFencingMechanisms(self);
+    detail.maintenance = m_sources.settings.current().maintenance;
+    detail.fencingMechanisms = activeFencingMechanisms(self);
     detail.version = self.version;
     detail.uptimeSeconds = (self.clock.now() - self.startedAt) / std::chrono::seconds(1);
     detail.drivers = m_sources.services.drivers();
     if (m_sources.fleet)
         detail.links.push_back(m_sources.fleet->link());
     for (const mesh::PeerView &peer :
-        m_sources.fleet ? std::vector<mesh::PeerView>() : m_sources.peers.machines()) {
+        m_sources.fleet ? std::vector<mesh::PeerView>() : m_sources.peers.machinesWithLinkState()) {
         control::LinkRow row;
         row.from = m_sources.self.id();
         row.to = text(peer.id);
@@ -152,20 +153,20 @@ PeerDetail ClusterView::ownDetail() const
         row.rttUs = toMicroseconds(peer.rtt);
         row.lossPpm = peer.lossPpm;
         detail.links.push_back(row);
-        detail.usesOldKey = detail.usesOldKey || peer.usesPreviousSecret;
+        detail.usesOldSecret = detail.usesOldSecret || peer.usesPreviousSecret;
     }
     detail.alarms = localAlarms(view);
-    detail.areCommitsProtected = m_sources.election.situation().areCommitsProtected;
-    detail.isSuspendable = m_sources.policy.policy().isSuspendable();
-    detail.keepsData = self.dataDriver() != nullptr;
-    detail.probe = m_sources.probe.result();
+    detail.isSyncReplicationActive = m_sources.election.situation().areCommitsProtected;
+    detail.isServiceSuspendable = m_sources.policy.policy().isSuspendable();
+    detail.hasReplicatedData = self.dataDriver() != nullptr;
+    detail.virtualIpProbe = m_sources.probe.result();
     detail.accessHash = accessHash(self.config.revoked);
-    detail.revision = self.currentConfigRevision();
-    detail.pause = m_sources.settings.now().pause;
+    detail.configRevision = self.currentConfigRevision();
+    detail.pause = m_sources.settings.current().pause;
     detail.notify = m_sources.notifications.readiness();
     if (view.role == Role::Master)
         detail.masterSince = m_sources.history.since();
-    m_sources.lookout.addToDetail(detail, view);
+    m_sources.lookout.addObservationsToDetail(detail, view);
     return detail;
 }
 
@@ -185,8 +186,8 @@ control::NodeRow ClusterView::localNodeRow(const election::View &view) const
     row.version = detail.version;
     row.uptimeS = detail.uptimeSeconds;
     row.drivers = detail.drivers;
-    row.delays = detail.delays;
-    row.probe = detail.probe;
+    row.delays = detail.delayStatistics;
+    row.probe = detail.virtualIpProbe;
     return row;
 }
 
@@ -222,8 +223,8 @@ control::NodeRow ClusterView::peerNodeRow(const mesh::PeerView &peer) const
         row.uptimeS = heard.detail.uptimeSeconds
             + (m_sources.self.clock.now() - *heard.detailReceivedAt) / std::chrono::seconds(1);
     row.drivers = heard.detail.drivers;
-    row.delays = heard.detail.delays;
-    row.probe = heard.detail.probe;
+    row.delays = heard.detail.delayStatistics;
+    row.probe = heard.detail.virtualIpProbe;
     if (!heard.detail.role.isEmpty())
         row.role = heard.detail.role;
     if (row.state == u"unreachable") {
@@ -241,17 +242,17 @@ control::NodeRow ClusterView::peerNodeRow(const mesh::PeerView &peer) const
 /// of any machine whose row contradicts that information.
 void ClusterView::fillMasterFields(control::ClusterStatus &status, const election::View &view) const
 {
-    const std::optional<NodeId> master = m_sources.peers.master(view);
+    const std::optional<NodeId> master = m_sources.peers.displayedMaster(view);
     status.since = m_sources.history.since().toString(Qt::ISODateWithMs);
     if (!master)
         return;
     status.master = text(*master);
     const HeardPeer *other = m_sources.peers.find(*master);
-    status.synchronous = other != nullptr ? other->detail.areCommitsProtected
+    status.synchronous = other != nullptr ? other->detail.isSyncReplicationActive
                                           : m_sources.election.situation().areCommitsProtected;
     const config::Config &config = m_sources.self.config;
     status.suspends = m_sources.lookout.isOfQuorum()
-        && (other != nullptr ? other->detail.isSuspendable
+        && (other != nullptr ? other->detail.isServiceSuspendable
                              : m_sources.policy.policy().isSuspendable());
     if (config.cluster.election != config::ElectionMode::Naive) {
         status.typicalFailoverMs = config.timing.typicalFailover() / std::chrono::milliseconds(1);
@@ -285,7 +286,7 @@ void ClusterView::fillOutage(control::ClusterStatus &status) const
 {
     if (!status.master)
         status.hearsay = m_sources.lookout.hearsay();
-    status.outage = m_sources.lookout.outage();
+    status.outage = m_sources.lookout.currentOutage();
     // Hide the outage as soon as the master is active. The master's own report that the outage has
     // ended arrives slightly later. If the service itself had failed, wait for that report.
     const bool isOver = status.outage && status.active && status.outage->failedOn.isEmpty();
@@ -359,7 +360,7 @@ void ClusterView::fillFailureTolerance(
         if (status.master)
             eligibleIds.prepend(*status.master);
         if (!status.brokenLinks.empty())
-            status.canLose = reach.tolerance(eligibleIds, status.canLose);
+            status.canLose = reach.toleratedFailureCount(eligibleIds, status.canLose);
     }
     const drivers::DriverConfig *data = m_sources.self.dataDriver();
     if (data && m_sources.election.situation().commitRule && status.master) {
@@ -389,14 +390,15 @@ control::ClusterStatus ClusterView::status() const
     // The cluster keeps data if this machine or any peer has a driver that replicates data. The
     // peers are checked because a witness's configuration need not list the drivers.
     status.keepsData = m_sources.self.dataDriver() != nullptr
-        || std::ranges::any_of(
-            m_sources.peers.all(), [](const auto &peer) { return peer.second.detail.keepsData; });
+        || std::ranges::any_of(m_sources.peers.all(),
+            [](const auto &peer) { return peer.second.detail.hasReplicatedData; });
     status.paused = view.isPaused;
     if (view.isPaused)
-        status.pause = {m_sources.settings.now().pause.by, m_sources.settings.now().pause.reason,
-            toIsoUtcText(m_sources.settings.now().pause.until)};
+        status.pause
+            = {m_sources.settings.current().pause.by, m_sources.settings.current().pause.reason,
+                toIsoUtcText(m_sources.settings.current().pause.until)};
     status.nodes.push_back(localNodeRow(view));
-    for (const mesh::PeerView &peer : m_sources.peers.machines())
+    for (const mesh::PeerView &peer : m_sources.peers.machinesWithLinkState())
         status.nodes.push_back(peerNodeRow(peer));
     std::sort(status.nodes.begin(), status.nodes.end(),
         [](const control::NodeRow &a, const control::NodeRow &b) { return isBefore(a.id, b.id); });

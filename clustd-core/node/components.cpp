@@ -61,7 +61,7 @@ std::unique_ptr<election::Election> createElection(
 } // namespace
 
 Components::Components(Setup &setup, std::optional<election::DurableState> stored,
-    const Clock &clock, FileOrders::ApplyConfig applyConfig)
+    const Clock &clock, ConfigReloader::ApplyConfigFunction applyConfig)
     : self{setup.config, setup.incarnation, clock, setup.version, clock.now(), setup.advise,
         setup.hasServiceManager, {}}
     , store(std::move(setup.store))
@@ -91,7 +91,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , sender(self, mesh,
           [this] {
               PeerDetail detail = clusterView.ownDetail();
-              detail.hasNewData = rollout.hasNewData();
+              detail.isNewDatabaseAwaitingElection = rollout.hasNewData();
               detail.admissions = joining.admissions();
               return detail;
           })
@@ -113,11 +113,11 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , control(requests, mesh, localClients.get())
     , http(viewSources, clusterView, control, alarms, std::move(setup.httpPorts))
 {
-    events.follow(election);
+    events.setTermSource(election);
     // Update the mastership policy as soon as the stored settings change. They include this
     // machine's failure record, which the master needs promptly: without it, the master could fail
     // back to this machine too early.
-    QObject::connect(&persistentSettings, &KeptSettings::changed, &policy,
+    QObject::connect(&persistentSettings, &PersistentSettings::changed, &policy,
         [this] { policy.tell(suitability.now()); });
 }
 

@@ -24,13 +24,13 @@ struct Components
     /// @param setup the configuration and resources; the constructor moves resources out of it
     /// @param stored the election state that was read from the state directory
     Components(Setup &setup, std::optional<election::DurableState> stored, const Clock &clock,
-        FileOrders::ApplyConfig applyConfig);
+        ConfigReloader::ApplyConfigFunction applyConfig);
 
     OwnMachine self;
     std::unique_ptr<storage::StateStore> store;
     Alarms alarms;
     EventLog events;
-    KeptSettings persistentSettings;
+    PersistentSettings persistentSettings;
     mesh::Mesh mesh;
     /// Limits how often refused connections are logged. Otherwise a non-member that keeps retrying
     /// could push important events out of the journal.
@@ -44,9 +44,9 @@ struct Components
     DriverRollout rollout;
     RoleHistory history;
     RoleChange change;
-    Lookout lookout;
+    AvailabilityTracker lookout;
     AddressProbe probe;
-    FailureMemory failures;
+    ServiceFailureTracker failures;
     notify::Notifications notifications;
     /// Exchanges status with the other machines through etcd. Null unless etcd elects the master.
     std::unique_ptr<EtcdFleet> fleet;
@@ -56,16 +56,16 @@ struct Components
     ClusterView clusterView;
 
     StatusSender sender;
-    ReplicationTopology topology;
+    ReplicationTopologySender topology;
     DiskHealth disk;
-    NearMiss nearMiss;
+    NearMissDetector nearMiss;
     PauseOrders pause;
-    FileOrders file;
+    ConfigReloader file;
     RoleOrders role;
     MembershipApprovals membershipApprovals;
     MembershipRequests membership;
-    Joining joining;
-    Requests requests;
+    JoinCoordinator joining;
+    RequestRouter requests;
     /// Serves local clients on the Unix socket. Null if there is no Unix socket; local clients then
     /// connect over the network.
     std::unique_ptr<serving::LocalClients> localClients;

@@ -12,18 +12,18 @@ DiskHealth::DiskHealth(storage::StateStore &store, Alarms &alarms, const QString
     const election::Timing &timing, const Clock &clock)
     : m_store(store)
     , m_alarms(alarms)
-    , m_machine(machine)
+    , m_machineId(machine)
     , m_writeDurationMax(timing.write)
     , m_clock(clock)
-    , m_watch(std::max(timing.failoverWithin, Duration(1s)), timing.write)
+    , m_diskProbeTracker(std::max(timing.failoverWithin, Duration(1s)), timing.write)
 {
     connect(&store, &storage::StateStore::written, this,
         [this](quint64 /*write*/, std::chrono::nanoseconds took) {
-            m_watch.noteVote(took);
+            m_diskProbeTracker.noteVote(took);
             updateSlowDiskAlarm();
         });
     connect(&store, &storage::StateStore::probed, this, [this](const QString &why) {
-        m_watch.done(why, m_clock.now());
+        m_diskProbeTracker.done(why, m_clock.now());
         look();
         updateSlowDiskAlarm();
     });
@@ -32,9 +32,9 @@ DiskHealth::DiskHealth(storage::StateStore &store, Alarms &alarms, const QString
 void DiskHealth::look()
 {
     const Instant now = m_clock.now();
-    if (m_watch.takeDue(now))
+    if (m_diskProbeTracker.takeDue(now))
         m_store.probe();
-    QString trouble = m_watch.trouble(now);
+    QString trouble = m_diskProbeTracker.trouble(now);
     if (!trouble.isEmpty())
         trouble = u"%1 is not reliable: %2; until then this machine cannot be master"_s.arg(
             m_store.directory(), trouble);
@@ -44,8 +44,8 @@ void DiskHealth::look()
 
 void DiskHealth::updateSlowDiskAlarm()
 {
-    const std::optional<Duration> took = m_watch.slowVote();
-    m_alarms.set(took.has_value(), u"slow-disk"_s, m_machine,
+    const std::optional<Duration> took = m_diskProbeTracker.slowVote();
+    m_alarms.set(took.has_value(), u"slow-disk"_s, m_machineId,
         u"storing the vote took %1 ms, longer than timing.write (%2 ms): elections may take longer "
         u"than failover_within; use a faster disk for state_dir or raise failover_within"_s
             .arg(took.value_or(Duration{}) / 1ms)

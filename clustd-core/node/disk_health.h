@@ -34,10 +34,10 @@ private:
 
     storage::StateStore &m_store;
     Alarms &m_alarms;
-    QString m_machine;
+    QString m_machineId;
     Duration m_writeDurationMax;
     const Clock &m_clock;
-    storage::DiskWatch m_watch;
+    storage::DiskWatch m_diskProbeTracker;
     /// The disk problem that changed() last reported; empty if the disk worked.
     QString m_reportedDiskProblem;
 };

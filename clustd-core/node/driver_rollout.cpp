@@ -15,7 +15,7 @@ namespace {
 
 constexpr Duration kRestartTurnAlarmDelay = std::chrono::seconds(30);
 
-const control::DriverRow *driverRowOf(const PeerDetail &detail, const QString &driver)
+const control::DriverRow *findDriverRow(const PeerDetail &detail, const QString &driver)
 {
     const auto found = std::find_if(detail.drivers.begin(), detail.drivers.end(),
         [&driver](const control::DriverRow &row) { return row.name == driver; });
@@ -51,7 +51,7 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
         m_isNewDatabaseAwaitingElection = m_isNewDatabaseAwaitingElection && !master;
         return std::nullopt;
     }
-    if (!changesDatabaseLocation() && runOnConflict().isEmpty()) {
+    if (!changesDatabaseLocation() && runOnChangeWaitReason().isEmpty()) {
         if (!isRestartDue() || m_election.situation().mayRestart)
             return take();
         // It is normal for a database server to wait for its turn in a rolling restart. Raise the
@@ -62,7 +62,7 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
     if (changesDatabaseLocation()) {
         // If the master was elected with the new database, this machine can apply the new drivers
         // immediately and follow that master.
-        if (masterPeer != nullptr && !masterPeer->detail.hasNewData
+        if (masterPeer != nullptr && !masterPeer->detail.isNewDatabaseAwaitingElection
             && peerRunsNewDatabase(masterPeer->detail))
             return take();
         const bool isAgreed = machinesWithoutNewDatabase().isEmpty();
@@ -95,10 +95,10 @@ bool DriverRollout::isDataDue() const
 bool DriverRollout::isRestartDue() const
 {
     const drivers::DriverConfig *fresh
-        = m_waitingDrivers ? dataDriverOf(*m_waitingDrivers) : nullptr;
+        = m_waitingDrivers ? findReplicatedDataDriver(*m_waitingDrivers) : nullptr;
     if (fresh == nullptr || m_self.isWitness() || changesDatabaseLocation())
         return false;
-    return !drivers::goesOn(*m_self.dataDriver(), *fresh) && runOnConflict().isEmpty();
+    return !drivers::goesOn(*m_self.dataDriver(), *fresh) && runOnChangeWaitReason().isEmpty();
 }
 
 QString DriverRollout::waitText() const
@@ -109,8 +109,8 @@ QString DriverRollout::waitText() const
         return u"%1 restarts when it is this machine's turn: one server at a time, the primary "
                u"last"_s.arg(m_self.dataDriver()->name);
     if (!changesDatabaseLocation())
-        return runOnConflict();
-    const QString driver = dataDriverOf(*m_waitingDrivers)->name;
+        return runOnChangeWaitReason();
+    const QString driver = findReplicatedDataDriver(*m_waitingDrivers)->name;
     const QStringList missing = machinesWithoutNewDatabase();
     if (missing.isEmpty())
         return u"adding %1 triggers an election, so that the machine with the data becomes "
@@ -127,7 +127,7 @@ QString DriverRollout::waitText() const
 bool DriverRollout::changesDatabaseLocation() const
 {
     const drivers::DriverConfig *fresh
-        = m_waitingDrivers ? dataDriverOf(*m_waitingDrivers) : nullptr;
+        = m_waitingDrivers ? findReplicatedDataDriver(*m_waitingDrivers) : nullptr;
     const drivers::DriverConfig *present = m_self.dataDriver();
     return fresh != nullptr && !m_self.isWitness()
         && (present == nullptr || dataLocationHash(*present) != dataLocationHash(*fresh));
@@ -137,22 +137,22 @@ bool DriverRollout::changesDatabaseLocation() const
 /// it has restarted with the new configuration.
 bool DriverRollout::peerRunsNewDatabase(const PeerDetail &detail) const
 {
-    const drivers::DriverConfig &fresh = *dataDriverOf(*m_waitingDrivers);
-    const control::DriverRow *row = driverRowOf(detail, fresh.name);
+    const drivers::DriverConfig &fresh = *findReplicatedDataDriver(*m_waitingDrivers);
+    const control::DriverRow *row = findDriverRow(detail, fresh.name);
     return row != nullptr && (m_self.dataDriver() == nullptr || row->keys == fresh.written);
 }
 
 QStringList DriverRollout::machinesWithoutNewDatabase() const
 {
     QStringList missing;
-    for (const mesh::PeerView &peer : m_peers.machines()) {
+    for (const mesh::PeerView &peer : m_peers.machinesWithLinkState()) {
         const auto &listed = m_self.config.cluster.machines;
         const bool isWitness = std::any_of(listed.begin(), listed.end(), [&peer](const auto &one) {
             return one.uri == peer.uri && one.role == election::MachineRole::Witness;
         });
         const HeardPeer *heard = m_peers.isUp(peer.id) ? m_peers.find(peer.id) : nullptr;
         const bool hasNewConfig = heard != nullptr
-            && (heard->detail.hasNewData || heard->detail.role == u"witness"
+            && (heard->detail.isNewDatabaseAwaitingElection || heard->detail.role == u"witness"
                 || peerRunsNewDatabase(heard->detail));
         if (!isWitness && !hasNewConfig)
             missing += peer.id == NodeId{} ? peer.uri.toString() : text(peer.id);
@@ -163,7 +163,7 @@ QStringList DriverRollout::machinesWithoutNewDatabase() const
 /// Returns why a changed `run_on` setting cannot take effect yet, or an empty string if it can.
 /// When `run_on` changes from `master` to `others` or back, the driver moves between machines. It
 /// must stop on the previous machines before it starts on this one.
-QString DriverRollout::runOnConflict() const
+QString DriverRollout::runOnChangeWaitReason() const
 {
     const std::optional<NodeId> master = m_election.situation().master;
     const bool isMaster = master == m_self.nodeId();
@@ -177,7 +177,7 @@ QString DriverRollout::runOnConflict() const
         if (!startsHere)
             continue;
         for (const auto &[id, heard] : m_peers.all()) {
-            const control::DriverRow *row = driverRowOf(heard.detail, fresh.name);
+            const control::DriverRow *row = findDriverRow(heard.detail, fresh.name);
             if (row != nullptr && row->state != u"stopped" && m_peers.isUp(id)
                 && (isMaster || master == id))
                 return u"%1 waits until it has stopped on %2, whose file has another run_on: copy "
@@ -195,7 +195,7 @@ void DriverRollout::checkRunOnMismatch()
     QString differs;
     for (const auto &[id, heard] : m_peers.all()) {
         for (const drivers::DriverConfig &driver : m_self.config.drivers) {
-            const control::DriverRow *row = driverRowOf(heard.detail, driver.name);
+            const control::DriverRow *row = findDriverRow(heard.detail, driver.name);
             if (row == nullptr || !m_peers.isUp(id))
                 continue;
             const auto there = row->keys.find(u"run_on"_s);

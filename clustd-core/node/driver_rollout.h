@@ -34,7 +34,7 @@ public:
     void want(const Drivers &fresh);
     /// Returns the drivers of the last accepted configuration, even if they have not taken effect
     /// yet.
-    [[nodiscard]] const Drivers &wanted() const
+    [[nodiscard]] const Drivers &acceptedDrivers() const
     {
         return m_waitingDrivers ? *m_waitingDrivers : m_self.config.drivers;
     }
@@ -60,7 +60,7 @@ private:
     [[nodiscard]] bool changesDatabaseLocation() const;
     [[nodiscard]] bool peerRunsNewDatabase(const PeerDetail &detail) const;
     [[nodiscard]] QStringList machinesWithoutNewDatabase() const;
-    [[nodiscard]] QString runOnConflict() const;
+    [[nodiscard]] QString runOnChangeWaitReason() const;
     void checkRunOnMismatch();
 
     const OwnMachine &m_self;

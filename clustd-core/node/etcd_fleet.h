@@ -46,7 +46,7 @@ public:
     void look();
 
     /// Returns the address at which the other machines reach this one.
-    [[nodiscard]] QUrl address() const { return m_address; }
+    [[nodiscard]] QUrl advertisedAddress() const { return m_address; }
     [[nodiscard]] control::LinkRow link() const;
     /// Forwards a client's request to another machine through that machine's client port. See
     /// ControlBackend::askElsewhere().

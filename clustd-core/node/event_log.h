@@ -22,7 +22,7 @@ public:
     EventLog(std::unique_ptr<storage::Journal> journal, Alarms &alarms);
     /// Sets the election whose current term is recorded with each event that has no explicit term.
     /// The election must outlive this object.
-    void follow(const mastership::ElectionLoop &election) { m_election = &election; }
+    void setTermSource(const mastership::ElectionLoop &election) { m_election = &election; }
 
     [[nodiscard]] storage::Journal &journal() const { return *m_journal; }
 
@@ -37,7 +37,7 @@ Q_SIGNALS:
 
 private:
     std::unique_ptr<storage::Journal> m_journal;
-    /// Supplies the current term for events. Null until follow() is called.
+    /// Supplies the current term for events. Null until setTermSource() is called.
     const mastership::ElectionLoop *m_election = nullptr;
 };
 

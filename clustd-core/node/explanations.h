@@ -54,7 +54,7 @@ private:
     [[nodiscard]] QString causeOfChange(const QString &master) const;
 
     /// The cached result of causeOfChange().
-    struct Cause
+    struct CachedMasterChangeCause
     {
         /// The sequence number of the newest journal event at the time when this cache entry was
         /// computed.
@@ -65,7 +65,7 @@ private:
 
     const ViewSources &m_facts;
     std::vector<election::Notice> m_decisions;
-    mutable Cause m_cause;
+    mutable CachedMasterChangeCause m_cause;
 };
 
 } // namespace clustd::node

@@ -7,21 +7,21 @@ namespace clustd::node {
 
 using namespace Qt::Literals::StringLiterals;
 
-void FailureMemory::noteUnhealthy()
+void ServiceFailureTracker::noteUnhealthy()
 {
-    m_settings.change([this](storage::Settings &settings) {
-        settings.failures.noteFailure(QDateTime::currentDateTimeUtc(), m_history.servedFor());
+    m_settings.modifyAndSave([this](storage::Settings &settings) {
+        settings.failures.noteFailure(QDateTime::currentDateTimeUtc(), m_roleHistory.servedFor());
     });
 }
 
-void FailureMemory::noteLoss(std::chrono::seconds served)
+void ServiceFailureTracker::noteLoss(std::chrono::seconds served)
 {
-    m_settings.change([served](storage::Settings &settings) {
+    m_settings.modifyAndSave([served](storage::Settings &settings) {
         settings.failures.noteLoss(QDateTime::currentDateTimeUtc(), served);
     });
 }
 
-void FailureMemory::recall(const storage::Journal &journal)
+void ServiceFailureTracker::recall(const storage::Journal &journal)
 {
     const auto &entries = journal.entries();
     for (auto it = entries.rbegin(); it != entries.rend(); ++it) {
@@ -33,7 +33,7 @@ void FailureMemory::recall(const storage::Journal &journal)
         // preceding Active event and stores the failure now. The failure can be missing if the
         // guard died: the daemon then starts fencing, and may be killed before it stores the
         // failure.
-        const QDateTime noted = m_settings.now().failures.until();
+        const QDateTime noted = m_settings.current().failures.until();
         if (kind == EventKind::Fencing && !(noted.isValid() && noted >= time))
             continue;
         if (kind == EventKind::Active)
@@ -44,16 +44,16 @@ void FailureMemory::recall(const storage::Journal &journal)
     }
 }
 
-void FailureMemory::clearFailures()
+void ServiceFailureTracker::clearFailures()
 {
-    m_settings.change([](storage::Settings &settings) { settings.failures = {}; });
+    m_settings.modifyAndSave([](storage::Settings &settings) { settings.failures = {}; });
 }
 
-void FailureMemory::tell(const Peers &peers, const std::optional<NodeId> &master,
+void ServiceFailureTracker::tell(const Peers &peers, const std::optional<NodeId> &master,
     std::int64_t priority, Alarms &alarms) const
 {
     const HeardPeer *known = master ? peers.find(*master) : nullptr;
-    const storage::FailureRecord &failures = m_settings.now().failures;
+    const storage::FailureRecord &failures = m_settings.current().failures;
     const bool isFailbackDelayed = m_self.config.cluster.failback && known != nullptr
         && known->status.priority < priority && failures.isLate(QDateTime::currentDateTimeUtc());
     QString what;

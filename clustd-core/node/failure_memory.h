@@ -10,14 +10,15 @@ namespace clustd::node {
 /// Records failures of the service on this machine. Recent failures delay failback, which is the
 /// return of the master role to this machine. The record survives restarts. Thread: the cluster
 /// thread.
-class FailureMemory
+class ServiceFailureTracker
 {
 public:
     /// All references must outlive this object.
-    FailureMemory(const OwnMachine &self, KeptSettings &settings, const RoleHistory &history)
+    ServiceFailureTracker(
+        const OwnMachine &self, PersistentSettings &settings, const RoleHistory &history)
         : m_self(self)
         , m_settings(settings)
-        , m_history(history)
+        , m_roleHistory(history)
     {
     }
 
@@ -25,7 +26,7 @@ public:
     /// help.
     void noteUnhealthy();
     /// Records that the lease expired while this machine was the active master.
-    void noteLoss() { noteLoss(m_history.servedFor()); }
+    void noteLoss() { noteLoss(m_roleHistory.servedFor()); }
     /// Searches the journal for a crash of the previous daemon or of this machine. Records a
     /// failure if the crash happened while this machine was the active master.
     void recall(const storage::Journal &journal);
@@ -43,8 +44,8 @@ private:
     void noteLoss(std::chrono::seconds served);
 
     const OwnMachine &m_self;
-    KeptSettings &m_settings;
-    const RoleHistory &m_history;
+    PersistentSettings &m_settings;
+    const RoleHistory &m_roleHistory;
 };
 
 } // namespace clustd::node

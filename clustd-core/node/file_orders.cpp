@@ -18,9 +18,9 @@ constexpr std::chrono::seconds kPreflightTimeout{3};
 
 } // namespace
 
-FileOrders::FileOrders(const OwnMachine &self, const DriverRollout &rollout,
-    mastership::Services &services, EventLog &events, Alarms &alarms, Reread reread,
-    ApplyConfig apply)
+ConfigReloader::ConfigReloader(const OwnMachine &self, const DriverRollout &rollout,
+    mastership::Services &services, EventLog &events, Alarms &alarms, ReadConfigFunction reread,
+    ApplyConfigFunction apply)
     : m_self(self)
     , m_rollout(rollout)
     , m_services(services)
@@ -35,7 +35,7 @@ FileOrders::FileOrders(const OwnMachine &self, const DriverRollout &rollout,
     });
 }
 
-void FileOrders::reload(bool isDryRun, ReloadHandler onFinished)
+void ConfigReloader::reload(bool isDryRun, ReloadResultHandler onFinished)
 {
     if (!m_configReader)
         return onFinished(
@@ -45,19 +45,19 @@ void FileOrders::reload(bool isDryRun, ReloadHandler onFinished)
         readConfig();
 }
 
-void FileOrders::look()
+void ConfigReloader::look()
 {
     if (m_self.clock.now() >= m_preflightDeadline)
         handlePreflightResult({});
 }
 
-void FileOrders::readConfig()
+void ConfigReloader::readConfig()
 {
     m_configReader(m_pendingReloads.front().isDryRun,
         [this](const Result<FreshConfig> &fresh) { handleConfigRead(fresh); });
 }
 
-void FileOrders::handleConfigRead(const Result<FreshConfig> &fresh)
+void ConfigReloader::handleConfigRead(const Result<FreshConfig> &fresh)
 {
     if (!fresh)
         return finishReload(fail(fresh.error()));
@@ -70,7 +70,7 @@ void FileOrders::handleConfigRead(const Result<FreshConfig> &fresh)
 
 /// Continues a reload after the preflight check of the new drivers.
 /// @param problems the problems that the check found; empty if it found none or timed out
-void FileOrders::handlePreflightResult(const QString &problems)
+void ConfigReloader::handlePreflightResult(const QString &problems)
 {
     const std::optional<FreshConfig> fresh = std::exchange(m_configUnderPreflight, std::nullopt);
     if (!fresh)
@@ -82,7 +82,7 @@ void FileOrders::handlePreflightResult(const QString &problems)
             + problems));
 }
 
-void FileOrders::finishReload(const Result<QStringList> &result)
+void ConfigReloader::finishReload(const Result<QStringList> &result)
 {
     if (!result && !m_pendingReloads.front().isDryRun)
         m_events.record(EventKind::ConfigRefused, {{u"text"_s, result.error().text()}});
@@ -94,7 +94,7 @@ void FileOrders::finishReload(const Result<QStringList> &result)
         readConfig();
 }
 
-QStringList FileOrders::acceptConfig(const FreshConfig &fresh)
+QStringList ConfigReloader::acceptConfig(const FreshConfig &fresh)
 {
     QStringList lines;
     bool needsRestart = false;
@@ -102,7 +102,7 @@ QStringList FileOrders::acceptConfig(const FreshConfig &fresh)
     // Compare the new configuration with the last accepted one, including accepted drivers that
     // have not taken effect yet.
     config::Config accepted = m_self.config;
-    accepted.drivers = m_rollout.wanted();
+    accepted.drivers = m_rollout.acceptedDrivers();
     for (const config::Difference &difference : config::configDifferences(accepted, fresh.config)) {
         lines << u"%1: %2%3"_s.arg(difference.key, difference.what,
             difference.needsRestart ? u" (takes effect when the daemon is restarted)"_s

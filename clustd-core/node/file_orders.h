@@ -16,28 +16,30 @@ namespace clustd::node {
 
 /// Handles requests to reload the configuration, and reports what has changed. On the active
 /// master, it refuses new drivers that fail their preflight check. Thread: the cluster thread.
-class FileOrders : public QObject
+class ConfigReloader : public QObject
 {
     Q_OBJECT
 public:
-    using Reread = decltype(Setup::reread);
+    using ReadConfigFunction = decltype(Setup::reread);
     /// A function that applies the settings that can change at run time. It may append messages for
     /// the user to `lines`. It returns true if some other changed setting needs a restart of the
     /// daemon.
-    using ApplyConfig = std::function<bool(const config::Config &fresh, QStringList &lines)>;
+    using ApplyConfigFunction
+        = std::function<bool(const config::Config &fresh, QStringList &lines)>;
     /// A callback that receives the result of a reload: one line of text for each change. Errors:
     /// Config, Refused.
-    using ReloadHandler = std::function<void(const Result<QStringList> &)>;
+    using ReloadResultHandler = std::function<void(const Result<QStringList> &)>;
 
     /// All references must outlive this object.
-    FileOrders(const OwnMachine &self, const DriverRollout &rollout, mastership::Services &services,
-        EventLog &events, Alarms &alarms, Reread reread, ApplyConfig apply);
+    ConfigReloader(const OwnMachine &self, const DriverRollout &rollout,
+        mastership::Services &services, EventLog &events, Alarms &alarms, ReadConfigFunction reread,
+        ApplyConfigFunction apply);
 
     /// Reloads the configuration without blocking. Reloads run one at a time.
     /// @param onFinished is called once, possibly before this function returns
-    void reload(bool isDryRun, ReloadHandler onFinished);
+    void reload(bool isDryRun, ReloadResultHandler onFinished);
     /// Returns the configuration keys that the current reload changes. The list is valid only while
-    /// the reload's ReloadHandler runs.
+    /// the reload's ReloadResultHandler runs.
     [[nodiscard]] const QStringList &changedKeys() const { return m_changedKeys; }
     /// Stops waiting for the preflight check of reloaded drivers if the check has timed out. Call
     /// it about once a second.
@@ -53,7 +55,7 @@ private:
     struct PendingReload
     {
         bool isDryRun = false;
-        ReloadHandler onFinished;
+        ReloadResultHandler onFinished;
     };
 
     const OwnMachine &m_self;
@@ -61,8 +63,8 @@ private:
     mastership::Services &m_services;
     EventLog &m_events;
     Alarms &m_alarms;
-    const Reread m_configReader;
-    const ApplyConfig m_applyConfig;
+    const ReadConfigFunction m_configReader;
+    const ApplyConfigFunction m_applyConfig;
     /// The queue of reload requests. The first one is in progress.
     std::deque<PendingReload> m_pendingReloads;
     /// The reloaded configuration whose drivers are undergoing the preflight check. Empty if no

@@ -26,7 +26,7 @@ const QString kTokenUsedMessage = u"this join token was already used or has expi
 
 /// Returns an error message if a machine named @p id is already running. Otherwise returns an empty
 /// string. Duplicate names occur when a host has been cloned.
-QString duplicateNameRefusal(const QString &id, const control::ClusterStatus &cluster)
+QString duplicateNameError(const QString &id, const control::ClusterStatus &cluster)
 {
     for (const control::NodeRow &row : cluster.nodes) {
         if (row.id.compare(id, Qt::CaseInsensitive) == 0
@@ -40,23 +40,23 @@ QString duplicateNameRefusal(const QString &id, const control::ClusterStatus &cl
 
 } // namespace
 
-Joining::Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events,
+JoinCoordinator::JoinCoordinator(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events,
     MembershipApprovals &approvals, const Setup &setup)
     : m_self(self)
     , m_mesh(mesh)
     , m_events(events)
     , m_approvals(approvals)
     , m_prepareJoinConfig(setup.handout)
-    , m_forwardAdmission(setup.admit)
+    , m_forwardAdmissionToRunner(setup.admit)
 {
 }
 
-bool Joining::isInvited(const std::string &name) const
+bool JoinCoordinator::isInvited(const std::string &name) const
 {
-    return m_invitations.find(name, m_self.clock.now()) != nullptr;
+    return m_joinTokens.find(name, m_self.clock.now()) != nullptr;
 }
 
-void Joining::invite(
+void JoinCoordinator::handleInviteRequest(
     const serving::Invited &invited, const serving::Asker &asker, const serving::Reply &reply)
 {
     std::vector<std::string> names;
@@ -67,21 +67,22 @@ void Joining::invite(
         now + std::chrono::milliseconds(invited.forMs), invited.isOpen};
     for (const QString &id : invited.replaces)
         invitation.replaces.push_back(id.toLower().toStdString());
-    if (!m_invitations.add(names, invitation, now))
+    if (!m_joinTokens.add(names, invitation, now))
         return refuse(reply, u"busy"_s,
             u"more than %1 join tokens would be valid at the same time"_s.arg(
                 serving::Invitations::kOpenMax));
     reply(QCborMap{{u"by"_s, asker}, {u"names"_s, QCborArray::fromStringList(invited.names)}});
 }
 
-bool Joining::isInvitationUsable(const QString &invitation, const serving::Joiner &joiner) const
+bool JoinCoordinator::isJoinTokenUsable(
+    const QString &invitation, const serving::Joiner &joiner) const
 {
-    const auto *invited = m_invitations.find(invitation.toStdString(), m_self.clock.now());
+    const auto *invited = m_joinTokens.find(invitation.toStdString(), m_self.clock.now());
     return invited != nullptr
         && (invited->user.empty() || invited->user == joiner.nonce.toStdString());
 }
 
-QString Joining::joinerAddress(const QString &invitation) const
+QString JoinCoordinator::joinerAddress(const QString &invitation) const
 {
     QString address;
     for (const mesh::ClientInfo &client : m_mesh.clients()) {
@@ -91,28 +92,29 @@ QString Joining::joinerAddress(const QString &invitation) const
     return address;
 }
 
-void Joining::join(const QString &invitation, const serving::Joiner &joiner,
+void JoinCoordinator::handleJoinRequest(const QString &invitation, const serving::Joiner &joiner,
     const control::ClusterStatus &cluster, const serving::Reply &reply)
 {
-    if (!m_prepareJoinConfig || !isInvitationUsable(invitation, joiner))
-        return decideJoin(invitation, joiner, cluster, {}, reply);
+    if (!m_prepareJoinConfig || !isJoinTokenUsable(invitation, joiner))
+        return acceptOrRefuseJoin(invitation, joiner, cluster, {}, reply);
     m_prepareJoinConfig({joiner.id, joiner.host, joiner.addresses}, joiner.nonce,
-        [=, this](
-            const Handout &handout) { decideJoin(invitation, joiner, cluster, handout, reply); });
+        [=, this](const Handout &handout) {
+            acceptOrRefuseJoin(invitation, joiner, cluster, handout, reply);
+        });
 }
 
-void Joining::decideJoin(const QString &invitation, const serving::Joiner &joiner,
+void JoinCoordinator::acceptOrRefuseJoin(const QString &invitation, const serving::Joiner &joiner,
     const control::ClusterStatus &cluster, const Handout &handout, const serving::Reply &reply)
 {
-    if (!isInvitationUsable(invitation, joiner))
+    if (!isJoinTokenUsable(invitation, joiner))
         return refuse(reply, u"forbidden"_s, kTokenUsedMessage);
-    const auto *invited = m_invitations.find(invitation.toStdString(), m_self.clock.now());
+    const auto *invited = m_joinTokens.find(invitation.toStdString(), m_self.clock.now());
     const bool isOpen = invited->isForUnlisted && !joiner.name.isEmpty();
-    QString why = configForJoinerError(handout.loaded, isOpen);
+    QString why = reasonConfigCannotBeSent(handout.loaded, isOpen);
     const QString id
         = isOpen || !why.isEmpty() ? joiner.name : text(handout.loaded.config->cluster.id);
     if (why.isEmpty())
-        why = duplicateNameRefusal(id, cluster);
+        why = duplicateNameError(id, cluster);
     const QStringList addresses
         = QStringList{QUrl(u"//"_s + joinerAddress(invitation)).host()} + joiner.addresses;
     const bool mayReplace = std::ranges::count(invited->replaces, id.toLower().toStdString()) > 0;
@@ -142,16 +144,16 @@ void Joining::decideJoin(const QString &invitation, const serving::Joiner &joine
         });
 }
 
-void Joining::sendConfig(const QString &invitation, const serving::Joiner &joiner,
+void JoinCoordinator::sendConfig(const QString &invitation, const serving::Joiner &joiner,
     const QString &id, const QCborMap &data, const serving::Reply &reply)
 {
-    if (!isInvitationUsable(invitation, joiner))
+    if (!isJoinTokenUsable(invitation, joiner))
         return refuse(reply, u"forbidden"_s, kTokenUsedMessage);
     const std::string name = invitation.toStdString();
-    const bool isFirst = m_invitations.find(name, m_self.clock.now())->user.empty();
+    const bool isFirst = m_joinTokens.find(name, m_self.clock.now())->user.empty();
     // Bind the join token to this host. The host can then retry if the reply is lost, but no other
     // host can use the token.
-    m_invitations.bind(name, joiner.nonce.toStdString());
+    m_joinTokens.bind(name, joiner.nonce.toStdString());
     const QString address = joinerAddress(invitation);
     if (isFirst) {
         qCInfo(lcCluster).noquote()
@@ -161,7 +163,7 @@ void Joining::sendConfig(const QString &invitation, const serving::Joiner &joine
     probePortsAndReply(QUrl(u"//"_s + address).host(), joiner.ports, data, reply);
 }
 
-void Joining::probePortsAndReply(const QString &host, const QList<quint16> &ports,
+void JoinCoordinator::probePortsAndReply(const QString &host, const QList<quint16> &ports,
     const QCborMap &data, const serving::Reply &reply)
 {
     if (ports.isEmpty())
@@ -189,7 +191,8 @@ void Joining::probePortsAndReply(const QString &host, const QList<quint16> &port
     timer->start(kPortProbeTimeout);
 }
 
-QString Joining::configForJoinerError(const config::Loaded &loaded, bool mayBeUnlisted) const
+QString JoinCoordinator::reasonConfigCannotBeSent(
+    const config::Loaded &loaded, bool mayBeUnlisted) const
 {
     if (loaded.yaml.isEmpty() || loaded.yaml.size() > kConfigBytesMax)
         return loaded.yaml.isEmpty()
@@ -204,17 +207,17 @@ QString Joining::configForJoinerError(const config::Loaded &loaded, bool mayBeUn
     return loaded.config ? QString() : loaded.findings.faults.first().text(loaded.file);
 }
 
-bool Joining::setAdmissions(const QStringList &lines, bool hasKey)
+bool JoinCoordinator::setAdmissions(const QStringList &lines, bool hasKey)
 {
-    if (std::exchange(m_hasAdmissionKey, hasKey) != hasKey)
+    if (std::exchange(m_hasJoinKey, hasKey) != hasKey)
         m_forwardedAdmissions.clear();
     return std::exchange(m_admissions, lines) != lines;
 }
 
-void Joining::hear(const QCborMap &detail)
+void JoinCoordinator::hear(const QCborMap &detail)
 {
     const QCborArray lines
-        = m_forwardAdmission ? detail.value(u"admissions"_s).toArray() : QCborArray();
+        = m_forwardAdmissionToRunner ? detail.value(u"admissions"_s).toArray() : QCborArray();
     // If the set of forwarded admissions is full, clear it, but at most once a minute. The daemon
     // cannot verify admissions, so forged ones could otherwise fill the set and block valid ones
     // forever.
@@ -230,13 +233,13 @@ void Joining::hear(const QCborMap &detail)
             || m_forwardedAdmissions.size() >= kForwardedAdmissionsMax)
             continue;
         m_forwardedAdmissions += line;
-        m_forwardAdmission(line);
+        m_forwardAdmissionToRunner(line);
     }
 }
 
-void Joining::tell(const election::View &view, Alarms &alarms) const
+void JoinCoordinator::tell(const election::View &view, Alarms &alarms) const
 {
-    const bool isSingle = m_hasAdmissionKey && view.set && view.set->size() == 1
+    const bool isSingle = m_hasJoinKey && view.set && view.set->size() == 1
         && view.set->contains(m_self.nodeId())
         && m_self.config.cluster.election == config::ElectionMode::Quorum;
     const std::size_t others = m_self.config.cluster.machines.size();

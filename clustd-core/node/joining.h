@@ -19,18 +19,18 @@ namespace clustd::node {
 /// Sends the configuration to machines that join the cluster. Also relays admissions, which are
 /// signed records that a machine has joined or left. See docs/PROTOCOL.md, Joining. Thread: the
 /// cluster thread.
-class Joining
+class JoinCoordinator
 {
 public:
     /// All arguments except @p setup must outlive this object.
-    Joining(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events,
+    JoinCoordinator(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events,
         MembershipApprovals &approvals, const Setup &setup);
 
     /// Whether @p name identifies a valid join token.
     [[nodiscard]] bool isInvited(const std::string &name) const;
-    void invite(
+    void handleInviteRequest(
         const serving::Invited &invited, const serving::Asker &asker, const serving::Reply &reply);
-    void join(const QString &invitation, const serving::Joiner &joiner,
+    void handleJoinRequest(const QString &invitation, const serving::Joiner &joiner,
         const control::ClusterStatus &cluster, const serving::Reply &reply);
 
     /// Returns the admissions that this machine sends to its peers.
@@ -45,18 +45,18 @@ public:
     void tell(const election::View &view, Alarms &alarms) const;
 
 private:
-    void decideJoin(const QString &invitation, const serving::Joiner &joiner,
+    void acceptOrRefuseJoin(const QString &invitation, const serving::Joiner &joiner,
         const control::ClusterStatus &cluster, const Handout &handout, const serving::Reply &reply);
     /// Sends the configuration to the joining machine, unless another machine has used the same
     /// join token in the meantime.
     void sendConfig(const QString &invitation, const serving::Joiner &joiner, const QString &id,
         const QCborMap &data, const serving::Reply &reply);
-    [[nodiscard]] bool isInvitationUsable(
+    [[nodiscard]] bool isJoinTokenUsable(
         const QString &invitation, const serving::Joiner &joiner) const;
     [[nodiscard]] QString joinerAddress(const QString &invitation) const;
     /// Returns the reason why the configuration cannot be sent to the joining host, or an empty
     /// string if it can be sent.
-    [[nodiscard]] QString configForJoinerError(
+    [[nodiscard]] QString reasonConfigCannotBeSent(
         const config::Loaded &loaded, bool mayBeUnlisted) const;
     /// Tries to connect to each of the host's given ports, then sends the reply. The reply consists
     /// of `data` and a field `closed`, which lists the ports that accepted no connection.
@@ -68,14 +68,14 @@ private:
     EventLog &m_events;
     MembershipApprovals &m_approvals;
     const decltype(Setup::handout) m_prepareJoinConfig;
-    const std::function<void(const QString &)> m_forwardAdmission;
-    serving::Invitations m_invitations;
+    const std::function<void(const QString &)> m_forwardAdmissionToRunner;
+    serving::Invitations m_joinTokens;
     QStringList m_admissions;
     QSet<QString> m_forwardedAdmissions;
     /// The earliest time at which m_forwardedAdmissions may be cleared again after it has reached
     /// its size limit.
     Instant m_forwardedAdmissionsClearableAt = Instant::min();
-    bool m_hasAdmissionKey = false;
+    bool m_hasJoinKey = false;
     QObject m_portProbeParent; ///< The parent of the timers and sockets that probe ports.
 };
 

@@ -6,7 +6,7 @@ namespace clustd::node {
 
 using namespace Qt::Literals::StringLiterals;
 
-KeptSettings::KeptSettings(
+PersistentSettings::PersistentSettings(
     storage::StateStore &store, Alarms &alarms, const Clock &clock, const QString &machine)
     : m_store(store)
     , m_clock(clock)
@@ -33,7 +33,7 @@ KeptSettings::KeptSettings(
     });
 }
 
-qint64 KeptSettings::wallClockOffsetMs() const
+qint64 PersistentSettings::wallClockOffsetMs() const
 {
     return QDateTime::currentMSecsSinceEpoch()
         - m_clock.now().time_since_epoch() / std::chrono::milliseconds(1);
@@ -42,7 +42,7 @@ qint64 KeptSettings::wallClockOffsetMs() const
 /// Shifts the expiry times of the pause and of maintenance if the wall clock has jumped. Both are
 /// meant to last for a fixed duration. Their expiry is stored as a wall-clock time only so that it
 /// survives a reboot.
-void KeptSettings::adjustForClockStep() const
+void PersistentSettings::adjustForClockStep() const
 {
     constexpr qint64 kStepMinMs = 2000;
     const qint64 step = wallClockOffsetMs() - m_wallClockOffsetMs;
@@ -53,7 +53,7 @@ void KeptSettings::adjustForClockStep() const
         save();
 }
 
-void KeptSettings::save() const
+void PersistentSettings::save() const
 {
     m_store.writeFile(QLatin1StringView(storage::kSettingsName), m_settings.toJson());
 }

@@ -9,33 +9,33 @@ namespace clustd::node {
 
 /// The run-time settings that survive restarts: maintenance, the cluster's pause, and the record of
 /// this machine's failures. Thread: the cluster thread.
-class KeptSettings : public QObject
+class PersistentSettings : public QObject
 {
     Q_OBJECT
 public:
     /// Loads the stored settings. If they are unreadable, the constructor raises an alarm and uses
     /// the defaults. The store, the alarms and the clock must outlive this object.
-    KeptSettings(
+    PersistentSettings(
         storage::StateStore &store, Alarms &alarms, const Clock &clock, const QString &machine);
 
     /// Returns the current settings. If the wall clock has jumped, the function first shifts the
     /// expiry times in the settings by the same amount.
-    [[nodiscard]] const storage::Settings &now() const
+    [[nodiscard]] const storage::Settings &current() const
     {
         adjustForClockStep();
         return m_settings;
     }
     [[nodiscard]] bool isInMaintenance() const
     {
-        return now().maintenance.holds(QDateTime::currentDateTimeUtc());
+        return current().maintenance.holds(QDateTime::currentDateTimeUtc());
     }
     [[nodiscard]] bool isPaused() const
     {
-        return now().pause.holds(QDateTime::currentDateTimeUtc());
+        return current().pause.holds(QDateTime::currentDateTimeUtc());
     }
 
     /// Calls @p change to modify the settings, then stores them and emits changed().
-    template <typename Change> void change(Change change)
+    template <typename Change> void modifyAndSave(Change change)
     {
         adjustForClockStep();
         change(m_settings);

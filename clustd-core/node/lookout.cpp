@@ -18,124 +18,125 @@ constexpr int kMissedHeartbeatsMax = 3;
 
 /// Converts an age in a peer's last status report to a time on this machine's clock.
 /// @param ms the age in milliseconds at the time of the report
-Instant instantBeforeDetail(const HeardPeer &peer, std::int64_t ms)
+Instant reportedAgeToInstant(const HeardPeer &peer, std::int64_t ms)
 {
     constexpr std::int64_t kAgoMsMax = 400LL * 24 * 3600 * 1000; // A larger value could overflow.
-    return peer.detailReceivedAt.value_or(peer.heardAt)
+    return peer.detailReceivedAt.value_or(peer.statusReceivedAt)
         - std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, kAgoMsMax));
 }
 
 } // namespace
 
-Lookout::Lookout(const OwnMachine &self, const Peers &peers,
+AvailabilityTracker::AvailabilityTracker(const OwnMachine &self, const Peers &peers,
     const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
     RoleChange &change)
     : m_self(self)
     , m_peers(peers)
     , m_election(election)
     , m_policy(policy)
-    , m_change(change)
+    , m_roleChange(change)
 {
 }
 
-bool Lookout::isOfQuorum() const
+bool AvailabilityTracker::isOfQuorum() const
 {
     return m_self.config.cluster.election == config::ElectionMode::Quorum;
 }
 
-election::Pace Lookout::heartbeatTimingOf(const HeardPeer &peer) const
+election::Pace AvailabilityTracker::heartbeatTimingOf(const HeardPeer &peer) const
 {
     return peer.status.pace.value_or(
         election::Pace{m_self.config.timing.heartbeat, m_self.config.timing.promise});
 }
 
-void Lookout::noteBeat(const NodeId &from, Term term, std::uint64_t seq)
+void AvailabilityTracker::noteBeat(const NodeId &from, Term term, std::uint64_t seq)
 {
     const HeardPeer *peer = m_peers.find(from);
     if (peer == nullptr)
         return;
     const election::Timing &own = m_self.config.timing;
-    m_delays.recordHeartbeat(from, {term, seq, m_self.clock.now()},
-        m_phase == Phase::None ? heartbeatTimingOf(*peer)
-                               : election::Pace{own.heartbeat, own.promise});
+    m_delayStatistics.recordHeartbeat(from, {term, seq, m_self.clock.now()},
+        m_tenurePhase == Phase::None ? heartbeatTimingOf(*peer)
+                                     : election::Pace{own.heartbeat, own.promise});
 }
 
 // ---- outage tracking
 
-bool Lookout::look()
+bool AvailabilityTracker::look()
 {
     const election::Situation situation = m_election.situation();
-    const bool hasPhaseChanged = std::exchange(m_phase, situation.phase) != situation.phase;
-    m_hasPassedChecks = m_hasPassedChecks && m_phase != Phase::None;
+    const bool hasPhaseChanged = std::exchange(m_tenurePhase, situation.phase) != situation.phase;
+    m_hasPassedHealthChecks = m_hasPassedHealthChecks && m_tenurePhase != Phase::None;
     const HeardPeer *master = situation.master ? m_peers.find(*situation.master) : nullptr;
     const bool isOtherActive = master != nullptr && master->status.state == "active";
     // If another machine is the active master, discard any recorded downtime. The downtime is over,
     // or this machine was merely unable to hear that master.
     if (isOtherActive)
-        m_change.recordOtherMasterActive();
+        m_roleChange.recordOtherMasterActive();
     updateOutageFromRoleChange();
-    if (m_phase != Phase::None) {
-        updateOutageAsMaster(m_phase);
+    if (m_tenurePhase != Phase::None) {
+        updateOutageAsMaster(m_tenurePhase);
     } else if (master != nullptr) {
         // Ignore a PeerDetail that the master sent while it was still a follower.
         if (master->detail.masterSince.isValid())
-            adoptOutageFrom(*master, isOtherActive);
+            adoptPeerOutage(*master, isOtherActive);
     } else if (const std::optional<NodeId> other = peerThatHearsMaster()) {
         const HeardPeer &peer = *m_peers.find(*other);
         if (!peer.detail.outage)
-            m_change.recordMasterActiveUntil(NodeId{peer.detail.sight->master.toStdString()},
-                instantBeforeDetail(peer, peer.detail.sight->heartbeatMsAgo));
-        adoptOutageFrom(peer, true);
+            m_roleChange.recordMasterActiveUntil(
+                NodeId{peer.detail.connectivity->reachableMaster.toStdString()},
+                reportedAgeToInstant(peer, peer.detail.connectivity->masterHeartbeatAgeMs));
+        adoptPeerOutage(peer, true);
     }
     const bool hasOutageChanged = std::exchange(m_reportedOutage, m_outage) != m_outage;
     // With etcd, only the master reports a changed outage. Every status update goes to all
     // machines, and they would ignore a follower's report.
-    const bool isWorthReporting = isOfQuorum() || m_phase != Phase::None;
+    const bool isWorthReporting = isOfQuorum() || m_tenurePhase != Phase::None;
     return updateConnectivityReport()
         || (isWorthReporting && (hasOutageChanged || hasPhaseChanged));
 }
 
-void Lookout::beginOutage(Instant since)
+void AvailabilityTracker::beginOutage(Instant since)
 {
     if (!m_outage)
         m_outage
             = {since, QDateTime::currentDateTimeUtc().addMSecs((since - m_self.clock.now()) / 1ms)};
 }
 
-void Lookout::updateOutageFromRoleChange()
+void AvailabilityTracker::updateOutageFromRoleChange()
 {
-    const std::optional<RoleChange::Gap> &gap = m_change.gap();
+    const std::optional<RoleChange::Gap> &gap = m_roleChange.gap();
     if (!gap)
         return;
     beginOutage(gap->since);
     const bool hasFailed = gap->end.cause == election::toText(election::HandOverReason::Unhealthy);
     if (hasFailed && std::exchange(m_lastHandledDowntimeStart, gap->since) != gap->since
-        && m_outage->failedOn != text(gap->from)) {
-        m_outage->failedOn = text(gap->from);
-        m_outage->driver.clear();
+        && m_outage->failedMachine != text(gap->from)) {
+        m_outage->failedMachine = text(gap->from);
+        m_outage->failedDriver.clear();
     }
 }
 
-void Lookout::noteReport(const mastership::ServiceReport &report)
+void AvailabilityTracker::noteReport(const mastership::ServiceReport &report)
 {
     if (std::holds_alternative<mastership::ServiceChecked>(report))
-        m_hasPassedChecks = true;
+        m_hasPassedHealthChecks = true;
     const auto *failure = std::get_if<mastership::DriverFailed>(&report);
     if (failure == nullptr || !failure->movesRole
-        || (m_phase != Phase::Starting && m_phase != Phase::Active))
+        || (m_tenurePhase != Phase::Starting && m_tenurePhase != Phase::Active))
         return;
     beginOutage(m_self.clock.now());
-    m_outage->failedOn = m_self.id();
-    m_outage->driver = text(failure->driver);
+    m_outage->failedMachine = m_self.id();
+    m_outage->failedDriver = text(failure->driver);
 }
 
-void Lookout::updateOutageAsMaster(Phase phase)
+void AvailabilityTracker::updateOutageAsMaster(Phase phase)
 {
     if (!m_outage)
         return;
     // If the service has just failed on another machine, the outage does not end until the service
     // has passed its health checks on this machine.
-    const bool isTrusted = m_hasPassedChecks || m_outage->failedOn.isEmpty();
+    const bool isTrusted = m_hasPassedHealthChecks || m_outage->failedMachine.isEmpty();
     if (phase == Phase::Active && isTrusted && !m_policy.policy().service().isFailing()) {
         m_outage.reset();
         return;
@@ -143,17 +144,17 @@ void Lookout::updateOutageAsMaster(Phase phase)
     // Treat the service as failing until it passes its health checks. If the master changes again
     // before then, the downtime includes the time that this machine was active.
     if (phase == Phase::Active && !isTrusted)
-        m_change.noteService(true);
+        m_roleChange.noteService(true);
     // If the failed driver is not known yet, take its name from the previous master's report. That
     // report may arrive after this machine has become master.
-    const HeardPeer *previousMaster = m_outage->driver.isEmpty()
-        ? m_peers.find(NodeId{m_outage->failedOn.toStdString()})
+    const HeardPeer *previousMaster = m_outage->failedDriver.isEmpty()
+        ? m_peers.find(NodeId{m_outage->failedMachine.toStdString()})
         : nullptr;
     if (previousMaster != nullptr && previousMaster->detail.outage)
-        m_outage->driver = previousMaster->detail.outage->driver;
+        m_outage->failedDriver = previousMaster->detail.outage->driver;
 }
 
-void Lookout::adoptOutageFrom(const HeardPeer &peer, bool isActive)
+void AvailabilityTracker::adoptPeerOutage(const HeardPeer &peer, bool isActive)
 {
     // Two outages are treated as the same if their start times differ by at most this much. The
     // tolerance allows for the network delay of a peer's report.
@@ -164,30 +165,31 @@ void Lookout::adoptOutageFrom(const HeardPeer &peer, bool isActive)
             m_outage.reset();
         return;
     }
-    const Instant since = instantBeforeDetail(peer, reported->forMs);
+    const Instant since = reportedAgeToInstant(peer, reported->forMs);
     const std::optional<Outage> own = m_outage;
-    if (own && std::chrono::abs(own->since - since) > kSameOutageTolerance)
+    if (own && std::chrono::abs(own->startedAt - since) > kSameOutageTolerance)
         m_outage.reset();
     beginOutage(since);
     const bool knowsMore = own
         && (reported->failedOn.isEmpty()
                 ? !isActive
-                : reported->failedOn == own->failedOn && reported->driver.isEmpty());
-    m_outage->failedOn = knowsMore ? own->failedOn : reported->failedOn;
-    m_outage->driver = knowsMore ? own->driver : reported->driver;
+                : reported->failedOn == own->failedMachine && reported->driver.isEmpty());
+    m_outage->failedMachine = knowsMore ? own->failedMachine : reported->failedOn;
+    m_outage->failedDriver = knowsMore ? own->failedDriver : reported->driver;
 }
 
-std::optional<control::OutageRow> Lookout::outage() const
+std::optional<control::OutageRow> AvailabilityTracker::currentOutage() const
 {
     if (!m_outage)
         return std::nullopt;
-    return control::OutageRow{m_outage->wallSince.toString(Qt::ISODateWithMs),
-        (m_self.clock.now() - m_outage->since) / 1ms, m_outage->failedOn, m_outage->driver};
+    return control::OutageRow{m_outage->startedAtWallClock.toString(Qt::ISODateWithMs),
+        (m_self.clock.now() - m_outage->startedAt) / 1ms, m_outage->failedMachine,
+        m_outage->failedDriver};
 }
 
 // ---- connectivity between the machines
 
-ConnectivityReport Lookout::sight(const election::View &view) const
+ConnectivityReport AvailabilityTracker::buildConnectivityReport(const election::View &view) const
 {
     ConnectivityReport sight;
     if (view.set) {
@@ -196,7 +198,7 @@ ConnectivityReport Lookout::sight(const election::View &view) const
                 = std::find(view.heardVoters.begin(), view.heardVoters.end(), member.id)
                 != view.heardVoters.end();
             if (member.id != m_self.nodeId() && !(isHeard && m_peers.isUp(member.id)))
-                sight.unheard.append(text(member.id));
+                sight.unreachableVoters.append(text(member.id));
         }
     }
     const HeardPeer *master = view.master ? m_peers.find(view.master->machine) : nullptr;
@@ -204,87 +206,90 @@ ConnectivityReport Lookout::sight(const election::View &view) const
         return sight;
     const Duration ago = m_self.clock.now() - master->heartbeatAt;
     if (ago <= kMissedHeartbeatsMax * heartbeatTimingOf(*master).heartbeat) {
-        sight.master = text(view.master->machine);
-        sight.heartbeatMsAgo = ago / 1ms;
+        sight.reachableMaster = text(view.master->machine);
+        sight.masterHeartbeatAgeMs = ago / 1ms;
     }
     return sight;
 }
 
-bool Lookout::updateConnectivityReport()
+bool AvailabilityTracker::updateConnectivityReport()
 {
     const Instant now = m_self.clock.now();
     if (!isOfQuorum() || now - m_connectivityUpdatedAt < m_self.config.timing.heartbeat / 2)
         return false;
     m_connectivityUpdatedAt = now;
     const ConnectivityReport before
-        = std::exchange(m_reportedConnectivity, sight(m_election.view()));
-    if (before.unheard != m_reportedConnectivity.unheard
-        || before.master != m_reportedConnectivity.master)
+        = std::exchange(m_reportedConnectivity, buildConnectivityReport(m_election.view()));
+    if (before.unreachableVoters != m_reportedConnectivity.unreachableVoters
+        || before.reachableMaster != m_reportedConnectivity.reachableMaster)
         return true;
     // Request a new status message as long as a peer cannot hear the master. The message tells that
     // peer how recently the master was active.
     const auto missesMaster = [this](const auto &entry) {
-        const std::optional<ConnectivityReport> &sight = entry.second.detail.sight;
-        return sight && sight->unheard.contains(m_reportedConnectivity.master)
+        const std::optional<ConnectivityReport> &sight = entry.second.detail.connectivity;
+        return sight && sight->unreachableVoters.contains(m_reportedConnectivity.reachableMaster)
             && m_peers.isUp(entry.first)
-            && !m_reportedConnectivity.unheard.contains(text(entry.first));
+            && !m_reportedConnectivity.unreachableVoters.contains(text(entry.first));
     };
-    return !m_reportedConnectivity.master.isEmpty()
+    return !m_reportedConnectivity.reachableMaster.isEmpty()
         && std::any_of(m_peers.all().begin(), m_peers.all().end(), missesMaster);
 }
 
-std::optional<NodeId> Lookout::peerThatHearsMaster() const
+std::optional<NodeId> AvailabilityTracker::peerThatHearsMaster() const
 {
     const election::Situation situation = m_election.situation();
     if (!isOfQuorum() || situation.master || situation.phase != Phase::None)
         return std::nullopt;
     const Instant now = m_self.clock.now();
     for (const auto &[id, peer] : m_peers.all()) {
-        const std::optional<ConnectivityReport> &sight = peer.detail.sight;
+        const std::optional<ConnectivityReport> &sight = peer.detail.connectivity;
         // Use only a recent report. While this machine cannot hear the master, a peer that can hear
         // it repeats its report at every heartbeat interval; see updateConnectivityReport().
         const bool isFresh = peer.detailReceivedAt
             && now - *peer.detailReceivedAt
                 <= kMissedHeartbeatsMax * heartbeatTimingOf(peer).heartbeat;
-        if (!sight || !isFresh || !peer.status.master || text(*peer.status.master) != sight->master
-            || peer.status.term < situation.term || sight->master == m_self.id())
+        if (!sight || !isFresh || !peer.status.master
+            || text(*peer.status.master) != sight->reachableMaster
+            || peer.status.term < situation.term || sight->reachableMaster == m_self.id())
             continue;
         // Use the peer's report about the master only if this machine has not recently heard that
         // master itself.
         const HeardPeer *master = m_peers.find(*peer.status.master);
         if (master == nullptr
-            || now - master->heardAt > kMissedHeartbeatsMax * heartbeatTimingOf(*master).heartbeat)
+            || now - master->statusReceivedAt
+                > kMissedHeartbeatsMax * heartbeatTimingOf(*master).heartbeat)
             return id;
     }
     return std::nullopt;
 }
 
-std::optional<control::HearsayRow> Lookout::hearsay() const
+std::optional<control::HearsayRow> AvailabilityTracker::hearsay() const
 {
     const std::optional<NodeId> other = peerThatHearsMaster();
     if (!other)
         return std::nullopt;
-    return control::HearsayRow{m_peers.find(*other)->detail.sight->master, text(*other)};
+    return control::HearsayRow{
+        m_peers.find(*other)->detail.connectivity->reachableMaster, text(*other)};
 }
 
-Reach Lookout::reach(const election::View &view) const
+Reach AvailabilityTracker::reach(const election::View &view) const
 {
     Reach reach;
-    reach.majority = int(view.set->majority());
+    reach.quorumSize = int(view.set->majority());
     for (const election::Member &member : view.set->members())
         reach.voters.insert(text(member.id));
 
     // Collect the voters that this machine does not hear, and those that each reachable peer does
     // not hear.
-    const QStringList ownUnheard = sight(view).unheard;
+    const QStringList ownUnheard = buildConnectivityReport(view).unreachableVoters;
     std::map<QString, QStringList> unheard{{m_self.id(), ownUnheard}};
     QStringList heardIndirectly; // Machines that only the peers hear.
     for (const auto &[id, peer] : m_peers.all()) {
         if (!m_peers.isUp(id) || ownUnheard.contains(text(id)))
             continue;
         QStringList &missed = unheard[text(id)];
-        if (peer.detail.sight) {
-            missed = peer.detail.sight->unheard;
+        if (peer.detail.connectivity) {
+            missed = peer.detail.connectivity->unreachableVoters;
             for (const QString &one : ownUnheard) {
                 if (!missed.contains(one) && !heardIndirectly.contains(one) && peer.status.set)
                     heardIndirectly.append(one);
@@ -297,25 +302,26 @@ Reach Lookout::reach(const election::View &view) const
         }
     }
     for (const auto &entry : unheard)
-        reach.present.append(entry.first);
-    reach.present += heardIndirectly;
+        reach.liveMachines.append(entry.first);
+    reach.liveMachines += heardIndirectly;
     for (const auto &[machine, missed] : unheard) {
         for (const QString &other : missed)
-            reach.cut(machine, other);
+            reach.markLinkBroken(machine, other);
     }
     return reach;
 }
 
-void Lookout::addToDetail(PeerDetail &detail, const election::View &view) const
+void AvailabilityTracker::addObservationsToDetail(
+    PeerDetail &detail, const election::View &view) const
 {
-    detail.outage = outage();
+    detail.outage = currentOutage();
     if (!isOfQuorum())
         return;
-    detail.sight = sight(view);
+    detail.connectivity = buildConnectivityReport(view);
     std::int64_t rttUs = 0;
     for (const control::LinkRow &link : detail.links)
         rttUs = std::max(rttUs, link.rttUs);
-    detail.delays = m_delays.toStatusRow(std::chrono::microseconds(rttUs));
+    detail.delayStatistics = m_delayStatistics.toStatusRow(std::chrono::microseconds(rttUs));
 }
 
 } // namespace clustd::node

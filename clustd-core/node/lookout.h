@@ -15,12 +15,13 @@ namespace clustd::node {
 /// precedence, followed by that of a machine that hears the master.
 ///
 /// Thread: the cluster thread.
-class Lookout
+class AvailabilityTracker
 {
 public:
     /// All references must outlive this object.
-    Lookout(const OwnMachine &self, const Peers &peers, const mastership::ElectionLoop &election,
-        const mastership::PolicyLoop &policy, RoleChange &change);
+    AvailabilityTracker(const OwnMachine &self, const Peers &peers,
+        const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
+        RoleChange &change);
 
     /// Updates the current outage and the list of machines that this machine hears. Returns true if
     /// the peers should be sent a new status. Call it after each step of the election and after
@@ -31,12 +32,12 @@ public:
     /// Records the arrival of a heartbeat or an acknowledgement, for the delay statistics.
     void noteBeat(const NodeId &from, Term term, std::uint64_t seq);
     /// Records how long it took to store the election state.
-    void noteWrite(Duration took) { m_delays.recordDiskWriteDuration(took); }
+    void noteWrite(Duration took) { m_delayStatistics.recordDiskWriteDuration(took); }
 
     /// Adds this machine's observations of connectivity, heartbeat delays and outages to the status
     /// that it sends to its peers.
-    void addToDetail(PeerDetail &detail, const election::View &view) const;
-    [[nodiscard]] std::optional<control::OutageRow> outage() const;
+    void addObservationsToDetail(PeerDetail &detail, const election::View &view) const;
+    [[nodiscard]] std::optional<control::OutageRow> currentOutage() const;
     /// Returns the master if this machine cannot hear it but a peer can. Otherwise returns nothing.
     [[nodiscard]] std::optional<control::HearsayRow> hearsay() const;
     /// Returns the connectivity between the machines. Requires a quorum election with a voter set.
@@ -48,10 +49,10 @@ public:
 private:
     struct Outage
     {
-        Instant since;
-        QDateTime wallSince;
-        QString failedOn = {};
-        QString driver = {};
+        Instant startedAt;
+        QDateTime startedAtWallClock;
+        QString failedMachine = {};
+        QString failedDriver = {};
 
         friend bool operator==(const Outage &, const Outage &) = default;
     };
@@ -59,9 +60,9 @@ private:
     void beginOutage(Instant since);
     void updateOutageFromRoleChange();
     void updateOutageAsMaster(election::Phase phase);
-    void adoptOutageFrom(const HeardPeer &peer, bool isActive);
+    void adoptPeerOutage(const HeardPeer &peer, bool isActive);
     [[nodiscard]] bool updateConnectivityReport();
-    [[nodiscard]] ConnectivityReport sight(const election::View &view) const;
+    [[nodiscard]] ConnectivityReport buildConnectivityReport(const election::View &view) const;
     [[nodiscard]] election::Pace heartbeatTimingOf(const HeardPeer &peer) const;
     /// If this machine cannot hear the master, returns a peer that can. Otherwise returns nothing.
     [[nodiscard]] std::optional<NodeId> peerThatHearsMaster() const;
@@ -70,13 +71,13 @@ private:
     const Peers &m_peers;
     const mastership::ElectionLoop &m_election;
     const mastership::PolicyLoop &m_policy;
-    RoleChange &m_change;
-    HeartbeatDelayStatistics m_delays;
+    RoleChange &m_roleChange;
+    HeartbeatDelayStatistics m_delayStatistics;
     std::optional<Outage> m_outage;
     std::optional<Outage> m_reportedOutage;
-    election::Phase m_phase = election::Phase::None;
+    election::Phase m_tenurePhase = election::Phase::None;
     /// True once the service has passed its health checks since this machine last became master.
-    bool m_hasPassedChecks = false;
+    bool m_hasPassedHealthChecks = false;
     /// The start time of the last downtime whose cause was copied to m_outage. It prevents copying
     /// the same cause twice.
     Instant m_lastHandledDowntimeStart{};

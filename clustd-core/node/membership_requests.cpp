@@ -16,36 +16,36 @@ using serving::ApprovalRequest;
 
 namespace {
 
-constexpr Duration kReleaseServicesPeriod = 2min;
+constexpr Duration kLeaveServicesRunningPeriod = 2min;
 /// How long the configured replication mode may differ from the mode in effect before an alarm is
 /// raised. A short difference is normal, because `clustd apply` updates one machine at a time and
 /// the database servers restart in turn.
-constexpr Duration kSynchronousAlarmDelay = 30s;
+constexpr Duration kReplicationModeAlarmDelay = 30s;
 
 } // namespace
 
-void MembershipRequests::maintenance(
+void MembershipRequests::handleMaintenanceRequest(
     const serving::MaintenanceRequest &request, const serving::Reply &reply)
 {
-    if (!request.on || m_parts.sources.settings.isInMaintenance())
-        return m_parts.role.maintenance(request, reply);
+    if (!request.on || m_collaborators.sources.settings.isInMaintenance())
+        return m_collaborators.roleRequests.maintenance(request, reply);
     // Ask the master to approve the maintenance. Proceed after any error except `busy`, because
     // maintenance must also work without a master. RoleOrders still refuses the request if this
     // machine is master and no other machine can take over.
-    m_parts.approvals.requestWithRetries(
-        {ApprovalRequest::Command::Maintenance, m_parts.sources.self.id()},
+    m_collaborators.approvals.requestWithRetries(
+        {ApprovalRequest::Command::Maintenance, m_collaborators.sources.self.id()},
         [this, request, reply](const auto &answer) {
             if (!answer && answer.error().code == u"busy")
                 reply(answer);
             else
-                m_parts.role.maintenance(request, reply);
+                m_collaborators.roleRequests.maintenance(request, reply);
         });
 }
 
-bool MembershipRequests::isDeparting() const
+bool MembershipRequests::isLeavingCluster() const
 {
-    return m_parts.sources.settings.isInMaintenance()
-        && m_parts.sources.settings.now().maintenance.isDeparture;
+    return m_collaborators.sources.settings.isInMaintenance()
+        && m_collaborators.sources.settings.current().maintenance.isDeparture;
 }
 
 /// Returns true if this machine is the only member of the committed voter set (rule J1) and the
@@ -53,97 +53,104 @@ bool MembershipRequests::isDeparting() const
 /// that each is unreachable or a witness.
 bool MembershipRequests::isLastMachine(bool isForced) const
 {
-    const OwnMachine &self = m_parts.sources.self;
+    const OwnMachine &self = m_collaborators.sources.self;
     const config::Cluster &cluster = self.config.cluster;
     if (cluster.election != config::ElectionMode::Quorum)
         return cluster.election == config::ElectionMode::Naive && cluster.machines.empty();
     if (!election::isLastMachineInCluster(
-            m_parts.sources.election.view(), self.nodeId(), cluster.machines.empty()))
+            m_collaborators.sources.election.view(), self.nodeId(), cluster.machines.empty()))
         return false;
     const auto couldServe = [this](const mesh::PeerView &peer) {
-        const HeardPeer *heard = m_parts.sources.peers.find(peer.id);
-        return heard != nullptr && m_parts.sources.peers.isUp(peer.id)
+        const HeardPeer *heard = m_collaborators.sources.peers.find(peer.id);
+        return heard != nullptr && m_collaborators.sources.peers.isUp(peer.id)
             && heard->detail.role != u"witness";
     };
     return cluster.machines.empty()
-        || (isForced && std::ranges::none_of(m_parts.sources.peers.machines(), couldServe));
+        || (isForced
+            && std::ranges::none_of(
+                m_collaborators.sources.peers.machinesWithLinkState(), couldServe));
 }
 
-QCborMap MembershipRequests::departureReply(QCborMap approval, bool isLastMachine) const
+QCborMap MembershipRequests::buildLeaveReply(QCborMap approval, bool isLastMachine) const
 {
     QCborArray down;
-    for (const mesh::PeerView &peer : m_parts.sources.peers.machines()) {
-        if (!m_parts.sources.peers.isUp(peer.id))
+    for (const mesh::PeerView &peer : m_collaborators.sources.peers.machinesWithLinkState()) {
+        if (!m_collaborators.sources.peers.isUp(peer.id))
             down += peer.id == NodeId{} ? peer.uri.toString() : text(peer.id);
     }
     approval[u"down"_s] = down;
     approval[u"last"_s] = isLastMachine;
-    approval[u"leaving"_s] = isDeparting();
+    approval[u"leaving"_s] = isLeavingCluster();
     approval[u"done"_s] = approval.value(u"done"_s).toBool();
     return approval;
 }
 
-void MembershipRequests::leave(const serving::LeaveRequest &request, const serving::Reply &reply)
+void MembershipRequests::handleLeaveRequest(
+    const serving::LeaveRequest &request, const serving::Reply &reply)
 {
-    const OwnMachine &self = m_parts.sources.self;
+    const OwnMachine &self = m_collaborators.sources.self;
     if (self.config.cluster.election != config::ElectionMode::Quorum)
         return refuse(reply, u"unsupported"_s, u"this cluster has no voter set"_s);
     if (isLastMachine(request.isForced))
-        return reply(departureReply({}, true));
+        return reply(buildLeaveReply({}, true));
     const ApprovalRequest asked{ApprovalRequest::Command::Leave, self.id(), request.isDryRun};
-    if (isDeparting()) {
+    if (isLeavingCluster()) {
         // This machine has already begun to leave, so a repeated request always succeeds. Send the
         // master a dry run, only to find out what the departure is waiting for.
-        m_parts.approvals.requestOnce(
+        m_collaborators.approvals.requestOnce(
             {asked.command, asked.id, true}, [this, reply](const auto &answer) {
-                reply(departureReply(
+                reply(buildLeaveReply(
                     answer ? *answer : QCborMap{{u"waits_for"_s, answer.error().message}}, false));
             });
         return;
     }
-    m_parts.approvals.requestWithRetries(asked, [this, request, reply](const auto &answer) {
+    m_collaborators.approvals.requestWithRetries(asked, [this, request, reply](const auto &answer) {
         if (!answer && answer.error().code == u"unsupported")
             return refuse(reply, u"refused"_s, answer.error().message + u"; upgrade it first"_s);
         if (!answer)
             return reply(answer);
         if (request.isDryRun)
-            return reply(departureReply(*answer, false));
-        m_parts.role.maintenance({true, {}, std::nullopt, u"leaving"_s, request.asker, true},
+            return reply(buildLeaveReply(*answer, false));
+        m_collaborators.roleRequests.maintenance(
+            {true, {}, std::nullopt, u"leaving"_s, request.asker, true},
             [this, approval = *answer, reply](const auto &begun) {
                 updateAlarms();
                 if (begun)
-                    reply(departureReply(approval, false));
+                    reply(buildLeaveReply(approval, false));
                 else
                     reply(begun);
             });
     });
 }
 
-void MembershipRequests::letGo(const serving::Asker &asker, const serving::Reply &reply)
+void MembershipRequests::handleKeepServicesRunning(
+    const serving::Asker &asker, const serving::Reply &reply)
 {
     if (!isLastMachine(true))
         return refuse(reply, u"refused"_s,
             u"other machines would start the service beside it; let them leave first"_s);
-    const OwnMachine &self = m_parts.sources.self;
-    m_leaveServicesRunningUntil = self.clock.now() + kReleaseServicesPeriod;
+    const OwnMachine &self = m_collaborators.sources.self;
+    m_leaveServicesRunningUntil = self.clock.now() + kLeaveServicesRunningPeriod;
     reply(QCborMap{{u"id"_s, self.id()}, {u"by"_s, asker},
-        {u"master"_s, m_parts.sources.election.situation().master == self.nodeId()}});
+        {u"master"_s, m_collaborators.sources.election.situation().master == self.nodeId()}});
 }
 
 bool MembershipRequests::releasesServices() const
 {
-    return m_parts.sources.self.clock.now() < m_leaveServicesRunningUntil && isLastMachine(true);
+    return m_collaborators.sources.self.clock.now() < m_leaveServicesRunningUntil
+        && isLastMachine(true);
 }
 
 void MembershipRequests::updateAlarms()
 {
-    const OwnMachine &self = m_parts.sources.self;
-    m_parts.alarms.set(isDeparting(), u"leave-unfinished"_s, self.id(),
+    const OwnMachine &self = m_collaborators.sources.self;
+    m_collaborators.alarms.set(isLeavingCluster(), u"leave-unfinished"_s, self.id(),
         u"'clustd leave' has begun on %1 and has not finished. Run it again there, or cancel it "
         u"with 'clustd maintenance off %1'"_s.arg(self.id()));
 
     const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
-    const election::SharedVoterSet set = driver ? m_parts.sources.election.view().set : nullptr;
+    const election::SharedVoterSet set
+        = driver ? m_collaborators.sources.election.view().set : nullptr;
     const bool isDecided = set && set->size() >= 3
         && set->policy().replication != election::Replication::Unspecified;
     const bool differs
@@ -151,8 +158,9 @@ void MembershipRequests::updateAlarms()
     const Instant now = self.clock.now();
     m_replicationModeMismatchSince
         = differs ? std::min(m_replicationModeMismatchSince, now) : kNever;
-    const bool isRaised = differs && now >= m_replicationModeMismatchSince + kSynchronousAlarmDelay;
-    m_parts.alarms.set(isRaised, u"synchronous-differs"_s, self.id(),
+    const bool isRaised
+        = differs && now >= m_replicationModeMismatchSince + kReplicationModeAlarmDelay;
+    m_collaborators.alarms.set(isRaised, u"synchronous-differs"_s, self.id(),
         u"replication is %1, but the configuration of %2 says otherwise. It changes only when all "
         u"reachable machines agree: run 'clustd apply' with the configuration that you want"_s.arg(
             set && set->isSynchronous() ? u"synchronous"_s : u"asynchronous"_s, self.id()));

@@ -18,21 +18,22 @@ public:
         const Explanations &explanations;
         Alarms &alarms;
         MembershipApprovals &approvals;
-        RoleOrders &role;
+        RoleOrders &roleRequests;
     };
     /// All references must outlive this object.
     explicit MembershipRequests(const Collaborators &parts)
-        : m_parts(parts)
+        : m_collaborators(parts)
     {
     }
 
-    void maintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
+    void handleMaintenanceRequest(
+        const serving::MaintenanceRequest &request, const serving::Reply &reply);
     /// Begins to remove this machine from the cluster. If the removal has already begun, reports
     /// its progress. See docs/PROTOCOL.md, Joining.
-    void leave(const serving::LeaveRequest &request, const serving::Reply &reply);
+    void handleLeaveRequest(const serving::LeaveRequest &request, const serving::Reply &reply);
     /// Handles `let_go`: if clustd is stopped shortly afterwards, the services keep running. Only
     /// the last machine of a cluster accepts the request.
-    void letGo(const serving::Asker &asker, const serving::Reply &reply);
+    void handleKeepServicesRunning(const serving::Asker &asker, const serving::Reply &reply);
     /// Whether the daemon should leave its services running if it stops now.
     [[nodiscard]] bool releasesServices() const;
 
@@ -41,11 +42,11 @@ public:
     void updateAlarms();
 
 private:
-    [[nodiscard]] bool isDeparting() const;
+    [[nodiscard]] bool isLeavingCluster() const;
     [[nodiscard]] bool isLastMachine(bool isForced) const;
-    [[nodiscard]] QCborMap departureReply(QCborMap approval, bool isLastMachine) const;
+    [[nodiscard]] QCborMap buildLeaveReply(QCborMap approval, bool isLastMachine) const;
 
-    Collaborators m_parts;
+    Collaborators m_collaborators;
     Instant m_leaveServicesRunningUntil = Instant::min();
     Instant m_replicationModeMismatchSince = kNever;
 };

@@ -4,20 +4,20 @@
 
 namespace clustd::node {
 
-Revision Revision::after(Duration span) const
+Revision Revision::agedBy(Duration span) const
 {
     // Limit the age so that the addition cannot overflow. The age may come from another machine and
     // can have any value.
     constexpr std::int64_t kAgeMaxMs = std::int64_t{1} << 50;
     return {fingerprint,
         std::clamp<std::int64_t>(ageMs, 0, kAgeMaxMs) + span / std::chrono::milliseconds(1),
-        isApplied};
+        isFromApplyCommand};
 }
 
 bool hasMissedApply(const Revision &own, const Revision &other)
 {
-    return other.isApplied && other.fingerprint != own.fingerprint && other.ageMs < own.ageMs
-        && other.ageMs >= kApplyPropagationTimeMax.count();
+    return other.isFromApplyCommand && other.fingerprint != own.fingerprint
+        && other.ageMs < own.ageMs && other.ageMs >= kApplyPropagationTimeMax.count();
 }
 
 } // namespace clustd::node

@@ -20,17 +20,17 @@ struct Revision
     /// wall clocks of two machines may differ.
     std::int64_t ageMs = 0;
     /// True if `clustd apply` made the configuration change.
-    bool isApplied = false;
+    bool isFromApplyCommand = false;
 
     [[nodiscard]] static constexpr auto fields()
     {
         using control::Field;
         return std::tuple(Field("fingerprint", &Revision::fingerprint),
-            Field("age_ms", &Revision::ageMs), Field("applied", &Revision::isApplied));
+            Field("age_ms", &Revision::ageMs), Field("applied", &Revision::isFromApplyCommand));
     }
 
     /// Returns this revision with its age increased by @p span.
-    [[nodiscard]] Revision after(Duration span) const;
+    [[nodiscard]] Revision agedBy(Duration span) const;
 
     friend bool operator==(const Revision &, const Revision &) = default;
 };

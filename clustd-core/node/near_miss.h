@@ -9,13 +9,13 @@ namespace clustd::node {
 
 /// Detects near misses. In a near miss, the master renews its lease so late that a somewhat longer
 /// stall would have caused a failover. Thread: any single thread.
-class NearMiss
+class NearMissDetector
 {
 public:
     /// How long the alarm `near-miss` stays raised after the last dangerously late lease renewal.
     static constexpr Duration kAlarmDuration = std::chrono::hours(1);
 
-    explicit NearMiss(const election::Timing &timing)
+    explicit NearMissDetector(const election::Timing &timing)
         : m_timing(timing)
     {
     }
@@ -30,11 +30,11 @@ public:
 
 private:
     const election::Timing m_timing;
-    Term m_token;
-    Instant m_deadline;
+    Term m_fencingToken;
+    Instant m_leaseDeadline;
     Duration m_worstStall{};
-    bool m_isSuspendable = false;
-    Instant m_alarmUntil = Instant::min();
+    bool m_isServiceSuspendable = false;
+    Instant m_alarmExpiresAt = Instant::min();
 };
 
 } // namespace clustd::node

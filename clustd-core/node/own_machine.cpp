@@ -6,7 +6,8 @@
 
 namespace clustd::node {
 
-const drivers::DriverConfig *dataDriverOf(const std::vector<drivers::DriverConfig> &drivers)
+const drivers::DriverConfig *findReplicatedDataDriver(
+    const std::vector<drivers::DriverConfig> &drivers)
 {
     const auto found = std::find_if(drivers.begin(), drivers.end(),
         [](const drivers::DriverConfig &one) { return one.type->data(one.own).has_value(); });

@@ -10,7 +10,7 @@
 namespace clustd::node {
 
 /// Returns the driver whose service replicates its own data, or null if there is none.
-[[nodiscard]] const drivers::DriverConfig *dataDriverOf(
+[[nodiscard]] const drivers::DriverConfig *findReplicatedDataDriver(
     const std::vector<drivers::DriverConfig> &drivers);
 /// Returns a hash of the driver's type and data directory. The hash changes when a reload points
 /// the driver to a different database.
@@ -42,7 +42,7 @@ struct OwnMachine
 
     [[nodiscard]] std::optional<Revision> currentConfigRevision() const
     {
-        return revision ? std::optional(revision->after(clock.now() - revisedAt)) : std::nullopt;
+        return revision ? std::optional(revision->agedBy(clock.now() - revisedAt)) : std::nullopt;
     }
     [[nodiscard]] const NodeId &nodeId() const { return config.cluster.id; }
     [[nodiscard]] QString id() const { return QString::fromStdString(nodeId().value()); }
@@ -52,7 +52,7 @@ struct OwnMachine
     }
     [[nodiscard]] const drivers::DriverConfig *dataDriver() const
     {
-        return dataDriverOf(config.drivers);
+        return findReplicatedDataDriver(config.drivers);
     }
 };
 

@@ -19,7 +19,7 @@ constexpr std::chrono::seconds kPauseConfirmationTimeout{3};
 
 } // namespace
 
-PauseOrders::PauseOrders(const OwnMachine &self, KeptSettings &settings, Peers &peers,
+PauseOrders::PauseOrders(const OwnMachine &self, PersistentSettings &settings, Peers &peers,
     const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
     EventLog &events)
     : m_self(self)
@@ -31,10 +31,10 @@ PauseOrders::PauseOrders(const OwnMachine &self, KeptSettings &settings, Peers &
     , m_isPaused(settings.isPaused())
 {
     connect(&peers, &Peers::detailHeard, this, &PauseOrders::adoptPeerPause);
-    connect(&peers, &Peers::heard, this, &PauseOrders::answer);
+    connect(&peers, &Peers::statusReceived, this, &PauseOrders::answer);
 }
 
-void PauseOrders::refuse(
+void PauseOrders::refuseAsNotMaster(
     const serving::Reply &reply, const std::optional<NodeId> &master, const QString &why)
 {
     wire::ResponseError error{master ? u"not-master"_s : u"no-master"_s, why, {}};
@@ -47,9 +47,9 @@ void PauseOrders::pause(const serving::PauseRequest &request, serving::Reply rep
 {
     const election::View view = m_election.view();
     if (view.role != election::Role::Master)
-        return refuse(
-            reply, m_peers.master(view), u"only the master can pause or resume the cluster"_s);
-    m_settings.change([&](storage::Settings &settings) {
+        return refuseAsNotMaster(reply, m_peers.displayedMaster(view),
+            u"only the master can pause or resume the cluster"_s);
+    m_settings.modifyAndSave([&](storage::Settings &settings) {
         settings.pause = settings.pause.next(view.token);
         settings.pause.on = true;
         settings.pause.until = endOf(request.forMs);
@@ -57,10 +57,10 @@ void PauseOrders::pause(const serving::PauseRequest &request, serving::Reply rep
         settings.pause.reason = request.reason;
     });
     QCborMap detail{{u"by"_s, request.asker}, {u"reason"_s, request.reason}};
-    if (const QDateTime &until = m_settings.now().pause.until; until.isValid())
+    if (const QDateTime &until = m_settings.current().pause.until; until.isValid())
         detail[u"until"_s] = until.toString(Qt::ISODateWithMs);
     m_events.record(EventKind::Paused, detail);
-    publishState();
+    refreshStateAndNotify();
     replyWhenConfirmed(std::move(reply));
 }
 
@@ -68,30 +68,30 @@ void PauseOrders::resume(const serving::Asker &asker, serving::Reply reply)
 {
     const election::View view = m_election.view();
     const bool isMaster = view.role == election::Role::Master;
-    if (const std::optional<NodeId> master = m_peers.master(view); !isMaster && master)
-        return refuse(reply, master, u"the master is %1"_s.arg(text(*master)));
+    if (const std::optional<NodeId> master = m_peers.displayedMaster(view); !isMaster && master)
+        return refuseAsNotMaster(reply, master, u"the master is %1"_s.arg(text(*master)));
     // Normally only the master ends a pause. If there is no master, any machine may end it, because
     // a paused cluster would never elect one. In that case the new pause record reuses the previous
     // record's term, with a higher sequence number.
-    m_settings.change([&](storage::Settings &settings) {
+    m_settings.modifyAndSave([&](storage::Settings &settings) {
         settings.pause = settings.pause.next(isMaster ? view.token : settings.pause.term);
     });
     m_events.record(EventKind::Resumed, {{u"by"_s, asker}});
-    publishState();
+    refreshStateAndNotify();
     replyWhenConfirmed(std::move(reply));
 }
 
 void PauseOrders::look()
 {
     if (m_settings.isPaused() != m_isPaused) {
-        publishState();
+        refreshStateAndNotify();
         m_events.record(
             m_isPaused ? EventKind::Paused : EventKind::Resumed, {{u"by"_s, u"time is over"_s}});
     }
     answer();
 }
 
-void PauseOrders::publishState()
+void PauseOrders::refreshStateAndNotify()
 {
     m_isPaused = m_settings.isPaused();
     Q_EMIT changed(m_isPaused);
@@ -105,11 +105,11 @@ void PauseOrders::adoptPeerPause(const NodeId &machine)
     const std::uint64_t term = m_election.situation().term.value();
     const bool isDamaged
         = pause.term.value() > term + election::kTermJumpMax || pause.n > election::kTermJumpMax;
-    if (isDamaged || !pause.isNewerThan(m_settings.now().pause))
+    if (isDamaged || !pause.isNewerThan(m_settings.current().pause))
         return;
     const bool before = m_isPaused;
-    m_settings.change([&pause](storage::Settings &settings) { settings.pause = pause; });
-    publishState();
+    m_settings.modifyAndSave([&pause](storage::Settings &settings) { settings.pause = pause; });
+    refreshStateAndNotify();
     if (m_isPaused != before)
         m_events.record(
             m_isPaused ? EventKind::Paused : EventKind::Resumed, {{u"by"_s, text(machine)}});

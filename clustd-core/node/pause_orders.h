@@ -19,7 +19,7 @@ class PauseOrders : public QObject
     Q_OBJECT
 public:
     /// All references must outlive this object.
-    PauseOrders(const OwnMachine &self, KeptSettings &settings, Peers &peers,
+    PauseOrders(const OwnMachine &self, PersistentSettings &settings, Peers &peers,
         const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
         EventLog &events);
 
@@ -40,10 +40,10 @@ Q_SIGNALS:
     void changed(bool isOn);
 
 private:
-    void publishState();
+    void refreshStateAndNotify();
     void adoptPeerPause(const NodeId &machine);
     void replyWhenConfirmed(serving::Reply reply);
-    void refuse(
+    void refuseAsNotMaster(
         const serving::Reply &reply, const std::optional<NodeId> &master, const QString &why);
 
     /// A reply to a pause or resume request. It is delayed until the peers have confirmed the
@@ -55,7 +55,7 @@ private:
     };
 
     const OwnMachine &m_self;
-    KeptSettings &m_settings;
+    PersistentSettings &m_settings;
     Peers &m_peers;
     const mastership::ElectionLoop &m_election;
     const mastership::PolicyLoop &m_policy;

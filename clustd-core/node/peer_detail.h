@@ -22,17 +22,18 @@ namespace clustd::node {
 struct ConnectivityReport
 {
     /// The voters from which the sender of this status has not heard recently.
-    QStringList unheard;
-    QString master; ///< The master whose heartbeats the sender hears; empty if there is none.
+    QStringList unreachableVoters;
+    QString
+        reachableMaster; ///< The master whose heartbeats the sender hears; empty if there is none.
     /// The milliseconds since the sender of this status received the master's last heartbeat.
-    std::int64_t heartbeatMsAgo = 0;
+    std::int64_t masterHeartbeatAgeMs = 0;
 
     [[nodiscard]] static constexpr auto fields()
     {
         using control::Field;
-        return std::tuple(Field("unheard", &ConnectivityReport::unheard),
-            Field("master", &ConnectivityReport::master),
-            Field("heartbeat_ms_ago", &ConnectivityReport::heartbeatMsAgo));
+        return std::tuple(Field("unheard", &ConnectivityReport::unreachableVoters),
+            Field("master", &ConnectivityReport::reachableMaster),
+            Field("heartbeat_ms_ago", &ConnectivityReport::masterHeartbeatAgeMs));
     }
 
     friend bool operator==(const ConnectivityReport &, const ConnectivityReport &) = default;
@@ -49,7 +50,7 @@ struct PeerDetail
     storage::Maintenance maintenance;
     /// The mechanisms that stop the sender's services if its daemon fails to do so, in the order in
     /// which they act.
-    QStringList fencing;
+    QStringList fencingMechanisms;
     QString version;
     std::int64_t uptimeSeconds = 0;
     std::vector<control::DriverRow> drivers;
@@ -57,39 +58,39 @@ struct PeerDetail
     std::vector<control::LinkRow> links;
     std::vector<control::AlarmRow> alarms;
     /// True if the sender stops on purpose, so that its peers do not report it as missing.
-    bool isLeaving = false;
-    bool usesOldKey = false;
+    bool isShuttingDown = false;
+    bool usesOldSecret = false;
     /// True if a reload on the sender has configured a different database or data directory, for
     /// which no master has been elected yet (rule D9).
-    bool hasNewData = false;
+    bool isNewDatabaseAwaitingElection = false;
     /// True if the sender is master and synchronous replication is confirmed to be in effect.
-    bool areCommitsProtected = false;
+    bool isSyncReplicationActive = false;
     /// True if the service runs on the sender and can be suspended, instead of stopped, when the
     /// master's lease expires (rule U1).
-    bool isSuspendable = false;
+    bool isServiceSuspendable = false;
     /// True if one of the sender's drivers replicates data, as a database does.
-    bool keepsData = false;
+    bool hasReplicatedData = false;
     /// The sender's wall clock when it sent the message, in milliseconds since 1970. It is 0 if the
     /// message did not contain the time.
-    std::int64_t clockMs = 0;
+    std::int64_t sentAtWallClockMs = 0;
     QStringList admissions; ///< Signed records of machines that joined or left. See Joining.
     /// The first 8 bytes of the SHA-256 hash of the sender's sorted `access.revoked` list. Peers
     /// compare it with their own.
     QByteArray accessHash;
     /// The fingerprint and age of the sender's configuration. Empty if the sender runs an earlier
     /// release.
-    std::optional<Revision> revision;
+    std::optional<Revision> configRevision;
     storage::Pause pause;
     notify::Readiness notify = notify::Readiness::None;
     QDateTime masterSince; ///< Since when the sender has been master; invalid if it is not master.
     /// The machines that the sender hears. Empty if the cluster does not use the quorum election,
     /// or if the sender runs an earlier release.
-    std::optional<ConnectivityReport> sight;
+    std::optional<ConnectivityReport> connectivity;
     /// The sender's heartbeat delay statistics. Empty if the cluster does not use the quorum
     /// election, or if the sender runs an earlier release.
-    std::optional<control::DelayRow> delays;
+    std::optional<control::DelayRow> delayStatistics;
     std::optional<control::OutageRow> outage;
-    std::optional<control::ProbeRow> probe;
+    std::optional<control::ProbeRow> virtualIpProbe;
 
     /// Lists the members that are serialized without conversion.
     [[nodiscard]] static constexpr auto fields()
@@ -99,22 +100,22 @@ struct PeerDetail
         return std::tuple(Field("uri", &PeerDetail::uri), Field("role", &PeerDetail::role),
             Field("healthy", &PeerDetail::isHealthy),
             Field("maintenance", &PeerDetail::isInMaintenance),
-            Field("fencing", &PeerDetail::fencing, Shown::IfSet),
+            Field("fencing", &PeerDetail::fencingMechanisms, Shown::IfSet),
             Field("version", &PeerDetail::version), Field("uptime_s", &PeerDetail::uptimeSeconds),
             Field("drivers", &PeerDetail::drivers), Field("alarms", &PeerDetail::alarms),
-            Field("leaving", &PeerDetail::isLeaving, Shown::IfSet),
-            Field("old_key", &PeerDetail::usesOldKey),
-            Field("new_data", &PeerDetail::hasNewData, Shown::IfSet),
-            Field("synchronous", &PeerDetail::areCommitsProtected, Shown::IfSet),
-            Field("suspendable", &PeerDetail::isSuspendable, Shown::IfSet),
-            Field("keeps_data", &PeerDetail::keepsData, Shown::IfSet),
-            Field("clock_ms", &PeerDetail::clockMs, Shown::IfSet),
+            Field("leaving", &PeerDetail::isShuttingDown, Shown::IfSet),
+            Field("old_key", &PeerDetail::usesOldSecret),
+            Field("new_data", &PeerDetail::isNewDatabaseAwaitingElection, Shown::IfSet),
+            Field("synchronous", &PeerDetail::isSyncReplicationActive, Shown::IfSet),
+            Field("suspendable", &PeerDetail::isServiceSuspendable, Shown::IfSet),
+            Field("keeps_data", &PeerDetail::hasReplicatedData, Shown::IfSet),
+            Field("clock_ms", &PeerDetail::sentAtWallClockMs, Shown::IfSet),
             Field("admissions", &PeerDetail::admissions, Shown::IfSet),
-            Field("revision", &PeerDetail::revision, Shown::IfSet),
-            Field("sight", &PeerDetail::sight, Shown::IfSet),
-            Field("delays", &PeerDetail::delays, Shown::IfSet),
+            Field("revision", &PeerDetail::configRevision, Shown::IfSet),
+            Field("sight", &PeerDetail::connectivity, Shown::IfSet),
+            Field("delays", &PeerDetail::delayStatistics, Shown::IfSet),
             Field("outage", &PeerDetail::outage, Shown::IfSet),
-            Field("probe", &PeerDetail::probe, Shown::IfSet));
+            Field("probe", &PeerDetail::virtualIpProbe, Shown::IfSet));
     }
 };
 
@@ -134,7 +135,7 @@ struct HeardPeer
 {
     election::NodeStatus status;
     PeerDetail detail;
-    Instant heardAt{};
+    Instant statusReceivedAt{};
     /// The time at which the last heartbeat from this peer arrived. Only a master sends heartbeats.
     Instant heartbeatAt{};
     std::optional<Instant>

@@ -32,8 +32,8 @@ Peers::Peers(const OwnMachine &self, const mesh::Mesh &mesh,
 
 const HeardPeer *Peers::find(const NodeId &machine) const
 {
-    const auto known = m_peers.find(machine);
-    return known == m_peers.end() ? nullptr : &known->second;
+    const auto known = m_statusByMachine.find(machine);
+    return known == m_statusByMachine.end() ? nullptr : &known->second;
 }
 
 bool Peers::isUp(const NodeId &machine) const
@@ -53,10 +53,10 @@ bool Peers::isNonMember(const election::NodeIncarnation &machine) const
             [&](const mesh::MachineAddress &entry) { return entry.id == machine.machine; });
 }
 
-std::vector<mesh::PeerView> Peers::machines() const
+std::vector<mesh::PeerView> Peers::machinesWithLinkState() const
 {
     if (m_usesEtcd)
-        return machinesOnEtcd();
+        return machinesRegisteredInEtcd();
     std::vector<mesh::PeerView> peers = m_mesh.peers();
     std::erase_if(peers, [this](const mesh::PeerView &peer) {
         return peer.id != NodeId{} && isNonMember({peer.id, peer.incarnation});
@@ -64,10 +64,10 @@ std::vector<mesh::PeerView> Peers::machines() const
     return peers;
 }
 
-std::vector<mesh::PeerView> Peers::machinesOnEtcd() const
+std::vector<mesh::PeerView> Peers::machinesRegisteredInEtcd() const
 {
     std::vector<mesh::PeerView> machines;
-    for (const auto &[id, heard] : m_peers) {
+    for (const auto &[id, heard] : m_statusByMachine) {
         if (heard.expiredAt && m_self.clock.now() - *heard.expiredAt > kExpiredPeerRetention)
             continue;
         mesh::PeerView view;
@@ -85,11 +85,12 @@ std::vector<mesh::PeerView> Peers::machinesOnEtcd() const
 /// If the election knows no master, falls back to a peer whose status says "active". That status
 /// can arrive before a new master's first heartbeat. There is no fallback while this machine
 /// recovers lost election state, because it then follows no master (rule V4).
-std::optional<NodeId> Peers::master(const election::View &view) const
+std::optional<NodeId> Peers::displayedMaster(const election::View &view) const
 {
     if (view.master)
         return view.master->machine;
-    for (auto it = m_peers.begin(); !view.isRecovering && it != m_peers.end(); ++it) {
+    for (auto it = m_statusByMachine.begin(); !view.isRecovering && it != m_statusByMachine.end();
+         ++it) {
         const bool isMaster = it->second.status.state == "active" && isUp(it->first)
             && it->second.status.term >= view.term;
         if (isMaster && counts({it->first, it->second.incarnation}))
@@ -100,7 +101,7 @@ std::optional<NodeId> Peers::master(const election::View &view) const
 
 void Peers::noteHeartbeat(const NodeId &machine)
 {
-    if (const auto known = m_peers.find(machine); known != m_peers.end())
+    if (const auto known = m_statusByMachine.find(machine); known != m_statusByMachine.end())
         known->second.heartbeatAt = m_self.clock.now();
 }
 
@@ -109,38 +110,39 @@ void Peers::take(const election::NodeIncarnation &machine, const wire::NodeStatu
 {
     if (!counts(machine)) {
         // A non-member's status is never shown, adopted or forwarded (S5: members only).
-        m_peers.erase(machine.machine);
+        m_statusByMachine.erase(machine.machine);
         return;
     }
     const QDateTime wall = QDateTime::currentDateTimeUtc();
     const bool wasUp = isUp(machine.machine);
-    HeardPeer &peer = m_peers[machine.machine];
+    HeardPeer &peer = m_statusByMachine[machine.machine];
     const std::string stateBefore = peer.status.state;
     peer.status = message.status;
-    peer.heardAt = m_self.clock.now();
+    peer.statusReceivedAt = m_self.clock.now();
     peer.incarnation = machine.incarnation;
     peer.expiredAt.reset();
     if (message.detail) {
         const QDateTime sentAt = writtenAt.isValid() && writtenAt < wall ? writtenAt : wall;
-        peer.detailReceivedAt = peer.heardAt - std::chrono::milliseconds(sentAt.msecsTo(wall));
+        peer.detailReceivedAt
+            = peer.statusReceivedAt - std::chrono::milliseconds(sentAt.msecsTo(wall));
         peer.detail = detailFromCbor(*message.detail, text(machine.machine), sentAt);
-        if (peer.detail.clockMs > 0)
-            peer.clock.recordPeerTimestamp(peer.detail.clockMs, peer.heardAt);
+        if (peer.detail.sentAtWallClockMs > 0)
+            peer.clock.recordPeerTimestamp(peer.detail.sentAtWallClockMs, peer.statusReceivedAt);
         compareAccess(machine.machine, peer.detail);
         Q_EMIT detailHeard(machine.machine);
     }
     if (peer.status.state != stateBefore || (m_usesEtcd && !wasUp))
         Q_EMIT changed(machine.machine);
-    Q_EMIT heard(machine.machine);
+    Q_EMIT statusReceived(machine.machine);
 }
 
 void Peers::expire(const NodeId &machine)
 {
-    const auto known = m_peers.find(machine);
-    if (known == m_peers.end())
+    const auto known = m_statusByMachine.find(machine);
+    if (known == m_statusByMachine.end())
         return;
-    if (known->second.detail.isLeaving)
-        m_peers.erase(known);
+    if (known->second.detail.isShuttingDown)
+        m_statusByMachine.erase(known);
     else
         known->second.expiredAt = m_self.clock.now();
     Q_EMIT changed(machine);
@@ -149,7 +151,7 @@ void Peers::expire(const NodeId &machine)
 void Peers::look()
 {
     checkNonMembers();
-    checkPreferredNames();
+    checkPreferredMachinesExist();
     checkMissedApply();
     // Clear the alarm `access-mismatch` for a machine that is down or was removed. Its access list
     // no longer matters, because it accepts no clients. It also sends no status that could clear
@@ -167,10 +169,10 @@ void Peers::checkMissedApply()
 {
     const std::optional<Revision> own = m_self.currentConfigRevision();
     QString source;
-    for (const auto &[id, heard] : m_peers) {
-        const std::optional<Revision> &other = heard.detail.revision;
+    for (const auto &[id, heard] : m_statusByMachine) {
+        const std::optional<Revision> &other = heard.detail.configRevision;
         if (own && other && counts({id, heard.incarnation})
-            && hasMissedApply(*own, other->after(m_self.clock.now() - *heard.detailReceivedAt)))
+            && hasMissedApply(*own, other->agedBy(m_self.clock.now() - *heard.detailReceivedAt)))
             source = text(id);
     }
     m_alarms.set(!source.isEmpty(), u"missed-apply"_s, m_self.id(),
@@ -180,7 +182,7 @@ void Peers::checkMissedApply()
 
 void Peers::compareAccess()
 {
-    for (const auto &[machine, heard] : m_peers)
+    for (const auto &[machine, heard] : m_statusByMachine)
         compareAccess(machine, heard.detail);
 }
 
@@ -200,14 +202,14 @@ void Peers::compareAccess(const NodeId &machine, const PeerDetail &detail)
 /// Raises `unknown-preference` on the master if a name in `cluster.prefer` matches no machine. This
 /// cannot be checked when the file is read, because the file need not list the machines' ids. The
 /// alarm waits until all machines are known or have had enough time to appear.
-void Peers::checkPreferredNames()
+void Peers::checkPreferredMachinesExist()
 {
     const QString code = u"unknown-preference"_s;
     const QStringList &unseen = m_self.config.cluster.preferredUnseen;
     if (unseen.isEmpty() && !m_alarms.find(code, m_self.id()))
         return;
     QStringList ids{m_self.id()};
-    for (const mesh::PeerView &peer : machines())
+    for (const mesh::PeerView &peer : machinesWithLinkState())
         ids += text(peer.id);
     const bool areAllKnown = m_usesEtcd
         ? m_self.clock.now() - m_self.startedAt > kEtcdDiscoveryPeriod
@@ -237,13 +239,13 @@ void Peers::checkNonMembers()
             linked[peer.id] = peer.uri.toString();
     }
     const QString code = u"unknown-machine"_s;
-    m_nonMemberWatch.look(
+    m_nonMemberTracker.look(
         linked,
         [this](const NodeId &id) {
             return isNonMember({id, {}});
         },
         m_self.clock.now());
-    const std::vector<NodeId> troubles = m_nonMemberWatch.troubles();
+    const std::vector<NodeId> troubles = m_nonMemberTracker.troubles();
     m_alarms.clearWhere(code, [&troubles](const QString &name) {
         return std::find(troubles.begin(), troubles.end(), NodeId{name.toStdString()})
             == troubles.end();

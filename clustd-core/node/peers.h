@@ -21,7 +21,7 @@ public:
     Peers(const OwnMachine &self, const mesh::Mesh &mesh, const mastership::ElectionLoop &election,
         Alarms &alarms);
 
-    [[nodiscard]] const std::map<NodeId, HeardPeer> &all() const { return m_peers; }
+    [[nodiscard]] const std::map<NodeId, HeardPeer> &all() const { return m_statusByMachine; }
     /// Returns the latest status of @p machine, or null if it has sent none.
     [[nodiscard]] const HeardPeer *find(const NodeId &machine) const;
     [[nodiscard]] bool isUp(const NodeId &machine) const;
@@ -32,10 +32,10 @@ public:
         return m_election.counts(machine);
     }
     /// Returns the configured machines and the other members, with the state of the link to each.
-    [[nodiscard]] std::vector<mesh::PeerView> machines() const;
+    [[nodiscard]] std::vector<mesh::PeerView> machinesWithLinkState() const;
     /// Returns the machine that users are shown as master. Client requests for the master are
     /// directed to that machine.
-    [[nodiscard]] std::optional<NodeId> master(const election::View &view) const;
+    [[nodiscard]] std::optional<NodeId> displayedMaster(const election::View &view) const;
 
     /// Records a status message from another machine.
     /// @param writtenAt the time at which the message was sent, by the sender's clock; if it is
@@ -54,8 +54,8 @@ public:
 
 Q_SIGNALS:
     /// Emitted for each status message from a member.
-    void heard(const clustd::NodeId &machine);
-    /// Emitted before heard() if a peer's status message includes the optional details (a
+    void statusReceived(const clustd::NodeId &machine);
+    /// Emitted before statusReceived() if a peer's status message includes the optional details (a
     /// PeerDetail).
     void detailHeard(const clustd::NodeId &machine);
     /// Emitted when the state of @p machine changes, or when its etcd entry appears or expires.
@@ -63,9 +63,9 @@ Q_SIGNALS:
 
 private:
     [[nodiscard]] bool isNonMember(const election::NodeIncarnation &machine) const;
-    [[nodiscard]] std::vector<mesh::PeerView> machinesOnEtcd() const;
+    [[nodiscard]] std::vector<mesh::PeerView> machinesRegisteredInEtcd() const;
     void checkNonMembers();
-    void checkPreferredNames();
+    void checkPreferredMachinesExist();
     void checkMissedApply();
     void compareAccess(const NodeId &machine, const PeerDetail &detail);
 
@@ -75,8 +75,8 @@ private:
     Alarms &m_alarms;
     /// True if etcd elects the master. The machines then have no direct connections to each other.
     const bool m_usesEtcd;
-    std::map<NodeId, HeardPeer> m_peers;
-    StrangerWatch m_nonMemberWatch;
+    std::map<NodeId, HeardPeer> m_statusByMachine;
+    StrangerWatch m_nonMemberTracker;
 };
 
 } // namespace clustd::node

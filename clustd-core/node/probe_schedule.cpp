@@ -12,7 +12,7 @@ namespace {
 /// The interval between probes just after a change of master. It determines the resolution of the
 /// measured downtime.
 constexpr Duration kProbeFastInterval = 20ms;
-constexpr Duration kProbeFastPeriod = 2s;
+constexpr Duration kFastProbingDuration = 2s;
 constexpr Duration kProbeRetryInterval = 500ms;
 constexpr Duration kProbeRoundInterval = 5s;
 constexpr int kProbeRetriesMax = 6;
@@ -22,7 +22,7 @@ constexpr int kProbeRetriesMax = 6;
 void ProbeSchedule::setAddressCount(std::size_t count)
 {
     m_addressCount = std::max<std::size_t>(1, count);
-    m_addressIndex = 0;
+    m_currentAddressIndex = 0;
     m_unansweredRetryCount = 0;
 }
 
@@ -32,25 +32,25 @@ bool ProbeSchedule::setActiveTerm(std::uint64_t term, Instant now)
         return false;
     // Start to measure downtime when the active master's term ends. If a measurement from an
     // earlier change of master is still running, continue it instead.
-    if (std::exchange(m_activeTerm, term) != 0 && !m_answeredAt) {
-        m_answeredAt = now;
-        m_longestGap = {};
+    if (std::exchange(m_activeTerm, term) != 0 && !m_lastAnswerAt) {
+        m_lastAnswerAt = now;
+        m_longestTimeBetweenAnswers = {};
     }
     m_termChangedAt = now;
-    m_addressIndex = 0;
+    m_currentAddressIndex = 0;
     m_unansweredRetryCount = 0;
     return true;
 }
 
-void ProbeSchedule::interrupt()
+void ProbeSchedule::abortDowntimeMeasurement()
 {
-    m_answeredAt.reset();
+    m_lastAnswerAt.reset();
     m_unansweredRetryCount = 0;
 }
 
 bool ProbeSchedule::hasMasterJustChanged(Instant now) const
 {
-    return now - m_termChangedAt < kProbeFastPeriod;
+    return now - m_termChangedAt < kFastProbingDuration;
 }
 
 Duration ProbeSchedule::recordAttempt(Instant now)
@@ -66,22 +66,23 @@ Duration ProbeSchedule::recordAttempt(Instant now)
 Duration ProbeSchedule::recordAnswer(Instant now)
 {
     m_unansweredRetryCount = 0;
-    if (m_answeredAt)
-        m_longestGap = std::max(m_longestGap, now - *std::exchange(m_answeredAt, now));
+    if (m_lastAnswerAt)
+        m_longestTimeBetweenAnswers
+            = std::max(m_longestTimeBetweenAnswers, now - *std::exchange(m_lastAnswerAt, now));
     // An answer while no master is active does not end the measurement. It comes from the previous
     // master, which still has the virtual IP, or from the next one, which is still starting.
     if (m_activeTerm == 0)
         return hasMasterJustChanged(now) ? kProbeFastInterval : kProbeRetryInterval;
-    if (m_answeredAt)
-        m_result = {m_activeTerm, m_longestGap / 1ms};
-    else if (m_result.term != m_activeTerm)
-        m_result = {m_activeTerm, std::nullopt};
-    m_answeredAt.reset();
-    m_addressIndex = (m_addressIndex + 1) % m_addressCount;
-    return m_addressIndex == 0 ? kProbeRoundInterval : kProbeFastInterval;
+    if (m_lastAnswerAt)
+        m_downtimeMeasurement = {m_activeTerm, m_longestTimeBetweenAnswers / 1ms};
+    else if (m_downtimeMeasurement.term != m_activeTerm)
+        m_downtimeMeasurement = {m_activeTerm, std::nullopt};
+    m_lastAnswerAt.reset();
+    m_currentAddressIndex = (m_currentAddressIndex + 1) % m_addressCount;
+    return m_currentAddressIndex == 0 ? kProbeRoundInterval : kProbeFastInterval;
 }
 
-std::optional<Instant> ProbeSchedule::silentSince() const
+std::optional<Instant> ProbeSchedule::unansweredSince() const
 {
     return m_activeTerm != 0 && m_unansweredRetryCount > kProbeRetriesMax
         ? std::optional(m_firstUnansweredRetryAt)

@@ -21,36 +21,39 @@ public:
     bool setActiveTerm(std::uint64_t term, Instant now);
     /// Abandons the current downtime measurement. Call it when this machine stops probing the
     /// virtual IPs.
-    void interrupt();
+    void abortDowntimeMeasurement();
 
     /// Records that a connection attempt has started, and returns the delay until the next attempt.
     [[nodiscard]] Duration recordAttempt(Instant now);
     /// Records that the current address has answered, and returns the time until the next attempt.
     [[nodiscard]] Duration recordAnswer(Instant now);
 
-    [[nodiscard]] std::size_t addressIndex() const { return m_addressIndex; }
+    [[nodiscard]] std::size_t currentAddressIndex() const { return m_currentAddressIndex; }
     /// Returns the time since which the current virtual IP has not answered. Returns nothing if no
     /// master is active. Also returns nothing until several probes have failed, because a lost
     /// packet or a stall of this machine could explain fewer failures.
-    [[nodiscard]] std::optional<Instant> silentSince() const;
-    [[nodiscard]] const control::ProbeRow &result() const { return m_result; }
+    [[nodiscard]] std::optional<Instant> unansweredSince() const;
+    [[nodiscard]] const control::ProbeRow &downtimeMeasurement() const
+    {
+        return m_downtimeMeasurement;
+    }
 
 private:
     [[nodiscard]] bool hasMasterJustChanged(Instant now) const;
 
     std::size_t m_addressCount = 1;
-    std::size_t m_addressIndex = 0;
+    std::size_t m_currentAddressIndex = 0;
     std::uint64_t m_activeTerm = 0;
     Instant m_termChangedAt{};
     /// While downtime is being measured, the time of the last answer from the virtual IP. Before
     /// the first answer, the time at which the master changed. Empty at other times.
-    std::optional<Instant> m_answeredAt;
-    Duration m_longestGap{};
+    std::optional<Instant> m_lastAnswerAt;
+    Duration m_longestTimeBetweenAnswers{};
     /// The number of consecutive unanswered probes, not counting the rapid probes just after a
     /// change of master.
     int m_unansweredRetryCount = 0;
     Instant m_firstUnansweredRetryAt{};
-    control::ProbeRow m_result;
+    control::ProbeRow m_downtimeMeasurement;
 };
 
 } // namespace clustd::node

@@ -11,12 +11,12 @@ namespace {
 /// Tests whether a master can be elected after every possible combination of machine failures. The
 /// search must not delay lease renewal, which runs on the same thread, so it tests a limited number
 /// of combinations. If it reaches that limit, it assumes that no master could be elected.
-struct FailureSearch
+struct FaultToleranceSearch
 {
-    const Reach &reach;
-    const QStringList &eligible;
-    QStringList down = {};
-    int triesLeft = 2000;
+    const Reach &reachability;
+    const QStringList &eligibleMasters;
+    QStringList assumedDownMachines = {};
+    int remainingCombinationBudget = 2000;
 
     /// Whether a master can still be elected after any combination of additional machine failures.
     /// @param more the number of additional machines that fail
@@ -24,19 +24,21 @@ struct FailureSearch
     bool survivesFailures(int more, qsizetype first)
     {
         if (more == 0) {
-            return triesLeft-- > 0
-                && std::any_of(eligible.begin(), eligible.end(),
-                    [this](const QString &one) { return reach.hasMajority(one, down); });
+            return remainingCombinationBudget-- > 0
+                && std::any_of(
+                    eligibleMasters.begin(), eligibleMasters.end(), [this](const QString &one) {
+                        return reachability.hasMajority(one, assumedDownMachines);
+                    });
         }
-        for (qsizetype i = first; i < reach.present.size(); ++i) {
+        for (qsizetype i = first; i < reachability.liveMachines.size(); ++i) {
             // Skip a machine that neither votes nor can become master, because its failure changes
             // nothing.
-            const QString &machine = reach.present[i];
-            if (!reach.voters.contains(machine) && !eligible.contains(machine))
+            const QString &machine = reachability.liveMachines[i];
+            if (!reachability.voters.contains(machine) && !eligibleMasters.contains(machine))
                 continue;
-            down.append(machine);
+            assumedDownMachines.append(machine);
             const bool isSurvived = survivesFailures(more - 1, i + 1);
-            down.removeLast();
+            assumedDownMachines.removeLast();
             if (!isSurvived)
                 return false;
         }
@@ -46,9 +48,9 @@ struct FailureSearch
 
 } // namespace
 
-void Reach::cut(const QString &one, const QString &other)
+void Reach::markLinkBroken(const QString &one, const QString &other)
 {
-    if (one != other && present.contains(one) && present.contains(other))
+    if (one != other && liveMachines.contains(one) && liveMachines.contains(other))
         broken.insert(std::minmax(one, other));
 }
 
@@ -63,7 +65,7 @@ std::vector<control::LinkRow> Reach::brokenLinks() const
 
 int Reach::votersLeft(const QStringList &down) const
 {
-    return int(std::count_if(present.begin(), present.end(),
+    return int(std::count_if(liveMachines.begin(), liveMachines.end(),
         [&](const QString &one) { return voters.contains(one) && !down.contains(one); }));
 }
 
@@ -72,13 +74,13 @@ bool Reach::hasMajority(const QString &machine, const QStringList &down) const
     return !down.contains(machine)
         && std::count_if(voters.begin(), voters.end(),
                [&](const QString &one) {
-                   return present.contains(one) && !down.contains(one)
+                   return liveMachines.contains(one) && !down.contains(one)
                        && !broken.contains(std::minmax(machine, one));
                })
-        >= majority;
+        >= quorumSize;
 }
 
-int Reach::tolerance(const QStringList &eligible, int limit) const
+int Reach::toleratedFailureCount(const QStringList &eligible, int limit) const
 {
     // Include at most `limit` + 1 standbys, to keep the search small. That is enough, because
     // standbys are interchangeable and one of them then survives any `limit` failures.
@@ -88,7 +90,7 @@ int Reach::tolerance(const QStringList &eligible, int limit) const
         if (voters.contains(machine) || standbys++ <= limit)
             counted.append(machine);
     }
-    FailureSearch search{*this, counted};
+    FaultToleranceSearch search{*this, counted};
     int lost = 0;
     while (lost < limit && search.survivesFailures(lost + 1, 0))
         ++lost;

@@ -14,16 +14,16 @@ namespace clustd::node {
 struct Reach
 {
     /// The machines that are up, which means that at least one machine hears them.
-    QStringList present;
+    QStringList liveMachines;
     QSet<QString> voters;
-    int majority = 0;
+    int quorumSize = 0;
     /// The pairs of machines that are both up but cannot reach each other. In each pair, the
     /// smaller id is first.
     std::set<std::pair<QString, QString>> broken;
 
     /// Records that the link between two machines is broken. Does nothing unless both machines are
     /// listed in `present`.
-    void cut(const QString &one, const QString &other);
+    void markLinkBroken(const QString &one, const QString &other);
     [[nodiscard]] std::vector<control::LinkRow> brokenLinks() const;
 
     /// Returns how many voters would still be up if the given machines were down.
@@ -32,7 +32,7 @@ struct Reach
     /// Returns how many machines may fail, in any combination, while a master can still be elected.
     /// @param eligible the machines that may become master
     /// @param limit the largest number of failures to test
-    [[nodiscard]] int tolerance(const QStringList &eligible, int limit) const;
+    [[nodiscard]] int toleratedFailureCount(const QStringList &eligible, int limit) const;
 };
 
 } // namespace clustd::node

@@ -8,14 +8,14 @@
 
 namespace clustd::node {
 
-void ReplicationTopology::forget()
+void ReplicationTopologySender::forget()
 {
     m_sentTopology = {};
     m_hasSeenConflictingDatabases = false;
     m_services.tell(m_sentTopology);
 }
 
-bool ReplicationTopology::note(const election::Situation &situation)
+bool ReplicationTopologySender::note(const election::Situation &situation)
 {
     m_hasSeenConflictingDatabases = m_hasSeenConflictingDatabases || situation.hasRivals;
     const bool hasTokenChanged
@@ -23,7 +23,7 @@ bool ReplicationTopology::note(const election::Situation &situation)
     return hasTokenChanged || situation.aloneSince != m_sentTopology.commitAloneReportSequence;
 }
 
-void ReplicationTopology::sendCommitRule(const election::Situation &situation)
+void ReplicationTopologySender::sendCommitRule(const election::Situation &situation)
 {
     if (m_sentCommitRule == situation.commitRule || m_self.dataDriver() == nullptr)
         return;
@@ -37,7 +37,7 @@ void ReplicationTopology::sendCommitRule(const election::Situation &situation)
     m_services.tell(rule);
 }
 
-void ReplicationTopology::tell()
+void ReplicationTopologySender::tell()
 {
     // Return early if this machine runs no driver that replicates data, because building the
     // topology is expensive.
@@ -68,7 +68,8 @@ void ReplicationTopology::tell()
         }
         // Do not start to follow a master whose reload to a different database is still pending.
         // That master was elected with the previous database (rule D9).
-        hasData = hasData && !(known->detail.hasNewData && m_sentTopology.master.isEmpty());
+        hasData = hasData
+            && !(known->detail.isNewDatabaseAwaitingElection && m_sentTopology.master.isEmpty());
     }
     if (!hasData)
         return;

@@ -6,11 +6,11 @@
 namespace clustd::node {
 
 /// Tells the drivers that replicate data which master to follow. Thread: the cluster thread.
-class ReplicationTopology
+class ReplicationTopologySender
 {
 public:
     /// All references must outlive this object.
-    ReplicationTopology(const OwnMachine &self, const mesh::Mesh &mesh, const Peers &peers,
+    ReplicationTopologySender(const OwnMachine &self, const mesh::Mesh &mesh, const Peers &peers,
         const mastership::ElectionLoop &election, mastership::Services &services)
         : m_self(self)
         , m_mesh(mesh)

@@ -14,9 +14,9 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-using Collaborators = Requests::Collaborators;
+using Collaborators = RequestRouter::Collaborators;
 
-void rebuild(const Collaborators &parts, const std::optional<QString> &master,
+void handleRebuildRequest(const Collaborators &parts, const std::optional<QString> &master,
     const serving::Asker &asker, const serving::Reply &reply)
 {
     const OwnMachine &self = parts.sources.self;
@@ -34,46 +34,49 @@ void rebuild(const Collaborators &parts, const std::optional<QString> &master,
     reply(QCborMap{{u"id"_s, self.id()}, {u"from"_s, *master}, {u"by"_s, asker}});
 }
 
-void letGo(const Collaborators &parts, const std::optional<QString> & /*master*/,
-    const serving::Asker &asker, const serving::Reply &reply)
+void handleKeepServicesRunning(const Collaborators &parts,
+    const std::optional<QString> & /*master*/, const serving::Asker &asker,
+    const serving::Reply &reply)
 {
-    parts.membership.letGo(asker, reply);
+    parts.membershipRequests.handleKeepServicesRunning(asker, reply);
 }
 
 /// Returns the handlers of the requests that a machine carries out locally, by request name
 /// (docs/PROTOCOL.md).
-const QHash<QString, decltype(&rebuild)> &machineOrders()
+const QHash<QString, decltype(&handleRebuildRequest)> &localRequestHandlers()
 {
-    static const QHash<QString, decltype(&rebuild)> orders{
-        {u"rebuild"_s, &rebuild}, {u"let_go"_s, &letGo}};
+    static const QHash<QString, decltype(&handleRebuildRequest)> orders{
+        {u"rebuild"_s, &handleRebuildRequest}, {u"let_go"_s, &handleKeepServicesRunning}};
     return orders;
 }
 
 } // namespace
 
-bool Requests::takesOrder(const QString &name) const
+bool RequestRouter::takesOrder(const QString &name) const
 {
-    return machineOrders().contains(name);
+    return localRequestHandlers().contains(name);
 }
 
-void Requests::order(const QString &name, const serving::Asker &asker, const serving::Reply &reply)
+void RequestRouter::order(
+    const QString &name, const serving::Asker &asker, const serving::Reply &reply)
 {
-    machineOrders().value(name)(m_parts, status().master, asker, reply);
+    localRequestHandlers().value(name)(m_collaborators, status().master, asker, reply);
 }
 
-void Requests::reload(bool dryRun, const serving::Asker &asker, serving::Reply reply)
+void RequestRouter::reload(bool dryRun, const serving::Asker &asker, serving::Reply reply)
 {
-    m_parts.file.reload(
+    m_collaborators.configReloader.reload(
         dryRun, [this, dryRun, asker, reply = std::move(reply)](const Result<QStringList> &lines) {
             if (!lines)
                 return refuse(reply, u"refused"_s, lines.error().text());
             reply(QCborMap{{u"changes"_s, QCborArray::fromStringList(*lines)},
-                {u"keys"_s, QCborArray::fromStringList(m_parts.file.changedKeys())},
+                {u"keys"_s,
+                    QCborArray::fromStringList(m_collaborators.configReloader.changedKeys())},
                 {u"dry_run"_s, dryRun}, {u"by"_s, asker}});
         });
 }
 
-void Requests::testNotify(serving::Reply reply)
+void RequestRouter::testNotify(serving::Reply reply)
 {
     const auto answer = [reply](const QList<notify::Delivery> &deliveries) {
         QCborArray ways;
@@ -85,10 +88,10 @@ void Requests::testNotify(serving::Reply reply)
         }
         reply(QCborMap{{u"ways"_s, ways}});
     };
-    if (m_parts.notifications.test(status(), answer))
+    if (m_collaborators.notifications.test(status(), answer))
         return;
-    const QString self = m_parts.sources.self.id();
-    if (m_parts.notifications.readiness() == notify::Readiness::None)
+    const QString self = m_collaborators.sources.self.id();
+    if (m_collaborators.notifications.readiness() == notify::Readiness::None)
         refuse(reply, u"refused"_s,
             u"the configuration of %1 has no 'notify'; add it and run 'clustd reload'"_s.arg(self));
     else

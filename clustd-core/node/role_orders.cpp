@@ -34,7 +34,7 @@ void RoleOrders::switchover(const serving::SwitchoverRequest &request, serving::
     const election::View view = m_parts.election.view();
     if (view.role == election::Role::Master)
         return handOver(request, std::move(reply), view.token);
-    const std::optional<NodeId> master = m_parts.peers.master(view);
+    const std::optional<NodeId> master = m_parts.peers.displayedMaster(view);
     if (!master && request.acceptsLoss)
         return campaignAcceptingDataLoss(request, std::move(reply));
     if (!master)
@@ -201,7 +201,7 @@ void RoleOrders::setMaintenance(
     const serving::MaintenanceRequest &request, const serving::Reply &reply)
 {
     const QDateTime until = request.on ? endOf(request.forMs) : QDateTime();
-    m_parts.settings.change([&](storage::Settings &settings) {
+    m_parts.settings.modifyAndSave([&](storage::Settings &settings) {
         settings.maintenance = {request.on, until, request.reason, request.asker,
             request.on && (request.isDeparture || settings.maintenance.isDeparture)};
     });

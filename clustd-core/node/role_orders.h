@@ -20,9 +20,9 @@ public:
         const OwnMachine &self;
         const Peers &peers;
         const Explanations &explanations;
-        KeptSettings &settings;
+        PersistentSettings &settings;
         Suitability &suitability;
-        FailureMemory &failures;
+        ServiceFailureTracker &failures;
         RoleChange &change;
         EventLog &events;
         mastership::ElectionLoop &election;

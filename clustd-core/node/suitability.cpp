@@ -9,7 +9,7 @@ namespace clustd::node {
 
 mastership::RoleSettings Suitability::now() const
 {
-    const storage::Settings &stored = m_settings.now();
+    const storage::Settings &stored = m_settings.current();
     const QDateTime now = QDateTime::currentDateTimeUtc();
     mastership::RoleSettings result{stored.maintenance.holds(now), priority(),
         m_self.config.cluster.failback, stored.failures.isLate(now), stored.pause.holds(now)};

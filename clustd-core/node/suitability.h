@@ -13,8 +13,8 @@ class Suitability
 {
 public:
     /// All references must outlive this object.
-    Suitability(
-        const OwnMachine &self, const KeptSettings &settings, const mastership::Services &services)
+    Suitability(const OwnMachine &self, const PersistentSettings &settings,
+        const mastership::Services &services)
         : m_self(self)
         , m_settings(settings)
         , m_services(services)
@@ -44,7 +44,7 @@ public:
 
 private:
     const OwnMachine &m_self;
-    const KeptSettings &m_settings;
+    const PersistentSettings &m_settings;
     const mastership::Services &m_services;
     bool m_hasLowestPriority = false;
     bool m_isDatabaseChangeDue = false;

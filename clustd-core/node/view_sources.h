@@ -24,10 +24,10 @@ struct ViewSources
     const mastership::ElectionLoop &election;
     const mastership::PolicyLoop &policy;
     const mastership::Services &services;
-    const KeptSettings &settings;
+    const PersistentSettings &settings;
     const Suitability &suitability;
     const RoleHistory &history;
-    const Lookout &lookout;
+    const AvailabilityTracker &lookout;
     const Alarms &alarms;
     const notify::Notifications &notifications;
     const storage::Journal &journal;

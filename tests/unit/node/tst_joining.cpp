@@ -26,7 +26,7 @@ private Q_SLOTS:
         QStringList passedOn;
         Setup setup;
         setup.admit = [&passedOn](const QString &line) { passedOn += line; };
-        Joining joining(
+        JoinCoordinator joining(
             f.parts.self, f.parts.mesh, f.parts.events, f.parts.membershipApprovals, setup);
         QStringList flood;
         for (int i = 0; i < 2000; ++i)

@@ -35,7 +35,7 @@ private Q_SLOTS:
     {
         const Revision other = applied(u"new"_s, kApplyPropagationTimeMax - 1ms);
         QVERIFY(!hasMissedApply(edited(u"old"_s, 1h), other));
-        QVERIFY(hasMissedApply(edited(u"old"_s, 1h), other.after(1ms)));
+        QVERIFY(hasMissedApply(edited(u"old"_s, 1h), other.agedBy(1ms)));
     }
 
     void filesMayDifferOnPurpose()
@@ -53,12 +53,12 @@ private Q_SLOTS:
     void theRevisionTravelsInTheDetail()
     {
         PartsByHand f;
-        QVERIFY(!f.parts.clusterView.ownDetail().revision);
+        QVERIFY(!f.parts.clusterView.ownDetail().configRevision);
         f.parts.self.revision = applied(u"a"_s, 0ms);
         f.parts.self.revisedAt = f.clock.now() - 1min;
         const QDateTime now = QDateTime::currentDateTimeUtc();
         const QCborMap sent = toCbor(f.parts.clusterView.ownDetail(), now);
-        QVERIFY(detailFromCbor(sent, u"cm-1"_s, now).revision == applied(u"a"_s, 1min));
+        QVERIFY(detailFromCbor(sent, u"cm-1"_s, now).configRevision == applied(u"a"_s, 1min));
     }
 };
 

@@ -28,7 +28,7 @@ private Q_SLOTS:
         QFETCH(int, stallMs);
         QFETCH(QString, advice);
         const election::Timing timing = election::Timing::deriveForQuorum(2s);
-        NearMiss nearMiss(timing);
+        NearMissDetector nearMiss(timing);
         Instant now{1h};
         nearMiss.recordRenewal(Term{3}, now + timing.lease, true, now);
         now += timing.heartbeat + stallMs * 1ms;
@@ -38,7 +38,7 @@ private Q_SLOTS:
         QCOMPARE(
             text.section(QStringLiteral("'failover_within: "), 1).section(u'\'', 0, 0), advice);
         QCOMPARE(text.isEmpty(), advice.isEmpty());
-        QCOMPARE(nearMiss.alarmText(now + NearMiss::kAlarmDuration), QString());
+        QCOMPARE(nearMiss.alarmText(now + NearMissDetector::kAlarmDuration), QString());
     }
 };
 

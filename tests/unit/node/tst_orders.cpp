@@ -70,8 +70,8 @@ private Q_SLOTS:
     void anOrderLastsItsSpanWhateverTheWallClockSays()
     {
         node::PartsByHand machine;
-        node::KeptSettings &settings = machine.parts.persistentSettings;
-        settings.change([](storage::Settings &kept) {
+        node::PersistentSettings &settings = machine.parts.persistentSettings;
+        settings.modifyAndSave([](storage::Settings &kept) {
             kept.pause.on = true;
             kept.pause.until = QDateTime::currentDateTimeUtc().addSecs(3600);
         });
@@ -110,7 +110,7 @@ private Q_SLOTS:
         if (isKept)
             p.failures.noteLoss();
         p.failures.recall(p.events.journal());
-        QCOMPARE(p.persistentSettings.now().failures.count(), 1);
+        QCOMPARE(p.persistentSettings.current().failures.count(), 1);
     }
 
     void settingsThatCannotBeReadAreAnAlarmAndTheDefaults()

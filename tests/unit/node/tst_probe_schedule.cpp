@@ -38,7 +38,7 @@ private Q_SLOTS:
 
     void theFirstMasterHasNoDowntime()
     {
-        QCOMPARE(m_schedule.result(), (control::ProbeRow{1, std::nullopt}));
+        QCOMPARE(m_schedule.downtimeMeasurement(), (control::ProbeRow{1, std::nullopt}));
     }
 
     void downtimeIsTheLongestGapOfTheMove()
@@ -49,22 +49,22 @@ private Q_SLOTS:
         staySilent(200ms);
         m_schedule.setActiveTerm(2, m_now);
         staySilent(100ms);
-        QCOMPARE(m_schedule.result().term, 1U);
+        QCOMPARE(m_schedule.downtimeMeasurement().term, 1U);
         answer();
-        QCOMPARE(m_schedule.result(), (control::ProbeRow{2, 320}));
+        QCOMPARE(m_schedule.downtimeMeasurement(), (control::ProbeRow{2, 320}));
         answer();
-        QCOMPARE(m_schedule.result(), (control::ProbeRow{2, 320}));
+        QCOMPARE(m_schedule.downtimeMeasurement(), (control::ProbeRow{2, 320}));
     }
 
     void silenceAfterAMoveCountsAfterFiveSeconds()
     {
         m_schedule.setActiveTerm(2, m_now);
         staySilent(4s);
-        QVERIFY(!m_schedule.silentSince());
+        QVERIFY(!m_schedule.unansweredSince());
         staySilent(1500ms);
-        QVERIFY(m_schedule.silentSince());
+        QVERIFY(m_schedule.unansweredSince());
         answer();
-        QVERIFY(!m_schedule.silentSince());
+        QVERIFY(!m_schedule.unansweredSince());
     }
 
     void neitherAStallNorAnElectionIsSilence()
@@ -72,10 +72,10 @@ private Q_SLOTS:
         staySilent(1s);
         m_now += 1min;
         staySilent(1s);
-        QVERIFY(!m_schedule.silentSince());
+        QVERIFY(!m_schedule.unansweredSince());
         m_schedule.setActiveTerm(0, m_now);
         staySilent(1min);
-        QVERIFY(!m_schedule.silentSince());
+        QVERIFY(!m_schedule.unansweredSince());
     }
 
     void itStaysAtTheAddressThatIsSilent()
@@ -83,11 +83,11 @@ private Q_SLOTS:
         m_schedule.setAddressCount(3);
         answer();
         staySilent(10s);
-        QCOMPARE(m_schedule.addressIndex(), 1U);
-        QVERIFY(m_schedule.silentSince());
+        QCOMPARE(m_schedule.currentAddressIndex(), 1U);
+        QVERIFY(m_schedule.unansweredSince());
         answer();
         answer();
-        QCOMPARE(m_schedule.addressIndex(), 0U);
+        QCOMPARE(m_schedule.currentAddressIndex(), 0U);
     }
 };
 

@@ -37,17 +37,17 @@ private Q_SLOTS:
         const QStringList serving = able.split(QString(), Qt::SkipEmptyParts);
         Reach reach{
             voting + serving, {voting.begin(), voting.end()}, int(voting.size() / 2 + 1), {}};
-        reach.present.removeDuplicates();
+        reach.liveMachines.removeDuplicates();
         const QStringList pairs = cuts.split(u' ', Qt::SkipEmptyParts);
         for (const QString &pair : pairs)
-            reach.cut(pair.first(1), pair.last(1));
-        QCOMPARE(reach.tolerance(serving, int(voting.size() / 2)), expected);
+            reach.markLinkBroken(pair.first(1), pair.last(1));
+        QCOMPARE(reach.toleratedFailureCount(serving, int(voting.size() / 2)), expected);
     }
 
     void aMachineThatIsGoneIsNoBrokenLink()
     {
         Reach reach{{u"a"_s, u"b"_s}, {u"a"_s, u"b"_s, u"c"_s}, 2, {}};
-        reach.cut(u"a"_s, u"c"_s);
+        reach.markLinkBroken(u"a"_s, u"c"_s);
         QVERIFY(reach.brokenLinks().empty());
         QVERIFY(reach.hasMajority(u"a"_s, {}));
         QVERIFY(!reach.hasMajority(u"a"_s, {u"b"_s}));
