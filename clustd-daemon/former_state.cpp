@@ -21,8 +21,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr std::chrono::seconds kLeftOverPlanTimeout{30};
-constexpr qsizetype kPathMax = 4096;
+constexpr std::chrono::seconds kLeftoverFencePlanTimeout{30};
+constexpr qsizetype kStateDirPathBytesMax = 4096;
 const QString kVoteFileName = u"vote"_s;
 
 /// The state directory that the service manager provides for this unit, regardless of the
@@ -42,7 +42,7 @@ QString stateDirPointerPath(const config::Config &config)
         .arg(address.port());
 }
 
-void recordStateDirectory(const config::Config &config)
+void updateStateDirPointer(const config::Config &config)
 {
     if (config.stateDir == unitStateDirectory()
         || config::defaultStateDirectories(config).contains(config.stateDir)) {
@@ -67,7 +67,7 @@ bool hasRunningGuard(const QString &planFolder)
 /// Moves the state files to a new directory. The vote file is copied last, so that the next start
 /// repeats an interrupted move. The old directory is not emptied, because it may also contain a
 /// configuration file.
-bool moveState(const QDir &from, const QDir &to)
+bool moveStateFiles(const QDir &from, const QDir &to)
 {
     QStringList names = from.entryList(QDir::Files | QDir::NoSymLinks);
     const bool hasVote = names.removeAll(kVoteFileName) > 0;
@@ -86,7 +86,7 @@ bool moveState(const QDir &from, const QDir &to)
 
 /// Returns true if clustd has run with this state directory. The test uses drivers.json, not the
 /// vote file, because a machine may run drivers without ever voting.
-bool hasRunIn(const QString &folder)
+bool isUsedStateDirectory(const QString &folder)
 {
     return QFileInfo::exists(folder + u'/' + QLatin1StringView(drivers::kRunRecordName));
 }
@@ -97,13 +97,13 @@ QString formerStateFolder(const config::Config &config)
 {
     if (QFileInfo::exists(config.stateDir + u'/' + kVoteFileName))
         return {};
-    const QByteArray recorded
-        = readTrustedFile(stateDirPointerPath(config), kPathMax).value_or(QByteArray());
+    const QByteArray recorded = readTrustedFile(stateDirPointerPath(config), kStateDirPathBytesMax)
+                                    .value_or(QByteArray());
     for (const QString &folder : QStringList{QFile::decodeName(recorded), unitStateDirectory()}
             + config::defaultStateDirectories(config)) {
         if (!folder.isEmpty() && config::isThisMachinesStateDirectory(config, folder)
             && (QFileInfo::exists(folder + u'/' + kVoteFileName)
-                || (hasRunIn(folder) && !hasRunIn(config.stateDir))))
+                || (isUsedStateDirectory(folder) && !isUsedStateDirectory(config.stateDir))))
             return folder;
     }
     return {};
@@ -124,15 +124,15 @@ bool takeFormerState(const config::Config &config)
             return true;
         if (QFileInfo(folder).isDir()
             && !guard::carryOutLeftOverPlan(
-                QFile::encodeName(folder).toStdString(), kLeftOverPlanTimeout))
+                QFile::encodeName(folder).toStdString(), kLeftoverFencePlanTimeout))
             return false;
     }
     if (!former.isEmpty()) {
-        const bool isMoved = moveState(former, config.stateDir);
+        const bool isMoved = moveStateFiles(former, config.stateDir);
         qCWarning(lcDaemon).noquote() << u"the state of this machine was in %1 -> %2 %3"_s.arg(
             former, isMoved ? u"now in"_s : u"it cannot be moved to"_s, config.stateDir);
     }
-    recordStateDirectory(config);
+    updateStateDirPointer(config);
     return true;
 }
 

@@ -159,13 +159,13 @@ PeerDetail ClusterView::ownDetail() const
     detail.isSyncReplicationActive = m_sources.election.situation().areCommitsProtected;
     detail.isServiceSuspendable = m_sources.policy.policy().isSuspendable();
     detail.hasReplicatedData = self.dataDriver() != nullptr;
-    detail.virtualIpProbe = m_sources.probe.result();
+    detail.virtualIpProbe = m_sources.virtualIpProbe.result();
     detail.accessHash = accessHash(self.config.revoked);
     detail.configRevision = self.currentConfigRevision();
     detail.pause = m_sources.settings.current().pause;
     detail.notify = m_sources.notifications.readiness();
     if (view.role == Role::Master)
-        detail.masterSince = m_sources.history.since();
+        detail.masterSince = m_sources.masterHistory.masterChangedAt();
     m_sources.lookout.addObservationsToDetail(detail, view);
     return detail;
 }
@@ -243,7 +243,7 @@ control::NodeRow ClusterView::peerNodeRow(const mesh::PeerView &peer) const
 void ClusterView::fillMasterFields(control::ClusterStatus &status, const election::View &view) const
 {
     const std::optional<NodeId> master = m_sources.peers.displayedMaster(view);
-    status.since = m_sources.history.since().toString(Qt::ISODateWithMs);
+    status.since = m_sources.masterHistory.masterChangedAt().toString(Qt::ISODateWithMs);
     if (!master)
         return;
     status.master = text(*master);

@@ -27,7 +27,7 @@ std::unique_ptr<election::Election> createElection(
 }
 
 mastership::MastershipPolicy::Options mastershipPolicyOptions(
-    const OwnMachine &self, const Suitability &suitability)
+    const OwnMachine &self, const MasterSuitability &suitability)
 {
     return {suitability.now(), self.config.cluster.election != config::ElectionMode::Naive,
         !self.config.watchdog.isEmpty()};

@@ -37,13 +37,13 @@ struct Components
     link::RefusalReports refusals{
         {std::chrono::minutes(1), std::chrono::minutes(10), std::chrono::hours(1)}};
     std::unique_ptr<mastership::Services> services;
-    Suitability suitability;
+    MasterSuitability suitability;
     mastership::ElectionLoop election;
     mastership::PolicyLoop policy;
     Peers peers;
     DriverRollout rollout;
-    RoleHistory history;
-    RoleChange change;
+    MasterHistory history;
+    MasterChangeTracker change;
     AvailabilityTracker lookout;
     AddressProbe probe;
     ServiceFailureTracker failures;
@@ -61,7 +61,7 @@ struct Components
     NearMissDetector nearMiss;
     PauseOrders pause;
     ConfigReloader file;
-    RoleOrders role;
+    RoleRequests role;
     MembershipApprovals membershipApprovals;
     MembershipRequests membership;
     JoinCoordinator joining;

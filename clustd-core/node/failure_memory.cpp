@@ -10,7 +10,8 @@ using namespace Qt::Literals::StringLiterals;
 void ServiceFailureTracker::noteUnhealthy()
 {
     m_settings.modifyAndSave([this](storage::Settings &settings) {
-        settings.failures.noteFailure(QDateTime::currentDateTimeUtc(), m_roleHistory.servedFor());
+        settings.failures.noteFailure(
+            QDateTime::currentDateTimeUtc(), m_roleHistory.timeAsMaster());
     });
 }
 

@@ -98,21 +98,21 @@ void JoinCoordinator::handleJoinRequest(const QString &invitation, const serving
     if (!m_prepareJoinConfig || !isJoinTokenUsable(invitation, joiner))
         return acceptOrRefuseJoin(invitation, joiner, cluster, {}, reply);
     m_prepareJoinConfig({joiner.id, joiner.host, joiner.addresses}, joiner.nonce,
-        [=, this](const Handout &handout) {
+        [=, this](const JoinConfig &handout) {
             acceptOrRefuseJoin(invitation, joiner, cluster, handout, reply);
         });
 }
 
 void JoinCoordinator::acceptOrRefuseJoin(const QString &invitation, const serving::Joiner &joiner,
-    const control::ClusterStatus &cluster, const Handout &handout, const serving::Reply &reply)
+    const control::ClusterStatus &cluster, const JoinConfig &handout, const serving::Reply &reply)
 {
     if (!isJoinTokenUsable(invitation, joiner))
         return refuse(reply, u"forbidden"_s, kTokenUsedMessage);
     const auto *invited = m_joinTokens.find(invitation.toStdString(), m_self.clock.now());
     const bool isOpen = invited->isForUnlisted && !joiner.name.isEmpty();
-    QString why = reasonConfigCannotBeSent(handout.loaded, isOpen);
+    QString why = reasonConfigCannotBeSent(handout.loadedConfig, isOpen);
     const QString id
-        = isOpen || !why.isEmpty() ? joiner.name : text(handout.loaded.config->cluster.id);
+        = isOpen || !why.isEmpty() ? joiner.name : text(handout.loadedConfig.config->cluster.id);
     if (why.isEmpty())
         why = duplicateNameError(id, cluster);
     const QStringList addresses
@@ -122,9 +122,10 @@ void JoinCoordinator::acceptOrRefuseJoin(const QString &invitation, const servin
         why = m_approvals.nameConflictError(id, addresses);
     if (!why.isEmpty())
         return refuse(reply, u"refused"_s, why);
-    const QCborMap data{{u"config"_s, QString::fromUtf8(handout.loaded.yaml)}, {u"open"_s, isOpen},
-        {u"admissions"_s, QCborArray::fromStringList(handout.admissions)},
-        {u"seal"_s, QString::fromLatin1(handout.seal)},
+    const QCborMap data{{u"config"_s, QString::fromUtf8(handout.loadedConfig.yaml)},
+        {u"open"_s, isOpen},
+        {u"admissions"_s, QCborArray::fromStringList(handout.signedAdmissions)},
+        {u"seal"_s, QString::fromLatin1(handout.signature)},
         {u"has_master"_s, cluster.master.has_value()}, {u"reserves_role"_s, true}};
     if (!isOpen || m_approvals.isMachineConfigured(id))
         return sendConfig(invitation, joiner, id, data, reply);

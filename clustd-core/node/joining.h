@@ -46,7 +46,8 @@ public:
 
 private:
     void acceptOrRefuseJoin(const QString &invitation, const serving::Joiner &joiner,
-        const control::ClusterStatus &cluster, const Handout &handout, const serving::Reply &reply);
+        const control::ClusterStatus &cluster, const JoinConfig &handout,
+        const serving::Reply &reply);
     /// Sends the configuration to the joining machine, unless another machine has used the same
     /// join token in the meantime.
     void sendConfig(const QString &invitation, const serving::Joiner &joiner, const QString &id,

@@ -29,7 +29,7 @@ Instant reportedAgeToInstant(const HeardPeer &peer, std::int64_t ms)
 
 AvailabilityTracker::AvailabilityTracker(const OwnMachine &self, const Peers &peers,
     const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
-    RoleChange &change)
+    MasterChangeTracker &change)
     : m_self(self)
     , m_peers(peers)
     , m_election(election)
@@ -105,14 +105,15 @@ void AvailabilityTracker::beginOutage(Instant since)
 
 void AvailabilityTracker::updateOutageFromRoleChange()
 {
-    const std::optional<RoleChange::Gap> &gap = m_roleChange.gap();
+    const std::optional<MasterChangeTracker::Downtime> &gap = m_roleChange.currentDowntime();
     if (!gap)
         return;
-    beginOutage(gap->since);
-    const bool hasFailed = gap->end.cause == election::toText(election::HandOverReason::Unhealthy);
-    if (hasFailed && std::exchange(m_lastHandledDowntimeStart, gap->since) != gap->since
-        && m_outage->failedMachine != text(gap->from)) {
-        m_outage->failedMachine = text(gap->from);
+    beginOutage(gap->startedAt);
+    const bool hasFailed
+        = gap->tenureEnd.cause == election::toText(election::HandOverReason::Unhealthy);
+    if (hasFailed && std::exchange(m_lastHandledDowntimeStart, gap->startedAt) != gap->startedAt
+        && m_outage->failedMachine != text(gap->previousMaster)) {
+        m_outage->failedMachine = text(gap->previousMaster);
         m_outage->failedDriver.clear();
     }
 }

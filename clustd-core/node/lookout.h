@@ -21,7 +21,7 @@ public:
     /// All references must outlive this object.
     AvailabilityTracker(const OwnMachine &self, const Peers &peers,
         const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
-        RoleChange &change);
+        MasterChangeTracker &change);
 
     /// Updates the current outage and the list of machines that this machine hears. Returns true if
     /// the peers should be sent a new status. Call it after each step of the election and after
@@ -71,7 +71,7 @@ private:
     const Peers &m_peers;
     const mastership::ElectionLoop &m_election;
     const mastership::PolicyLoop &m_policy;
-    RoleChange &m_roleChange;
+    MasterChangeTracker &m_roleChange;
     HeartbeatDelayStatistics m_delayStatistics;
     std::optional<Outage> m_outage;
     std::optional<Outage> m_reportedOutage;

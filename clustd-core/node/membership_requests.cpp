@@ -28,9 +28,9 @@ void MembershipRequests::handleMaintenanceRequest(
     const serving::MaintenanceRequest &request, const serving::Reply &reply)
 {
     if (!request.on || m_collaborators.sources.settings.isInMaintenance())
-        return m_collaborators.roleRequests.maintenance(request, reply);
+        return m_collaborators.roleRequests.handleMaintenance(request, reply);
     // Ask the master to approve the maintenance. Proceed after any error except `busy`, because
-    // maintenance must also work without a master. RoleOrders still refuses the request if this
+    // maintenance must also work without a master. RoleRequests still refuses the request if this
     // machine is master and no other machine can take over.
     m_collaborators.approvals.requestWithRetries(
         {ApprovalRequest::Command::Maintenance, m_collaborators.sources.self.id()},
@@ -38,7 +38,7 @@ void MembershipRequests::handleMaintenanceRequest(
             if (!answer && answer.error().code == u"busy")
                 reply(answer);
             else
-                m_collaborators.roleRequests.maintenance(request, reply);
+                m_collaborators.roleRequests.handleMaintenance(request, reply);
         });
 }
 
@@ -111,7 +111,7 @@ void MembershipRequests::handleLeaveRequest(
             return reply(answer);
         if (request.isDryRun)
             return reply(buildLeaveReply(*answer, false));
-        m_collaborators.roleRequests.maintenance(
+        m_collaborators.roleRequests.handleMaintenance(
             {true, {}, std::nullopt, u"leaving"_s, request.asker, true},
             [this, approval = *answer, reply](const auto &begun) {
                 updateAlarms();

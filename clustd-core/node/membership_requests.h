@@ -18,7 +18,7 @@ public:
         const Explanations &explanations;
         Alarms &alarms;
         MembershipApprovals &approvals;
-        RoleOrders &roleRequests;
+        RoleRequests &roleRequests;
     };
     /// All references must outlive this object.
     explicit MembershipRequests(const Collaborators &parts)

@@ -20,7 +20,7 @@ public:
         const ClusterView &clusterView;
         const Explanations &explanations;
         EventLog &events;
-        RoleOrders &roleRequests;
+        RoleRequests &roleRequests;
         PauseOrders &pauseController;
         ConfigReloader &configReloader;
         JoinCoordinator &joinCoordinator;
@@ -70,7 +70,7 @@ public:
 
     void switchover(const serving::SwitchoverRequest &request, serving::Reply reply) override
     {
-        m_collaborators.roleRequests.switchover(request, std::move(reply));
+        m_collaborators.roleRequests.handleSwitchover(request, std::move(reply));
     }
     void maintenance(const serving::MaintenanceRequest &request, serving::Reply reply) override
     {
@@ -86,7 +86,7 @@ public:
     }
     void adopt(const QStringList &ids, const serving::Asker &asker, serving::Reply reply) override
     {
-        m_collaborators.roleRequests.adopt(ids, asker, reply);
+        m_collaborators.roleRequests.handleAdopt(ids, asker, reply);
     }
     void pause(const serving::PauseRequest &request, serving::Reply reply) override
     {

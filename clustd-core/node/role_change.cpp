@@ -14,7 +14,7 @@ namespace {
 /// peer could wrongly attribute the reason to a later change of master.
 constexpr Duration kTenureEndReportPeriod = 10s;
 
-const char *causeOf(EventKind loss)
+const char *masterLossCauseText(EventKind loss)
 {
     return loss == EventKind::MasterDied ? "died"
         : loss == EventKind::MasterLost  ? "silent"
@@ -23,7 +23,7 @@ const char *causeOf(EventKind loss)
 
 } // namespace
 
-void RoleChange::note(const election::Situation &situation)
+void MasterChangeTracker::note(const election::Situation &situation)
 {
     const Phase before = std::exchange(m_phase, situation.phase);
     if (before == m_phase)
@@ -32,28 +32,28 @@ void RoleChange::note(const election::Situation &situation)
     // A new period of downtime starts only if this machine was the active master. If it never
     // became active, the earlier period of downtime continues.
     if (before == Phase::Active)
-        m_downtime = Gap{m_self, m_failingSince.value_or(now), {}};
+        m_downtime = Downtime{m_self, m_serviceFailingSince.value_or(now), {}};
     if (before == Phase::None) {
         m_steppedDownAt.reset();
         m_stepDownReason = {};
     }
     if (m_phase == Phase::None) {
         m_steppedDownAt = now;
-        if (m_downtime && m_downtime->from == m_self)
-            m_downtime->end = m_stepDownReason;
+        if (m_downtime && m_downtime->previousMaster == m_self)
+            m_downtime->tenureEnd = m_stepDownReason;
     }
     if (m_phase == Phase::Active)
         m_downtime.reset();
-    m_failingSince.reset();
+    m_serviceFailingSince.reset();
 }
 
-void RoleChange::noteOrder(const QString &by, const QString &reason)
+void MasterChangeTracker::noteOrder(const QString &by, const QString &reason)
 {
     m_stepDownReason.by = by.toStdString();
     m_stepDownReason.reason = reason.toStdString();
 }
 
-void RoleChange::noteStop(const election::ServiceCommand &command)
+void MasterChangeTracker::noteStop(const election::ServiceCommand &command)
 {
     using Kind = election::ServiceCommand::Kind;
     if (command.kind == Kind::Stop)
@@ -62,44 +62,44 @@ void RoleChange::noteStop(const election::ServiceCommand &command)
         m_stepDownReason.cause = "fenced";
 }
 
-void RoleChange::noteService(bool isFailing)
+void MasterChangeTracker::noteService(bool isFailing)
 {
     if (!isFailing)
-        m_failingSince.reset();
-    else if (!m_failingSince)
-        m_failingSince = m_clock.now();
+        m_serviceFailingSince.reset();
+    else if (!m_serviceFailingSince)
+        m_serviceFailingSince = m_clock.now();
 }
 
-std::optional<election::MandateEnd> RoleChange::lastEnd() const
+std::optional<election::MandateEnd> MasterChangeTracker::lastEnd() const
 {
     const Instant now = m_clock.now();
     if (!m_steppedDownAt || now - *m_steppedDownAt > kTenureEndReportPeriod)
         return std::nullopt;
     election::MandateEnd end = m_stepDownReason;
     if (m_downtime)
-        end.unserved = now - m_downtime->since;
+        end.unserved = now - m_downtime->startedAt;
     return end;
 }
 
-void RoleChange::noteEnd(const NodeId &master, const election::MandateEnd &end)
+void MasterChangeTracker::noteEnd(const NodeId &master, const election::MandateEnd &end)
 {
     if (!m_downtime)
-        m_downtime = Gap{master, m_clock.now() - end.unserved, end};
+        m_downtime = Downtime{master, m_clock.now() - end.unserved, end};
 }
 
-void RoleChange::noteLoss(const NodeId &master, EventKind kind, Instant since)
+void MasterChangeTracker::noteLoss(const NodeId &master, EventKind kind, Instant since)
 {
     if (!m_downtime)
-        m_downtime = Gap{master, since, {causeOf(kind), {}, {}, {}}};
+        m_downtime = Downtime{master, since, {masterLossCauseText(kind), {}, {}, {}}};
 }
 
-void RoleChange::recordMasterActiveUntil(const NodeId &master, Instant at)
+void MasterChangeTracker::recordMasterActiveUntil(const NodeId &master, Instant at)
 {
-    if (!m_downtime || m_downtime->since < at)
-        m_downtime = Gap{master, at, {causeOf(EventKind::MasterLost), {}, {}, {}}};
+    if (!m_downtime || m_downtime->startedAt < at)
+        m_downtime = Downtime{master, at, {masterLossCauseText(EventKind::MasterLost), {}, {}, {}}};
 }
 
-QCborMap RoleChange::detail() const
+QCborMap MasterChangeTracker::detail() const
 {
     QCborMap detail;
     if (!m_downtime)
@@ -108,11 +108,11 @@ QCborMap RoleChange::detail() const
         if (!value.empty())
             detail[key] = QString::fromStdString(value);
     };
-    add(u"from"_s, m_downtime->from.value());
-    add(u"cause"_s, m_downtime->end.cause);
-    add(u"by"_s, m_downtime->end.by);
-    add(u"reason"_s, m_downtime->end.reason);
-    detail[u"gap_us"_s] = qint64((m_clock.now() - m_downtime->since) / 1us);
+    add(u"from"_s, m_downtime->previousMaster.value());
+    add(u"cause"_s, m_downtime->tenureEnd.cause);
+    add(u"by"_s, m_downtime->tenureEnd.by);
+    add(u"reason"_s, m_downtime->tenureEnd.reason);
+    detail[u"gap_us"_s] = qint64((m_clock.now() - m_downtime->startedAt) / 1us);
     return detail;
 }
 

@@ -15,11 +15,11 @@ namespace clustd::node {
 /// the cause and the downtime in its `active` event. A master that steps down reports both in its
 /// final message. If a master fails instead, only the time of its last heartbeat is known.
 /// Thread: the cluster thread.
-class RoleChange
+class MasterChangeTracker
 {
 public:
     /// @p clock must outlive this object.
-    RoleChange(NodeId self, const Clock &clock)
+    MasterChangeTracker(NodeId self, const Clock &clock)
         : m_self(std::move(self))
         , m_clock(clock)
     {
@@ -58,24 +58,24 @@ public:
     [[nodiscard]] QCborMap detail() const;
 
     /// A period of downtime, in which no master is active.
-    struct Gap
+    struct Downtime
     {
-        NodeId from; ///< The last active master.
-        Instant since;
-        election::MandateEnd end;
+        NodeId previousMaster; ///< The last active master.
+        Instant startedAt;
+        election::MandateEnd tenureEnd;
     };
-    [[nodiscard]] const std::optional<Gap> &gap() const { return m_downtime; }
+    [[nodiscard]] const std::optional<Downtime> &currentDowntime() const { return m_downtime; }
 
 private:
     const NodeId m_self;
     const Clock &m_clock;
     election::Phase m_phase = election::Phase::None;
-    std::optional<Instant> m_failingSince;
+    std::optional<Instant> m_serviceFailingSince;
     /// The reason why this machine is ceasing to be master, as far as the reason is known.
     election::MandateEnd m_stepDownReason;
     /// The time at which this machine last stopped being master.
     std::optional<Instant> m_steppedDownAt;
-    std::optional<Gap> m_downtime;
+    std::optional<Downtime> m_downtime;
 };
 
 } // namespace clustd::node

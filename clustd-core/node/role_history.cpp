@@ -6,18 +6,18 @@
 
 namespace clustd::node {
 
-bool RoleHistory::note(const election::Situation &situation)
+bool MasterHistory::note(const election::Situation &situation)
 {
     if (situation.master)
         m_lastKnownMaster = situation.master;
-    if (situation.master == m_master && m_since.isValid())
+    if (situation.master == m_master && m_masterChangedAt.isValid())
         return false;
     m_master = situation.master;
-    m_since = QDateTime::currentDateTimeUtc();
+    m_masterChangedAt = QDateTime::currentDateTimeUtc();
     return true;
 }
 
-void RoleHistory::recall(const storage::Journal &journal)
+void MasterHistory::recall(const storage::Journal &journal)
 {
     const auto &entries = journal.entries();
     const auto last = std::find_if(
@@ -27,16 +27,17 @@ void RoleHistory::recall(const storage::Journal &journal)
     if (last == entries.rend())
         return;
     m_master = m_self.nodeId();
-    m_since = QDateTime::fromString(last->time, Qt::ISODateWithMs);
+    m_masterChangedAt = QDateTime::fromString(last->time, Qt::ISODateWithMs);
 }
 
-std::chrono::seconds RoleHistory::servedFor() const
+std::chrono::seconds MasterHistory::timeAsMaster() const
 {
-    const bool isOurs = m_master == m_self.nodeId() && m_since.isValid();
-    return std::chrono::seconds(isOurs ? m_since.secsTo(QDateTime::currentDateTimeUtc()) : 0);
+    const bool isOurs = m_master == m_self.nodeId() && m_masterChangedAt.isValid();
+    return std::chrono::seconds(
+        isOurs ? m_masterChangedAt.secsTo(QDateTime::currentDateTimeUtc()) : 0);
 }
 
-QString RoleHistory::lastKnown() const
+QString MasterHistory::lastKnown() const
 {
     return m_lastKnownMaster ? QString::fromStdString(m_lastKnownMaster->value()) : QString();
 }

@@ -12,11 +12,11 @@ namespace clustd::node {
 
 /// Tracks which machine is master, as seen from this machine, and since when. Thread: the cluster
 /// thread.
-class RoleHistory
+class MasterHistory
 {
 public:
     /// @p self must outlive this object.
-    explicit RoleHistory(const OwnMachine &self)
+    explicit MasterHistory(const OwnMachine &self)
         : m_self(self)
     {
     }
@@ -31,9 +31,9 @@ public:
 
     /// Returns the time at which the current master took over. If there is no master, returns the
     /// time at which the last one was lost.
-    [[nodiscard]] const QDateTime &since() const { return m_since; }
+    [[nodiscard]] const QDateTime &masterChangedAt() const { return m_masterChangedAt; }
     /// Returns how long this machine has been master, or zero if it is not master.
-    [[nodiscard]] std::chrono::seconds servedFor() const;
+    [[nodiscard]] std::chrono::seconds timeAsMaster() const;
     /// Returns the most recent master, even if there is none now; empty if none is known.
     [[nodiscard]] QString lastKnown() const;
 
@@ -41,7 +41,7 @@ private:
     const OwnMachine &m_self;
     std::optional<NodeId> m_master;
     std::optional<NodeId> m_lastKnownMaster;
-    QDateTime m_since;
+    QDateTime m_masterChangedAt;
 };
 
 } // namespace clustd::node

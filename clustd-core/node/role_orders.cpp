@@ -14,26 +14,26 @@ using namespace Qt::Literals::StringLiterals;
 using election::HandOverReason;
 using election::Phase;
 
-RoleOrders::RoleOrders(const Collaborators &parts)
+RoleRequests::RoleRequests(const Collaborators &parts)
     : m_parts(parts)
     , m_isInMaintenance(parts.settings.isInMaintenance())
 {
     connect(&parts.peers, &Peers::changed, this, [this](const NodeId &machine) {
         const HeardPeer *known = m_parts.peers.find(machine);
         if (known != nullptr && known->status.state == "active")
-            m_switchover.noteActive(text(machine), known->status.term);
+            m_pendingSwitchover.noteActive(text(machine), known->status.term);
     });
     connect(&parts.events.journal(), &storage::Journal::grown, this,
-        &RoleOrders::checkSuccessorFailure);
+        &RoleRequests::checkSuccessorFailure);
 }
 
 // ---- switchover
 
-void RoleOrders::switchover(const serving::SwitchoverRequest &request, serving::Reply reply)
+void RoleRequests::handleSwitchover(const serving::SwitchoverRequest &request, serving::Reply reply)
 {
     const election::View view = m_parts.election.view();
     if (view.role == election::Role::Master)
-        return handOver(request, std::move(reply), view.token);
+        return startSwitchoverAsMaster(request, std::move(reply), view.token);
     const std::optional<NodeId> master = m_parts.peers.displayedMaster(view);
     if (!master && request.acceptsLoss)
         return campaignAcceptingDataLoss(request, std::move(reply));
@@ -44,11 +44,11 @@ void RoleOrders::switchover(const serving::SwitchoverRequest &request, serving::
     reply(tl::unexpected(error));
 }
 
-void RoleOrders::handOver(
+void RoleRequests::startSwitchoverAsMaster(
     const serving::SwitchoverRequest &request, serving::Reply reply, Term token)
 {
     const QString self = m_parts.self.id();
-    if (m_switchover.isUnderWay())
+    if (m_pendingSwitchover.isUnderWay())
         return refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
     const std::optional<NodeId> to
         = request.to.isEmpty() ? std::nullopt : std::optional(NodeId{request.to.toStdString()});
@@ -74,18 +74,19 @@ void RoleOrders::handOver(
     const Instant giveUpAt = request.waitMs > 0
         ? m_parts.self.clock.now() + std::chrono::milliseconds(request.waitMs)
         : Instant::max();
-    m_switchover.begin(
+    m_pendingSwitchover.begin(
         {std::move(reply), self, request.to, giveUpAt, token, m_parts.events.journal().lastSeq()});
     m_parts.policy.askHandOver(asked, [this, to, request](const election::Answer &answer) {
         if (!answer.accepted)
-            return m_switchover.fail(u"refused"_s, m_parts.explanations.noHandOver(answer.why, to));
+            return m_pendingSwitchover.fail(
+                u"refused"_s, m_parts.explanations.noHandOver(answer.why, to));
         // Record the switchover request only once it has been accepted, but before the events that
         // the switchover causes.
-        m_parts.change.noteOrder(request.asker, request.reason);
+        m_parts.masterChange.noteOrder(request.asker, request.reason);
         m_parts.events.record(EventKind::SwitchoverRequested,
             {{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason}});
         if (request.waitMs <= 0)
-            m_switchover.finishUnseen();
+            m_pendingSwitchover.finishUnseen();
     });
 }
 
@@ -93,7 +94,7 @@ void RoleOrders::handOver(
 /// unreachable. The election's own check is not enough, because it treats a machine as reachable
 /// for a short time after its connection has closed. A switchover in that time could stop the
 /// service although no other machine can start it.
-bool RoleOrders::refuseIfUnreachable(
+bool RoleRequests::refuseIfUnreachable(
     const std::optional<NodeId> &to, const serving::Reply &reply) const
 {
     const auto isReachable = [this](const NodeId &machine) {
@@ -118,7 +119,7 @@ bool RoleOrders::refuseIfUnreachable(
 
 /// Handles a switchover with `--accept-loss`. An operator needs it when the machine with the newest
 /// data is lost and the others are too far behind to be elected (rule D6).
-void RoleOrders::campaignAcceptingDataLoss(
+void RoleRequests::campaignAcceptingDataLoss(
     const serving::SwitchoverRequest &request, serving::Reply reply)
 {
     if (request.to != m_parts.self.id()) {
@@ -133,42 +134,43 @@ void RoleOrders::campaignAcceptingDataLoss(
         reply(QCborMap{{u"from"_s, QString()}, {u"to"_s, request.to}, {u"dry_run"_s, true}});
         return;
     }
-    if (m_switchover.isUnderWay())
+    if (m_pendingSwitchover.isUnderWay())
         return refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
     // How long the permission to campaign despite data loss lasts, in multiples of
     // `failover_within`. It is long enough to hear from the voters again.
     constexpr int kFailoverPeriods = 10;
     const Instant now = m_parts.self.clock.now();
     const Instant until = now + kFailoverPeriods * m_parts.self.config.timing.failoverWithin;
-    m_parts.suitability.acceptLoss(until);
+    m_parts.suitability.acceptDataLossUntil(until);
     m_parts.events.record(EventKind::SwitchoverRequested,
         {{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason},
             {u"accept_loss"_s, true}});
-    m_switchover.begin({std::move(reply), {}, request.to,
+    m_pendingSwitchover.begin({std::move(reply), {}, request.to,
         now + std::chrono::milliseconds(request.waitMs), {}, m_parts.events.journal().lastSeq()});
     m_parts.policy.tell(m_parts.suitability.now());
     m_parts.election.feed(election::LossAccepted{until});
     if (request.waitMs <= 0)
-        m_switchover.finishUnseen();
+        m_pendingSwitchover.finishUnseen();
 }
 
-void RoleOrders::note(const election::Situation &situation)
+void RoleRequests::note(const election::Situation &situation)
 {
     if (std::exchange(m_phase, situation.phase) != situation.phase
         && situation.phase == Phase::Active)
-        m_switchover.noteActiveHere(situation.token, m_parts.self.clock.now());
+        m_pendingSwitchover.noteActiveHere(situation.token, m_parts.self.clock.now());
 }
 
 /// Checks whether the service has failed on the new master during a switchover. The check reads the
 /// journal, because that is where this machine first learns of such a failure.
-void RoleOrders::checkSuccessorFailure()
+void RoleRequests::checkSuccessorFailure()
 {
-    if (!m_switchover.isUnderWay())
+    if (!m_pendingSwitchover.isUnderWay())
         return;
     const auto &entries = m_parts.events.journal().entries();
-    for (auto it = entries.rbegin(); it != entries.rend() && it->seq > m_switchover.begun(); ++it) {
+    for (auto it = entries.rbegin(); it != entries.rend() && it->seq > m_pendingSwitchover.begun();
+         ++it) {
         if (it->node != m_parts.self.id() && control::kindOf(*it) == EventKind::ServiceUnhealthy) {
-            m_switchover.noteFailure(it->node,
+            m_pendingSwitchover.noteFailure(it->node,
                 it->detail[u"driver"_s].toString() + u": "_s + it->detail[u"why"_s].toString());
             return;
         }
@@ -177,7 +179,7 @@ void RoleOrders::checkSuccessorFailure()
 
 // ---- maintenance
 
-void RoleOrders::maintenance(
+void RoleRequests::handleMaintenance(
     const serving::MaintenanceRequest &request, const serving::Reply &reply)
 {
     const election::Situation situation = m_parts.election.situation();
@@ -192,12 +194,12 @@ void RoleOrders::maintenance(
         [this, request, reply](const election::Answer &answer) {
             if (!answer.accepted)
                 return refuse(reply, u"refused"_s, m_parts.explanations.noHandOver(answer.why));
-            m_parts.change.noteOrder(request.asker, request.reason);
+            m_parts.masterChange.noteOrder(request.asker, request.reason);
             setMaintenance(request, reply);
         });
 }
 
-void RoleOrders::setMaintenance(
+void RoleRequests::setMaintenance(
     const serving::MaintenanceRequest &request, const serving::Reply &reply)
 {
     const QDateTime until = request.on ? endOf(request.forMs) : QDateTime();
@@ -207,7 +209,7 @@ void RoleOrders::setMaintenance(
     });
     m_isInMaintenance = request.on;
     if (!request.on)
-        m_parts.failures.clearFailures();
+        m_parts.failureHistory.clearFailures();
     QCborMap detail{{u"by"_s, request.asker}, {u"reason"_s, request.reason}};
     if (until.isValid())
         detail[u"until"_s] = until.toString(Qt::ISODateWithMs);
@@ -216,22 +218,22 @@ void RoleOrders::setMaintenance(
     reply(QCborMap{{u"id"_s, m_parts.self.id()}, {u"on"_s, request.on}});
 }
 
-void RoleOrders::look()
+void RoleRequests::look()
 {
     const bool isInMaintenance = m_parts.settings.isInMaintenance();
     if (std::exchange(m_isInMaintenance, isInMaintenance) != isInMaintenance) {
         if (!isInMaintenance)
-            m_parts.failures.clearFailures();
+            m_parts.failureHistory.clearFailures();
         m_parts.events.record(
             isInMaintenance ? EventKind::MaintenanceOn : EventKind::MaintenanceOff,
             {{u"reason"_s, u"time is over"_s}});
     }
-    m_switchover.giveUpIfDue(m_parts.self.clock.now());
+    m_pendingSwitchover.giveUpIfDue(m_parts.self.clock.now());
 }
 
 // ---- recovery without machines that are permanently lost
 
-void RoleOrders::adopt(
+void RoleRequests::handleAdopt(
     const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply)
 {
     const QString self = m_parts.self.id();

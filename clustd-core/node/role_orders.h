@@ -11,7 +11,7 @@ namespace clustd::node {
 /// Carries out the operator requests that affect which machine is master: `switchover`,
 /// `maintenance` and `adopt`. It tracks each request until it is complete. Thread: the cluster
 /// thread.
-class RoleOrders : public QObject
+class RoleRequests : public QObject
 {
     Q_OBJECT
 public:
@@ -21,19 +21,20 @@ public:
         const Peers &peers;
         const Explanations &explanations;
         PersistentSettings &settings;
-        Suitability &suitability;
-        ServiceFailureTracker &failures;
-        RoleChange &change;
+        MasterSuitability &suitability;
+        ServiceFailureTracker &failureHistory;
+        MasterChangeTracker &masterChange;
         EventLog &events;
         mastership::ElectionLoop &election;
         mastership::PolicyLoop &policy;
     };
     /// All references must outlive this object.
-    explicit RoleOrders(const Collaborators &parts);
+    explicit RoleRequests(const Collaborators &parts);
 
-    void switchover(const serving::SwitchoverRequest &request, serving::Reply reply);
-    void maintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
-    void adopt(const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply);
+    void handleSwitchover(const serving::SwitchoverRequest &request, serving::Reply reply);
+    void handleMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
+    void handleAdopt(
+        const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply);
 
     /// Detects that this machine has become the active master. Call it after each step of the
     /// election.
@@ -43,7 +44,8 @@ public:
     void look();
 
 private:
-    void handOver(const serving::SwitchoverRequest &request, serving::Reply reply, Term token);
+    void startSwitchoverAsMaster(
+        const serving::SwitchoverRequest &request, serving::Reply reply, Term token);
     [[nodiscard]] bool refuseIfUnreachable(
         const std::optional<NodeId> &to, const serving::Reply &reply) const;
     void campaignAcceptingDataLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
@@ -51,7 +53,7 @@ private:
     void checkSuccessorFailure();
 
     Collaborators m_parts;
-    mastership::SwitchoverOrder m_switchover;
+    mastership::SwitchoverOrder m_pendingSwitchover;
     /// Whether this machine was in maintenance at the last check. It is used to detect changes.
     bool m_isInMaintenance;
     /// This machine's phase as master (such as starting or active) after the last step of the

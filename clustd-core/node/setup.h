@@ -17,14 +17,14 @@
 namespace clustd::node {
 
 /// The configuration and membership records that are sent to a machine that joins the cluster.
-struct Handout
+struct JoinConfig
 {
     /// The most recently read configuration, as the joining host would interpret it.
-    config::Loaded loaded;
+    config::Loaded loadedConfig;
     /// Signed records of the machines that have joined or left. `seal` is a MAC over these records
     /// and the configuration; see runner/admissions.h.
-    QStringList admissions = {};
-    QByteArray seal = {};
+    QStringList signedAdmissions = {};
+    QByteArray signature = {};
 };
 
 /// A configuration that was read for a reload and has not taken effect yet.
@@ -80,7 +80,7 @@ struct Setup
     /// A function that prepares the configuration for a joining host without blocking, and calls
     /// `then` once with the result. If the function is null, no machine can join.
     std::function<void(
-        const config::Host &, const QString &nonce, std::function<void(const Handout &)> then)>
+        const config::Host &, const QString &nonce, std::function<void(const JoinConfig &)> then)>
         handout;
     /// A callback that passes an admission received from a peer to the runner for verification.
     /// Null if no process can verify admissions.

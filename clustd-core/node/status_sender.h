@@ -24,16 +24,16 @@ public:
     void renew();
 
 private:
-    [[nodiscard]] const QCborMap &detail(Instant now);
+    [[nodiscard]] const QCborMap &cachedPeerDetail(Instant now);
 
     const OwnMachine &m_self;
     mesh::Mesh &m_mesh;
-    const std::function<PeerDetail()> m_makeDetail;
+    const std::function<PeerDetail()> m_buildPeerDetail;
     /// This machine's encoded PeerDetail. It is cached for one heartbeat interval, so that it is
     /// built only once for all peers.
-    std::optional<QCborMap> m_detail;
-    Instant m_detailBuiltAt{};
-    std::map<NodeId, Instant> m_detailSentAt;
+    std::optional<QCborMap> m_cachedPeerDetail;
+    Instant m_peerDetailBuiltAt{};
+    std::map<NodeId, Instant> m_peerDetailSentAt;
 };
 
 } // namespace clustd::node

@@ -7,13 +7,13 @@
 
 namespace clustd::node {
 
-mastership::RoleSettings Suitability::now() const
+mastership::RoleSettings MasterSuitability::now() const
 {
     const storage::Settings &stored = m_settings.current();
     const QDateTime now = QDateTime::currentDateTimeUtc();
     mastership::RoleSettings result{stored.maintenance.holds(now), priority(),
         m_self.config.cluster.failback, stored.failures.isLate(now), stored.pause.holds(now)};
-    result.isDataDue = m_isDatabaseChangeDue;
+    result.isDataDue = m_isDatabaseChangePending;
     result.isDeparting = result.maintenance && stored.maintenance.isDeparture;
     result.isRestartDue = m_isServerRestartPending;
     result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter
@@ -25,13 +25,13 @@ mastership::RoleSettings Suitability::now() const
     result.data
         = election::DataRules{data->isSynchronous, data->maxLagBytes, dataLocationHash(*driver)};
     const std::vector<control::DriverRow> drivers = m_services.drivers();
-    result.isDataLate = !m_isSynchronous && m_self.clock.now() >= m_lossAcceptedUntil
+    result.isDataLate = !m_isSynchronous && m_self.clock.now() >= m_dataLossAcceptedUntil
         && std::any_of(drivers.begin(), drivers.end(),
             [](const control::DriverRow &one) { return one.isLate; });
     return result;
 }
 
-std::int64_t Suitability::priority() const
+std::int64_t MasterSuitability::priority() const
 {
     const std::vector<control::DriverRow> drivers = m_services.drivers();
     const bool isDelayed = std::any_of(drivers.begin(), drivers.end(),
@@ -40,22 +40,22 @@ std::int64_t Suitability::priority() const
                                             : m_self.config.cluster.priority;
 }
 
-bool Suitability::setLast(bool isLastChoice)
+bool MasterSuitability::setLast(bool isLastChoice)
 {
     return std::exchange(m_hasLowestPriority, isLastChoice) != isLastChoice;
 }
 
-bool Suitability::setDataDue(bool isDue)
+bool MasterSuitability::setDataDue(bool isDue)
 {
-    return std::exchange(m_isDatabaseChangeDue, isDue) != isDue;
+    return std::exchange(m_isDatabaseChangePending, isDue) != isDue;
 }
 
-bool Suitability::setRestartDue(bool isDue)
+bool MasterSuitability::setRestartDue(bool isDue)
 {
     return std::exchange(m_isServerRestartPending, isDue) != isDue;
 }
 
-bool Suitability::setSynchronous(bool isSynchronous)
+bool MasterSuitability::setSynchronous(bool isSynchronous)
 {
     return std::exchange(m_isSynchronous, isSynchronous) != isSynchronous;
 }

@@ -9,11 +9,11 @@ namespace clustd::node {
 
 /// Determines how suitable this machine is as master, from its configuration, operator requests,
 /// its past failures and the state of its data. Thread: the cluster thread.
-class Suitability
+class MasterSuitability
 {
 public:
     /// All references must outlive this object.
-    Suitability(const OwnMachine &self, const PersistentSettings &settings,
+    MasterSuitability(const OwnMachine &self, const PersistentSettings &settings,
         const mastership::Services &services)
         : m_self(self)
         , m_settings(settings)
@@ -40,17 +40,17 @@ public:
     bool setSynchronous(bool isSynchronous);
     /// Allows this machine to be a candidate until the given time, even if its replica lags too far
     /// behind. Call it when an operator has accepted the data loss (rule D6).
-    void acceptLoss(Instant until) { m_lossAcceptedUntil = until; }
+    void acceptDataLossUntil(Instant until) { m_dataLossAcceptedUntil = until; }
 
 private:
     const OwnMachine &m_self;
     const PersistentSettings &m_settings;
     const mastership::Services &m_services;
     bool m_hasLowestPriority = false;
-    bool m_isDatabaseChangeDue = false;
+    bool m_isDatabaseChangePending = false;
     bool m_isServerRestartPending = false;
     bool m_isSynchronous = false;
-    Instant m_lossAcceptedUntil = Instant::min();
+    Instant m_dataLossAcceptedUntil = Instant::min();
 };
 
 } // namespace clustd::node

@@ -25,15 +25,15 @@ struct ViewSources
     const mastership::PolicyLoop &policy;
     const mastership::Services &services;
     const PersistentSettings &settings;
-    const Suitability &suitability;
-    const RoleHistory &history;
+    const MasterSuitability &suitability;
+    const MasterHistory &masterHistory;
     const AvailabilityTracker &lookout;
     const Alarms &alarms;
     const notify::Notifications &notifications;
     const storage::Journal &journal;
     /// Exchanges status with the other machines through etcd. Null unless etcd elects the master.
     const std::unique_ptr<EtcdFleet> &fleet;
-    const AddressProbe &probe;
+    const AddressProbe &virtualIpProbe;
 };
 
 } // namespace clustd::node

@@ -17,62 +17,62 @@ using election::MachineRole;
 
 namespace {
 
-constexpr qsizetype kKeyBytes = 16;
-constexpr qsizetype kProofBytes = 16;
-constexpr qsizetype kFileBytesMax = qsizetype{256} * 1024;
-constexpr auto kBase64 = QByteArray::Base64UrlEncoding | QByteArray::OmitTrailingEquals;
-const QString kGone = u"gone"_s;
+constexpr qsizetype kJoinKeyBytes = 16;
+constexpr qsizetype kSignatureBytes = 16;
+constexpr qsizetype kStateFileBytesMax = qsizetype{256} * 1024;
+constexpr auto kBase64UrlOptions = QByteArray::Base64UrlEncoding | QByteArray::OmitTrailingEquals;
+const QString kDepartedRoleText = u"gone"_s;
 
 } // namespace
 
 QByteArray readStateFile(const QString &stateFolder, const char *name)
 {
-    return readTrustedFile(stateFolder + u'/' + QLatin1StringView(name), kFileBytesMax)
+    return readTrustedFile(stateFolder + u'/' + QLatin1StringView(name), kStateFileBytesMax)
         .value_or(QByteArray())
         .trimmed();
 }
 
-QString nonceLine(const QString &nonce)
+QString formatJoinNonceLine(const QString &nonce)
 {
     return u"nonce: "_s + QString::fromLatin1(nonce.toUtf8().toHex());
 }
 
-JoinKey JoinKey::fresh()
+JoinKey JoinKey::generate()
 {
-    std::array<quint32, kKeyBytes / sizeof(quint32)> words{};
+    std::array<quint32, kJoinKeyBytes / sizeof(quint32)> words{};
     QRandomGenerator::system()->generate(words.begin(), words.end());
     JoinKey key;
-    key.m_text
-        = QByteArray(reinterpret_cast<const char *>(words.data()), kKeyBytes).toBase64(kBase64);
+    key.m_base64Key = QByteArray(reinterpret_cast<const char *>(words.data()), kJoinKeyBytes)
+                          .toBase64(kBase64UrlOptions);
     return key;
 }
 
 std::optional<JoinKey> JoinKey::fromText(const QByteArray &text)
 {
-    const QByteArray bytes = QByteArray::fromBase64(text, kBase64);
-    if (bytes.size() != kKeyBytes || bytes.toBase64(kBase64) != text)
+    const QByteArray bytes = QByteArray::fromBase64(text, kBase64UrlOptions);
+    if (bytes.size() != kJoinKeyBytes || bytes.toBase64(kBase64UrlOptions) != text)
         return std::nullopt;
     JoinKey key;
-    key.m_text = text;
+    key.m_base64Key = text;
     return key;
 }
 
 std::optional<JoinKey> JoinKey::readFrom(const QString &stateFolder)
 {
-    return fromText(readStateFile(stateFolder, kJoinKeyName));
+    return fromText(readStateFile(stateFolder, kJoinKeyFileName));
 }
 
 QByteArray JoinKey::computeMac(const QByteArray &message) const
 {
-    return QMessageAuthenticationCode::hash(message, m_text, QCryptographicHash::Sha256)
-        .first(kProofBytes)
-        .toBase64(kBase64);
+    return QMessageAuthenticationCode::hash(message, m_base64Key, QCryptographicHash::Sha256)
+        .first(kSignatureBytes)
+        .toBase64(kBase64UrlOptions);
 }
 
 Admission JoinKey::sign(const config::MachineEntry &entry, quint64 number) const
 {
     const QString fields = u"%1 %2 %3 %4"_s.arg(entry.id, entry.uri.toString(),
-        entry.role ? config::toText(*entry.role) : kGone, QString::number(number));
+        entry.role ? config::toText(*entry.role) : kDepartedRoleText, QString::number(number));
     return {entry, number,
         fields + u' ' + QString::fromLatin1(computeMac("admission " + fields.toUtf8()))};
 }
@@ -93,11 +93,11 @@ std::optional<Admission> JoinKey::verify(const QString &line) const
         if (words.value(2) == config::toText(role))
             admission.entry.role = role;
     }
-    const bool isKnown = admission.entry.role || words.value(2) == kGone;
+    const bool isKnown = admission.entry.role || words.value(2) == kDepartedRoleText;
     return isKnown ? std::optional(admission) : std::nullopt;
 }
 
-QByteArray JoinKey::seal(const QByteArray &yaml, const QStringList &admissions) const
+QByteArray JoinKey::signJoinConfig(const QByteArray &yaml, const QStringList &admissions) const
 {
     return computeMac(
         "file " + QByteArray::number(yaml.size()) + ' ' + yaml + admissions.join(u'\n').toUtf8());
@@ -113,12 +113,12 @@ Admissions::Admissions(const JoinKey &key, const QStringList &lines)
 
 Admissions Admissions::readFrom(const JoinKey &key, const QString &stateFolder)
 {
-    return {key, QString::fromUtf8(readStateFile(stateFolder, kAdmissionsName)).split(u'\n')};
+    return {key, QString::fromUtf8(readStateFile(stateFolder, kAdmissionsFileName)).split(u'\n')};
 }
 
 bool Admissions::add(const Admission &admission)
 {
-    if (admission.number <= numberOf(admission.entry.id))
+    if (admission.sequenceNumber <= numberOf(admission.entry.id))
         return false;
     m_admissionsByMachineId[admission.entry.id.toLower()] = admission;
     return true;
@@ -126,14 +126,14 @@ bool Admissions::add(const Admission &admission)
 
 quint64 Admissions::numberOf(const QString &id) const
 {
-    return m_admissionsByMachineId.value(id.toLower()).number;
+    return m_admissionsByMachineId.value(id.toLower()).sequenceNumber;
 }
 
-QStringList Admissions::lines() const
+QStringList Admissions::signedTexts() const
 {
     QStringList lines;
     for (const Admission &admission : m_admissionsByMachineId)
-        lines += admission.line;
+        lines += admission.signedText;
     return lines;
 }
 

@@ -15,24 +15,25 @@ namespace clustd::runner {
 
 /// The file with the key that signs joins and departures. Like the files below, it is in the state
 /// directory, which the daemon cannot read.
-inline constexpr const char *kJoinKeyName = "join-key";
+inline constexpr const char *kJoinKeyFileName = "join-key";
 /// The file that lists the signed joins and departures that have already been applied to the
 /// configuration file.
-inline constexpr const char *kAdmissionsName = "admissions";
+inline constexpr const char *kAdmissionsFileName = "admissions";
 /// The file in which `clustd leave` stores the signed message that this machine has left.
-inline constexpr const char *kDepartureName = "departure";
+inline constexpr const char *kDepartureFileName = "departure";
 /// The file in which `clustd invite` stores information for joining machines, such as the
 /// database's access rules (provisioning::JoinNotes). A joining machine receives this information
 /// in the signed join reply, together with the configuration.
-inline constexpr const char *kJoinNotesName = "join-notes";
+inline constexpr const char *kJoinNotesFileName = "join-notes";
 
 /// A signed message that adds, changes or removes one machine's entry in `cluster.machines`.
 struct Admission
 {
     config::MachineEntry entry;
-    quint64 number = 0; ///< Sequence number per machine id. A higher number supersedes a lower one.
+    quint64 sequenceNumber
+        = 0; ///< Sequence number per machine id. A higher number supersedes a lower one.
     /// The signed text form, such as "cm-2 ws://10.0.0.2:3001 voter 1 PROOF".
-    QString line;
+    QString signedText;
 };
 
 /// The key that signs joins and departures. All machines of a cluster have the same key, and only
@@ -40,26 +41,27 @@ struct Admission
 class JoinKey
 {
 public:
-    [[nodiscard]] static JoinKey fresh();
+    [[nodiscard]] static JoinKey generate();
     /// Returns nothing if @p text is not a valid key.
     [[nodiscard]] static std::optional<JoinKey> fromText(const QByteArray &text);
     /// Returns nothing if the directory contains no valid key.
     [[nodiscard]] static std::optional<JoinKey> readFrom(const QString &stateFolder);
-    [[nodiscard]] const QByteArray &text() const { return m_text; }
+    [[nodiscard]] const QByteArray &text() const { return m_base64Key; }
 
     [[nodiscard]] Admission sign(const config::MachineEntry &entry, quint64 number) const;
     /// Parses @p line. Returns nothing if it is malformed or was not signed with this key.
     [[nodiscard]] std::optional<Admission> verify(const QString &line) const;
     /// Returns a MAC over the configuration and the list of signed joins and departures. It proves
     /// to a joining machine that both come from root, not from the unprivileged daemon.
-    [[nodiscard]] QByteArray seal(const QByteArray &yaml, const QStringList &admissions) const;
+    [[nodiscard]] QByteArray signJoinConfig(
+        const QByteArray &yaml, const QStringList &admissions) const;
 
     friend bool operator==(const JoinKey &, const JoinKey &) = default;
 
 private:
     [[nodiscard]] QByteArray computeMac(const QByteArray &message) const;
 
-    QByteArray m_text;
+    QByteArray m_base64Key;
 };
 
 /// A set of signed joins and departures, which keeps only the newest one for each machine.
@@ -78,9 +80,12 @@ public:
     /// none.
     [[nodiscard]] quint64 numberOf(const QString &id) const;
     [[nodiscard]] QList<Admission> all() const { return m_admissionsByMachineId.values(); }
-    [[nodiscard]] QStringList lines() const;
+    [[nodiscard]] QStringList signedTexts() const;
     /// Returns all admissions, one per line, as they are stored on disk.
-    [[nodiscard]] QByteArray text() const { return (lines().join(u'\n') + u'\n').toUtf8(); }
+    [[nodiscard]] QByteArray toFileContent() const
+    {
+        return (signedTexts().join(u'\n') + u'\n').toUtf8();
+    }
 
 private:
     QMap<QString, Admission> m_admissionsByMachineId; ///< Keyed by the machine id in lower case.
@@ -94,7 +99,7 @@ inline constexpr QLatin1StringView kPendingAdmissionPrefix("pending: ");
 /// Formats a joining machine's nonce as a line of the signed join reply. The nonce prevents the
 /// reply from being replayed to another machine. It is hex-encoded, so that a compromised daemon
 /// cannot inject further lines through it.
-[[nodiscard]] QString nonceLine(const QString &nonce);
+[[nodiscard]] QString formatJoinNonceLine(const QString &nonce);
 
 /// Returns the trimmed content of a small file in the state directory; empty if it cannot be read.
 [[nodiscard]] QByteArray readStateFile(const QString &stateFolder, const char *name);

@@ -20,9 +20,9 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr qsizetype kFingerprintBytes = 8;
-constexpr qsizetype kRevisionBytesMax = 256;
+constexpr qsizetype kRevisionFileBytesMax = 256;
 
-void writeValues(QDataStream &out, const yaml::YamlNode &node)
+void serializeForFingerprint(QDataStream &out, const yaml::YamlNode &node)
 {
     out << node.key << node.text;
     for (const yaml::YamlNode &child : node.children) {
@@ -31,7 +31,7 @@ void writeValues(QDataStream &out, const yaml::YamlNode &node)
         if (node.key == u"cluster" && child.key == u"machines")
             continue;
         out << true;
-        writeValues(out, child);
+        serializeForFingerprint(out, child);
     }
     out << false;
 }
@@ -40,7 +40,7 @@ void writeValues(QDataStream &out, const yaml::YamlNode &node)
 /// and layout do not affect it. The fingerprint is a MAC, keyed from the cluster secret, because a
 /// plain hash would allow offline guessing of the passwords in the file. Returns an empty string if
 /// no key can be derived from the secret.
-QString fingerprintOf(const config::Loaded &loaded)
+QString computeConfigFingerprint(const config::Loaded &loaded)
 {
     const config::Cluster &cluster = loaded.config->cluster;
     const auto keys = crypto::keysOf(cluster.secret, cluster.name.toStdString());
@@ -50,7 +50,7 @@ QString fingerprintOf(const config::Loaded &loaded)
         return {};
     QByteArray values;
     QDataStream out(&values, QIODevice::WriteOnly);
-    writeValues(out, yaml::parseYaml(loaded.yaml).root);
+    serializeForFingerprint(out, yaml::parseYaml(loaded.yaml).root);
     const QByteArray key(reinterpret_cast<const char *>(own->psk.data()), crypto::Key32::size());
     return QString::fromLatin1(
         QMessageAuthenticationCode::hash(values, key, QCryptographicHash::Sha256)
@@ -58,57 +58,57 @@ QString fingerprintOf(const config::Loaded &loaded)
             .toHex());
 }
 
-QString revisionPath(const config::Loaded &loaded)
+QString revisionFilePath(const config::Loaded &loaded)
 {
     return loaded.config->stateDir + u'/' + QLatin1StringView(kRevisionFileName);
 }
 
-QByteArray readRevision(const config::Loaded &loaded)
+QByteArray readRevisionFile(const config::Loaded &loaded)
 {
-    return readTrustedFile(revisionPath(loaded), kRevisionBytesMax).value_or(QByteArray());
+    return readTrustedFile(revisionFilePath(loaded), kRevisionFileBytesMax).value_or(QByteArray());
 }
 
 /// Writes the revision file. Its single line holds the configuration's fingerprint, the time in ISO
 /// 8601, and the word "applied" or "edited".
-void storeRevision(const config::Loaded &loaded, const QString &fingerprint, const QString &how)
+void writeRevisionFile(const config::Loaded &loaded, const QString &fingerprint, const QString &how)
 {
     const QString line = u"%1 %2 %3\n"_s.arg(
         fingerprint, QDateTime::currentDateTimeUtc().toString(Qt::ISODateWithMs), how);
-    if (const Result<void> stored = replaceTrustedFile(revisionPath(loaded), line.toLatin1());
+    if (const Result<void> stored = replaceTrustedFile(revisionFilePath(loaded), line.toLatin1());
         !stored)
         qCDebug(lcConfig).noquote() << stored.error().text();
 }
 
 } // namespace
 
-QByteArray recordApply(const config::Loaded &loaded)
+QByteArray recordAppliedRevision(const config::Loaded &loaded)
 {
-    QByteArray previous = readRevision(loaded);
-    storeRevision(loaded, fingerprintOf(loaded), u"applied"_s);
+    QByteArray previous = readRevisionFile(loaded);
+    writeRevisionFile(loaded, computeConfigFingerprint(loaded), u"applied"_s);
     return previous;
 }
 
-void undoApplyRecord(const config::Loaded &loaded, const QByteArray &previous)
+void restoreRevisionFile(const config::Loaded &loaded, const QByteArray &previous)
 {
-    if (previous.isEmpty() || !replaceTrustedFile(revisionPath(loaded), previous))
-        QFile::remove(revisionPath(loaded));
+    if (previous.isEmpty() || !replaceTrustedFile(revisionFilePath(loaded), previous))
+        QFile::remove(revisionFilePath(loaded));
 }
 
-bool isRecordOf(const QByteArray &record, const config::Loaded &loaded)
+bool revisionMatchesConfig(const QByteArray &record, const config::Loaded &loaded)
 {
-    const QString fingerprint = fingerprintOf(loaded);
+    const QString fingerprint = computeConfigFingerprint(loaded);
     return !fingerprint.isEmpty() && record.startsWith(fingerprint.toLatin1() + ' ');
 }
 
 ConfigRevision updateRevision(const config::Loaded &loaded)
 {
     using namespace std::chrono;
-    const QString fingerprint = fingerprintOf(loaded);
-    const QStringList words = QString::fromLatin1(readRevision(loaded)).trimmed().split(u' ');
+    const QString fingerprint = computeConfigFingerprint(loaded);
+    const QStringList words = QString::fromLatin1(readRevisionFile(loaded)).trimmed().split(u' ');
     const QDateTime time = QDateTime::fromString(words.value(1), Qt::ISODateWithMs);
     if (words.value(0) != fingerprint || !time.isValid()) {
         const Instant now = clusterNow();
-        storeRevision(loaded, fingerprint, u"edited"_s);
+        writeRevisionFile(loaded, fingerprint, u"edited"_s);
         return {fingerprint, now, false};
     }
     const milliseconds age = std::clamp<milliseconds>(

@@ -17,14 +17,14 @@ inline constexpr const char *kRevisionFileName = "revision";
 /// Writes to the revision file that `clustd apply` has installed this configuration. Call it before
 /// the reload. `loaded.config` must be set. Returns the file's previous content, which is empty if
 /// there was no file.
-QByteArray recordApply(const config::Loaded &loaded);
+QByteArray recordAppliedRevision(const config::Loaded &loaded);
 
-/// Restores the revision file to the previous content that recordApply() returned.
-void undoApplyRecord(const config::Loaded &loaded, const QByteArray &previous);
+/// Restores the revision file to the previous content that recordAppliedRevision() returned.
+void restoreRevisionFile(const config::Loaded &loaded, const QByteArray &previous);
 
 /// Whether @p record describes the configuration in @p loaded. `loaded.config` must be set.
-/// @param record the content of a revision file, as recordApply() returns it
-[[nodiscard]] bool isRecordOf(const QByteArray &record, const config::Loaded &loaded);
+/// @param record the content of a revision file, as recordAppliedRevision() returns it
+[[nodiscard]] bool revisionMatchesConfig(const QByteArray &record, const config::Loaded &loaded);
 
 /// Returns when and how the configuration last changed. If the revision file describes a different
 /// configuration, someone has edited the configuration without `clustd apply`. The function then

@@ -8,8 +8,8 @@ namespace clustd::runner {
 
 void KnownMachines::load(const config::Config &config)
 {
-    m_ownMachineId = QString::fromStdString(config.cluster.id.value());
-    m_ownHost = config.server.remoteAddress.host();
+    m_localMachineId = QString::fromStdString(config.cluster.id.value());
+    m_localMachineHost = config.server.remoteAddress.host();
     m_peerHosts.clear();
     for (const config::Machine &machine : config.cluster.machines)
         m_peerHosts += machine.uri.host();
@@ -27,8 +27,8 @@ std::optional<drivers::Topology> KnownMachines::confirm(drivers::Topology report
     // of the other machines. If the address is this machine's own, the id must be this machine's
     // too. Otherwise a compromised daemon could listen on the local address and pose as a remote
     // master.
-    const bool isKnown = reported.master == m_ownMachineId ? reported.host == m_ownHost
-                                                           : m_peerHosts.contains(reported.host);
+    const bool isKnown = reported.master == m_localMachineId ? reported.host == m_localMachineHost
+                                                             : m_peerHosts.contains(reported.host);
     if (reported.host.isEmpty() || !isKnown) {
         reported.master.clear();
         reported.host.clear();

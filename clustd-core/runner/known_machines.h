@@ -23,8 +23,8 @@ public:
     [[nodiscard]] std::optional<drivers::Topology> confirm(drivers::Topology reported) const;
 
 private:
-    QString m_ownMachineId;
-    QString m_ownHost;
+    QString m_localMachineId;
+    QString m_localMachineHost;
     QStringList m_peerHosts; ///< The host addresses of the other machines.
     /// The largest number of machines in any configuration loaded so far. The value never shrinks,
     /// because the daemon reloads after the runner, and reports a departed machine until then.

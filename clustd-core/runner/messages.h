@@ -240,7 +240,7 @@ struct ConfigReadFor
     QString what;
     QString remedy;
     QStringList admissions; ///< Those that `yaml` has had
-    QByteArray seal; ///< See JoinKey::seal(); empty: there is no key
+    QByteArray seal; ///< See JoinKey::signJoinConfig(); empty: there is no key
     Instant askedAt{}; ///< From ReadConfigFor
     [[nodiscard]] auto fields()
     {

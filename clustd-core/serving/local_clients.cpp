@@ -19,7 +19,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// Returns the user id of the connected process, or nothing if it has already disconnected.
-std::optional<uid_t> userOf(const QLocalSocket &socket)
+std::optional<uid_t> peerUserId(const QLocalSocket &socket)
 {
     ucred credentials{};
     socklen_t size = sizeof credentials;
@@ -31,7 +31,7 @@ std::optional<uid_t> userOf(const QLocalSocket &socket)
 
 /// Returns a display name for a local user: "cli" for root and the daemon's own user. Other users
 /// are shown by uid, because looking up a user name can block for a long time.
-QString nameOf(uid_t user)
+QString lookUpUserName(uid_t user)
 {
     return user == 0 || user == ::geteuid() ? u"cli"_s : u"uid-%1"_s.arg(user);
 }
@@ -40,9 +40,9 @@ QString nameOf(uid_t user)
 
 LocalClients::LocalClients(Descriptor listening, QString node, QObject *parent)
     : QObject(parent)
-    , m_node(std::move(node))
+    , m_localMachineId(std::move(node))
 {
-    connect(&m_server, &QLocalServer::newConnection, this, &LocalClients::accept);
+    connect(&m_server, &QLocalServer::newConnection, this, &LocalClients::acceptConnections);
     if (!m_server.listen(qintptr(listening.get()))) {
         qCWarning(lcCluster, "the socket for programs of this machine: %s -> they use the network",
             qUtf8Printable(m_server.errorString()));
@@ -53,10 +53,10 @@ LocalClients::LocalClients(Descriptor listening, QString node, QObject *parent)
 
 LocalClients::~LocalClients() = default;
 
-void LocalClients::accept()
+void LocalClients::acceptConnections()
 {
     while (QLocalSocket *socket = m_server.nextPendingConnection()) {
-        const std::optional<uid_t> user = userOf(*socket);
+        const std::optional<uid_t> user = peerUserId(*socket);
         const auto userConnections = std::count_if(m_clients.begin(), m_clients.end(),
             [&user](const auto &client) { return client.second.user == user; });
         if (!user || userConnections >= kConnectionsPerUserMax) {
@@ -69,14 +69,15 @@ void LocalClients::accept()
         m_clients[id] = {channel, *user};
         connect(channel, &link::LocalChannel::received, this,
             [this, id](const wire::Content &content) { Q_EMIT received(id, content); });
-        connect(channel, &link::LocalChannel::lost, this, [this, id] { drop(id); });
-        channel->send(wire::ClientEvent{u"hello"_s, {{u"node"_s, m_node}}});
-        qCDebug(lcLink).noquote() << u"admin/%1 on this machine -> connected"_s.arg(nameOf(*user));
-        Q_EMIT up({id, crypto::PeerRole::Admin, nameOf(*user), u"this machine"_s});
+        connect(channel, &link::LocalChannel::lost, this, [this, id] { dropClient(id); });
+        channel->send(wire::ClientEvent{u"hello"_s, {{u"node"_s, m_localMachineId}}});
+        qCDebug(lcLink).noquote() << u"admin/%1 on this machine -> connected"_s.arg(
+            lookUpUserName(*user));
+        Q_EMIT up({id, crypto::PeerRole::Admin, lookUpUserName(*user), u"this machine"_s});
     }
 }
 
-void LocalClients::drop(mesh::ClientId client)
+void LocalClients::dropClient(mesh::ClientId client)
 {
     const auto found = m_clients.find(client);
     if (found == m_clients.end())
@@ -92,7 +93,7 @@ bool LocalClients::send(mesh::ClientId client, const wire::Content &content)
     if (found == m_clients.end())
         return false;
     if (found->second.channel->queuedBytes() > link::kQueueMaxToClient) {
-        drop(client); // The client has stopped reading.
+        dropClient(client); // The client has stopped reading.
         return false;
     }
     return found->second.channel->send(content);

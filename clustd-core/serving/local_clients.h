@@ -55,10 +55,10 @@ private:
         link::LocalChannel *channel = nullptr; ///< A QObject child of LocalClients.
         uid_t user = 0;
     };
-    void accept();
-    void drop(mesh::ClientId client);
+    void acceptConnections();
+    void dropClient(mesh::ClientId client);
 
-    const QString m_node;
+    const QString m_localMachineId;
     QLocalServer m_server;
     std::map<mesh::ClientId, Client> m_clients;
     mesh::ClientId m_nextClientId = kLocalClientBit;

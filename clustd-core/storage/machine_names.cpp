@@ -11,10 +11,11 @@
 namespace clustd::storage {
 namespace {
 
-constexpr std::size_t kNamesMax = 256;
+constexpr std::size_t kStoredMachineNamesMax = 256;
 
 template <typename T>
-const MachineName *find(const MachineNames &names, T MachineName::*field, const T &value)
+const MachineName *findMachineByField(
+    const MachineNames &names, T MachineName::*field, const T &value)
 {
     const auto found = std::find_if(
         names.begin(), names.end(), [&](const MachineName &one) { return one.*field == value; });
@@ -45,7 +46,8 @@ MachineNames parseNames(const QByteArray &text)
 MachineNames withEarlier(MachineNames present, const MachineNames &before)
 {
     for (const MachineName &name : before) {
-        if (present.size() < kNamesMax && !find(present, &MachineName::id, name.id))
+        if (present.size() < kStoredMachineNamesMax
+            && !findMachineByField(present, &MachineName::id, name.id))
             present.push_back(name);
     }
     return present;
@@ -58,9 +60,9 @@ std::optional<election::DurableState> underPresentNames(
         || before.front().address != present.front().address)
         return std::nullopt;
     const auto nameOf = [&](const NodeId &id) {
-        const MachineName *then = find(before, &MachineName::id, id);
+        const MachineName *then = findMachineByField(before, &MachineName::id, id);
         const MachineName *now
-            = then ? find(present, &MachineName::address, then->address) : nullptr;
+            = then ? findMachineByField(present, &MachineName::address, then->address) : nullptr;
         return now ? now->id : id;
     };
     std::vector<election::Member> members;
@@ -73,8 +75,9 @@ std::optional<election::DurableState> underPresentNames(
     }
     auto set = std::make_shared<const election::VoterSet>(
         state.set->epoch(), std::move(members), state.set->identity());
-    const bool isMajorityConfigured = election::isMajority(
-        *set, [&](const NodeId &id) { return find(present, &MachineName::id, id) != nullptr; });
+    const bool isMajorityConfigured = election::isMajority(*set, [&](const NodeId &id) {
+        return findMachineByField(present, &MachineName::id, id) != nullptr;
+    });
     if (!isMajorityConfigured)
         return std::nullopt;
     if (state.votedFor)

@@ -13,13 +13,14 @@ namespace {
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 
-struct Unit
+struct DurationUnit
 {
     QStringView suffix;
-    Duration span;
+    Duration length;
 };
 
-constexpr std::array<Unit, 4> kUnits{{{u"ms", 1ms}, {u"s", 1s}, {u"m", 1min}, {u"h", 1h}}};
+constexpr std::array<DurationUnit, 4> kDurationUnits{
+    {{u"ms", 1ms}, {u"s", 1s}, {u"m", 1min}, {u"h", 1h}}};
 constexpr Duration kParsedDurationMax = 10000h;
 
 } // namespace
@@ -35,9 +36,9 @@ Result<Duration> parseDuration(QStringView text)
 
     // Days are accepted but never printed, because daylight saving time makes them ambiguous.
     Duration unit = match.capturedView(2) == u"d" ? Duration(24h) : Duration(1ms);
-    for (const Unit &known : kUnits) {
+    for (const DurationUnit &known : kDurationUnits) {
         if (match.capturedView(2) == known.suffix)
-            unit = known.span;
+            unit = known.length;
     }
     const double nanoseconds = match.captured(1).toDouble() * static_cast<double>(unit.count());
     if (nanoseconds > static_cast<double>(kParsedDurationMax.count()))
@@ -52,9 +53,9 @@ Meaning meaningOf(QStringView text, Duration span, const Unitless &unitless)
     const bool hasUnit = !number.isEmpty() && number.back().isLetter();
     if (hasUnit || span == Duration::zero())
         return Meaning::Clear;
-    return span < unitless.least ? Meaning::Impossible
-        : span < unitless.clear  ? Meaning::Doubtful
-                                 : Meaning::Clear;
+    return span < unitless.plausibleMin  ? Meaning::Impossible
+        : span < unitless.unambiguousMin ? Meaning::Doubtful
+                                         : Meaning::Clear;
 }
 
 QString durationText(Duration span)
@@ -62,9 +63,9 @@ QString durationText(Duration span)
     // Round before choosing the unit. Otherwise 1.0000001 s would print as "1000ms", but as "1s"
     // after that text is parsed and printed again.
     span = std::chrono::round<std::chrono::microseconds>(span);
-    for (auto unit = kUnits.rbegin(); unit != kUnits.rend(); ++unit) {
-        if (span >= unit->span && span % unit->span == Duration::zero())
-            return QString::number(span / unit->span) + unit->suffix.toString();
+    for (auto unit = kDurationUnits.rbegin(); unit != kDurationUnits.rend(); ++unit) {
+        if (span >= unit->length && span % unit->length == Duration::zero())
+            return QString::number(span / unit->length) + unit->suffix.toString();
     }
     QString text = QString::number(static_cast<double>(span.count()) / 1e6, 'f', 3);
     while (text.endsWith(u'0'))

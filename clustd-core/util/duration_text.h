@@ -19,9 +19,9 @@ namespace clustd {
 struct Unitless
 {
     /// A bare number below this duration is certainly a mistake (Meaning::Impossible).
-    Duration least = std::chrono::milliseconds(100);
+    Duration plausibleMin = std::chrono::milliseconds(100);
     /// A bare number of at least this duration certainly means milliseconds (Meaning::Clear).
-    Duration clear = std::chrono::seconds(1);
+    Duration unambiguousMin = std::chrono::seconds(1);
 };
 enum class Meaning { Clear, Doubtful, Impossible };
 /// Judges whether the user may have forgotten the unit of a duration.

@@ -18,7 +18,7 @@ struct SyntaxErrorKind
     std::vector<std::string_view>
         /// yaml-cpp has no error codes, so errors are recognized by how their messages begin.
         messagePrefixes;
-    QString what;
+    QString explanation;
     QString remedy;
 };
 
@@ -75,7 +75,7 @@ YamlFault syntaxFault(int line, std::string_view parserMessage)
           });
     if (kind == kinds.end())
         return {line, what, kCheckLinesRemedy};
-    return {line, what + u": "_s + kind->what, kind->remedy};
+    return {line, what + u": "_s + kind->explanation, kind->remedy};
 }
 
 } // namespace clustd::yaml

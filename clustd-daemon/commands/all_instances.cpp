@@ -29,7 +29,7 @@ struct InstanceResult
 };
 
 /// Ranks an exit code. A higher rank is worse.
-int severity(ExitCode code)
+int exitCodeSeverity(ExitCode code)
 {
     static constexpr std::array kCodesBySeverity{ExitCode::Done, ExitCode::Degraded,
         ExitCode::TimedOut, ExitCode::Forbidden, ExitCode::Config, ExitCode::Failed,
@@ -64,7 +64,7 @@ std::vector<InstanceResult> runForEachInstance(
     }
     std::stable_sort(
         results.begin(), results.end(), [](const InstanceResult &a, const InstanceResult &b) {
-            return severity(a.exitCode) > severity(b.exitCode);
+            return exitCodeSeverity(a.exitCode) > exitCodeSeverity(b.exitCode);
         });
     return results;
 }

@@ -23,7 +23,7 @@ using namespace provisioning;
 
 namespace {
 
-void finishChange(const FileChange &change)
+void finishFileChangeOrWarn(const FileChange &change)
 {
     if (const Result<void> finished = change.finish(); !finished)
         printNote(finished.error().text());
@@ -34,7 +34,7 @@ ExitCode serveRemoteApply(const QString &file)
     OwnDaemonAccess daemon(config::loadConfig(file).asFarAsRead);
     FileChange change(file, daemon, examineLastNets);
     serveRequestsFromStdin([&change](const QJsonObject &question) { return change.ask(question); });
-    finishChange(change);
+    finishFileChangeOrWarn(change);
     return ExitCode::Done;
 }
 
@@ -59,7 +59,8 @@ Result<void> checkHostsAreUp(const std::vector<RolloutTarget> &targets)
 /// Asks the user to confirm the hosts that will receive the configuration and its cluster secret.
 /// The host list comes from etcd, where an attacker might have added a host. Call this before the
 /// first request, which already contains the secret.
-bool confirmHosts(const std::vector<RolloutTarget> &targets, const Arguments &arguments)
+bool confirmSendingSecretToHosts(
+    const std::vector<RolloutTarget> &targets, const Arguments &arguments)
 {
     QStringList hosts;
     for (const RolloutTarget &target : targets) {
@@ -99,7 +100,7 @@ ExitCode executeApply(const Arguments &arguments)
     std::vector<RolloutTarget> targets
         = rolloutTargets(*loaded.config, *status, arguments.values(u"without"_s));
     if (loaded.config->cluster.election == config::ElectionMode::Etcd
-        && !confirmHosts(targets, arguments))
+        && !confirmSendingSecretToHosts(targets, arguments))
         return ExitCode::Failed;
     if (const Result<void> areUp = checkHostsAreUp(targets); !areUp)
         return report(areUp.error(), arguments);
@@ -116,7 +117,7 @@ ExitCode executeApply(const Arguments &arguments)
                          ssh = std::shared_ptr<SshCommand>()](const QJsonObject &question) mutable {
             if (!ssh)
                 ssh = std::make_shared<SshCommand>(
-                    sshAccessOf(arguments), host, path, QStringList{u"apply"_s, u"--receive"_s});
+                    readSshOptions(arguments), host, path, QStringList{u"apply"_s, u"--receive"_s});
             return ssh->ask(question);
         };
     }
@@ -153,7 +154,7 @@ ExitCode executeApply(const Arguments &arguments)
         Unfinished record(path, Unfinished::Kind::Apply);
         record.setLine(typedLine());
         const Result<void> done = runRollout(targets, check, record);
-        finishChange(own);
+        finishFileChangeOrWarn(own);
         if (!done)
             return report(done.error(), arguments);
     }

@@ -17,10 +17,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-const QString kEtcdSubject = u"etcd"_s;
+const QString kEtcdFindingSubject = u"etcd"_s;
 constexpr etcd::Patience kEtcdTimeouts{1s, 3s, 1s};
 
-Result<QJsonObject> ask(etcd::Servers &server, const QString &path, const QJsonObject &body)
+Result<QJsonObject> sendEtcdRequestAndWait(
+    etcd::Servers &server, const QString &path, const QJsonObject &body)
 {
     QEventLoop loop;
     Result<QJsonObject> answer;
@@ -33,14 +34,14 @@ Result<QJsonObject> ask(etcd::Servers &server, const QString &path, const QJsonO
 }
 
 /// After running out of space, etcd refuses writes until its NOSPACE alarm is disarmed.
-QList<Finding> examineSpaceAlarm(etcd::Servers &server)
+QList<Finding> checkEtcdSpaceAlarm(etcd::Servers &server)
 {
     const Result<QJsonObject> answer
-        = ask(server, u"/v3/maintenance/alarm"_s, {{u"action"_s, u"GET"_s}});
+        = sendEtcdRequestAndWait(server, u"/v3/maintenance/alarm"_s, {{u"action"_s, u"GET"_s}});
     const QJsonArray alarms = answer ? (*answer)[u"alarms"].toArray() : QJsonArray();
     for (const QJsonValue &alarm : alarms) {
         if (alarm[u"alarm"].toString() == u"NOSPACE")
-            return {{kEtcdSubject, Health::Fault,
+            return {{kEtcdFindingSubject, Health::Fault,
                 server.nameOf(0) + u": etcd was full and refuses to write"_s,
                 u"'etcdctl compact' and 'etcdctl defrag', if that is not done yet, then 'etcdctl "
                 u"alarm disarm'"_s}};
@@ -48,45 +49,47 @@ QList<Finding> examineSpaceAlarm(etcd::Servers &server)
     return {};
 }
 
-QList<Finding> examineHealth(const etcd::ServerState &state)
+QList<Finding> checkEtcdStorageAndCertificate(const etcd::ServerState &state)
 {
     QList<Finding> list;
     if (const std::optional<etcd::Fill> &fill = state.fill) {
-        list.push_back({kEtcdSubject, fill->isNearlyFull() ? Health::Fault : Health::Ok,
+        list.push_back({kEtcdFindingSubject, fill->isNearlyFull() ? Health::Fault : Health::Ok,
             u"%1: the database takes %2"_s.arg(state.server, fill->text()),
             fill->isNearlyFull() ? u"compact and defragment it: a full etcd refuses to write"_s
                                  : QString()});
         if (fill->keepsAll)
-            list.push_back(
-                {kEtcdSubject, Health::Warning, state.server + u": old values are never removed"_s,
-                    u"start etcd with --auto-compaction-retention=1h"_s});
+            list.push_back({kEtcdFindingSubject, Health::Warning,
+                state.server + u": old values are never removed"_s,
+                u"start etcd with --auto-compaction-retention=1h"_s});
     }
     const QDateTime now = QDateTime::currentDateTimeUtc();
     const QDateTime end = state.certificate.expiryDate();
     if (!state.certificate.isNull() && endsSoon(state.certificate.effectiveDate(), end, now))
-        list.push_back({kEtcdSubject, Health::Warning,
+        list.push_back({kEtcdFindingSubject, Health::Warning,
             u"the certificate of %1 %2"_s.arg(state.server, expiryText(end, now)),
             u"renew it, else no machine trusts etcd any more"_s});
     return list;
 }
 
-QList<Finding> examineMember(const etcd::Credentials &credentials, const QByteArray &key)
+QList<Finding> checkEtcdMember(const etcd::Credentials &credentials, const QByteArray &key)
 {
     etcd::Servers server(credentials, kEtcdTimeouts);
-    const Result<QJsonObject> read = ask(server, u"/v3/kv/range"_s, etcd::rangeOf(key));
+    const Result<QJsonObject> read
+        = sendEtcdRequestAndWait(server, u"/v3/kv/range"_s, etcd::rangeOf(key));
     QList<Finding> list;
     if (read)
-        list.push_back({kEtcdSubject, Health::Ok,
+        list.push_back({kEtcdFindingSubject, Health::Ok,
             u"%1: %2 can be read%3"_s.arg(server.nameOf(0), QString::fromUtf8(key),
                 credentials.user.isEmpty() ? QString() : u" as "_s + credentials.user),
             {}});
     else
-        list.push_back({kEtcdSubject, Health::Fault, read.error().what, read.error().remedy});
-    list += examineSpaceAlarm(server);
+        list.push_back(
+            {kEtcdFindingSubject, Health::Fault, read.error().what, read.error().remedy});
+    list += checkEtcdSpaceAlarm(server);
     QEventLoop loop;
     etcd::lookAtServers(server, [&](const std::vector<etcd::ServerState> &states) {
         for (const etcd::ServerState &state : states)
-            list += examineHealth(state);
+            list += checkEtcdStorageAndCertificate(state);
         loop.quit();
     });
     loop.exec();
@@ -101,15 +104,15 @@ QList<Finding> examineEtcd(const config::Config &config)
     const Result<etcd::Credentials> credentials
         = etcd::credentialsOf(config::accessOf(cluster.etcd));
     if (!credentials)
-        return {
-            {kEtcdSubject, Health::Fault, credentials.error().what, credentials.error().remedy}};
+        return {{kEtcdFindingSubject, Health::Fault, credentials.error().what,
+            credentials.error().remedy}};
     const QByteArray key
         = etcd::EtcdRegister::masterKey({cluster.etcd.prefix, cluster.name, cluster.id});
     QList<Finding> list;
     for (const QUrl &endpoint : credentials->endpoints) {
         etcd::Credentials one = *credentials;
         one.endpoints = {endpoint};
-        list += examineMember(one, key);
+        list += checkEtcdMember(one, key);
     }
     return list;
 }

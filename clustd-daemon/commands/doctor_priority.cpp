@@ -12,7 +12,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-QString readProcessFile(pid_t pid, const QString &name)
+QString readProcFsFile(pid_t pid, const QString &name)
 {
     QFile file(u"/proc/%1/%2"_s.arg(pid).arg(name));
     return file.open(QIODevice::ReadOnly) ? QString::fromLocal8Bit(file.readAll()) : QString();
@@ -20,12 +20,12 @@ QString readProcessFile(pid_t pid, const QString &name)
 
 /// Returns the pid of the child process named @p name, or 0 if there is none. Only the children
 /// that the main thread of @p parent has started are searched.
-pid_t childNamed(pid_t parent, const QString &name)
+pid_t findChildProcessByName(pid_t parent, const QString &name)
 {
-    const QStringList children = readProcessFile(parent, u"task/%1/children"_s.arg(parent))
-                                     .split(u' ', Qt::SkipEmptyParts);
+    const QStringList children
+        = readProcFsFile(parent, u"task/%1/children"_s.arg(parent)).split(u' ', Qt::SkipEmptyParts);
     for (const QString &child : children) {
-        if (readProcessFile(child.toInt(), u"comm"_s).trimmed() == name)
+        if (readProcFsFile(child.toInt(), u"comm"_s).trimmed() == name)
             return child.toInt();
     }
     return 0;
@@ -36,9 +36,9 @@ pid_t childNamed(pid_t parent, const QString &name)
 Finding examinePriorities(pid_t guard)
 {
     static const QRegularExpression hasLockedPages(u"VmLck:\\s*[1-9]"_s);
-    const pid_t runner = childNamed(guard, u"clustd-runner"_s);
-    const std::pair<QString, pid_t> processes[] = {
-        {u"guard"_s, guard}, {u"runner"_s, runner}, {u"daemon"_s, childNamed(runner, u"clustd"_s)}};
+    const pid_t runner = findChildProcessByName(guard, u"clustd-runner"_s);
+    const std::pair<QString, pid_t> processes[] = {{u"guard"_s, guard}, {u"runner"_s, runner},
+        {u"daemon"_s, findChildProcessByName(runner, u"clustd"_s)}};
     QStringList parts;
     bool isProtected = true;
     for (const auto &[name, pid] : processes) {
@@ -47,7 +47,7 @@ Finding examinePriorities(pid_t guard)
             continue;
         const bool isRealtime = (policy & ~SCHED_RESET_ON_FORK) == SCHED_RR;
         const int nice = ::getpriority(PRIO_PROCESS, id_t(pid));
-        const bool isLocked = readProcessFile(pid, u"status"_s).contains(hasLockedPages);
+        const bool isLocked = readProcFsFile(pid, u"status"_s).contains(hasLockedPages);
         parts += u"%1: %2, memory %3"_s.arg(name,
             isRealtime ? u"real-time"_s : u"nice %1"_s.arg(nice),
             isLocked ? u"locked"_s : u"not locked"_s);

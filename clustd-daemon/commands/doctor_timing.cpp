@@ -17,7 +17,7 @@ QString roundedDurationText(Duration span)
 }
 
 /// Returns why the configuration rules out a smaller `failover_within`, or an empty string.
-QString obstacleToFasterFailover(const config::Config &config)
+QString whyFailoverCannotBeFaster(const config::Config &config)
 {
     if (config.cluster.election != config::ElectionMode::Quorum)
         return u"delays are measured with election: quorum only"_s;
@@ -63,7 +63,7 @@ Finding examineDelays(const config::Config &config, const control::ClusterStatus
     if (const std::optional<Finding> slower = adviseSlowerFailover(status))
         return *slower;
     const QString subject = u"faster"_s;
-    const QString obstacle = obstacleToFasterFailover(config);
+    const QString obstacle = whyFailoverCannotBeFaster(config);
     const control::TimingAdvice advice
         = obstacle.isEmpty() ? control::adviseTiming(status) : control::TimingAdvice{{}, obstacle};
     const Timing current = Timing::derive(std::chrono::milliseconds(status.failoverWithinMs));

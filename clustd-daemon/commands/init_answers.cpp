@@ -15,7 +15,7 @@ using namespace provisioning;
 
 namespace {
 
-tl::unexpected<Error> failAt(const QString &where, const Error &error)
+tl::unexpected<Error> failWithDefaultLocation(const QString &where, const Error &error)
 {
     return fail(error.code, error.where.isEmpty() ? where : error.where, error.what, error.remedy);
 }
@@ -27,7 +27,7 @@ tl::unexpected<Error> failMissingOption(const QString &option, const QString &re
 
 /// Finds the first driver-specific option of `init` whose driver type recognizes @p word, and sets
 /// that option to @p word. For example, PostgreSQL recognizes "15/main".
-void assignToTypeOption(NewCluster &cluster, const QString &word)
+void assignToMatchingDriverOption(NewCluster &cluster, const QString &word)
 {
     for (const TypeOption &option : typeOptions()) {
         if (option.type->provisioning().isValidInitOptionValue(word)) {
@@ -54,11 +54,12 @@ void askForService(NewCluster &cluster, Questions &questions)
         else if (!word.contains(u'/'))
             cluster.services += word;
         else
-            assignToTypeOption(cluster, word);
+            assignToMatchingDriverOption(cluster, word);
     }
 }
 
-Result<void> readService(NewCluster &cluster, const Arguments &arguments, Questions &questions)
+Result<void> completeServiceSettings(
+    NewCluster &cluster, const Arguments &arguments, Questions &questions)
 {
     if (cluster.others.isEmpty() && cluster.address.isEmpty() && cluster.services.isEmpty()
         && cluster.optionValues.isEmpty())
@@ -83,7 +84,7 @@ Result<void> readService(NewCluster &cluster, const Arguments &arguments, Questi
 }
 
 /// Determines the address at which the other machines reach this one.
-Result<QString> ownAddress(const NewCluster &cluster, Questions &questions)
+Result<QString> determineLocalAddress(const NewCluster &cluster, Questions &questions)
 {
     const QStringList own = ownAddresses(cluster.address);
     if (!cluster.others.isEmpty()) {
@@ -128,7 +129,7 @@ Result<Member> readOwnMember(const QString &text, int port)
 {
     Result<Member> self = readMember(text, port);
     if (!self)
-        return failAt(u"--address"_s, self.error());
+        return failWithDefaultLocation(u"--address"_s, self.error());
     const config::Host host = config::Host::ofThisMachine();
     const QHostAddress address(self->uri.host());
     if (!address.isNull() && !address.isLoopback() && !host.hasAddress(self->uri.host()))
@@ -152,7 +153,7 @@ Result<Member> readRequestedMember(const Arguments &arguments, int port)
     if (given.isEmpty())
         return Member();
     const Result<Member> self = readMember(given, port);
-    return self ? self : failAt(u"--address"_s, self.error());
+    return self ? self : failWithDefaultLocation(u"--address"_s, self.error());
 }
 
 Result<NewCluster> readRequestedCluster(const Arguments &arguments, int port)
@@ -161,7 +162,7 @@ Result<NewCluster> readRequestedCluster(const Arguments &arguments, int port)
     for (const QString &text : arguments.values(u"machine"_s)) {
         const Result<Member> member = readMember(text, port);
         if (!member)
-            return failAt(u"--machine"_s, member.error());
+            return failWithDefaultLocation(u"--machine"_s, member.error());
         cluster.others += *member;
     }
     const Result<Member> self = readRequestedMember(arguments, port);
@@ -189,10 +190,11 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
     if (!requested)
         return fail(requested.error());
     NewCluster cluster = *requested;
-    if (const Result<void> read = readService(cluster, arguments, questions); !read)
+    if (const Result<void> read = completeServiceSettings(cluster, arguments, questions); !read)
         return fail(read.error());
     const QString given = arguments.value(u"address"_s);
-    const Result<QString> address = given.isEmpty() ? ownAddress(cluster, questions) : given;
+    const Result<QString> address
+        = given.isEmpty() ? determineLocalAddress(cluster, questions) : given;
     if (questions.isCancelled())
         return fail(ErrorCode::Refused, u"init"_s, u"the input ended"_s, u"run it again"_s);
     const Result<Member> self = address ? readOwnMember(*address, port) : fail(address.error());

@@ -24,7 +24,7 @@ using namespace provisioning;
 
 namespace {
 
-ExitCode printDeparture(
+ExitCode printLeaveOutcome(
     const Result<Departure::Outcome> &outcome, const QString &file, const Arguments &arguments)
 {
     if (!outcome)
@@ -32,22 +32,22 @@ ExitCode printDeparture(
     const QString earlier = file + u".old"_s;
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, outcome->areServicesWorking},
-            {u"changed"_s, true}, {u"last"_s, outcome->wasLast},
-            {u"file"_s, outcome->keptConfigPath}});
+            {u"changed"_s, true}, {u"last"_s, outcome->wasLastMachine},
+            {u"file"_s, outcome->renamedConfigPath}});
     else
         printOut(
             u"This machine has left. Its configuration, with the secret, is kept as %1%2\n"_s.arg(
-                outcome->keptConfigPath,
+                outcome->renamedConfigPath,
                 QFile::exists(earlier) ? u", an earlier one as "_s + earlier : QString()));
     return outcome->areServicesWorking ? ExitCode::Done : ExitCode::Failed;
 }
 
 /// Handles `leave` when there is no configuration file. Finishes an interrupted `leave`, or undoes
 /// an interrupted `init` or `join`. Returns nothing if no command was interrupted.
-std::optional<ExitCode> leaveWithoutFile(const QString &file, const Arguments &arguments)
+std::optional<ExitCode> leaveWithoutConfigFile(const QString &file, const Arguments &arguments)
 {
     if (const std::optional<Departure::Outcome> outcome = Departure::finishAfterConfigRenamed(file))
-        return printDeparture(*outcome, file, arguments);
+        return printLeaveOutcome(*outcome, file, arguments);
     const Result<bool> wasAbandoned = HostSetup::abandon(file);
     if (!wasAbandoned)
         return report(wasAbandoned.error(), arguments);
@@ -61,7 +61,7 @@ std::optional<ExitCode> leaveWithoutFile(const QString &file, const Arguments &a
 }
 
 /// Whether this machine has left the cluster of @p file, or has never joined it.
-bool isInNoCluster(const QString &file)
+bool isNonMember(const QString &file)
 {
     if (isMembershipUnfinished(file))
         return false;
@@ -83,23 +83,23 @@ bool isInNoCluster(const QString &file)
     return false;
 }
 
-ExitCode leaveAll(const config::Config &config, DaemonAccess &daemon,
+ExitCode dissolveCluster(const config::Config &config, DaemonAccess &daemon,
     const Departure::Options &options, const Arguments &arguments)
 {
     std::map<QString, SshCommand> connections;
     const auto ask = [&](const QString &host, const QJsonObject &question) {
         return connections
-            .try_emplace(host, sshAccessOf(arguments), host, config.file,
+            .try_emplace(host, readSshOptions(arguments), host, config.file,
                 QStringList{u"leave"_s, u"--receive"_s})
             .first->second.ask(question);
     };
     ClusterDissolution end(config, daemon, ask, options);
-    if (const Result<void> checked = end.check(); !checked)
+    if (const Result<void> checked = end.checkPreconditions(); !checked)
         return report(checked.error(), arguments);
-    if (!Questions(arguments).confirm(Departure::consequencesOfDissolvingCluster(config)))
+    if (!Questions(arguments).confirm(Departure::describeDissolutionConsequences(config)))
         return ExitCode::Failed;
     const DeferredSignals deferred;
-    return printDeparture(end.run(), config.file, arguments);
+    return printLeaveOutcome(end.run(), config.file, arguments);
 }
 
 ExitCode executeLeave(const Arguments &arguments)
@@ -107,18 +107,18 @@ ExitCode executeLeave(const Arguments &arguments)
     const QString file = meantConfigFile(arguments);
     if (arguments.isSet(u"receive"_s)) {
         OwnDaemonAccess daemon(loadFile(file, Uses::State).asFarAsRead);
-        RemoteDeparture departure(file, daemon);
+        RemoteLeaveHandler departure(file, daemon);
         serveRequestsFromStdin(
-            [&](const QJsonObject &question) { return departure.ask(question); });
+            [&](const QJsonObject &question) { return departure.handleRequest(question); });
         return ExitCode::Done;
     }
     const Result<CommandLock> lock = CommandLock::acquire(file);
     if (!lock && lock.error().code == ErrorCode::Refused)
         return report(lock.error(), arguments);
     if (const std::optional<ExitCode> code
-        = lock ? leaveWithoutFile(file, arguments) : std::nullopt)
+        = lock ? leaveWithoutConfigFile(file, arguments) : std::nullopt)
         return *code;
-    if (arguments.isSet(u"if-needed"_s) && isInNoCluster(file))
+    if (arguments.isSet(u"if-needed"_s) && isNonMember(file))
         return reportUnchanged(
             u"this machine is not a member of a cluster"_s, arguments, {{u"last"_s, false}});
     const std::optional<config::Config> config = loadConfigFor(arguments, Uses::State);
@@ -128,20 +128,21 @@ ExitCode executeLeave(const Arguments &arguments)
         return report(lock.error(), arguments);
 
     OwnDaemonAccess daemon(*config);
-    const Departure::Options options{
-        .force = arguments.isSet(u"force"_s) ? Departure::Force::Always : Departure::Force::None,
-        .line = typedLine(),
-        .report = printNote};
+    const Departure::Options options{.force = arguments.isSet(u"force"_s)
+            ? Departure::ForceMode::Unconditional
+            : Departure::ForceMode::None,
+        .retryCommandLine = typedLine(),
+        .reportProgress = printNote};
     if (arguments.isSet(u"all"_s))
-        return leaveAll(*config, daemon, options, arguments);
+        return dissolveCluster(*config, daemon, options, arguments);
     Departure departure(*config, daemon, options);
-    const Result<Departure::Plan> plan = departure.plan();
+    const Result<Departure::Plan> plan = departure.createPlan();
     if (!plan)
         return report(plan.error(), arguments);
-    if (!Questions(arguments).confirm(departure.consequences(*plan)))
+    if (!Questions(arguments).confirm(departure.describeConsequences(*plan)))
         return ExitCode::Failed;
     const DeferredSignals deferred;
-    return printDeparture(departure.run(*plan), config->file, arguments);
+    return printLeaveOutcome(departure.run(*plan), config->file, arguments);
 }
 
 } // namespace

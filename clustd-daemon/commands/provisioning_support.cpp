@@ -23,7 +23,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-std::optional<OwnGuard> runningGuardOf(const config::Config &config)
+std::optional<OwnGuard> findRunningGuard(const config::Config &config)
 {
     if (const std::optional<ControlSocket::Running> running = ControlSocket::find(config))
         return OwnGuard::of(running->guard);
@@ -40,10 +40,10 @@ OwnDaemonAccess::OwnDaemonAccess(config::Config config)
 
 bool OwnDaemonAccess::isRunning()
 {
-    return ControlSocket::find(m_config) || runningGuardOf(m_config);
+    return ControlSocket::find(m_config) || findRunningGuard(m_config);
 }
 
-OwnDaemonAccess::Answer OwnDaemonAccess::send(const QUrl &machine, const QString &method,
+OwnDaemonAccess::Answer OwnDaemonAccess::sendRequest(const QUrl &machine, const QString &method,
     const QCborMap &params, std::chrono::milliseconds timeout)
 {
     const auto session = machine.isEmpty() ? ControlSession::toOwn(m_config)
@@ -54,9 +54,9 @@ OwnDaemonAccess::Answer OwnDaemonAccess::send(const QUrl &machine, const QString
     return (*session)->request(method, params, timeout);
 }
 
-Result<void> OwnDaemonAccess::stop()
+Result<void> OwnDaemonAccess::stopDaemon()
 {
-    const std::optional<OwnGuard> guard = runningGuardOf(m_config);
+    const std::optional<OwnGuard> guard = findRunningGuard(m_config);
     if (!guard)
         return {};
     // Wait in a loop, because waitForEnd() returns early when this process receives a signal.
@@ -78,7 +78,7 @@ QList<QCommandLineOption> sshOptions()
             u"over SSH."_s}};
 }
 
-provisioning::SshAccess sshAccessOf(const Arguments &arguments)
+provisioning::SshAccess readSshOptions(const Arguments &arguments)
 {
     return {arguments.value(u"ssh"_s), arguments.isSet(u"sudo"_s)};
 }

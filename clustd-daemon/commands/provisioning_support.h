@@ -18,9 +18,9 @@ public:
     explicit OwnDaemonAccess(config::Config config);
 
     [[nodiscard]] bool isRunning() override;
-    [[nodiscard]] Answer send(const QUrl &machine, const QString &method, const QCborMap &params,
-        std::chrono::milliseconds timeout) override;
-    [[nodiscard]] Result<void> stop() override;
+    [[nodiscard]] Answer sendRequest(const QUrl &machine, const QString &method,
+        const QCborMap &params, std::chrono::milliseconds timeout) override;
+    [[nodiscard]] Result<void> stopDaemon() override;
 
 private:
     const config::Config m_config;
@@ -28,7 +28,7 @@ private:
 
 /// The options --ssh, --sudo and --receive.
 [[nodiscard]] QList<QCommandLineOption> sshOptions();
-[[nodiscard]] provisioning::SshAccess sshAccessOf(const Arguments &arguments);
+[[nodiscard]] provisioning::SshAccess readSshOptions(const Arguments &arguments);
 
 /// Serves the requests that another machine sends over SSH (see SshCommand). Reads one JSON request
 /// per line from standard input and prints each reply, until the input ends.

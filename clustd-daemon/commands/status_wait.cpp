@@ -12,7 +12,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-bool meetsGoal(const QCborMap &reply, StatusWait::Goal goal)
+bool statusMeetsWaitGoal(const QCborMap &reply, StatusWait::Goal goal)
 {
     const Result<control::ClusterStatus> status = control::statusFromCbor(reply);
     if (!status)
@@ -38,15 +38,16 @@ Result<std::optional<StatusWait>> readStatusWait(const Arguments &arguments)
         return fail(ErrorCode::Usage, u"--for"_s, u"needs --wait"_s, u"add --wait 1m"_s);
     if (!*timeout)
         return std::optional<StatusWait>();
-    return std::optional(StatusWait{goal == u"ok" ? StatusWait::Goal::Ok : StatusWait::Goal::Served,
-        std::chrono::duration_cast<std::chrono::milliseconds>(**timeout)});
+    return std::optional(
+        StatusWait{goal == u"ok" ? StatusWait::Goal::Ok : StatusWait::Goal::ServiceActive,
+            std::chrono::duration_cast<std::chrono::milliseconds>(**timeout)});
 }
 
-tl::expected<AwaitedStatus, ExitCode> awaitStatus(
+tl::expected<StatusWaitResult, ExitCode> awaitStatus(
     const StatusWait &wait, const Arguments &arguments)
 {
     const QDeadlineTimer end(wait.timeout);
-    AwaitedStatus last;
+    StatusWaitResult last;
     std::optional<ExitCode> failure;
     const auto isOver = [&] {
         if (!last.session || !last.answer) {
@@ -64,7 +65,7 @@ tl::expected<AwaitedStatus, ExitCode> awaitStatus(
         last.answer = last.session->request(u"get_cluster"_s, {}, ControlSession::kElsewhere);
         if (!last.answer)
             return last.answer.error().code == u"forbidden";
-        last.isReached = meetsGoal(*last.answer, wait.goal);
+        last.isReached = statusMeetsWaitGoal(*last.answer, wait.goal);
         return last.isReached;
     };
     // The caller needs a session object. Try once more if the timeout expired before one was

@@ -7,7 +7,7 @@ namespace clustd::daemon {
 
 struct StatusWait
 {
-    enum class Goal { Ok, Served };
+    enum class Goal { Ok, ServiceActive };
     Goal goal = Goal::Ok;
     std::chrono::milliseconds timeout = {};
 };
@@ -15,7 +15,7 @@ struct StatusWait
 /// Reads --wait and --for. Returns nothing if neither is given. Errors: Usage.
 [[nodiscard]] Result<std::optional<StatusWait>> readStatusWait(const Arguments &arguments);
 
-struct AwaitedStatus
+struct StatusWaitResult
 {
     std::unique_ptr<ControlSession> session;
     ControlSession::Answer answer; ///< The last reply to `get_cluster`
@@ -24,7 +24,7 @@ struct AwaitedStatus
 
 /// Polls the daemon until the cluster reaches the requested state, the timeout expires or access is
 /// denied. Polling continues while the daemon does not answer. Errors: as ControlSession::make().
-[[nodiscard]] tl::expected<AwaitedStatus, ExitCode> awaitStatus(
+[[nodiscard]] tl::expected<StatusWaitResult, ExitCode> awaitStatus(
     const StatusWait &wait, const Arguments &arguments);
 
 } // namespace clustd::daemon

@@ -16,7 +16,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr std::chrono::milliseconds kProbeTimeout{2000};
-constexpr int kGreetingTimeoutMs = 300;
+constexpr int kServerBannerTimeoutMs = 300;
 constexpr qsizetype kProbedPortsMax = 8;
 /// The start of Linux's ephemeral port range. A service that listens on such a port probably gets a
 /// different one after a restart.
@@ -24,7 +24,7 @@ constexpr quint16 kEphemeralPortMin = 32768;
 
 /// Returns whether a bare TCP check is known to have side effects on this server. Such a server
 /// logs, counts or blocks clients that send nothing, or starts a job for each connection.
-bool penalizesEmptyConnections(const Listener &listener)
+bool hasSideEffectsOnTcpCheck(const Listener &listener)
 {
     // FTP, SSH, Telnet, mail, BGP, printers, SQL Server, Oracle, iSCSI, MySQL, RDP, Galera, VNC
     static const QList<int> ports{21, 22, 23, 25, 110, 143, 465, 587, 993, 995, 179, 515, 9100,
@@ -35,7 +35,7 @@ bool penalizesEmptyConnections(const Listener &listener)
 
 /// Returns whether the server is known not to speak plain HTTP. Such a server would treat an HTTP
 /// health check as data, as a protocol error or as an attack.
-bool speaksAnotherProtocol(const Listener &listener)
+bool isKnownNonHttpServer(const Listener &listener)
 {
     // DNS, SMB, LDAP, TLS, syslog, MQTT, Graphite, NFS, ZooKeeper, PostgreSQL, AMQP, Redis, Kafka,
     // memcached, MongoDB
@@ -47,16 +47,16 @@ bool speaksAnotherProtocol(const Listener &listener)
     return ports.contains(listener.port) || programs.contains(listener.program);
 }
 
-bool isWildcard(const QHostAddress &address)
+bool isWildcardAddress(const QHostAddress &address)
 {
     return address == QHostAddress::AnyIPv4 || address == QHostAddress::AnyIPv6;
 }
 
 /// Returns the sort key for choosing a port to check. Wildcard addresses come first, because they
 /// usually serve clients. Port 80, lower ports and IPv4 are preferred next, in this order.
-auto rankOf(const Listener &listener)
+auto portPreferenceSortKey(const Listener &listener)
 {
-    return std::tuple(!isWildcard(listener.address), listener.port != 80, listener.port,
+    return std::tuple(!isWildcardAddress(listener.address), listener.port != 80, listener.port,
         listener.address.protocol() != QAbstractSocket::IPv4Protocol);
 }
 
@@ -76,31 +76,32 @@ QUrl loopbackUrl(const QString &scheme, const Listener &listener)
 }
 
 /// Returns why the port of @p listener is unsuitable for a check, or an empty string.
-QString obstacleOf(const Listener &listener)
+QString whyPortIsUnsuitable(const Listener &listener)
 {
-    if (!isWildcard(listener.address) && !listener.address.isLoopback())
+    if (!isWildcardAddress(listener.address) && !listener.address.isLoopback())
         return u"is bound to %1 only"_s.arg(listener.address.toString());
     if (listener.port >= kEphemeralPortMin)
         return u"may have been assigned at random"_s;
-    if (penalizesEmptyConnections(listener))
+    if (hasSideEffectsOnTcpCheck(listener))
         return u"may log or block clients that only connect"_s;
     return {};
 }
 
 } // namespace
 
-PortProbes PortProbes::real()
+PortProbes PortProbes::createNetworkProbes()
 {
     const auto connect = [](const QUrl &address) {
         QTcpSocket socket;
         socket.setProxy(QNetworkProxy::NoProxy);
         socket.connectToHost(address.host(), quint16(address.port()));
         if (!socket.waitForConnected(int(kProbeTimeout.count())))
-            return Reaction::Refuses;
-        if (socket.waitForReadyRead(kGreetingTimeoutMs))
-            return Reaction::Greets;
-        return socket.error() == QAbstractSocket::SocketTimeoutError ? Reaction::Waits
-                                                                     : Reaction::Refuses;
+            return ConnectResult::Refused;
+        if (socket.waitForReadyRead(kServerBannerTimeoutMs))
+            return ConnectResult::SendsBanner;
+        return socket.error() == QAbstractSocket::SocketTimeoutError
+            ? ConnectResult::WaitsForRequest
+            : ConnectResult::Refused;
     };
     const auto passes = [](const QUrl &address) {
         QEventLoop loop;
@@ -112,10 +113,12 @@ PortProbes PortProbes::real()
     return {connect, passes};
 }
 
-CheckChoice chooseCheck(QList<Listener> listeners, bool mayUseHttp, const PortProbes &probes)
+HealthCheckChoice chooseHealthCheck(
+    QList<Listener> listeners, bool mayUseHttp, const PortProbes &probes)
 {
-    std::sort(listeners.begin(), listeners.end(),
-        [](const Listener &a, const Listener &b) { return rankOf(a) < rankOf(b); });
+    std::sort(listeners.begin(), listeners.end(), [](const Listener &a, const Listener &b) {
+        return portPreferenceSortKey(a) < portPreferenceSortKey(b);
+    });
     QStringList obstacles;
     QList<quint16> probed;
     QUrl tcp;
@@ -123,13 +126,13 @@ CheckChoice chooseCheck(QList<Listener> listeners, bool mayUseHttp, const PortPr
         if (probed.contains(listener.port) || probed.size() == kProbedPortsMax)
             continue;
         const QUrl address = loopbackUrl(u"tcp"_s, listener);
-        QString obstacle = obstacleOf(listener);
+        QString obstacle = whyPortIsUnsuitable(listener);
         if (obstacle.isEmpty()) {
             probed += listener.port;
-            const PortProbes::Reaction reaction = probes.connect(address);
-            if (reaction == PortProbes::Reaction::Greets)
+            const PortProbes::ConnectResult reaction = probes.tryConnect(address);
+            if (reaction == PortProbes::ConnectResult::SendsBanner)
                 obstacle = u"opens a session for every connection"_s;
-            else if (reaction == PortProbes::Reaction::Refuses)
+            else if (reaction == PortProbes::ConnectResult::Refused)
                 obstacle = u"refuses connections from "_s + address.host();
         }
         if (!obstacle.isEmpty()) {
@@ -137,11 +140,11 @@ CheckChoice chooseCheck(QList<Listener> listeners, bool mayUseHttp, const PortPr
             continue;
         }
         if (const QUrl http = loopbackUrl(u"http"_s, listener);
-            mayUseHttp && !speaksAnotherProtocol(listener) && probes.passes(http))
+            mayUseHttp && !isKnownNonHttpServer(listener) && probes.passesHealthCheck(http))
             return {http,
                 u"'check: %1' requests this page every second. It must answer with a status below "
                 u"400 on every machine"_s.arg(http.toString())};
-        if (tcp.isEmpty() && probes.passes(address))
+        if (tcp.isEmpty() && probes.passesHealthCheck(address))
             tcp = address;
     }
     if (!tcp.isEmpty())
@@ -173,11 +176,11 @@ QStringList addHealthChecks(NewCluster &cluster)
     for (const QString &unit : std::as_const(cluster.services)) {
         if (!isServiceUnit(unit))
             continue;
-        const CheckChoice choice = chooseCheck(
-            listenersOfUnit(unit), startsAfterItsBackends(unit, cluster), PortProbes::real());
-        if (!choice.check.isEmpty())
-            cluster.checks.insert(unit, choice.check);
-        notes += u"%1: %2"_s.arg(unit, choice.text);
+        const HealthCheckChoice choice = chooseHealthCheck(listenersOfUnit(unit),
+            startsAfterItsBackends(unit, cluster), PortProbes::createNetworkProbes());
+        if (!choice.url.isEmpty())
+            cluster.checks.insert(unit, choice.url);
+        notes += u"%1: %2"_s.arg(unit, choice.explanation);
     }
     return notes;
 }

@@ -13,27 +13,27 @@ namespace clustd::provisioning {
 /// The functions that probe a service's ports in order to choose a health check.
 struct PortProbes
 {
-    enum class Reaction { Refuses, Greets, Waits };
+    enum class ConnectResult { Refused, SendsBanner, WaitsForRequest };
     /// Connects without sending anything, and returns the server's reaction.
-    std::function<Reaction(const QUrl &address)> connect;
+    std::function<ConnectResult(const QUrl &address)> tryConnect;
     /// Runs the health check once, in the same way as the driver will. Returns whether it passed.
-    std::function<bool(const QUrl &check)> passes;
+    std::function<bool(const QUrl &check)> passesHealthCheck;
 
-    [[nodiscard]] static PortProbes real();
+    [[nodiscard]] static PortProbes createNetworkProbes();
 };
 
-struct CheckChoice
+struct HealthCheckChoice
 {
     /// The URL of the chosen health check. Empty if no port is suitable.
-    QUrl check;
+    QUrl url;
     /// A message that tells the user which health check was chosen, or why none was.
-    QString text;
+    QString explanation;
 };
 
 /// Chooses a health check among the ports on which a service listens.
 /// @param mayUseHttp Pass false if the service's web pages may depend on something that clustd
 /// starts later. Only a TCP check is considered then.
-[[nodiscard]] CheckChoice chooseCheck(
+[[nodiscard]] HealthCheckChoice chooseHealthCheck(
     QList<Listener> listeners, bool mayUseHttp, const PortProbes &probes);
 
 /// Returns whether clustd starts @p unit after all services that its web pages may depend on. Only

@@ -11,33 +11,34 @@ namespace clustd::provisioning {
 class ClusterDissolution
 {
 public:
-    /// Sends a request to the RemoteDeparture on @p host. All requests to one host use the same
+    /// Sends a request to the RemoteLeaveHandler on @p host. All requests to one host use the same
     /// connection.
-    using Ask = std::function<Result<QJsonObject>(const QString &host, const QJsonObject &)>;
+    using SendRequestToHost
+        = std::function<Result<QJsonObject>(const QString &host, const QJsonObject &)>;
 
     /// @p daemon must outlive this object. If `options.force` is not None, unreachable machines are
     /// skipped instead of causing an error.
-    ClusterDissolution(
-        config::Config config, DaemonAccess &daemon, Ask ask, Departure::Options options);
+    ClusterDissolution(config::Config config, DaemonAccess &daemon, SendRequestToHost ask,
+        Departure::Options options);
 
     /// Checks that every machine is reachable, and that the service can move to this machine.
     /// Changes nothing.
-    [[nodiscard]] Result<void> check();
-    /// Makes the machines leave. Call this only after check() has succeeded.
+    [[nodiscard]] Result<void> checkPreconditions();
+    /// Makes the machines leave. Call this only after checkPreconditions() has succeeded.
     [[nodiscard]] Result<Departure::Outcome> run();
 
 private:
     [[nodiscard]] Result<void> findOtherMachines(const control::ClusterStatus &status);
-    [[nodiscard]] Result<void> moveServiceHere(bool isDryRun);
+    [[nodiscard]] Result<void> switchOverToThisMachine(bool isDryRun);
     [[nodiscard]] Result<Departure::Outcome> leaveAsLastMachine();
 
     const config::Config m_config;
     DaemonAccess &m_daemon;
-    const Ask m_sendRequestToHost;
+    const SendRequestToHost m_sendRequestToHost;
     const Departure::Options m_options;
-    Unfinished m_record;
-    QJsonObject m_idsByHost; ///< The ids of the machines that have yet to leave
-    QStringList m_hosts; ///< The other hosts, in the order in which they leave.
+    Unfinished m_progressFile;
+    QJsonObject m_remainingIdsByHost; ///< The ids of the machines that have yet to leave
+    QStringList m_hostsInLeaveOrder; ///< The other hosts, in the order in which they leave.
 };
 
 /// Handles the requests that `clustd leave --all` sends to this machine over SSH.
@@ -45,16 +46,16 @@ private:
 /// cluster, unless it is the last member. The reply contains `notes` for the user. Both requests
 /// succeed if the machine has already left.
 /// Thread: main; blocks. Errors: as Departure.
-class RemoteDeparture
+class RemoteLeaveHandler
 {
 public:
     /// @p daemon outlives this object.
-    RemoteDeparture(QString file, DaemonAccess &daemon);
+    RemoteLeaveHandler(QString file, DaemonAccess &daemon);
 
-    [[nodiscard]] Result<QJsonObject> ask(const QJsonObject &question);
+    [[nodiscard]] Result<QJsonObject> handleRequest(const QJsonObject &question);
 
 private:
-    const QString m_file;
+    const QString m_configPath;
     DaemonAccess &m_daemon;
     std::optional<CommandLock> m_lock;
 };

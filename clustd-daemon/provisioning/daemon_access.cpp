@@ -9,7 +9,7 @@ using namespace Qt::Literals::StringLiterals;
 Result<QCborMap> DaemonAccess::request(
     const QString &method, const QCborMap &params, std::chrono::milliseconds timeout)
 {
-    const Answer answer = send({}, method, params, timeout);
+    const Answer answer = sendRequest({}, method, params, timeout);
     if (!answer)
         return fail(control::toError(answer.error(), {}));
     return *answer;
@@ -17,7 +17,7 @@ Result<QCborMap> DaemonAccess::request(
 
 Result<control::ClusterStatus> DaemonAccess::status(const QUrl &machine)
 {
-    const Answer answer = send(machine, u"get_cluster"_s, {}, kDefaultRequestTimeout);
+    const Answer answer = sendRequest(machine, u"get_cluster"_s, {}, kDefaultRequestTimeout);
     if (!answer)
         return fail(control::toError(answer.error(), machine.toString()));
     return control::statusFromCbor(*answer);

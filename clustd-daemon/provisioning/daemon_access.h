@@ -26,11 +26,11 @@ public:
     /// Sends a request to a daemon and waits for the reply.
     /// @param machine The address of another machine's daemon, or an empty URL for the local
     /// daemon.
-    [[nodiscard]] virtual Answer send(const QUrl &machine, const QString &method,
+    [[nodiscard]] virtual Answer sendRequest(const QUrl &machine, const QString &method,
         const QCborMap &params, std::chrono::milliseconds timeout)
         = 0;
     /// Stops a clustd that was not started by systemd, and waits for it to exit. Errors: System.
-    [[nodiscard]] virtual Result<void> stop() = 0;
+    [[nodiscard]] virtual Result<void> stopDaemon() = 0;
 
     /// Sends a request to the daemon of this host. Errors: as control::toError().
     [[nodiscard]] Result<QCborMap> request(const QString &method, const QCborMap &params = {},

@@ -20,24 +20,24 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kAnnouncementTimeout = 10s;
+constexpr std::chrono::milliseconds kLeaveAnnouncementTimeout = 10s;
 
 // The key under which the progress file stores the last stage that `leave` has reached.
-const QString kStageKey = u"stage"_s;
+const QString kLeaveStageKey = u"stage"_s;
 /// The daemon was asked to give up this machine's membership.
-const QString kStageRequested = u"requested"_s;
-const QString kStageRemoved
+const QString kStageRemovalRequested = u"requested"_s;
+const QString kStageRemovedFromCluster
     = u"removed"_s; ///< The other machines have removed this one, or it is the last machine.
-const QString kStageStopped = u"stopped"_s; ///< clustd is stopped and disabled
+const QString kStageClustdStopped = u"stopped"_s; ///< clustd is stopped and disabled
 
 /// Returns whether @p error means that the daemon rejected the request without changing anything.
-bool isRefusal(const wire::ResponseError &error)
+bool isRejectedWithoutEffect(const wire::ResponseError &error)
 {
     return error.code != u"timeout" && error.code != u"failed"
         && error.code != QLatin1StringView(control::kUnreachable);
 }
 
-KeepalivedRestartPolicy::Decision keepalivedDecisionFor(const config::Config &config)
+KeepalivedRestartPolicy::Decision decideKeepalivedRestart(const config::Config &config)
 {
     const KeepalivedRestartPolicy::Decision decision
         = KeepalivedRestartPolicy::onThisHost(config.file).decide(config);
@@ -47,7 +47,7 @@ KeepalivedRestartPolicy::Decision keepalivedDecisionFor(const config::Config &co
 
 /// Returns whether @p machine has raised the alarm that it cannot write a join or a departure into
 /// its configuration file.
-bool hasPendingAdmission(const control::ClusterStatus &status, const QString &machine)
+bool hasPendingAdmissionAlarm(const control::ClusterStatus &status, const QString &machine)
 {
     return std::ranges::any_of(status.alarms, [&machine](const control::AlarmRow &alarm) {
         return alarm.code == u"admission-waits" && alarm.node == machine;
@@ -58,37 +58,38 @@ bool hasPendingAdmission(const control::ClusterStatus &status, const QString &ma
 
 Departure::Departure(config::Config config, DaemonAccess &daemon, Options options)
     : m_config(std::move(config))
-    , m_id(QString::fromStdString(m_config.cluster.id.value()))
+    , m_localMachineId(QString::fromStdString(m_config.cluster.id.value()))
     , m_daemon(daemon)
     , m_options(std::move(options))
-    , m_record(m_config.file, Unfinished::Kind::Leave)
+    , m_progressFile(m_config.file, Unfinished::Kind::Leave)
 {
-    m_record.setLine(m_options.line);
+    m_progressFile.setLine(m_options.retryCommandLine);
 }
 
 bool Departure::isOnlyRequested(const Unfinished &record)
 {
-    return record.kind() == Unfinished::Kind::Leave && record.value(kStageKey) == kStageRequested;
+    return record.kind() == Unfinished::Kind::Leave
+        && record.value(kLeaveStageKey) == kStageRemovalRequested;
 }
 
 std::optional<Departure::Outcome> Departure::finishAfterConfigRenamed(const QString &file)
 {
     const Unfinished record(file, Unfinished::Kind::Leave);
-    if (record.value(kStageKey) != kStageStopped || QFile::exists(file))
+    if (record.value(kLeaveStageKey) != kStageClustdStopped || QFile::exists(file))
         return std::nullopt;
     Unfinished::removeAllOf(file);
     return Outcome{
-        .wasLast = record.value(u"last"_s).toBool(), .keptConfigPath = file + u".left"_s};
+        .wasLastMachine = record.value(u"last"_s).toBool(), .renamedConfigPath = file + u".left"_s};
 }
 
-Result<Departure::Plan> Departure::plan()
+Result<Departure::Plan> Departure::createPlan()
 {
-    if (const std::optional<Plan> resumed = resumedPlan())
+    if (const std::optional<Plan> resumed = planFromInterruptedAttempt())
         return *resumed;
     const bool isRunning = m_daemon.isRunning();
-    const bool isForced = m_options.force == Force::Always;
+    const bool isForced = m_options.force == ForceMode::Unconditional;
     Result<Plan> planned = isRunning
-        ? planWithDaemon()
+        ? planByQueryingDaemon()
         : fail(ErrorCode::Unreachable, {},
             u"clustd is not running here, so the other machines cannot be told"_s,
             u"start it and try again"_s);
@@ -97,7 +98,7 @@ Result<Departure::Plan> Departure::plan()
     Error why = planned.error();
     const bool hasAnswered = why.code != ErrorCode::Unreachable && why.code != ErrorCode::Timeout;
     if ((!isRunning || (isForced && !hasAnswered)) && isLastMachineByStoredState())
-        return Plan{.isLast = true};
+        return Plan{.isLastMachine = true};
     if (isForced)
         return Plan{.announcementError = why.what};
     if (hasAnswered && wouldBeLastMachineIfForced())
@@ -109,32 +110,33 @@ Result<Departure::Plan> Departure::plan()
         + u" --force this machine leaves all the same, which can stop the service or lose data "
           u"that only this machine has"_s;
     if (m_isRemovalRequested)
-        return fail(m_record.failure(why));
+        return fail(m_progressFile.failure(why));
     // Timeout would mean that the departure is unfinished, but nothing has been changed yet.
     if (why.code == ErrorCode::Timeout)
         why.code = ErrorCode::Unreachable;
     return fail(why);
 }
 
-std::optional<Departure::Plan> Departure::resumedPlan()
+std::optional<Departure::Plan> Departure::planFromInterruptedAttempt()
 {
-    const QString stage = m_record.value(kStageKey).toString();
-    m_isRemovalRequested = stage == kStageRequested;
-    if (stage != kStageRemoved && stage != kStageStopped)
+    const QString stage = m_progressFile.value(kLeaveStageKey).toString();
+    m_isRemovalRequested = stage == kStageRemovalRequested;
+    if (stage != kStageRemovedFromCluster && stage != kStageClustdStopped)
         return std::nullopt;
-    const Plan resumed{.isLast = m_record.value(u"last"_s).toBool(),
-        .isRemoved = true,
-        .isStopped = stage == kStageStopped};
-    if (resumed.isStopped && storedVoters(m_config).isEmpty())
+    const Plan resumed{.isLastMachine = m_progressFile.value(u"last"_s).toBool(),
+        .isAlreadyRemoved = true,
+        .isClustdAlreadyStopped = stage == kStageClustdStopped};
+    if (resumed.isClustdAlreadyStopped && storedVoters(m_config).isEmpty())
         return resumed;
     // Check that the stored progress is still valid. clustd may have run since the interruption,
     // and the voter set may have changed.
-    if (resumed.isLast)
+    if (resumed.isLastMachine)
         return m_daemon.isRunning() || haveVotersChanged() ? std::nullopt : std::optional(resumed);
     if (!m_daemon.isRunning())
         return isOnlyVoter(m_config) ? std::nullopt : std::optional(resumed);
     const Result<control::ClusterStatus> status = m_daemon.status();
-    const bool isNonMember = status && !status->set.voters.contains(m_id) && status->master != m_id;
+    const bool isNonMember = status && !status->set.voters.contains(m_localMachineId)
+        && status->master != m_localMachineId;
     return isNonMember ? std::optional(resumed) : std::nullopt;
 }
 
@@ -143,7 +145,7 @@ std::optional<Departure::Plan> Departure::resumedPlan()
 bool Departure::haveVotersChanged() const
 {
     return !isOnlyVoter(m_config)
-        && storedVoters(m_config) != m_record.value(u"voters"_s).toVariant().toStringList();
+        && storedVoters(m_config) != m_progressFile.value(u"voters"_s).toVariant().toStringList();
 }
 
 bool Departure::wouldBeLastMachineIfForced()
@@ -165,36 +167,37 @@ bool Departure::isLastMachineByStoredState() const
         && !storedCommitment(m_config).isLearner;
 }
 
-Result<Departure::Plan> Departure::planWithDaemon()
+Result<Departure::Plan> Departure::planByQueryingDaemon()
 {
     Result<Plan> planned = Plan();
     if (m_config.cluster.election != config::ElectionMode::Quorum) {
-        planned = planWithoutVoterSet();
-    } else if (const DaemonAccess::Answer reply = m_daemon.send({}, u"leave"_s,
-                   {{u"dry_run"_s, true}, {u"force"_s, m_options.force != Force::None}},
+        planned = planForEtcdOrNaiveElection();
+    } else if (const DaemonAccess::Answer reply = m_daemon.sendRequest({}, u"leave"_s,
+                   {{u"dry_run"_s, true}, {u"force"_s, m_options.force != ForceMode::None}},
                    DaemonAccess::kDefaultRequestTimeout)) {
         m_isRemovalRequested = reply->value(u"leaving"_s).toBool();
-        planned = Plan{.isLast = reply->value(u"last"_s).toBool(),
-            .voters = toStringListFromCbor(reply->value(u"voters"_s)),
-            .down = toStringListFromCbor(reply->value(u"down"_s)),
-            .endsSynchronous = reply->value(u"ends_synchronous"_s).toBool()};
+        planned = Plan{.isLastMachine = reply->value(u"last"_s).toBool(),
+            .remainingVoters = toStringListFromCbor(reply->value(u"voters"_s)),
+            .unreachableMachines = toStringListFromCbor(reply->value(u"down"_s)),
+            .endsSynchronousReplication = reply->value(u"ends_synchronous"_s).toBool()};
         // Count machines with a suspect link as unreachable too. The link to a machine that has
         // just lost power is not yet reported as down.
         const control::ClusterStatus status = m_daemon.status().value_or(control::ClusterStatus());
         for (const control::NodeRow &row : status.nodes) {
-            if (row.link == u"suspect" && !planned->down.contains(row.id))
-                planned->down += row.id;
+            if (row.link == u"suspect" && !planned->unreachableMachines.contains(row.id))
+                planned->unreachableMachines += row.id;
         }
     } else if (reply.error().code != u"unknown-method") {
         return fail(control::toError(reply.error(), {}));
     } else if (m_config.cluster.machines.empty() && isOnlyVoter(m_config)) {
-        return Plan{.isLast = true};
+        return Plan{.isLastMachine = true};
     } else {
         return fail(ErrorCode::Refused, {},
             u"an earlier release of clustd runs here or on the master"_s,
             u"upgrade all machines first"_s);
     }
-    const bool needsKey = planned && !planned->isLast && m_options.force != Force::Always
+    const bool needsKey = planned && !planned->isLastMachine
+        && m_options.force != ForceMode::Unconditional
         && m_config.cluster.election != config::ElectionMode::Etcd;
     if (needsKey && !runner::JoinKey::readFrom(m_config.stateDir))
         return fail(ErrorCode::Refused, {},
@@ -205,7 +208,7 @@ Result<Departure::Plan> Departure::planWithDaemon()
 
 /// Plans the departure with `election: etcd` or `election: naive`. These modes have no voter set
 /// that could approve the departure.
-Result<Departure::Plan> Departure::planWithoutVoterSet()
+Result<Departure::Plan> Departure::planForEtcdOrNaiveElection()
 {
     const Result<control::ClusterStatus> status = m_daemon.status();
     if (!status)
@@ -215,27 +218,27 @@ Result<Departure::Plan> Departure::planWithoutVoterSet()
     // Assume that this machine is the last member if `cluster.machines` is empty. The daemon
     // verifies the assumption later, when it handles the request `let_go`.
     if (m_config.cluster.machines.empty())
-        return Plan{.isLast = true};
+        return Plan{.isLastMachine = true};
     if (!status->master)
         return fail(ErrorCode::Refused, {}, u"there is no master"_s, u"see 'clustd status'"_s);
     return Plan();
 }
 
-QStringList Departure::consequencesOfDissolvingCluster(const config::Config &config)
+QStringList Departure::describeDissolutionConsequences(const config::Config &config)
 {
     QStringList lines{
         u"the cluster is dissolved; its services keep running here, without clustd"_s};
-    if (const QString text = keepalivedDecisionFor(config).text; !text.isEmpty())
+    if (const QString text = decideKeepalivedRestart(config).text; !text.isEmpty())
         lines += text;
     return lines;
 }
 
-QStringList Departure::consequences(const Plan &plan) const
+QStringList Departure::describeConsequences(const Plan &plan) const
 {
-    if (plan.isRemoved)
+    if (plan.isAlreadyRemoved)
         return {};
-    if (plan.isLast) {
-        QStringList lines = consequencesOfDissolvingCluster(m_config);
+    if (plan.isLastMachine) {
+        QStringList lines = describeDissolutionConsequences(m_config);
         QStringList others;
         for (const config::Machine &machine : m_config.cluster.machines)
             others += machine.id ? QString::fromStdString(machine.id->value()) : machine.uri.host();
@@ -250,14 +253,15 @@ QStringList Departure::consequences(const Plan &plan) const
             u"remove it from cluster.machines there"_s.arg(plan.announcementError)};
     QStringList lines{
         u"this machine leaves; the service runs on the others, and stays stopped here"_s};
-    if (plan.voters.size() == 1)
+    if (plan.remainingVoters.size() == 1)
         lines += u"%1 remains as the only voter: no machine can take over if it fails, until a "
-                 u"third machine or a witness joins"_s.arg(plan.voters.first());
-    else if (!plan.voters.isEmpty())
-        lines += u"%1 voters remain: %2"_s.arg(plan.voters.size()).arg(plan.voters.join(u", "_s));
-    if (!plan.down.isEmpty())
-        lines += u"unreachable now: "_s + plan.down.join(u", "_s);
-    if (plan.endsSynchronous)
+                 u"third machine or a witness joins"_s.arg(plan.remainingVoters.first());
+    else if (!plan.remainingVoters.isEmpty())
+        lines += u"%1 voters remain: %2"_s.arg(plan.remainingVoters.size())
+                     .arg(plan.remainingVoters.join(u", "_s));
+    if (!plan.unreachableMachines.isEmpty())
+        lines += u"unreachable now: "_s + plan.unreachableMachines.join(u", "_s);
+    if (plan.endsSynchronousReplication)
         lines += u"synchronous replication ends: commits no longer wait for a replica"_s;
     return lines;
 }
@@ -265,17 +269,17 @@ QStringList Departure::consequences(const Plan &plan) const
 Result<Departure::Outcome> Departure::run(Plan plan)
 {
     const DeferredSignals deferred;
-    if (plan.isStopped) {
+    if (plan.isClustdAlreadyStopped) {
         // Stop clustd again, in case it has been started since the interruption.
         if (const Result<void> stopped = stopClustd(); !stopped)
-            return fail(m_record.failure(stopped.error()));
-        return cleanUp(plan.isLast);
+            return fail(m_progressFile.failure(stopped.error()));
+        return cleanUp(plan.isLastMachine);
     }
-    if (!plan.isRemoved) {
+    if (!plan.isAlreadyRemoved) {
         if (const Result<void> ended = endMembership(plan); !ended)
             return fail(ended.error());
     }
-    if (plan.isLast) {
+    if (plan.isLastMachine) {
         if (const Result<void> stopped = stopAsLastMachine(); !stopped)
             return fail(stopped.error());
         return cleanUp(true);
@@ -284,33 +288,37 @@ Result<Departure::Outcome> Departure::run(Plan plan)
         announceDeparture();
     Result<void> stopped = stopClustd();
     if (stopped)
-        stopped = recordStop(false);
-    return stopped ? cleanUp(false) : fail(m_record.failure(stopped.error()));
+        stopped = awaitLeaseExpiryAndRecordStop(false);
+    return stopped ? cleanUp(false) : fail(m_progressFile.failure(stopped.error()));
 }
 
 Result<void> Departure::endMembership(Plan &plan)
 {
     using config::ElectionMode;
-    if (!plan.isLast && plan.announcementError.isEmpty()
+    if (!plan.isLastMachine && plan.announcementError.isEmpty()
         && m_config.cluster.election != ElectionMode::Etcd) {
-        if (Result<void> stored = m_record.store({{kStageKey, kStageRequested}}); !stored)
+        if (Result<void> stored = m_progressFile.store({{kLeaveStageKey, kStageRemovalRequested}});
+            !stored)
             return stored;
-        Result<void> removed
-            = m_config.cluster.election == ElectionMode::Naive ? handOver() : awaitRemoval(plan);
-        if (!removed && m_options.force == Force::Always && !DeferredSignals::isInterrupted()) {
+        Result<void> removed = m_config.cluster.election == ElectionMode::Naive
+            ? handOverIfMaster()
+            : awaitRemoval(plan);
+        if (!removed && m_options.force == ForceMode::Unconditional
+            && !DeferredSignals::isInterrupted()) {
             plan.announcementError = removed.error().what;
-            m_options.report(consequences(plan).constLast());
+            m_options.reportProgress(describeConsequences(plan).constLast());
         } else if (!removed && m_isRemovalRequested) {
-            return fail(m_record.failure(removed.error()));
+            return fail(m_progressFile.failure(removed.error()));
         } else if (!removed) {
-            m_record.remove();
+            m_progressFile.remove();
             return removed;
         }
     }
-    const Result<void> stored
-        = m_record.store({{kStageKey, kStageRemoved}, {u"last"_s, plan.isLast},
+    const Result<void> stored = m_progressFile.store(
+        {{kLeaveStageKey, kStageRemovedFromCluster}, {u"last"_s, plan.isLastMachine},
             {u"voters"_s, QJsonArray::fromStringList(storedVoters(m_config))}});
-    return stored || !m_record.exists() ? stored : fail(m_record.failure(stored.error()));
+    return stored || !m_progressFile.exists() ? stored
+                                              : fail(m_progressFile.failure(stored.error()));
 }
 
 Result<void> Departure::awaitRemoval(Plan &plan)
@@ -319,15 +327,16 @@ Result<void> Departure::awaitRemoval(Plan &plan)
     QString waitsFor;
     QString reported;
     const auto isDecided = [&] {
-        const DaemonAccess::Answer reply = m_daemon.send({}, u"leave"_s,
-            {{u"force"_s, m_options.force != Force::None}}, DaemonAccess::kDefaultRequestTimeout);
-        if (!reply && !m_isRemovalRequested && isRefusal(reply.error())) {
+        const DaemonAccess::Answer reply = m_daemon.sendRequest({}, u"leave"_s,
+            {{u"force"_s, m_options.force != ForceMode::None}},
+            DaemonAccess::kDefaultRequestTimeout);
+        if (!reply && !m_isRemovalRequested && isRejectedWithoutEffect(reply.error())) {
             result = fail(control::toError(reply.error(), {}));
             return true;
         }
         if (reply && reply->value(u"last"_s).toBool()) {
-            plan.isLast = m_options.force == Force::Always;
-            if (!plan.isLast)
+            plan.isLastMachine = m_options.force == ForceMode::Unconditional;
+            if (!plan.isLastMachine)
                 result = fail(ErrorCode::Refused, {},
                     u"the other machines have left meanwhile, so this one is the last"_s,
                     u"another 'clustd leave' ends the cluster"_s);
@@ -340,7 +349,7 @@ Result<void> Departure::awaitRemoval(Plan &plan)
             return true;
         waitsFor = reply ? reply->value(u"waits_for"_s).toString() : reply.error().message;
         if (reply && !waitsFor.isEmpty() && std::exchange(reported, waitsFor) != waitsFor)
-            m_options.report(u"waiting: "_s + waitsFor);
+            m_options.reportProgress(u"waiting: "_s + waitsFor);
         return false;
     };
     if (waitUnlessInterrupted(isDecided, m_options.removalTimeout))
@@ -350,12 +359,12 @@ Result<void> Departure::awaitRemoval(Plan &plan)
         u"clustd keeps trying, unless you cancel that with 'clustd maintenance off'"_s);
 }
 
-Result<void> Departure::handOver()
+Result<void> Departure::handOverIfMaster()
 {
     const Result<control::ClusterStatus> status = m_daemon.status();
     if (!status)
         return fail(status.error());
-    if (status->master == m_id) {
+    if (status->master == m_localMachineId) {
         const Result<QCborMap> moved = m_daemon.request(u"switchover"_s,
             {{u"wait_ms"_s, qint64(m_options.removalTimeout.count())}},
             m_options.removalTimeout + 5s);
@@ -380,8 +389,8 @@ void Departure::announceDeparture()
         !reloaded)
         sent = fail(reloaded.error());
     if (!sent) {
-        m_options.report(u"the other machines may still list this one (%1): remove it from "
-                         u"cluster.machines there"_s.arg(sent.error().what));
+        m_options.reportProgress(u"the other machines may still list this one (%1): remove it from "
+                                 u"cluster.machines there"_s.arg(sent.error().what));
         return;
     }
     QStringList stillListing;
@@ -394,46 +403,48 @@ void Departure::announceDeparture()
             // If the status request fails, assume that the other machine has removed this one. The
             // announcement still reaches that machine over the connection that it has opened to
             // this one.
-            isListed = remote && remote->find(m_id) != nullptr;
+            isListed = remote && remote->find(m_localMachineId) != nullptr;
             // Stop waiting if the other machine raises a new alarm that it cannot update its file.
             // An alarm that existed before the announcement is unrelated.
             return !isListed
-                || (hasPendingAdmission(*remote, row.id) && !hasPendingAdmission(*before, row.id));
+                || (hasPendingAdmissionAlarm(*remote, row.id)
+                    && !hasPendingAdmissionAlarm(*before, row.id));
         };
-        static_cast<void>(waitUntil(hasReceivedAnnouncement, kAnnouncementTimeout));
+        static_cast<void>(waitUntil(hasReceivedAnnouncement, kLeaveAnnouncementTimeout));
         if (isListed)
             stillListing += row.id;
     }
     if (!stillListing.isEmpty())
-        m_options.report(u"the configuration of %1 still lists this machine: remove it from "
-                         u"cluster.machines there"_s.arg(stillListing.join(u", "_s)));
+        m_options.reportProgress(
+            u"the configuration of %1 still lists this machine: remove it from "
+            u"cluster.machines there"_s.arg(stillListing.join(u", "_s)));
 }
 
 Result<void> Departure::stopAsLastMachine()
 {
-    const bool returnsToKeepalived = keepalivedDecisionFor(m_config).isStarted;
+    const bool returnsToKeepalived = decideKeepalivedRestart(m_config).isStarted;
     const auto refuse = [&](const Error &why) {
         if (returnsToKeepalived)
             static_cast<void>(disableAndKillKeepalived());
-        m_record.remove();
+        m_progressFile.remove();
         return fail(why);
     };
     if (returnsToKeepalived) {
-        m_options.report(u"starting keepalived, and waiting until it is master"_s);
+        m_options.reportProgress(u"starting keepalived, and waiting until it is master"_s);
         if (const Result<void> restored = restoreKeepalived(); !restored)
-            m_options.report(restored.error().text());
+            m_options.reportProgress(restored.error().text());
     }
     bool wasMaster = false;
     if (m_daemon.isRunning()) {
         const DaemonAccess::Answer released
-            = m_daemon.send({}, u"let_go"_s, {}, DaemonAccess::kDefaultRequestTimeout);
+            = m_daemon.sendRequest({}, u"let_go"_s, {}, DaemonAccess::kDefaultRequestTimeout);
         if (!released && released.error().code == u"refused"
-            && !(m_options.force == Force::Always && isLastMachineByStoredState()))
+            && !(m_options.force == ForceMode::Unconditional && isLastMachineByStoredState()))
             return refuse(control::toError(released.error(), {}));
         wasMaster = released && released->value(u"master"_s).toBool();
     }
     if (const Result<void> stopped = stopClustd(); !stopped)
-        return fail(m_record.failure(stopped.error()));
+        return fail(m_progressFile.failure(stopped.error()));
     // Check the voter set again, because it may have changed before clustd stopped. A new voter
     // could start the service while the service also keeps running here.
     if (haveVotersChanged()) {
@@ -443,8 +454,8 @@ Result<void> Departure::stopAsLastMachine()
             u"other machines have become voters meanwhile, so this one is not the last"_s,
             isRestarted ? u"see 'clustd status'"_s : u"start clustd again"_s});
     }
-    const Result<void> stored = recordStop(!wasMaster);
-    return stored ? stored : fail(m_record.failure(stored.error()));
+    const Result<void> stored = awaitLeaseExpiryAndRecordStop(!wasMaster);
+    return stored ? stored : fail(m_progressFile.failure(stored.error()));
 }
 
 Result<void> Departure::stopClustd()
@@ -454,20 +465,20 @@ Result<void> Departure::stopClustd()
         if (Result<void> stopped = stopSystemUnit(*instance); !stopped)
             return stopped;
     }
-    return m_daemon.stop();
+    return m_daemon.stopDaemon();
 }
 
 /// Stores in the progress file that clustd has stopped.
 /// @param mayOtherMachineHoldLease Pass true if another machine may still hold a lease that this
 /// machine has acknowledged (rule V1). The function then first waits for that lease to expire.
-Result<void> Departure::recordStop(bool mayOtherMachineHoldLease)
+Result<void> Departure::awaitLeaseExpiryAndRecordStop(bool mayOtherMachineHoldLease)
 {
     if (mayOtherMachineHoldLease) {
-        m_options.report(u"waiting until no other machine can hold a lease"_s);
+        m_options.reportProgress(u"waiting until no other machine can hold a lease"_s);
         std::this_thread::sleep_for(
             std::max(storedCommitment(m_config).promise, m_config.timing.promise));
     }
-    return m_record.store({{kStageKey, kStageStopped}});
+    return m_progressFile.store({{kLeaveStageKey, kStageClustdStopped}});
 }
 
 Result<Departure::Outcome> Departure::cleanUp(bool isLast)
@@ -475,20 +486,20 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
     // First mark the machine as having left, so that clustd runs no service if it is started by
     // mistake during the clean-up.
     if (const Result<void> left = markAsLeft(m_config); !left)
-        return fail(m_record.failure(left.error()));
-    Outcome outcome{.wasLast = isLast, .keptConfigPath = m_config.file + u".left"_s};
+        return fail(m_progressFile.failure(left.error()));
+    Outcome outcome{.wasLastMachine = isLast, .renamedConfigPath = m_config.file + u".left"_s};
     if (isLast)
-        outcome.areServicesWorking = handServicesBackToSystem(m_config, m_options.report);
+        outcome.areServicesWorking = handServicesBackToSystem(m_config, m_options.reportProgress);
     else
-        keepServicesStopped(m_config, m_options.report);
-    if (!outcome.areServicesWorking && m_options.force != Force::Always)
-        return fail(m_record.failure({ErrorCode::System, {}, u"a service does not work"_s,
+        keepServicesStopped(m_config, m_options.reportProgress);
+    if (!outcome.areServicesWorking && m_options.force != ForceMode::Unconditional)
+        return fail(m_progressFile.failure({ErrorCode::System, {}, u"a service does not work"_s,
             u"correct that, or add --force to leave it as it is"_s}));
     QFile::remove(NewConfigFile::joinNoteOf(m_config.file));
     if (QFile::exists(m_config.file)) {
-        QFile::remove(outcome.keptConfigPath);
-        if (!QFile::rename(m_config.file, outcome.keptConfigPath))
-            outcome.keptConfigPath = m_config.file;
+        QFile::remove(outcome.renamedConfigPath);
+        if (!QFile::rename(m_config.file, outcome.renamedConfigPath))
+            outcome.renamedConfigPath = m_config.file;
     }
     Unfinished::removeAllOf(m_config.file);
     return outcome;

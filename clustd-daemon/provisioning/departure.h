@@ -17,18 +17,18 @@ namespace clustd::provisioning {
 class Departure
 {
 public:
-    enum class Force {
+    enum class ForceMode {
         None,
         /// The master must approve the departure, but it may ignore machines that are down.
-        AskMaster,
-        Always ///< This host leaves even if it cannot notify the other machines.
+        WithMasterApproval,
+        Unconditional ///< This host leaves even if it cannot notify the other machines.
     };
     struct Options
     {
-        Force force = Force::None;
+        ForceMode force = ForceMode::None;
         /// The command line that the user is told to run again if the departure is interrupted.
-        QString line = {};
-        ProgressReport report = [](const QString &) {};
+        QString retryCommandLine = {};
+        ProgressReport reportProgress = [](const QString &) {};
         std::chrono::milliseconds removalTimeout = std::chrono::seconds(90);
     };
     /// What run() will do.
@@ -36,38 +36,38 @@ public:
     {
         /// Whether this host is the last member. The cluster then ends, and the services keep
         /// running here.
-        bool isLast = false;
+        bool isLastMachine = false;
         /// Whether an earlier, interrupted `leave` has already removed this host from the cluster.
-        bool isRemoved = false;
+        bool isAlreadyRemoved = false;
         /// Whether an earlier, interrupted `leave` has already stopped clustd.
-        bool isStopped = false;
+        bool isClustdAlreadyStopped = false;
         /// The voters that remain after this host has left. Empty with `election: etcd` or
         /// `election: naive`.
-        QStringList voters = {};
-        QStringList down = {}; ///< Machines that are unreachable
-        bool endsSynchronous = false;
-        /// Why the other machines cannot be notified. Only set with Force::Always.
+        QStringList remainingVoters = {};
+        QStringList unreachableMachines = {}; ///< Machines that are unreachable
+        bool endsSynchronousReplication = false;
+        /// Why the other machines cannot be notified. Only set with ForceMode::Unconditional.
         QString announcementError = {};
     };
     struct Outcome
     {
-        bool wasLast = false;
+        bool wasLastMachine = false;
         /// Whether the services work without clustd. It can be false only if the user gave --force.
         bool areServicesWorking = true;
-        QString keptConfigPath = {}; ///< The new path of the configuration file
+        QString renamedConfigPath = {}; ///< The new path of the configuration file
     };
 
     /// @p daemon outlives this object.
     Departure(config::Config config, DaemonAccess &daemon, Options options);
 
     /// Determines what run() would do, without changing anything.
-    [[nodiscard]] Result<Plan> plan();
+    [[nodiscard]] Result<Plan> createPlan();
     [[nodiscard]] Result<Outcome> run(Plan plan);
 
     /// Returns one sentence for each consequence of @p plan, for the user to confirm.
-    [[nodiscard]] QStringList consequences(const Plan &plan) const;
+    [[nodiscard]] QStringList describeConsequences(const Plan &plan) const;
     /// Returns the consequences for the last machine of the cluster of @p config.
-    [[nodiscard]] static QStringList consequencesOfDissolvingCluster(const config::Config &config);
+    [[nodiscard]] static QStringList describeDissolutionConsequences(const config::Config &config);
 
     /// Returns whether @p record describes an interrupted `leave` that got no further than asking
     /// the daemon to remove this machine. In that state, the daemon raises the alarm
@@ -78,26 +78,26 @@ public:
     [[nodiscard]] static std::optional<Outcome> finishAfterConfigRenamed(const QString &file);
 
 private:
-    [[nodiscard]] std::optional<Plan> resumedPlan();
-    [[nodiscard]] Result<Plan> planWithDaemon();
-    [[nodiscard]] Result<Plan> planWithoutVoterSet();
+    [[nodiscard]] std::optional<Plan> planFromInterruptedAttempt();
+    [[nodiscard]] Result<Plan> planByQueryingDaemon();
+    [[nodiscard]] Result<Plan> planForEtcdOrNaiveElection();
     [[nodiscard]] bool wouldBeLastMachineIfForced();
     [[nodiscard]] bool isLastMachineByStoredState() const;
     [[nodiscard]] bool haveVotersChanged() const;
     [[nodiscard]] Result<void> endMembership(Plan &plan);
     [[nodiscard]] Result<void> awaitRemoval(Plan &plan);
-    [[nodiscard]] Result<void> handOver();
+    [[nodiscard]] Result<void> handOverIfMaster();
     void announceDeparture();
     [[nodiscard]] Result<void> stopAsLastMachine();
     [[nodiscard]] Result<void> stopClustd();
-    [[nodiscard]] Result<void> recordStop(bool mayOtherMachineHoldLease);
+    [[nodiscard]] Result<void> awaitLeaseExpiryAndRecordStop(bool mayOtherMachineHoldLease);
     [[nodiscard]] Result<Outcome> cleanUp(bool isLast);
 
     const config::Config m_config;
-    const QString m_id;
+    const QString m_localMachineId;
     DaemonAccess &m_daemon;
     const Options m_options;
-    Unfinished m_record;
+    Unfinished m_progressFile;
     /// Whether the daemon may already have stored the request to remove this machine.
     bool m_isRemovalRequested = false;
 };

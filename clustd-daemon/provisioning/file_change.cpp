@@ -122,13 +122,13 @@ Result<void> FileChange::put()
             done = replaceTrustedFile(m_file, m_proposed.yaml);
     }
     if (done)
-        m_previousRevision = runner::recordApply(m_proposed);
+        m_previousRevision = runner::recordAppliedRevision(m_proposed);
     const Result<QCborMap> reloaded = done ? reload(false) : fail(done.error());
     m_isInstalled = reloaded.has_value();
     if (m_isInstalled)
         return {};
     if (m_previousRevision)
-        runner::undoApplyRecord(m_proposed, *m_previousRevision);
+        runner::restoreRevisionFile(m_proposed, *m_previousRevision);
     // If the reload request got no reply, the daemon may still have loaded the new file.
     Error why = reloaded.error();
     const bool mayBeInForce = why.code == ErrorCode::Timeout || why.code == ErrorCode::Unreachable;
@@ -157,7 +157,7 @@ Result<void> FileChange::undo(const QByteArray &previous)
     if (Result<void> unchanged = checkFileContent(m_proposed.yaml); !unchanged)
         return unchanged;
     if (m_previousRevision)
-        runner::undoApplyRecord(m_proposed, *m_previousRevision);
+        runner::restoreRevisionFile(m_proposed, *m_previousRevision);
     const auto reloadAfter = [this](const Result<void> &written) {
         const Result<QCborMap> reloaded = written ? reload(false) : fail(written.error());
         return reloaded ? Result<void>() : fail(reloaded.error());
@@ -165,13 +165,13 @@ Result<void> FileChange::undo(const QByteArray &previous)
     if (!isEditedInPlace())
         return reloadAfter(restoreFiles());
     const QByteArray record = m_previousRevision.value_or(QByteArray());
-    if (!m_daemon.isRunning() || runner::isRecordOf(record, m_proposed))
+    if (!m_daemon.isRunning() || runner::revisionMatchesConfig(record, m_proposed))
         return {}; // put() had no effect on a running daemon, so there is nothing to undo.
     // Accept `previous` only if it matches this machine's revision file from before put(). The
     // text comes from another machine, which must not choose the commands that root runs here.
     const config::Loaded restored = config::parseConfig(previous, m_file);
     if (!restored.config || restored.config->cluster.id != m_proposed.config->cluster.id
-        || !runner::isRecordOf(record, restored))
+        || !runner::revisionMatchesConfig(record, restored))
         return fail(ErrorCode::Refused, m_file, u"was edited in place, and has no previous text"_s);
     // The daemon can reload only from the configuration file. So save the user's edit as
     // FILE.edited, write and reload the previous text, and then put the edit back.
@@ -204,8 +204,8 @@ Result<void> FileChange::finish() const
     // includes those joins and departures.
     const runner::Admissions own = runner::Admissions::readFrom(*key, config.stateDir);
     const runner::Admissions all(
-        *key, own.lines() + m_checkRequest[u"admissions"_s].toVariant().toStringList());
-    if (key == runner::JoinKey::readFrom(config.stateDir) && all.lines() == own.lines())
+        *key, own.signedTexts() + m_checkRequest[u"admissions"_s].toVariant().toStringList());
+    if (key == runner::JoinKey::readFrom(config.stateDir) && all.signedTexts() == own.signedTexts())
         return {};
     return storeJoinKey(config, *key, all);
 }

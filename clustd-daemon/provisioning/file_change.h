@@ -59,8 +59,8 @@ private:
     QJsonObject m_checkRequest;
     config::Loaded m_previous;
     config::Loaded m_proposed;
-    /// The content of the revision file before put(), as runner::recordApply() returned it. It is
-    /// needed to undo put().
+    /// The content of the revision file before put(), as runner::recordAppliedRevision() returned
+    /// it. It is needed to undo put().
     std::optional<QByteArray> m_previousRevision;
     /// The content of the backup file (FILE.old) before put() replaced it. Empty if there was none.
     QByteArray m_previousBackup;

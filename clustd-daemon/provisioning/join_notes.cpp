@@ -55,9 +55,9 @@ QStringList JoinNotes::lines() const
 Result<void> JoinNotes::store(const config::Config &config) const
 {
     const QByteArray text = lines().join(u'\n').toUtf8();
-    if (text == runner::readStateFile(config.stateDir, runner::kJoinNotesName))
+    if (text == runner::readStateFile(config.stateDir, runner::kJoinNotesFileName))
         return {};
-    return writeStateFile(config, runner::kJoinNotesName, text + '\n');
+    return writeStateFile(config, runner::kJoinNotesFileName, text + '\n');
 }
 
 } // namespace clustd::provisioning

@@ -40,7 +40,7 @@ Result<JoinRequest> JoinRequest::read(
     const QList<QByteArray> recorded
         = readTrustedFile(request.m_recordPath, 1024).value_or(QByteArray()).trimmed().split(' ');
     const bool isRetry = recorded.size() > 1 && recorded.first() == request.m_invitationName;
-    request.m_nonce = isRetry ? recorded[1] : runner::JoinKey::fresh().text();
+    request.m_nonce = isRetry ? recorded[1] : runner::JoinKey::generate().text();
     request.m_isDone = isRetry && recorded.size() > 2 && QFileInfo::exists(file);
     return request;
 }
@@ -98,13 +98,13 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     const QStringList lines = toStringListFromCbor(data->value(u"admissions"_s));
     // Verify the MAC (`seal`), because the configuration contains commands that root runs. It has
     // passed through the inviting machine's daemon, which is exposed to the network.
-    if (m_key->seal(answer.yaml, lines) != data->value(u"seal"_s).toString().toLatin1())
+    if (m_key->signJoinConfig(answer.yaml, lines) != data->value(u"seal"_s).toString().toLatin1())
         return tl::unexpected(wire::ResponseError{u"refused"_s,
             u"the configuration that it sent could not be verified with this token; copy the "
             u"whole join command again. If it was complete, check that the file there is in "
             u"UTF-8, or copy the file yourself"_s,
             {}});
-    if (!lines.contains(runner::nonceLine(QString::fromLatin1(m_nonce))))
+    if (!lines.contains(runner::formatJoinNonceLine(QString::fromLatin1(m_nonce))))
         return tl::unexpected(wire::ResponseError{u"refused"_s,
             u"its answer was not made for this request. If it runs an earlier release, upgrade "
             u"clustd there and use a new join command"_s,

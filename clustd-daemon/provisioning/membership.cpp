@@ -42,8 +42,8 @@ Result<void> removeMembership(const config::Config &config)
         data->setReplacementRequested(false);
     return removeStateFiles(config,
         {kVoteName, storage::kNamesName, storage::kSettingsName, drivers::kRunRecordName,
-            runner::kJoinKeyName, runner::kAdmissionsName, runner::kDepartureName,
-            runner::kJoinNotesName});
+            runner::kJoinKeyFileName, runner::kAdmissionsFileName, runner::kDepartureFileName,
+            runner::kJoinNotesFileName});
 }
 
 } // namespace
@@ -139,18 +139,18 @@ Result<void> storeDeparture(const config::Config &config)
     const QString id = QString::fromStdString(config.cluster.id.value());
     runner::Admissions known = runner::Admissions::readFrom(*key, config.stateDir);
     if (const auto last = key->verify(
-            QString::fromUtf8(runner::readStateFile(config.stateDir, runner::kDepartureName))))
+            QString::fromUtf8(runner::readStateFile(config.stateDir, runner::kDepartureFileName))))
         known.add(*last);
     const runner::Admission gone
         = key->sign({id, config.server.remoteAddress, std::nullopt}, known.numberOf(id) + 1);
-    return writeStateFile(config, runner::kDepartureName, gone.line.toUtf8());
+    return writeStateFile(config, runner::kDepartureFileName, gone.signedText.toUtf8());
 }
 
 Result<runner::JoinKey> joinKeyOf(const config::Config &config)
 {
     if (const auto known = runner::JoinKey::readFrom(config.stateDir))
         return *known;
-    const runner::JoinKey key = runner::JoinKey::fresh();
+    const runner::JoinKey key = runner::JoinKey::generate();
     const Result<void> stored = storeJoinKey(config, key, {});
     return stored ? Result<runner::JoinKey>(key) : fail(stored.error());
 }
@@ -160,8 +160,9 @@ Result<void> storeJoinKey(
 {
     // Write the list of applied admissions before the key. If a crash left the key without that
     // list, old admissions would be applied to the configuration again.
-    const Result<void> stored = writeStateFile(config, runner::kAdmissionsName, admissions.text());
-    return stored ? writeStateFile(config, runner::kJoinKeyName, key.text() + '\n') : stored;
+    const Result<void> stored
+        = writeStateFile(config, runner::kAdmissionsFileName, admissions.toFileContent());
+    return stored ? writeStateFile(config, runner::kJoinKeyFileName, key.text() + '\n') : stored;
 }
 
 } // namespace clustd::provisioning

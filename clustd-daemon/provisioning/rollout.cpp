@@ -51,14 +51,14 @@ Result<QJsonObject> buildRolloutCheckRequest(const config::Loaded &loaded, bool 
     // If a join key is generated here, do not store it yet. Each machine stores the key after it
     // has installed the configuration.
     const runner::JoinKey current
-        = runner::JoinKey::readFrom(config.stateDir).value_or(runner::JoinKey::fresh());
-    const runner::JoinKey key = renewsJoinKey ? runner::JoinKey::fresh() : current;
+        = runner::JoinKey::readFrom(config.stateDir).value_or(runner::JoinKey::generate());
+    const runner::JoinKey key = renewsJoinKey ? runner::JoinKey::generate() : current;
     offer[u"key"_s] = QString::fromLatin1(key.text());
     const QList<runner::Admission> known
         = runner::Admissions::readFrom(current, config.stateDir).all();
     QJsonArray admissions;
     for (const runner::Admission &one : known)
-        admissions += key.sign(one.entry, one.number).line;
+        admissions += key.sign(one.entry, one.sequenceNumber).signedText;
     offer[u"admissions"_s] = admissions;
     return offer;
 }

@@ -71,11 +71,11 @@ MachineList::UpdateResult MachineList::applyAdmissions(
     for (const Admission &one : Admissions(*key, receivedLines).all())
         m_receivedAdmissions.add(one);
     if (const auto own = key->verify(
-            QString::fromUtf8(runner::readStateFile(m_stateDirectory, runner::kDepartureName))))
+            QString::fromUtf8(runner::readStateFile(m_stateDirectory, runner::kDepartureFileName))))
         m_receivedAdmissions.add(*own);
     Admissions applied = Admissions::readFrom(*key, m_stateDirectory);
     Admissions known = applied;
-    const QByteArray stored = applied.text();
+    const QByteArray stored = applied.toFileContent();
     QByteArray wantedYaml = loadedYaml;
     QStringList changes;
     QString problem;
@@ -95,9 +95,10 @@ MachineList::UpdateResult MachineList::applyAdmissions(
         problem = changed ? problem : changed.error().text();
         wantedYaml = changed.value_or(wantedYaml);
     }
-    if (applied.text() != stored) {
-        const QString path = m_stateDirectory + u'/' + QLatin1StringView(runner::kAdmissionsName);
-        if (const Result<void> kept = replaceTrustedFile(path, applied.text()); !kept)
+    if (applied.toFileContent() != stored) {
+        const QString path
+            = m_stateDirectory + u'/' + QLatin1StringView(runner::kAdmissionsFileName);
+        if (const Result<void> kept = replaceTrustedFile(path, applied.toFileContent()); !kept)
             qCWarning(lcDaemon).noquote() << kept.error().text();
     }
     if (problem.isEmpty() && wantedYaml != loadedYaml)
@@ -105,7 +106,7 @@ MachineList::UpdateResult MachineList::applyAdmissions(
     return {problem.isEmpty() ? QString()
                               : u"%1. In cluster.machines: %2; then run 'clustd reload'"_s.arg(
                                   problem, changes.join(u", "_s)),
-        known.lines(), problem.isEmpty() && wantedYaml != loadedYaml};
+        known.signedTexts(), problem.isEmpty() && wantedYaml != loadedYaml};
 }
 
 QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteArray &wantedYaml)
@@ -134,16 +135,16 @@ void MachineList::complete(
     runner::ConfigReadFor &answer, const QString &nonce, const QStringList &known) const
 {
     if (const std::optional<JoinKey> key = JoinKey::readFrom(m_stateDirectory)) {
-        answer.admissions = Admissions::readFrom(*key, m_stateDirectory).lines();
+        answer.admissions = Admissions::readFrom(*key, m_stateDirectory).signedTexts();
         for (const QString &line : known) {
             if (!answer.admissions.contains(line))
                 answer.admissions += runner::kPendingAdmissionPrefix + line;
         }
-        answer.admissions
-            += QString::fromUtf8(runner::readStateFile(m_stateDirectory, runner::kJoinNotesName))
-                   .split(u'\n', Qt::SkipEmptyParts);
-        answer.admissions += runner::nonceLine(nonce);
-        answer.seal = key->seal(answer.yaml, answer.admissions);
+        answer.admissions += QString::fromUtf8(
+            runner::readStateFile(m_stateDirectory, runner::kJoinNotesFileName))
+                                 .split(u'\n', Qt::SkipEmptyParts);
+        answer.admissions += runner::formatJoinNonceLine(nonce);
+        answer.seal = key->signJoinConfig(answer.yaml, answer.admissions);
     }
 }
 

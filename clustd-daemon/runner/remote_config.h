@@ -20,7 +20,7 @@ class RemoteConfig : public QObject
 {
     Q_OBJECT
 public:
-    using HandoutHandler = std::function<void(const node::Handout &)>;
+    using HandoutHandler = std::function<void(const node::JoinConfig &)>;
 
     /// @param line the connection to the runner; it must outlive this object
     /// @param file the path of the configuration file, used only in messages

@@ -40,7 +40,7 @@ struct Machine
         return change.lastEnd().value();
     }
 
-    node::RoleChange change;
+    node::MasterChangeTracker change;
 };
 
 } // namespace

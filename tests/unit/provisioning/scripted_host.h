@@ -21,7 +21,7 @@ class ScriptedDaemon : public provisioning::DaemonAccess
 public:
     bool isRunning() override { return runs; }
 
-    Answer send(const QUrl &, const QString &method, const QCborMap &params,
+    Answer sendRequest(const QUrl &, const QString &method, const QCborMap &params,
         std::chrono::milliseconds) override
     {
         if (!runs)
@@ -33,7 +33,7 @@ public:
         return script.contains(method) ? script[method](params) : QCborMap();
     }
 
-    Result<void> stop() override
+    Result<void> stopDaemon() override
     {
         if (std::exchange(runs, false))
             orders += u"stop"_s;

@@ -55,11 +55,11 @@ private Q_SLOTS:
 
     void notesTravelBesideAdmissions()
     {
-        const runner::JoinKey key = runner::JoinKey::fresh();
-        const QStringList admissions{key.sign({u"b"_s, QUrl(u"ws://b:1"_s), {}}, 1).line};
+        const runner::JoinKey key = runner::JoinKey::generate();
+        const QStringList admissions{key.sign({u"b"_s, QUrl(u"ws://b:1"_s), {}}, 1).signedText};
         const JoinNotes sent{{u"host all all all md5"_s}, true};
         const QStringList lines = admissions + sent.lines();
-        QCOMPARE(runner::Admissions(key, lines).lines(), admissions);
+        QCOMPARE(runner::Admissions(key, lines).signedTexts(), admissions);
         QCOMPARE(JoinNotes::fromLines(lines).accessRules, sent.accessRules);
         QVERIFY(JoinNotes::fromLines(lines).isDatabaseEmpty);
         QVERIFY(!JoinNotes::fromLines(admissions).isDatabaseEmpty);

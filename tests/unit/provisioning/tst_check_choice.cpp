@@ -53,8 +53,8 @@ private Q_SLOTS:
         QStringList seen;
         const auto connect = [&seen](const QUrl &address) {
             seen += u"c%1"_s.arg(address.port());
-            return address.port() == 2222 ? PortProbes::Reaction::Greets
-                                          : PortProbes::Reaction::Waits;
+            return address.port() == 2222 ? PortProbes::ConnectResult::SendsBanner
+                                          : PortProbes::ConnectResult::WaitsForRequest;
         };
         const auto passes = [&seen](const QUrl &address) {
             if (address.scheme() == u"tcp")
@@ -62,9 +62,9 @@ private Q_SLOTS:
             seen += u"h%1"_s.arg(address.port());
             return address.port() == 80 || address.port() == 8080;
         };
-        QCOMPARE(chooseCheck(listeners, true, {connect, passes}).check.toString(), check);
+        QCOMPARE(chooseHealthCheck(listeners, true, {connect, passes}).url.toString(), check);
         QCOMPARE(seen.join(u' '), requested);
-        QVERIFY(chooseCheck(listeners, false, {connect, passes}).check.scheme() != u"http");
+        QVERIFY(chooseHealthCheck(listeners, false, {connect, passes}).url.scheme() != u"http");
     }
 
     void aPageMustNotNeedALaterDriver()
@@ -86,13 +86,13 @@ private Q_SLOTS:
         QCOMPARE(found[0].address, server.serverAddress());
         QCOMPARE(found[0].port, server.serverPort());
 
-        const PortProbes probes = PortProbes::real();
+        const PortProbes probes = PortProbes::createNetworkProbes();
         const QUrl address(u"tcp://127.0.0.7:%1"_s.arg(server.serverPort()));
-        QCOMPARE(probes.connect(address), PortProbes::Reaction::Waits);
-        QVERIFY(probes.passes(address));
+        QCOMPARE(probes.tryConnect(address), PortProbes::ConnectResult::WaitsForRequest);
+        QVERIFY(probes.passesHealthCheck(address));
         server.close();
-        QCOMPARE(probes.connect(address), PortProbes::Reaction::Refuses);
-        QVERIFY(!probes.passes(address));
+        QCOMPARE(probes.tryConnect(address), PortProbes::ConnectResult::Refused);
+        QVERIFY(!probes.passesHealthCheck(address));
     }
 };
 

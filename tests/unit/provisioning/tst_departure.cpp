@@ -15,7 +15,7 @@ class TestDeparture : public QObject
 {
     Q_OBJECT
 
-    using Force = Departure::Force;
+    using Force = Departure::ForceMode;
     std::unique_ptr<FakeSystemctl> m_systemctl;
     std::unique_ptr<ScriptedHost> m_host;
 
@@ -23,7 +23,7 @@ class TestDeparture : public QObject
     {
         Departure departure(
             m_host->config(), m_host->daemon, {.force = force, .removalTimeout = 150ms});
-        const Result<Departure::Plan> plan = departure.plan();
+        const Result<Departure::Plan> plan = departure.createPlan();
         return plan ? departure.run(*plan) : fail(plan.error());
     }
 
@@ -84,7 +84,8 @@ private Q_SLOTS:
         answerLeave({{u"voters"_s, QCborArray{u"b"_s}}, {u"down"_s, QCborArray{u"c"_s}},
             {u"ends_synchronous"_s, true}});
         Departure departure(m_host->config(), m_host->daemon, {});
-        const QString text = departure.consequences(departure.plan().value()).join(u'\n');
+        const QString text
+            = departure.describeConsequences(departure.createPlan().value()).join(u'\n');
         QVERIFY2(text.contains(u"b remains as the only voter")
                 && text.contains(u"unreachable now: c")
                 && text.contains(u"synchronous replication ends"),
@@ -148,7 +149,7 @@ private Q_SLOTS:
         m_host->daemon.runs = false;
         m_host->storeVoters({"b"});
         QCOMPARE(errorOf(leave()), ErrorCode::Unreachable);
-        QVERIFY(!leave(Force::Always).value().wasLast);
+        QVERIFY(!leave(Force::Unconditional).value().wasLastMachine);
         QVERIFY(hasLeft());
         QVERIFY(!isServiceStarted());
     }
@@ -172,9 +173,9 @@ private Q_SLOTS:
         m_host->write(u"config.yml"_s, yaml);
         m_host->daemon.script[u"let_go"_s]
             = [](const QCborMap &) { return ScriptedDaemon::error(u"refused"_s); };
-        QCOMPARE(errorOf(leave(Force::Always)), ErrorCode::Refused);
+        QCOMPARE(errorOf(leave(Force::Unconditional)), ErrorCode::Refused);
         m_host->daemon.script.clear();
-        QVERIFY(leave().value().wasLast);
+        QVERIFY(leave().value().wasLastMachine);
     }
 
     void aLearnerIsNeverLast()
@@ -182,7 +183,7 @@ private Q_SLOTS:
         m_host->daemon.runs = false;
         m_host->storeVoters({"a"});
         QVERIFY(writeStateFile(m_host->config(), "commitment", "learner\n"));
-        QVERIFY(!leave(Force::Always).value().wasLast);
+        QVERIFY(!leave(Force::Unconditional).value().wasLastMachine);
         QVERIFY(!isServiceStarted());
     }
 
@@ -194,7 +195,7 @@ private Q_SLOTS:
             m_host->config(), "commitment", storage::formatCommitment({600ms, "votes", {}})));
         QElapsedTimer timer;
         timer.start();
-        QVERIFY(leave().value().wasLast);
+        QVERIFY(leave().value().wasLastMachine);
         QVERIFY(timer.elapsed() >= 600);
         QVERIFY(isServiceStarted());
     }
@@ -217,7 +218,7 @@ private Q_SLOTS:
         m_systemctl->setFails(true);
         QCOMPARE(errorOf(leave()), ErrorCode::Timeout);
         m_systemctl->setFails(false);
-        QVERIFY(leave().value().wasLast);
+        QVERIFY(leave().value().wasLastMachine);
         QVERIFY(hasLeft());
     }
 
@@ -231,7 +232,7 @@ private Q_SLOTS:
             return Result<QJsonObject>();
         };
         const Result<void> checked
-            = ClusterDissolution(m_host->config(), m_host->daemon, ask, {}).check();
+            = ClusterDissolution(m_host->config(), m_host->daemon, ask, {}).checkPreconditions();
         QCOMPARE(errorOf(checked), ErrorCode::Refused);
         QCOMPARE(checked.error().what, u"b cannot be reached"_s);
         QCOMPARE(questions, 0);
@@ -254,13 +255,13 @@ private Q_SLOTS:
         };
         const auto leaveAll = [&]() -> Result<Departure::Outcome> {
             ClusterDissolution end(m_host->config(), m_host->daemon, ask, {});
-            const Result<void> checked = end.check();
+            const Result<void> checked = end.checkPreconditions();
             return checked ? end.run() : fail(checked.error());
         };
         QCOMPARE(errorOf(leaveAll()), ErrorCode::Timeout);
         m_host->daemon.cluster.nodes.clear();
         becomeLast();
-        QVERIFY(leaveAll().value().wasLast);
+        QVERIFY(leaveAll().value().wasLastMachine);
         QCOMPARE(asked, (QStringList{u"host-c"_s, u"host-b"_s, u"host-b"_s}));
         QVERIFY(hasLeft());
     }

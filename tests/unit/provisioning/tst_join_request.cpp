@@ -15,7 +15,7 @@ class TestJoinRequest : public QObject
 {
     Q_OBJECT
 
-    const runner::JoinKey m_key = runner::JoinKey::fresh();
+    const runner::JoinKey m_key = runner::JoinKey::generate();
     const QByteArray m_yaml = "cluster: {name: web}\n";
     QByteArray m_token;
 
@@ -23,7 +23,7 @@ class TestJoinRequest : public QObject
     {
         return {{u"config"_s, QString::fromUtf8(m_yaml)},
             {u"admissions"_s, QCborArray::fromStringList(lines)},
-            {u"seal"_s, QString::fromLatin1(m_key.seal(m_yaml, lines))}};
+            {u"seal"_s, QString::fromLatin1(m_key.signJoinConfig(m_yaml, lines))}};
     }
 
     /// Asks as a new machine, and returns the configuration or the reason for its refusal.
@@ -34,7 +34,7 @@ class TestJoinRequest : public QObject
         const Result<JoinRequest> request = JoinRequest::read(u"127.0.0.1"_s,
             QString::fromLatin1(m_token + ',' + m_key.text()), directory.filePath(u"config.yml"_s),
             [&inviter](const crypto::Credentials &, const QUrl &, const QCborMap &params) {
-                return inviter(runner::nonceLine(params.value(u"nonce"_s).toString()));
+                return inviter(runner::formatJoinNonceLine(params.value(u"nonce"_s).toString()));
             });
         if (!request)
             return request.error().text();

@@ -44,7 +44,7 @@ class TestRollout : public QObject
         }
         const RolloutCheckResult check = checkRollout(targets,
             {{u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(m_fresh.toBase64())},
-                {u"key"_s, QString::fromLatin1(runner::JoinKey::fresh().text())}});
+                {u"key"_s, QString::fromLatin1(runner::JoinKey::generate().text())}});
         if (!check.refusals.isEmpty())
             return ErrorCode::Refused;
         Unfinished record(host(kOwn).file(), Unfinished::Kind::Apply);
@@ -62,7 +62,7 @@ class TestRollout : public QObject
         const config::Loaded loaded = config::loadConfig(host.file());
         QVERIFY(QDir().mkpath(loaded.config->stateDir));
         QVERIFY(!runner::updateRevision(loaded).fingerprint.isEmpty());
-        QVERIFY(runner::isRecordOf(host.read(u"state/revision"_s), loaded));
+        QVERIFY(runner::revisionMatchesConfig(host.read(u"state/revision"_s), loaded));
     }
 
     void failReloads(std::size_t i, const QString &code) const
@@ -109,9 +109,9 @@ private Q_SLOTS:
         config::LoadOptions options;
         options.host = config::Host{{}, u"a"_s, {}};
         const config::Loaded loaded = config::loadConfig(host(kOwn).file(), options);
-        const auto old = runner::JoinKey::fresh();
+        const auto old = runner::JoinKey::generate();
         const config::MachineEntry gone{u"d"_s, QUrl(u"ws://d:3001"_s), std::nullopt};
-        QVERIFY(storeJoinKey(*loaded.config, old, {old, {old.sign(gone, 4).line}}));
+        QVERIFY(storeJoinKey(*loaded.config, old, {old, {old.sign(gone, 4).signedText}}));
         const QJsonObject offer = buildRolloutCheckRequest(loaded, true).value();
         const auto key = runner::JoinKey::fromText(offer[u"key"_s].toString().toLatin1()).value();
         QVERIFY(key != old);

@@ -69,7 +69,7 @@ private Q_SLOTS:
         QFETCH(QByteArray, after);
         QFETCH(bool, isSame);
         QVERIFY(!updateRevision(file()).isApplied);
-        recordApply(file());
+        recordAppliedRevision(file());
         const ConfigRevision first = updateRevision(file());
         QVERIFY(first.isApplied);
         const ConfigRevision second = updateRevision(file(before, after));
@@ -79,9 +79,9 @@ private Q_SLOTS:
 
     void anApplyThatWasUndoneLeavesTheEarlierRecord()
     {
-        recordApply(file());
+        recordAppliedRevision(file());
         const config::Loaded refused = file("page", "mail");
-        undoApplyRecord(refused, recordApply(refused));
+        restoreRevisionFile(refused, recordAppliedRevision(refused));
         QVERIFY(updateRevision(file()).isApplied);
     }
 

@@ -129,7 +129,7 @@ private Q_SLOTS:
         }
         QCOMPARE(admitted.join(u", "_s), admissions);
         const std::optional<Admission> own
-            = key->verify(QString::fromUtf8(readStateFile(folder.path(), kDepartureName)));
+            = key->verify(QString::fromUtf8(readStateFile(folder.path(), kDepartureFileName)));
         QCOMPARE(own ? describe(*own) : QString(), departure);
         if (own) {
             const auto settings = storage::Settings::fromJson(begin.settings);
