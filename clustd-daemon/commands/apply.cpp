@@ -23,17 +23,18 @@ using namespace provisioning;
 
 namespace {
 
-void finishFileChangeOrWarn(const FileChange &change)
+void finishFileChangeOrWarn(const ConfigApplySession &change)
 {
-    if (const Result<void> finished = change.finish(); !finished)
+    if (const Result<void> finished = change.storeJoinKeyIfInstalled(); !finished)
         printNote(finished.error().text());
 }
 
 ExitCode serveRemoteApply(const QString &file)
 {
     OwnDaemonAccess daemon(config::loadConfig(file).asFarAsRead);
-    FileChange change(file, daemon, examineLastNets);
-    serveRequestsFromStdin([&change](const QJsonObject &question) { return change.ask(question); });
+    ConfigApplySession change(file, daemon, examineLastNets);
+    serveRequestsFromStdin(
+        [&change](const QJsonObject &question) { return change.handleRequest(question); });
     finishFileChangeOrWarn(change);
     return ExitCode::Done;
 }
@@ -44,8 +45,8 @@ Result<void> checkHostsAreUp(const std::vector<RolloutTarget> &targets)
 {
     QStringList down;
     for (const RolloutTarget &target : targets) {
-        if (!target.isConnected && !isHostUp(target.uri.host(), target.uri.port()))
-            down += target.name;
+        if (!target.isConnectedToLocalDaemon && !isHostUp(target.uri.host(), target.uri.port()))
+            down += target.machineName;
     }
     if (down.isEmpty())
         return {};
@@ -65,7 +66,7 @@ bool confirmSendingSecretToHosts(
     QStringList hosts;
     for (const RolloutTarget &target : targets) {
         if (!target.uri.isEmpty())
-            hosts += u"%1 (%2)"_s.arg(target.uri.host(), target.name);
+            hosts += u"%1 (%2)"_s.arg(target.uri.host(), target.machineName);
     }
     return hosts.isEmpty()
         || Questions(arguments).askYesOrNo(
@@ -98,43 +99,47 @@ ExitCode executeApply(const Arguments &arguments)
     if (!status)
         return report(status.error(), arguments);
     std::vector<RolloutTarget> targets
-        = rolloutTargets(*loaded.config, *status, arguments.values(u"without"_s));
+        = listRolloutTargets(*loaded.config, *status, arguments.values(u"without"_s));
     if (loaded.config->cluster.election == config::ElectionMode::Etcd
         && !confirmSendingSecretToHosts(targets, arguments))
         return ExitCode::Failed;
     if (const Result<void> areUp = checkHostsAreUp(targets); !areUp)
         return report(areUp.error(), arguments);
-    FileChange own(path, daemon, examineLastNets);
+    ConfigApplySession own(path, daemon, examineLastNets);
     QStringList names;
     for (RolloutTarget &target : targets) {
-        names += target.name;
+        names += target.machineName;
         if (target.uri.isEmpty()) {
-            target.ask = [&own](const QJsonObject &question) { return own.ask(question); };
+            target.sendRequest
+                = [&own](const QJsonObject &question) { return own.handleRequest(question); };
             continue;
         }
         // Connections are opened on first use, one at a time, since each may ask for a password.
-        target.ask = [&arguments, path, host = target.uri.host(),
-                         ssh = std::shared_ptr<SshCommand>()](const QJsonObject &question) mutable {
+        target.sendRequest = [&arguments, path, host = target.uri.host(),
+                                 ssh = std::shared_ptr<SshCommand>()](
+                                 const QJsonObject &question) mutable {
             if (!ssh)
                 ssh = std::make_shared<SshCommand>(
                     readSshOptions(arguments), host, path, QStringList{u"apply"_s, u"--receive"_s});
-            return ssh->ask(question);
+            return ssh->sendRequest(question);
         };
     }
-    RolloutCheckResult check = checkRollout(targets, *offer);
+    RolloutCheckResult check = validateConfigOnTargets(targets, *offer);
     // Replace the join key when the secret is rotated. Every join command contains that key, so it
     // may have leaked together with the secret.
     if (offer->contains(u"key"_s) && check.refusals.isEmpty()
         && (arguments.isSet(u"new-join-key"_s)
-            || check.changedKeys.contains(u"cluster.secret"_s))) {
-        check = checkRollout(targets, buildRolloutCheckRequest(loaded, true).value_or(*offer));
-        check.changes += u"the join key is replaced, so earlier join commands no longer work"_s;
+            || check.changedConfigKeys.contains(u"cluster.secret"_s))) {
+        check = validateConfigOnTargets(
+            targets, buildRolloutCheckRequest(loaded, true).value_or(*offer));
+        check.changeDescriptions
+            += u"the join key is replaced, so earlier join commands no longer work"_s;
     }
-    // Refuse if the file has been edited since this command read it. FileChange detects edits that
-    // are made after this point.
+    // Refuse if the file has been edited since this command read it. ConfigApplySession detects
+    // edits that are made after this point.
     if (source.isEmpty() && config::loadConfig(path).yaml != loaded.yaml)
         check.refusals += Error{{}, path, u"was changed while apply was running"_s, {}};
-    const QStringList &changes = check.changes;
+    const QStringList &changes = check.changeDescriptions;
     for (const Error &refusal : check.refusals)
         printNote(refusal.text());
     if (!check.refusals.isEmpty())

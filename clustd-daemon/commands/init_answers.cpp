@@ -30,7 +30,7 @@ tl::unexpected<Error> failMissingOption(const QString &option, const QString &re
 void assignToMatchingDriverOption(NewCluster &cluster, const QString &word)
 {
     for (const TypeOption &option : typeOptions()) {
-        if (option.type->provisioning().isValidInitOptionValue(word)) {
+        if (option.driverType->provisioning().isValidInitOptionValue(word)) {
             cluster.optionValues.insert(option.name, word);
             return;
         }
@@ -71,7 +71,7 @@ Result<void> completeServiceSettings(
     for (const TypeOption &option : typeOptions()) {
         if (const QString value = cluster.optionValues.value(option.name); !value.isEmpty())
             cluster.detectedKeys.insert(
-                option.name, option.type->provisioning().detectDriverConfigYaml(value));
+                option.name, option.driverType->provisioning().detectDriverConfigYaml(value));
     }
     if (!cluster.services.isEmpty() && !cluster.address.isEmpty() && !cluster.areServicesEverywhere
         && !arguments.isSet(u"once"_s))
@@ -86,7 +86,7 @@ Result<void> completeServiceSettings(
 /// Determines the address at which the other machines reach this one.
 Result<QString> determineLocalAddress(const NewCluster &cluster, Questions &questions)
 {
-    const QStringList own = ownAddresses(cluster.address);
+    const QStringList own = advertisableLocalAddresses(cluster.address);
     if (!cluster.others.isEmpty()) {
         const Result<QString> found = addressTowards(cluster.others.first().uri);
         if (!found || *found != cluster.address.section(u'/', 0, 0))
@@ -210,18 +210,18 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
                 u"use its host name, such as cm-2; repeat --prefer for the next best"_s);
     }
     if (cluster.interface.isEmpty()) {
-        const QStringList candidates = ownAddresses(cluster.address);
+        const QStringList candidates = advertisableLocalAddresses(cluster.address);
         const QString own = cluster.self.uri.host();
         const QString holder = interfaceOf(cluster.address.section(u'/', 0, 0));
-        cluster.interface = isOnlyAddressOf(holder, cluster.address)
+        cluster.interface = isOnlyAddressOnInterface(holder, cluster.address)
             ? holder
             : interfaceOf(candidates.size() == 1 ? candidates.first() : own);
     }
     if (!cluster.address.isEmpty() && cluster.interface.isEmpty())
         return failMissingOption(
             u"interface"_s, u"give the interface for the virtual IP, as 'ip link' shows it"_s);
-    cluster.isOnlyAddress
-        = isOnlyAddressOf(cluster.interface, cluster.address) && isClusterIndependentOfVip(cluster);
+    cluster.isOnlyAddress = isOnlyAddressOnInterface(cluster.interface, cluster.address)
+        && isClusterIndependentOfVip(cluster);
     return cluster;
 }
 

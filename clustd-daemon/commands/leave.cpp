@@ -48,7 +48,7 @@ std::optional<ExitCode> leaveWithoutConfigFile(const QString &file, const Argume
 {
     if (const std::optional<Departure::Outcome> outcome = Departure::finishAfterConfigRenamed(file))
         return printLeaveOutcome(*outcome, file, arguments);
-    const Result<bool> wasAbandoned = HostSetup::abandon(file);
+    const Result<bool> wasAbandoned = HostSetup::undoInterruptedSetup(file);
     if (!wasAbandoned)
         return report(wasAbandoned.error(), arguments);
     if (!*wasAbandoned)
@@ -91,7 +91,7 @@ ExitCode dissolveCluster(const config::Config &config, DaemonAccess &daemon,
         return connections
             .try_emplace(host, readSshOptions(arguments), host, config.file,
                 QStringList{u"leave"_s, u"--receive"_s})
-            .first->second.ask(question);
+            .first->second.sendRequest(question);
     };
     ClusterDissolution end(config, daemon, ask, options);
     if (const Result<void> checked = end.checkPreconditions(); !checked)

@@ -78,7 +78,7 @@ QList<QCommandLineOption> sshOptions()
             u"over SSH."_s}};
 }
 
-provisioning::SshAccess readSshOptions(const Arguments &arguments)
+provisioning::SshOptions readSshOptions(const Arguments &arguments)
 {
     return {arguments.value(u"ssh"_s), arguments.isSet(u"sudo"_s)};
 }

@@ -28,7 +28,7 @@ private:
 
 /// The options --ssh, --sudo and --receive.
 [[nodiscard]] QList<QCommandLineOption> sshOptions();
-[[nodiscard]] provisioning::SshAccess readSshOptions(const Arguments &arguments);
+[[nodiscard]] provisioning::SshOptions readSshOptions(const Arguments &arguments);
 
 /// Serves the requests that another machine sends over SSH (see SshCommand). Reads one JSON request
 /// per line from standard input and prints each reply, until the input ends.

@@ -24,18 +24,18 @@ constexpr quint16 kEphemeralPortMin = 32768;
 
 /// Returns whether a bare TCP check is known to have side effects on this server. Such a server
 /// logs, counts or blocks clients that send nothing, or starts a job for each connection.
-bool hasSideEffectsOnTcpCheck(const Listener &listener)
+bool hasSideEffectsOnTcpCheck(const ListeningSocket &listener)
 {
     // FTP, SSH, Telnet, mail, BGP, printers, SQL Server, Oracle, iSCSI, MySQL, RDP, Galera, VNC
     static const QList<int> ports{21, 22, 23, 25, 110, 143, 465, 587, 993, 995, 179, 515, 9100,
         1433, 1521, 3260, 3306, 3307, 3389, 4444, 4567, 4568, 5900, 5901};
     static const QStringList programs{u"mysqld"_s, u"mariadbd"_s, u"sshd"_s};
-    return ports.contains(listener.port) || programs.contains(listener.program);
+    return ports.contains(listener.port) || programs.contains(listener.processName);
 }
 
 /// Returns whether the server is known not to speak plain HTTP. Such a server would treat an HTTP
 /// health check as data, as a protocol error or as an attack.
-bool isKnownNonHttpServer(const Listener &listener)
+bool isKnownNonHttpServer(const ListeningSocket &listener)
 {
     // DNS, SMB, LDAP, TLS, syslog, MQTT, Graphite, NFS, ZooKeeper, PostgreSQL, AMQP, Redis, Kafka,
     // memcached, MongoDB
@@ -44,7 +44,7 @@ bool isKnownNonHttpServer(const Listener &listener)
     static const QStringList programs{u"postgres"_s, u"pgbouncer"_s, u"redis-server"_s,
         u"valkey-server"_s, u"memcached"_s, u"mongod"_s, u"mosquitto"_s, u"rsyslogd"_s,
         u"syslog-ng"_s};
-    return ports.contains(listener.port) || programs.contains(listener.program);
+    return ports.contains(listener.port) || programs.contains(listener.processName);
 }
 
 bool isWildcardAddress(const QHostAddress &address)
@@ -54,13 +54,13 @@ bool isWildcardAddress(const QHostAddress &address)
 
 /// Returns the sort key for choosing a port to check. Wildcard addresses come first, because they
 /// usually serve clients. Port 80, lower ports and IPv4 are preferred next, in this order.
-auto portPreferenceSortKey(const Listener &listener)
+auto portPreferenceSortKey(const ListeningSocket &listener)
 {
     return std::tuple(!isWildcardAddress(listener.address), listener.port != 80, listener.port,
         listener.address.protocol() != QAbstractSocket::IPv4Protocol);
 }
 
-QUrl loopbackUrl(const QString &scheme, const Listener &listener)
+QUrl loopbackUrl(const QString &scheme, const ListeningSocket &listener)
 {
     bool isIpv4 = false;
     const quint32 ipv4 = listener.address.toIPv4Address(&isIpv4);
@@ -76,7 +76,7 @@ QUrl loopbackUrl(const QString &scheme, const Listener &listener)
 }
 
 /// Returns why the port of @p listener is unsuitable for a check, or an empty string.
-QString whyPortIsUnsuitable(const Listener &listener)
+QString whyPortIsUnsuitable(const ListeningSocket &listener)
 {
     if (!isWildcardAddress(listener.address) && !listener.address.isLoopback())
         return u"is bound to %1 only"_s.arg(listener.address.toString());
@@ -114,15 +114,16 @@ PortProbes PortProbes::createNetworkProbes()
 }
 
 HealthCheckChoice chooseHealthCheck(
-    QList<Listener> listeners, bool mayUseHttp, const PortProbes &probes)
+    QList<ListeningSocket> listeners, bool mayUseHttp, const PortProbes &probes)
 {
-    std::sort(listeners.begin(), listeners.end(), [](const Listener &a, const Listener &b) {
-        return portPreferenceSortKey(a) < portPreferenceSortKey(b);
-    });
+    std::sort(
+        listeners.begin(), listeners.end(), [](const ListeningSocket &a, const ListeningSocket &b) {
+            return portPreferenceSortKey(a) < portPreferenceSortKey(b);
+        });
     QStringList obstacles;
     QList<quint16> probed;
     QUrl tcp;
-    for (const Listener &listener : std::as_const(listeners)) {
+    for (const ListeningSocket &listener : std::as_const(listeners)) {
         if (probed.contains(listener.port) || probed.size() == kProbedPortsMax)
             continue;
         const QUrl address = loopbackUrl(u"tcp"_s, listener);
@@ -176,7 +177,7 @@ QStringList addHealthChecks(NewCluster &cluster)
     for (const QString &unit : std::as_const(cluster.services)) {
         if (!isServiceUnit(unit))
             continue;
-        const HealthCheckChoice choice = chooseHealthCheck(listenersOfUnit(unit),
+        const HealthCheckChoice choice = chooseHealthCheck(listeningSocketsOfUnit(unit),
             startsAfterItsBackends(unit, cluster), PortProbes::createNetworkProbes());
         if (!choice.url.isEmpty())
             cluster.checks.insert(unit, choice.url);

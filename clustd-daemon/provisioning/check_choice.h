@@ -34,7 +34,7 @@ struct HealthCheckChoice
 /// @param mayUseHttp Pass false if the service's web pages may depend on something that clustd
 /// starts later. Only a TCP check is considered then.
 [[nodiscard]] HealthCheckChoice chooseHealthCheck(
-    QList<Listener> listeners, bool mayUseHttp, const PortProbes &probes);
+    QList<ListeningSocket> listeners, bool mayUseHttp, const PortProbes &probes);
 
 /// Returns whether clustd starts @p unit after all services that its web pages may depend on. Only
 /// then is an HTTP health check safe: clustd waits for the check to pass before it starts the next

@@ -116,7 +116,8 @@ Result<Departure::Outcome> ClusterDissolution::run()
         m_progressFile.remove();
         return fail(why);
     };
-    if (const Result<void> stored = m_progressFile.store({{u"others"_s, m_remainingIdsByHost}});
+    if (const Result<void> stored
+        = m_progressFile.addValuesAndSave({{u"others"_s, m_remainingIdsByHost}});
         !stored)
         return fail(stored.error());
     if (const Result<void> moved = switchOverToThisMachine(false); !moved)
@@ -137,8 +138,8 @@ Result<Departure::Outcome> ClusterDissolution::run()
             m_options.reportProgress(name + u": "_s + note);
         m_remainingIdsByHost.remove(host);
         gone += host;
-        if (const auto stored
-            = m_progressFile.store({{u"others"_s, m_remainingIdsByHost}, {u"gone"_s, gone}});
+        if (const auto stored = m_progressFile.addValuesAndSave(
+                {{u"others"_s, m_remainingIdsByHost}, {u"gone"_s, gone}});
             !stored)
             return failWith(stored.error());
     }

@@ -40,9 +40,10 @@ bool isRejectedWithoutEffect(const wire::ResponseError &error)
 KeepalivedRestartPolicy::Decision decideKeepalivedRestart(const config::Config &config)
 {
     const KeepalivedRestartPolicy::Decision decision
-        = KeepalivedRestartPolicy::onThisHost(config.file).decide(config);
-    return !decision.text.isEmpty() && hasSystemUnit({}) ? decision
-                                                         : KeepalivedRestartPolicy::Decision();
+        = KeepalivedRestartPolicy::loadForThisHost(config.file).decide(config);
+    return !decision.explanation.isEmpty() && hasSystemUnit({})
+        ? decision
+        : KeepalivedRestartPolicy::Decision();
 }
 
 /// Returns whether @p machine has raised the alarm that it cannot write a join or a departure into
@@ -77,7 +78,7 @@ std::optional<Departure::Outcome> Departure::finishAfterConfigRenamed(const QStr
     const Unfinished record(file, Unfinished::Kind::Leave);
     if (record.value(kLeaveStageKey) != kStageClustdStopped || QFile::exists(file))
         return std::nullopt;
-    Unfinished::removeAllOf(file);
+    Unfinished::removeAllForConfigFile(file);
     return Outcome{
         .wasLastMachine = record.value(u"last"_s).toBool(), .renamedConfigPath = file + u".left"_s};
 }
@@ -164,7 +165,7 @@ bool Departure::isLastMachineByStoredState() const
         return cluster.machines.empty() && storedVoters(m_config).size() == 1;
     // A learner may lack the data, so it is never treated as the last machine.
     return cluster.election == config::ElectionMode::Quorum && isOnlyVoter(m_config)
-        && !storedCommitment(m_config).isLearner;
+        && !readCommitmentFile(m_config).isLearner;
 }
 
 Result<Departure::Plan> Departure::planByQueryingDaemon()
@@ -228,7 +229,7 @@ QStringList Departure::describeDissolutionConsequences(const config::Config &con
 {
     QStringList lines{
         u"the cluster is dissolved; its services keep running here, without clustd"_s};
-    if (const QString text = decideKeepalivedRestart(config).text; !text.isEmpty())
+    if (const QString text = decideKeepalivedRestart(config).explanation; !text.isEmpty())
         lines += text;
     return lines;
 }
@@ -297,7 +298,8 @@ Result<void> Departure::endMembership(Plan &plan)
     using config::ElectionMode;
     if (!plan.isLastMachine && plan.announcementError.isEmpty()
         && m_config.cluster.election != ElectionMode::Etcd) {
-        if (Result<void> stored = m_progressFile.store({{kLeaveStageKey, kStageRemovalRequested}});
+        if (Result<void> stored
+            = m_progressFile.addValuesAndSave({{kLeaveStageKey, kStageRemovalRequested}});
             !stored)
             return stored;
         Result<void> removed = m_config.cluster.election == ElectionMode::Naive
@@ -314,7 +316,7 @@ Result<void> Departure::endMembership(Plan &plan)
             return removed;
         }
     }
-    const Result<void> stored = m_progressFile.store(
+    const Result<void> stored = m_progressFile.addValuesAndSave(
         {{kLeaveStageKey, kStageRemovedFromCluster}, {u"last"_s, plan.isLastMachine},
             {u"voters"_s, QJsonArray::fromStringList(storedVoters(m_config))}});
     return stored || !m_progressFile.exists() ? stored
@@ -384,7 +386,7 @@ Result<void> Departure::handOverIfMaster()
 void Departure::announceDeparture()
 {
     const Result<control::ClusterStatus> before = m_daemon.status();
-    Result<void> sent = before ? storeDeparture(m_config) : fail(before.error());
+    Result<void> sent = before ? storeSignedDeparture(m_config) : fail(before.error());
     if (const Result<QCborMap> reloaded = sent ? m_daemon.request(u"reload"_s) : QCborMap();
         !reloaded)
         sent = fail(reloaded.error());
@@ -422,7 +424,7 @@ void Departure::announceDeparture()
 
 Result<void> Departure::stopAsLastMachine()
 {
-    const bool returnsToKeepalived = decideKeepalivedRestart(m_config).isStarted;
+    const bool returnsToKeepalived = decideKeepalivedRestart(m_config).shouldStartKeepalived;
     const auto refuse = [&](const Error &why) {
         if (returnsToKeepalived)
             static_cast<void>(disableAndKillKeepalived());
@@ -431,7 +433,7 @@ Result<void> Departure::stopAsLastMachine()
     };
     if (returnsToKeepalived) {
         m_options.reportProgress(u"starting keepalived, and waiting until it is master"_s);
-        if (const Result<void> restored = restoreKeepalived(); !restored)
+        if (const Result<void> restored = enableAndStartKeepalived(); !restored)
             m_options.reportProgress(restored.error().text());
     }
     bool wasMaster = false;
@@ -449,7 +451,8 @@ Result<void> Departure::stopAsLastMachine()
     // could start the service while the service also keeps running here.
     if (haveVotersChanged()) {
         const std::optional<config::Instance> instance = config::Instance::ofFile(m_config.file);
-        const bool isRestarted = instance && hasSystemUnit(*instance) && startSystemUnit(*instance);
+        const bool isRestarted
+            = instance && hasSystemUnit(*instance) && enableAndStartClustdUnit(*instance);
         return refuse({ErrorCode::Refused, {},
             u"other machines have become voters meanwhile, so this one is not the last"_s,
             isRestarted ? u"see 'clustd status'"_s : u"start clustd again"_s});
@@ -462,7 +465,7 @@ Result<void> Departure::stopClustd()
 {
     const std::optional<config::Instance> instance = config::Instance::ofFile(m_config.file);
     if (instance && hasSystemUnit(*instance)) {
-        if (Result<void> stopped = stopSystemUnit(*instance); !stopped)
+        if (Result<void> stopped = disableAndStopClustdUnit(*instance); !stopped)
             return stopped;
     }
     return m_daemon.stopDaemon();
@@ -476,16 +479,16 @@ Result<void> Departure::awaitLeaseExpiryAndRecordStop(bool mayOtherMachineHoldLe
     if (mayOtherMachineHoldLease) {
         m_options.reportProgress(u"waiting until no other machine can hold a lease"_s);
         std::this_thread::sleep_for(
-            std::max(storedCommitment(m_config).promise, m_config.timing.promise));
+            std::max(readCommitmentFile(m_config).promise, m_config.timing.promise));
     }
-    return m_progressFile.store({{kLeaveStageKey, kStageClustdStopped}});
+    return m_progressFile.addValuesAndSave({{kLeaveStageKey, kStageClustdStopped}});
 }
 
 Result<Departure::Outcome> Departure::cleanUp(bool isLast)
 {
     // First mark the machine as having left, so that clustd runs no service if it is started by
     // mistake during the clean-up.
-    if (const Result<void> left = markAsLeft(m_config); !left)
+    if (const Result<void> left = markAsLeftAndRemoveState(m_config); !left)
         return fail(m_progressFile.failure(left.error()));
     Outcome outcome{.wasLastMachine = isLast, .renamedConfigPath = m_config.file + u".left"_s};
     if (isLast)
@@ -501,7 +504,7 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
         if (!QFile::rename(m_config.file, outcome.renamedConfigPath))
             outcome.renamedConfigPath = m_config.file;
     }
-    Unfinished::removeAllOf(m_config.file);
+    Unfinished::removeAllForConfigFile(m_config.file);
     return outcome;
 }
 

@@ -28,7 +28,7 @@ public:
         ForceMode force = ForceMode::None;
         /// The command line that the user is told to run again if the departure is interrupted.
         QString retryCommandLine = {};
-        ProgressReport reportProgress = [](const QString &) {};
+        ProgressCallback reportProgress = [](const QString &) {};
         std::chrono::milliseconds removalTimeout = std::chrono::seconds(90);
     };
     /// What run() will do.

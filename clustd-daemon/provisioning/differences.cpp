@@ -18,7 +18,7 @@ bool isSameVirtualIp(const QString &a, const QString &b)
         && a.section(u'/', 1) == b.section(u'/', 1);
 }
 
-QString virtualIpDifference(const NewCluster &cluster, const config::Config &config)
+QString describeVirtualIpDifference(const NewCluster &cluster, const config::Config &config)
 {
     QStringList configured;
     for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
@@ -35,7 +35,8 @@ QString virtualIpDifference(const NewCluster &cluster, const config::Config &con
         : u"the virtual IP is %1, not %2"_s.arg(configured.join(u", "_s), cluster.address);
 }
 
-QString unitDifference(const QString &unit, drivers::RunOn runOn, const config::Config &config)
+QString describeUnitDifference(
+    const QString &unit, drivers::RunOn runOn, const config::Config &config)
 {
     for (const drivers::DriverConfig &driver : config.drivers) {
         if (!driver.type->provisioning().runsUnit(driver, unit))
@@ -48,18 +49,18 @@ QString unitDifference(const QString &unit, drivers::RunOn runOn, const config::
     return u"no driver runs the unit "_s + unit;
 }
 
-QString serviceDifference(
+QString describeServiceDifference(
     const TypeOption &option, const QString &value, const config::Config &config)
 {
     for (const drivers::DriverConfig &driver : config.drivers) {
-        if (driver.type == option.type
+        if (driver.type == option.driverType
             && driver.type->provisioning().runsServiceNamedByOption(driver, value))
             return {};
     }
     return u"no driver runs the %1 %2"_s.arg(option.serviceKindLabel, value);
 }
 
-bool listsMachine(const Member &member, const config::Config &config)
+bool isMachineListedInConfig(const Member &member, const config::Config &config)
 {
     return std::ranges::any_of(config.cluster.machines, [&](const config::Machine &machine) {
         return machine.uri == member.uri
@@ -69,7 +70,7 @@ bool listsMachine(const Member &member, const config::Config &config)
 }
 
 /// Whether @p config ranks the machines in @p preferred above all others, in the listed order.
-bool prefersMachines(const QStringList &preferred, const config::Config &config)
+bool matchesPreferredOrder(const QStringList &preferred, const config::Config &config)
 {
     const config::Cluster &cluster = config.cluster;
     std::vector<config::Machine> machines = cluster.machines;
@@ -113,21 +114,21 @@ QStringList differencesFrom(const NewCluster &cluster, const config::Config &con
 {
     QStringList differences = differencesFrom(cluster.self, config);
     if (!cluster.address.isEmpty())
-        differences += virtualIpDifference(cluster, config);
+        differences += describeVirtualIpDifference(cluster, config);
     for (const QString &unit : cluster.services)
-        differences += unitDifference(unit,
+        differences += describeUnitDifference(unit,
             cluster.areServicesEverywhere ? drivers::RunOn::All : drivers::RunOn::Master, config);
     for (const TypeOption &option : typeOptions()) {
         if (cluster.optionValues.contains(option.name))
-            differences
-                += serviceDifference(option, cluster.optionValues.value(option.name), config);
+            differences += describeServiceDifference(
+                option, cluster.optionValues.value(option.name), config);
     }
     for (const Member &other : cluster.others) {
-        if (!listsMachine(other, config))
+        if (!isMachineListedInConfig(other, config))
             differences += u"cluster.machines does not list %1%2"_s.arg(
                 other.id.isEmpty() ? QString() : other.id + u" at "_s, other.uri.toString());
     }
-    if (!prefersMachines(cluster.preferred, config))
+    if (!matchesPreferredOrder(cluster.preferred, config))
         differences += u"cluster.prefer does not begin with "_s + cluster.preferred.join(u", "_s);
     differences.removeAll(QString());
     return differences;

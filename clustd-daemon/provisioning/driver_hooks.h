@@ -10,7 +10,7 @@ namespace clustd::provisioning {
 /// An option of `init`, together with the driver type that declares it.
 struct TypeOption : drivers::InitOption
 {
-    const drivers::DriverType *type = nullptr;
+    const drivers::DriverType *driverType = nullptr;
 };
 
 /// The options of all driver types, in the order in which their drivers start.

@@ -26,45 +26,49 @@ namespace clustd::provisioning {
 ///
 /// Thread: main; blocks.
 /// Errors: after a failed `put`, Refused means that nothing has changed.
-class FileChange
+class ConfigApplySession
 {
 public:
-    using HostCheck = std::function<QList<Finding>(const config::Config &)>;
+    using HostPreflightCheck = std::function<QList<Finding>(const config::Config &)>;
 
     /// @p daemon must outlive this object.
     /// @param checkLastResort A preflight check of this host. It is called if the new configuration
     /// changes the key `last_resort` or `watchdog`.
-    FileChange(QString file, DaemonAccess &daemon, HostCheck checkLastResort);
+    ConfigApplySession(QString file, DaemonAccess &daemon, HostPreflightCheck checkLastResort);
 
-    [[nodiscard]] Result<QJsonObject> ask(const QJsonObject &question);
+    [[nodiscard]] Result<QJsonObject> handleRequest(const QJsonObject &question);
     /// Stores the join key from the `check` request, if the new configuration was installed. Call
     /// this function after the last request. The join key signs joins and departures, and a machine
     /// that was set up by hand does not have it yet.
-    [[nodiscard]] Result<void> finish() const;
+    [[nodiscard]] Result<void> storeJoinKeyIfInstalled() const;
 
 private:
-    [[nodiscard]] Result<QJsonObject> check();
-    [[nodiscard]] Result<void> put();
-    [[nodiscard]] Result<void> undo(const QByteArray &previous);
-    [[nodiscard]] Result<void> restoreFiles() const;
-    [[nodiscard]] Result<void> checkFileContent(const QByteArray &yaml) const;
-    [[nodiscard]] Result<QCborMap> reload(bool isDryRun) const;
-    [[nodiscard]] bool isEditedInPlace() const { return m_previous.yaml == m_proposed.yaml; }
+    [[nodiscard]] Result<QJsonObject> validateProposedConfig();
+    [[nodiscard]] Result<void> installProposedConfig();
+    [[nodiscard]] Result<void> rollBackConfig(const QByteArray &previous);
+    [[nodiscard]] Result<void> restoreConfigAndBackup() const;
+    [[nodiscard]] Result<void> checkFileStillContains(const QByteArray &yaml) const;
+    [[nodiscard]] Result<QCborMap> reloadDaemon(bool isDryRun) const;
+    [[nodiscard]] bool isEditedInPlace() const
+    {
+        return m_previousConfig.yaml == m_proposedConfig.yaml;
+    }
 
-    const QString m_file;
+    const QString m_configFilePath;
     DaemonAccess &m_daemon;
-    const HostCheck m_checkLastResort;
-    std::optional<CommandLock> m_lock;
+    const HostPreflightCheck m_lastResortPreflightCheck;
+    std::optional<CommandLock> m_commandLock;
     /// The last `check` request. It contains the new configuration and possibly the join key.
     QJsonObject m_checkRequest;
-    config::Loaded m_previous;
-    config::Loaded m_proposed;
-    /// The content of the revision file before put(), as runner::recordAppliedRevision() returned
-    /// it. It is needed to undo put().
-    std::optional<QByteArray> m_previousRevision;
-    /// The content of the backup file (FILE.old) before put() replaced it. Empty if there was none.
-    QByteArray m_previousBackup;
-    bool m_isInstalled = false;
+    config::Loaded m_previousConfig;
+    config::Loaded m_proposedConfig;
+    /// The content of the revision file before installProposedConfig(), as
+    /// runner::recordAppliedRevision() returned it. It is needed to undo installProposedConfig().
+    std::optional<QByteArray> m_previousRevisionContent;
+    /// The content of the backup file (FILE.old) before installProposedConfig() replaced it. Empty
+    /// if there was none.
+    QByteArray m_previousBackupContent;
+    bool m_isProposedConfigInstalled = false;
 };
 
 } // namespace clustd::provisioning

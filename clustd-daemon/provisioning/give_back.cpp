@@ -7,7 +7,7 @@ namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
-bool handServicesBackToSystem(const config::Config &config, const ProgressReport &report)
+bool handServicesBackToSystem(const config::Config &config, const ProgressCallback &report)
 {
     const std::vector<drivers::InterfaceAddress> virtualIps = floatingAddressesOf(config);
     const drivers::HandBackContext context{.scope = config::scopeOf(config),
@@ -39,7 +39,7 @@ bool handServicesBackToSystem(const config::Config &config, const ProgressReport
     return haveAllSucceeded;
 }
 
-void keepServicesStopped(const config::Config &config, const ProgressReport &report)
+void keepServicesStopped(const config::Config &config, const ProgressCallback &report)
 {
     if (config.cluster.role == election::MachineRole::Witness)
         return;

@@ -16,12 +16,12 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-QString checksumOf(const QByteArray &yaml)
+QString configChecksum(const QByteArray &yaml)
 {
     return QString::fromLatin1(QCryptographicHash::hash(yaml, QCryptographicHash::Sha256).toHex());
 }
 
-QStringList disabledUnitsOf(const Unfinished &record)
+QStringList unitsDisabledBySetup(const Unfinished &record)
 {
     return record.value(u"units"_s).toVariant().toStringList();
 }
@@ -44,10 +44,10 @@ Result<void> installDropIns(const config::Config &config, const config::Instance
 } // namespace
 
 HostSetup::HostSetup(const NewConfigFile &file, Unfinished::Kind kind, bool startsClustd)
-    : m_file(file)
+    : m_configFile(file)
     , m_instance(file.instance().value_or(config::Instance()))
-    , m_startsClustd(startsClustd)
-    , m_record(file.path(), kind)
+    , m_shouldStartClustd(startsClustd)
+    , m_progressRecord(file.path(), kind)
 {
 }
 
@@ -58,23 +58,25 @@ bool HostSetup::hasWritten(const Unfinished &record, const QString &file)
     // differs if the file was edited later.
     return record.exists() && QFileInfo::exists(file)
         && (record.value(u"written"_s).toBool()
-            || record.value(u"checksum"_s) == checksumOf(config::loadConfig(file).yaml));
+            || record.value(u"checksum"_s) == configChecksum(config::loadConfig(file).yaml));
 }
 
-Result<bool> HostSetup::abandon(const QString &file)
+Result<bool> HostSetup::undoInterruptedSetup(const QString &file)
 {
     bool wasUnfinished = false;
     for (const Unfinished::Kind kind : {Unfinished::Kind::Init, Unfinished::Kind::Join}) {
         Unfinished record(file, kind);
         if (!record.exists() || QFileInfo::exists(file))
             continue;
-        if (const QStringList units = disabledUnitsOf(record); !units.isEmpty()) {
+        if (const QStringList units = unitsDisabledBySetup(record); !units.isEmpty()) {
             if (const auto enabled = systemctl(QStringList{u"enable"_s} + units); !enabled)
                 return fail(enabled.error());
         }
         if (record.value(u"keepalived"_s).toBool()
-            && KeepalivedRestartPolicy::onThisHost(file).addressOfOtherInstance().isEmpty()) {
-            if (const Result<void> restored = restoreKeepalived(); !restored)
+            && KeepalivedRestartPolicy::loadForThisHost(file)
+                   .findVirtualIpOfOtherInstance()
+                   .isEmpty()) {
+            if (const Result<void> restored = enableAndStartKeepalived(); !restored)
                 return fail(restored.error());
         }
         record.remove();
@@ -84,24 +86,25 @@ Result<bool> HostSetup::abandon(const QString &file)
 }
 
 Result<QList<Finding>> HostSetup::begin(
-    const config::Loaded &loaded, const Obstacles &obstacles, QJsonObject details)
+    const config::Loaded &loaded, const ConflictingSoftware &obstacles, QJsonObject details)
 {
-    const bool wasUnfinished = m_record.exists();
-    const QStringList &units = obstacles.enabledUnits;
-    QStringList disabled = disabledUnitsOf(m_record) + units;
+    const bool wasUnfinished = m_progressRecord.exists();
+    const QStringList &units = obstacles.enabledServiceUnits;
+    QStringList disabled = unitsDisabledBySetup(m_progressRecord) + units;
     disabled.removeDuplicates();
     details[u"units"_s] = QJsonArray::fromStringList(disabled);
-    details[u"keepalived"_s] = obstacles.hasKeepalived || m_record.value(u"keepalived"_s).toBool();
-    details[u"checksum"_s] = checksumOf(loaded.yaml);
+    details[u"keepalived"_s] = obstacles.isKeepalivedManagingVirtualIp
+        || m_progressRecord.value(u"keepalived"_s).toBool();
+    details[u"checksum"_s] = configChecksum(loaded.yaml);
     details[u"written"_s] = false;
     details[u"starting"_s] = false;
-    if (const Result<void> stored = m_record.store(details); !stored)
+    if (const Result<void> stored = m_progressRecord.addValuesAndSave(details); !stored)
         return fail(stored.error());
 
     QList<Finding> warnings;
     if (!units.isEmpty()) {
         if (const auto done = disableUnits(units); !done)
-            return fail(m_record.failure(done.error()));
+            return fail(m_progressRecord.failure(done.error()));
         // Repeat the preflight checks. Only now that the units are disabled can the checks detect
         // other software that would start them.
         for (const Finding &one : examineDrivers(*loaded.config)) {
@@ -111,14 +114,14 @@ Result<QList<Finding>> HostSetup::begin(
                 continue;
             const Error why{ErrorCode::Refused, {}, factOf(one), one.remedy};
             if (!systemctl(QStringList{u"enable"_s} + units) || wasUnfinished)
-                return fail(m_record.failure(why));
-            m_record.remove();
+                return fail(m_progressRecord.failure(why));
+            m_progressRecord.remove();
             return fail(why);
         }
     }
-    if (obstacles.hasKeepalived) {
+    if (obstacles.isKeepalivedManagingVirtualIp) {
         if (const Result<void> replaced = disableAndKillKeepalived(); !replaced)
-            return fail(m_record.failure(replaced.error()));
+            return fail(m_progressRecord.failure(replaced.error()));
     }
     return warnings;
 }
@@ -126,14 +129,14 @@ Result<QList<Finding>> HostSetup::begin(
 Result<void> HostSetup::leavePreviousCluster(
     const config::Config &config, DaemonAccess &daemon) const
 {
-    if (m_startsClustd && daemon.isRunning()) {
-        if (Result<void> stopped = stopSystemUnit(m_instance); !stopped)
+    if (m_shouldStartClustd && daemon.isRunning()) {
+        if (Result<void> stopped = disableAndStopClustdUnit(m_instance); !stopped)
             return stopped;
     }
     if (daemon.isRunning())
-        return fail(ErrorCode::System, m_file.path(), u"is in use by a running clustd"_s,
+        return fail(ErrorCode::System, m_configFile.path(), u"is in use by a running clustd"_s,
             u"run 'clustd%1 stop' first"_s.arg(m_instance.option()));
-    return forgetCluster(config);
+    return removeClusterState(config);
 }
 
 Result<void> HostSetup::write(
@@ -145,43 +148,44 @@ Result<void> HostSetup::write(
     // Record whether this command has stopped keepalived. If --force replaces an existing
     // configuration, do not overwrite the record with "no": an earlier command may have stopped
     // keepalived.
-    const bool hasEndedKeepalived = m_record.value(u"keepalived"_s).toBool();
-    if (done && (hasEndedKeepalived || !QFileInfo::exists(m_file.path())))
-        done = KeepalivedRestartPolicy::onThisHost(m_file.path())
-                   .record(*loaded.config, hasEndedKeepalived);
+    const bool hasEndedKeepalived = m_progressRecord.value(u"keepalived"_s).toBool();
+    if (done && (hasEndedKeepalived || !QFileInfo::exists(m_configFile.path())))
+        done = KeepalivedRestartPolicy::loadForThisHost(m_configFile.path())
+                   .recordWhetherStopped(*loaded.config, hasEndedKeepalived);
     if (done)
-        done = m_file.write(loaded.yaml);
+        done = m_configFile.write(loaded.yaml);
     if (done)
-        done = m_record.store({{u"written"_s, true}});
-    return done ? done : fail(m_record.failure(done.error()));
+        done = m_progressRecord.addValuesAndSave({{u"written"_s, true}});
+    return done ? done : fail(m_progressRecord.failure(done.error()));
 }
 
 Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon)
 {
-    if (m_startsClustd) {
+    if (m_shouldStartClustd) {
         // Do not restart a clustd that an interrupted run of this command has started. The restart
         // would stop the service.
-        const bool isCurrent = m_record.value(u"starting"_s).toBool() && daemon.isRunning();
+        const bool isCurrent = m_progressRecord.value(u"starting"_s).toBool() && daemon.isRunning();
         Result<void> started = installDropIns(config, m_instance);
         if (started && !daemon.isRunning())
-            started = m_record.store({{u"starting"_s, true}});
+            started = m_progressRecord.addValuesAndSave({{u"starting"_s, true}});
         if (started)
-            started = startSystemUnit(m_instance, isCurrent ? Restart::No : Restart::Yes);
+            started = enableAndStartClustdUnit(
+                m_instance, isCurrent ? RestartIfRunning::No : RestartIfRunning::Yes);
         if (!started)
-            return fail(m_record.failure(started.error()));
+            return fail(m_progressRecord.failure(started.error()));
         if (config.cluster.role != election::MachineRole::Witness) {
             for (const drivers::DriverConfig &driver : config.drivers)
                 driver.type->provisioning().cleanUpAfterTakingControl(driver);
         }
     }
-    Unfinished::removeAllOf(m_file.path());
+    Unfinished::removeAllForConfigFile(m_configFile.path());
     return {};
 }
 
-Result<void> HostSetup::startConfiguredClustd(const config::Config &config) const
+Result<void> HostSetup::startClustdOnConfiguredHost(const config::Config &config) const
 {
     const Result<void> installed = installDropIns(config, m_instance);
-    return installed ? startSystemUnit(m_instance, Restart::No) : installed;
+    return installed ? enableAndStartClustdUnit(m_instance, RestartIfRunning::No) : installed;
 }
 
 } // namespace clustd::provisioning

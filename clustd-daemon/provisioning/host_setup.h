@@ -21,10 +21,10 @@ class HostSetup
 {
 public:
     /// Other software that currently starts the service or moves its virtual IP.
-    struct Obstacles
+    struct ConflictingSoftware
     {
-        QStringList enabledUnits = {};
-        bool hasKeepalived = false;
+        QStringList enabledServiceUnits = {};
+        bool isKeepalivedManagingVirtualIp = false;
     };
 
     /// @p file must outlive this object.
@@ -37,15 +37,15 @@ public:
     [[nodiscard]] static bool hasWritten(const Unfinished &record, const QString &file);
     /// Undoes an `init` or `join` that was interrupted before it wrote the configuration @p file.
     /// Returns false if there was no such command. Errors: System.
-    [[nodiscard]] static Result<bool> abandon(const QString &file);
+    [[nodiscard]] static Result<bool> undoInterruptedSetup(const QString &file);
 
-    [[nodiscard]] Unfinished &record() { return m_record; }
+    [[nodiscard]] Unfinished &record() { return m_progressRecord; }
 
     /// Starts the setup. It first stores @p details on disk, so that an interrupted command can be
     /// resumed. It then disables the service's systemd units and stops keepalived.
     /// @return the preflight warnings that remain once the units are disabled
     [[nodiscard]] Result<QList<Finding>> begin(
-        const config::Loaded &loaded, const Obstacles &obstacles, QJsonObject details);
+        const config::Loaded &loaded, const ConflictingSoftware &obstacles, QJsonObject details);
     /// Stops clustd if it is still running with the previous configuration. Then deletes the stored
     /// state of the previous cluster. Errors: System.
     [[nodiscard]] Result<void> leavePreviousCluster(
@@ -58,13 +58,13 @@ public:
     [[nodiscard]] Result<void> start(const config::Config &config, DaemonAccess &daemon);
     /// Starts clustd on a host that is already set up. Unlike start(), this function does not use
     /// the file that marks a command as unfinished. Errors: System.
-    [[nodiscard]] Result<void> startConfiguredClustd(const config::Config &config) const;
+    [[nodiscard]] Result<void> startClustdOnConfiguredHost(const config::Config &config) const;
 
 private:
-    const NewConfigFile &m_file;
+    const NewConfigFile &m_configFile;
     const config::Instance m_instance;
-    const bool m_startsClustd;
-    Unfinished m_record;
+    const bool m_shouldStartClustd;
+    Unfinished m_progressRecord;
 };
 
 } // namespace clustd::provisioning

@@ -11,11 +11,11 @@ namespace {
 
 // The notes are sent in the same list of lines as the admissions. The colon in these prefixes tells
 // them apart: an admission names a machine id, and ids contain no colon.
-const QString kRulePrefix = u"pg_hba: "_s;
-const QString kEmptyDatabase = u"database: empty"_s;
+const QString kAccessRuleLinePrefix = u"pg_hba: "_s;
+const QString kEmptyDatabaseLine = u"database: empty"_s;
 /// The maximum total length of the access rules. They must fit into one message together with the
 /// configuration.
-constexpr qsizetype kRulesLengthMax = qsizetype{32} * 1024;
+constexpr qsizetype kAccessRulesLengthMax = qsizetype{32} * 1024;
 
 } // namespace
 
@@ -27,34 +27,34 @@ JoinNotes JoinNotes::ofThisHost(const config::Config &config)
     JoinNotes notes{database->accessRules(), !database->hasUserData()};
     // Send no access rules at all if they are too long. A truncated list could admit clients that
     // the complete list rejects.
-    if (notes.accessRules.join(u'\n').size() > kRulesLengthMax)
+    if (notes.accessRules.join(u'\n').size() > kAccessRulesLengthMax)
         notes.accessRules.clear();
     return notes;
 }
 
-JoinNotes JoinNotes::fromLines(const QStringList &lines)
+JoinNotes JoinNotes::fromReplyLines(const QStringList &lines)
 {
-    JoinNotes notes{.isDatabaseEmpty = lines.contains(kEmptyDatabase)};
+    JoinNotes notes{.isDatabaseEmpty = lines.contains(kEmptyDatabaseLine)};
     for (const QString &line : lines) {
-        if (line.startsWith(kRulePrefix))
-            notes.accessRules += line.sliced(kRulePrefix.size());
+        if (line.startsWith(kAccessRuleLinePrefix))
+            notes.accessRules += line.sliced(kAccessRuleLinePrefix.size());
     }
     return notes;
 }
 
-QStringList JoinNotes::lines() const
+QStringList JoinNotes::toReplyLines() const
 {
     QStringList lines;
     for (const QString &rule : accessRules)
-        lines += kRulePrefix + rule;
+        lines += kAccessRuleLinePrefix + rule;
     if (isDatabaseEmpty)
-        lines += kEmptyDatabase;
+        lines += kEmptyDatabaseLine;
     return lines;
 }
 
 Result<void> JoinNotes::store(const config::Config &config) const
 {
-    const QByteArray text = lines().join(u'\n').toUtf8();
+    const QByteArray text = toReplyLines().join(u'\n').toUtf8();
     if (text == runner::readStateFile(config.stateDir, runner::kJoinNotesFileName))
         return {};
     return writeStateFile(config, runner::kJoinNotesFileName, text + '\n');

@@ -20,8 +20,8 @@ struct JoinNotes
     [[nodiscard]] static JoinNotes ofThisHost(const config::Config &config);
     /// Extracts the notes from the @p lines of a `join` reply. The caller must have verified that
     /// the reply is authentic.
-    [[nodiscard]] static JoinNotes fromLines(const QStringList &lines);
-    [[nodiscard]] QStringList lines() const;
+    [[nodiscard]] static JoinNotes fromReplyLines(const QStringList &lines);
+    [[nodiscard]] QStringList toReplyLines() const;
     /// Writes the notes to the state directory. Errors: System.
     [[nodiscard]] Result<void> store(const config::Config &config) const;
 };

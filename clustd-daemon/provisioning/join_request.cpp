@@ -15,7 +15,7 @@ namespace clustd::provisioning {
 using namespace Qt::Literals::StringLiterals;
 
 Result<JoinRequest> JoinRequest::read(
-    const QString &address, const QString &text, const QString &file, Sender sender)
+    const QString &address, const QString &text, const QString &file, SendFunction sender)
 {
     const Result<Member> inviterMember = readMember(address);
     if (!inviterMember)
@@ -23,25 +23,27 @@ Result<JoinRequest> JoinRequest::read(
             inviterMember.error().remedy);
     const QList<QByteArray> parts = text.trimmed().toLatin1().split(',');
     JoinRequest request;
-    request.m_sender = std::move(sender);
-    request.m_inviter = inviterMember->uri;
-    request.m_token = parts.first();
-    request.m_key = runner::JoinKey::fromText(parts.value(1));
-    const auto token = crypto::parseToken(request.m_token);
-    if (!token || token->role != crypto::PeerRole::Joiner || !request.m_key)
+    request.m_sendRequest = std::move(sender);
+    request.m_inviterUri = inviterMember->uri;
+    request.m_joinToken = parts.first();
+    request.m_joinKey = runner::JoinKey::fromText(parts.value(1));
+    const auto token = crypto::parseToken(request.m_joinToken);
+    if (!token || token->role != crypto::PeerRole::Joiner || !request.m_joinKey)
         return fail(ErrorCode::Usage, u"join"_s,
             token && token->role != crypto::PeerRole::Joiner
                 ? u"this token is for the role '%1', not for joining"_s.arg(
                     QString::fromLatin1(crypto::toText(token->role)))
                 : u"this is not a complete token"_s,
             u"copy the whole join command that 'clustd init' or 'clustd invite' has printed"_s);
-    request.m_recordPath = NewConfigFile::joinNoteOf(file);
-    request.m_invitationName = QByteArray::fromStdString(token->name);
-    const QList<QByteArray> recorded
-        = readTrustedFile(request.m_recordPath, 1024).value_or(QByteArray()).trimmed().split(' ');
-    const bool isRetry = recorded.size() > 1 && recorded.first() == request.m_invitationName;
+    request.m_progressFilePath = NewConfigFile::joinNoteOf(file);
+    request.m_joinTokenName = QByteArray::fromStdString(token->name);
+    const QList<QByteArray> recorded = readTrustedFile(request.m_progressFilePath, 1024)
+                                           .value_or(QByteArray())
+                                           .trimmed()
+                                           .split(' ');
+    const bool isRetry = recorded.size() > 1 && recorded.first() == request.m_joinTokenName;
     request.m_nonce = isRetry ? recorded[1] : runner::JoinKey::generate().text();
-    request.m_isDone = isRetry && recorded.size() > 2 && QFileInfo::exists(file);
+    request.m_hasWrittenConfig = isRetry && recorded.size() > 2 && QFileInfo::exists(file);
     return request;
 }
 
@@ -49,9 +51,9 @@ bool JoinRequest::isFor(const config::Config &config) const
 {
     // Accept a match of either the join key or the cluster secret. One of the two may have been
     // rotated since the join command was issued.
-    if (m_key == runner::JoinKey::readFrom(config.stateDir))
+    if (m_joinKey == runner::JoinKey::readFrom(config.stateDir))
         return true;
-    const auto token = crypto::parseToken(m_token);
+    const auto token = crypto::parseToken(m_joinToken);
     std::vector<QByteArray> secrets = config.cluster.previousSecrets;
     secrets.push_back(config.cluster.secret);
     return std::ranges::any_of(secrets, [&](const QByteArray &secret) {
@@ -63,10 +65,10 @@ bool JoinRequest::isFor(const config::Config &config) const
     });
 }
 
-Result<void> JoinRequest::writeRecord(bool isDone) const
+Result<void> JoinRequest::writeProgressFile(bool isDone) const
 {
     return replaceTrustedFile(
-        m_recordPath, m_invitationName + ' ' + m_nonce + (isDone ? " done\n" : "\n"));
+        m_progressFilePath, m_joinTokenName + ' ' + m_nonce + (isDone ? " done\n" : "\n"));
 }
 
 tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
@@ -75,7 +77,7 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     const config::Host host = config::Host::ofThisMachine();
     QCborMap params{{u"id"_s, host.id}, {u"host"_s, host.name},
         {u"addresses"_s, QCborArray::fromStringList(host.addresses)}};
-    if (const Result<void> recorded = writeRecord(false); !recorded)
+    if (const Result<void> recorded = writeProgressFile(false); !recorded)
         return tl::unexpected(wire::ResponseError{u"failed"_s, recorded.error().text(), {}});
     QCborArray numbers;
     for (const quint16 port : ports)
@@ -85,7 +87,8 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     params[u"ports"_s] = numbers;
     if (isWitness)
         params[u"witness"_s] = *isWitness;
-    const DaemonAccess::Answer data = m_sender(*crypto::parseToken(m_token), m_inviter, params);
+    const DaemonAccess::Answer data
+        = m_sendRequest(*crypto::parseToken(m_joinToken), m_inviterUri, params);
     if (!data)
         return tl::unexpected(data.error());
     Answer answer;
@@ -98,7 +101,8 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     const QStringList lines = toStringListFromCbor(data->value(u"admissions"_s));
     // Verify the MAC (`seal`), because the configuration contains commands that root runs. It has
     // passed through the inviting machine's daemon, which is exposed to the network.
-    if (m_key->signJoinConfig(answer.yaml, lines) != data->value(u"seal"_s).toString().toLatin1())
+    if (m_joinKey->signJoinConfig(answer.yaml, lines)
+        != data->value(u"seal"_s).toString().toLatin1())
         return tl::unexpected(wire::ResponseError{u"refused"_s,
             u"the configuration that it sent could not be verified with this token; copy the "
             u"whole join command again. If it was complete, check that the file there is in "
@@ -109,14 +113,14 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
             u"its answer was not made for this request. If it runs an earlier release, upgrade "
             u"clustd there and use a new join command"_s,
             {}});
-    answer.notes = JoinNotes::fromLines(lines);
-    answer.admissions = runner::Admissions(*m_key, lines);
+    answer.notes = JoinNotes::fromReplyLines(lines);
+    answer.admissions = runner::Admissions(*m_joinKey, lines);
     QStringList pending;
     for (const QString &line : lines) {
         if (line.startsWith(runner::kPendingAdmissionPrefix))
             pending += line.sliced(runner::kPendingAdmissionPrefix.size());
     }
-    answer.pending = runner::Admissions(*m_key, pending);
+    answer.pending = runner::Admissions(*m_joinKey, pending);
     return answer;
 }
 

@@ -18,24 +18,24 @@ class JoinRequest
 public:
     /// A function that sends a `join` request to the inviting machine. It authenticates with the
     /// credentials from the join token.
-    using Sender = std::function<DaemonAccess::Answer(
+    using SendFunction = std::function<DaemonAccess::Answer(
         crypto::Credentials token, const QUrl &inviter, const QCborMap &params)>;
 
     /// Parses the arguments of the join command that `clustd invite` has printed. Errors: Usage.
     /// @param text the token, followed by a comma and the join key
     /// @param file the configuration that is to be written
     [[nodiscard]] static Result<JoinRequest> read(
-        const QString &address, const QString &text, const QString &file, Sender sender);
+        const QString &address, const QString &text, const QString &file, SendFunction sender);
 
-    [[nodiscard]] const QUrl &inviter() const { return m_inviter; }
-    [[nodiscard]] const runner::JoinKey &key() const { return *m_key; }
+    [[nodiscard]] const QUrl &inviter() const { return m_inviterUri; }
+    [[nodiscard]] const runner::JoinKey &key() const { return *m_joinKey; }
     /// Returns whether this join command was issued by the cluster that @p config describes. The
     /// check is local, and it also works for a join token that is used up or has expired.
     [[nodiscard]] bool isFor(const config::Config &config) const;
     /// Whether the same join command has already written the configuration.
-    [[nodiscard]] bool isDone() const { return m_isDone; }
+    [[nodiscard]] bool isDone() const { return m_hasWrittenConfig; }
     /// Records that this join command has written the configuration.
-    [[nodiscard]] Result<void> noteDone() const { return writeRecord(true); }
+    [[nodiscard]] Result<void> noteDone() const { return writeProgressFile(true); }
 
     /// The inviting machine's reply to a join request. The first four members are authenticated
     /// with the join key. The other members come from that machine's daemon and are not verified.
@@ -64,17 +64,17 @@ public:
         const QList<quint16> &ports = {}, std::optional<bool> isWitness = {}) const;
 
 private:
-    [[nodiscard]] Result<void> writeRecord(bool isDone) const;
+    [[nodiscard]] Result<void> writeProgressFile(bool isDone) const;
 
-    Sender m_sender;
-    QUrl m_inviter;
-    QByteArray m_token;
-    std::optional<runner::JoinKey> m_key;
+    SendFunction m_sendRequest;
+    QUrl m_inviterUri;
+    QByteArray m_joinToken;
+    std::optional<runner::JoinKey> m_joinKey;
     /// The file that stores the invitation name, the nonce and whether the join is complete.
-    QString m_recordPath;
-    QByteArray m_invitationName; ///< The name in the join token
+    QString m_progressFilePath;
+    QByteArray m_joinTokenName; ///< The name in the join token
     QByteArray m_nonce;
-    bool m_isDone = false;
+    bool m_hasWrittenConfig = false;
 };
 
 } // namespace clustd::provisioning

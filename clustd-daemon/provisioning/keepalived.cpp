@@ -20,7 +20,7 @@ const QString kKeepalivedUnit = u"keepalived.service"_s;
 
 /// Returns the text of keepalived's configuration files and of the files that they include, without
 /// comments.
-QString keepalivedConfigText(const QString &directory = kKeepalivedDirectory)
+QString keepalivedConfigText(const QString &directory = kKeepalivedConfigDirectory)
 {
     constexpr qsizetype kFilesMax = 1000;
     static const QRegularExpression comment(u"[#!].*"_s);
@@ -51,7 +51,7 @@ QString keepalivedConfigText(const QString &directory = kKeepalivedDirectory)
 
 /// Returns an upper bound on the time that a VRRP backup waits before it takes over. The wait is
 /// shorter than four advertisement intervals (RFC 5798, 6.1).
-std::chrono::milliseconds backupTakeoverTime()
+std::chrono::milliseconds vrrpMasterDownIntervalMax()
 {
     static const QRegularExpression interval(u"\\badvert_int\\s+([0-9.]+)"_s);
     double seconds = 1;
@@ -129,14 +129,14 @@ Result<void> disableAndKillKeepalived()
 bool doesBackupTakeOver(const QString &floating, int port)
 {
     return waitUnlessInterrupted(
-        [&] { return isTakenElsewhere(floating, port); }, backupTakeoverTime());
+        [&] { return isTakenElsewhere(floating, port); }, vrrpMasterDownIntervalMax());
 }
 
-Result<void> restoreKeepalived()
+Result<void> enableAndStartKeepalived()
 {
     if (const auto started = systemctl({u"enable"_s, u"--now"_s, kKeepalivedUnit}); !started)
         return fail(started.error());
-    std::this_thread::sleep_for(backupTakeoverTime());
+    std::this_thread::sleep_for(vrrpMasterDownIntervalMax());
     return {};
 }
 

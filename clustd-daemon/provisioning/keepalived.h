@@ -9,21 +9,22 @@
 /// all block.
 namespace clustd::provisioning {
 
-inline const QString kKeepalivedDirectory = QStringLiteral("/etc/keepalived");
+inline const QString kKeepalivedConfigDirectory = QStringLiteral("/etc/keepalived");
 
 /// Returns the first virtual IP of @p config that keepalived's files also name, or an empty string.
 [[nodiscard]] QString addressOfKeepalived(
-    const config::Config &config, const QString &directory = kKeepalivedDirectory);
+    const config::Config &config, const QString &directory = kKeepalivedConfigDirectory);
 
 /// Returns the keywords in keepalived's files for features that clustd does not take over, such as
 /// health checks, notification scripts and routes.
 [[nodiscard]] QStringList keepalivedExtras();
 /// Returns whether keepalived creates its own network interface for its addresses (`use_vmac` or
 /// `use_ipvlan`). clustd would not remove the addresses from such an interface.
-[[nodiscard]] bool keepalivedUsesOwnInterface(const QString &directory = kKeepalivedDirectory);
+[[nodiscard]] bool keepalivedUsesOwnInterface(
+    const QString &directory = kKeepalivedConfigDirectory);
 /// Returns the virtual IPs that appear in keepalived's configuration but not in @p config.
 [[nodiscard]] QStringList otherAddressesOfKeepalived(
-    const config::Config &config, const QString &directory = kKeepalivedDirectory);
+    const config::Config &config, const QString &directory = kKeepalivedConfigDirectory);
 
 /// Whether keepalived is running or enabled.
 [[nodiscard]] bool isKeepalivedOn();
@@ -39,6 +40,6 @@ inline const QString kKeepalivedDirectory = QStringLiteral("/etc/keepalived");
 /// Enables and starts keepalived, and waits long enough for it to become VRRP master. keepalived
 /// removes the virtual IP when it starts. If clustd is still running, clustd adds the address
 /// again. Errors: System.
-[[nodiscard]] Result<void> restoreKeepalived();
+[[nodiscard]] Result<void> enableAndStartKeepalived();
 
 } // namespace clustd::provisioning

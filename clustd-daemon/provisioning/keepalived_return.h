@@ -13,27 +13,28 @@ class KeepalivedRestartPolicy
 public:
     struct Decision
     {
-        bool isStarted = false;
+        bool shouldStartKeepalived = false;
         /// The explanation for the user. Empty if keepalived's files name none of the virtual IPs.
-        QString text = {};
+        QString explanation = {};
     };
 
     /// Reads the configurations of all instances on this host, except the one in @p file.
-    [[nodiscard]] static KeepalivedRestartPolicy onThisHost(const QString &file);
+    [[nodiscard]] static KeepalivedRestartPolicy loadForThisHost(const QString &file);
     /// @param others The configurations of the other clustd instances on this host.
     /// @param directory The directory that contains keepalived's configuration files.
     KeepalivedRestartPolicy(std::vector<config::Config> others, QString directory);
 
     /// Stores whether `init` or `join` has stopped keepalived. Errors: System.
-    [[nodiscard]] Result<void> record(const config::Config &config, bool hasEnded) const;
+    [[nodiscard]] Result<void> recordWhetherStopped(
+        const config::Config &config, bool hasEnded) const;
     [[nodiscard]] Decision decide(const config::Config &config) const;
     /// Returns an address in keepalived's files that another clustd instance manages, or an empty
     /// string.
-    [[nodiscard]] QString addressOfOtherInstance() const;
+    [[nodiscard]] QString findVirtualIpOfOtherInstance() const;
 
 private:
-    const std::vector<config::Config> m_otherInstances;
-    const QString m_directory;
+    const std::vector<config::Config> m_otherInstanceConfigs;
+    const QString m_keepalivedConfigDirectory;
 };
 
 } // namespace clustd::provisioning

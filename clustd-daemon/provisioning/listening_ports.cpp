@@ -23,7 +23,7 @@ QByteArray readProcFile(const QString &path)
 }
 
 /// The kernel prints an address as 32-bit words in the byte order of the host.
-QHostAddress parseKernelAddress(const QByteArray &hex)
+QHostAddress parseProcNetAddress(const QByteArray &hex)
 {
     std::array<quint32, 4> words = {};
     for (std::size_t i = 0; i < words.size(); ++i)
@@ -33,9 +33,9 @@ QHostAddress parseKernelAddress(const QByteArray &hex)
 }
 
 /// Returns all listening sockets, keyed by their link target in /proc/PID/fd: "socket:[4711]".
-QHash<QByteArray, Listener> listeningSockets()
+QHash<QByteArray, ListeningSocket> readListeningSockets()
 {
-    QHash<QByteArray, Listener> sockets;
+    QHash<QByteArray, ListeningSocket> sockets;
     const QList<QByteArray> lines
         = (readProcFile(u"net/tcp"_s) + readProcFile(u"net/tcp6"_s)).split('\n');
     for (const QByteArray &line : lines) {
@@ -45,24 +45,25 @@ QHash<QByteArray, Listener> listeningSockets()
             continue;
         const QList<QByteArray> local = fields[1].split(':');
         sockets.insert("socket:[" + fields[9] + ']',
-            {parseKernelAddress(local.value(0)), local.value(1).toUShort(nullptr, 16)});
+            {parseProcNetAddress(local.value(0)), local.value(1).toUShort(nullptr, 16)});
     }
     return sockets;
 }
 
 /// Removes the sockets that the process @p pid holds from @p sockets, and returns them.
-QList<Listener> takeSocketsOf(const QString &pid, QHash<QByteArray, Listener> &sockets)
+QList<ListeningSocket> extractSocketsOfProcess(
+    const QString &pid, QHash<QByteArray, ListeningSocket> &sockets)
 {
     namespace fs = std::filesystem;
-    QList<Listener> listeners;
+    QList<ListeningSocket> listeners;
     std::error_code error;
     for (fs::directory_iterator it("/proc/" + pid.toStdString() + "/fd", error);
          !error && it != fs::directory_iterator(); it.increment(error)) {
         std::error_code closed;
-        Listener listener = sockets.take(fs::read_symlink(it->path(), closed).c_str());
+        ListeningSocket listener = sockets.take(fs::read_symlink(it->path(), closed).c_str());
         if (listener.port == 0)
             continue;
-        listener.program = QString::fromUtf8(readProcFile(pid + u"/comm"_s).trimmed());
+        listener.processName = QString::fromUtf8(readProcFile(pid + u"/comm"_s).trimmed());
         listeners += listener;
     }
     return listeners;
@@ -70,13 +71,13 @@ QList<Listener> takeSocketsOf(const QString &pid, QHash<QByteArray, Listener> &s
 
 } // namespace
 
-QList<Listener> listenersOfProcess(qint64 pid)
+QList<ListeningSocket> listeningSocketsOfProcess(qint64 pid)
 {
-    QHash<QByteArray, Listener> sockets = listeningSockets();
-    return takeSocketsOf(QString::number(pid), sockets);
+    QHash<QByteArray, ListeningSocket> sockets = readListeningSockets();
+    return extractSocketsOfProcess(QString::number(pid), sockets);
 }
 
-QList<Listener> listenersOfUnit(const QString &unit)
+QList<ListeningSocket> listeningSocketsOfUnit(const QString &unit)
 {
     const QByteArray group
         = systemctl({u"show"_s, u"--property=ControlGroup"_s, u"--value"_s, u"--"_s, unit})
@@ -84,13 +85,13 @@ QList<Listener> listenersOfUnit(const QString &unit)
               .toUtf8();
     if (!group.endsWith(".service"))
         return {};
-    QHash<QByteArray, Listener> sockets = listeningSockets();
-    QList<Listener> listeners;
+    QHash<QByteArray, ListeningSocket> sockets = readListeningSockets();
+    QList<ListeningSocket> listeners;
     const QStringList pids = QDir(u"/proc"_s).entryList({u"[1-9]*"_s}, QDir::Dirs);
     for (const QString &pid : pids) {
         const QByteArray groups = readProcFile(pid + u"/cgroup"_s);
         if (groups.contains(':' + group + '\n') || groups.contains(':' + group + '/'))
-            listeners += takeSocketsOf(pid, sockets);
+            listeners += extractSocketsOfProcess(pid, sockets);
     }
     return listeners;
 }

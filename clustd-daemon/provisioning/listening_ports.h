@@ -8,16 +8,16 @@
 /// user may inspect, and only this network namespace. Thread: main; blocks.
 namespace clustd::provisioning {
 
-struct Listener
+struct ListeningSocket
 {
     QHostAddress address;
     quint16 port = 0;
-    QString program = {}; ///< The name of the process, as in /proc/PID/comm
+    QString processName = {}; ///< The name of the process, as in /proc/PID/comm
 };
 
-[[nodiscard]] QList<Listener> listenersOfProcess(qint64 pid);
+[[nodiscard]] QList<ListeningSocket> listeningSocketsOfProcess(qint64 pid);
 /// Returns the listening TCP sockets of all processes in the systemd unit's control group. The list
 /// is empty if the unit is not running.
-[[nodiscard]] QList<Listener> listenersOfUnit(const QString &unit);
+[[nodiscard]] QList<ListeningSocket> listeningSocketsOfUnit(const QString &unit);
 
 } // namespace clustd::provisioning

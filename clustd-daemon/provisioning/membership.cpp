@@ -16,8 +16,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr const char *kVoteName = "vote";
-constexpr const char *kCommitmentName = "commitment";
+constexpr const char *kVoteFileName = "vote";
+constexpr const char *kCommitmentFileName = "commitment";
 
 Result<void> removeStateFiles(const config::Config &config, const QList<const char *> &names)
 {
@@ -35,13 +35,13 @@ Result<void> removeStateFiles(const config::Config &config, const QList<const ch
 }
 
 /// Removes all state that belongs to the cluster, except for the file `commitment`, in which
-/// markAsLeft() stores its marker.
-Result<void> removeMembership(const config::Config &config)
+/// markAsLeftAndRemoveState() stores its marker.
+Result<void> removeStateExceptCommitment(const config::Config &config)
 {
     if (const auto data = localDataOf(config))
         data->setReplacementRequested(false);
     return removeStateFiles(config,
-        {kVoteName, storage::kNamesName, storage::kSettingsName, drivers::kRunRecordName,
+        {kVoteFileName, storage::kNamesName, storage::kSettingsName, drivers::kRunRecordName,
             runner::kJoinKeyFileName, runner::kAdmissionsFileName, runner::kDepartureFileName,
             runner::kJoinNotesFileName});
 }
@@ -72,43 +72,43 @@ Result<void> writeStateFile(const config::Config &config, const char *name, cons
     return replaceTrustedFile(config.stateDir + u'/' + QLatin1StringView(name), bytes);
 }
 
-Result<void> forgetCluster(const config::Config &config)
+Result<void> removeClusterState(const config::Config &config)
 {
-    const Result<void> removed = removeMembership(config);
-    return removed ? removeStateFiles(config, {kCommitmentName}) : removed;
+    const Result<void> removed = removeStateExceptCommitment(config);
+    return removed ? removeStateFiles(config, {kCommitmentFileName}) : removed;
 }
 
-Result<void> markAsLeft(const config::Config &config)
+Result<void> markAsLeftAndRemoveState(const config::Config &config)
 {
-    const Result<void> written = writeStateFile(config, kCommitmentName, "left\n");
-    return written ? removeMembership(config) : written;
+    const Result<void> written = writeStateFile(config, kCommitmentFileName, "left\n");
+    return written ? removeStateExceptCommitment(config) : written;
 }
 
 bool hasLeftCluster(const config::Config &config)
 {
-    return storedCommitment(config).hasLeft && storedVoters(config).isEmpty();
+    return readCommitmentFile(config).hasLeft && storedVoters(config).isEmpty();
 }
 
 Result<void> clearLeftClusterMarker(const config::Config &config)
 {
-    return storedCommitment(config).hasLeft ? removeStateFiles(config, {kCommitmentName})
-                                            : Result<void>();
+    return readCommitmentFile(config).hasLeft ? removeStateFiles(config, {kCommitmentFileName})
+                                              : Result<void>();
 }
 
 Result<void> beginCluster(const config::Config &config)
 {
-    if (Result<void> forgotten = forgetCluster(config); !forgotten)
+    if (Result<void> forgotten = removeClusterState(config); !forgotten)
         return forgotten;
     if (const auto key = joinKeyOf(config); !key)
         return fail(key.error());
     const NodeId &id = config.cluster.id;
-    return writeStateFile(config, kVoteName,
+    return writeStateFile(config, kVoteFileName,
         storage::formatState({config.cluster.name.toStdString(), id}, election::firstState(id)));
 }
 
 QStringList storedVoters(const config::Config &config)
 {
-    const QByteArray vote = runner::readStateFile(config.stateDir, kVoteName) + '\n';
+    const QByteArray vote = runner::readStateFile(config.stateDir, kVoteFileName) + '\n';
     const std::optional<storage::StateOwner> owner = storage::ownerOf(vote);
     if (!owner)
         return {};
@@ -126,12 +126,13 @@ bool isOnlyVoter(const config::Config &config)
     return storedVoters(config) == QStringList{QString::fromStdString(config.cluster.id.value())};
 }
 
-election::Commitment storedCommitment(const config::Config &config)
+election::Commitment readCommitmentFile(const config::Config &config)
 {
-    return storage::parseCommitment(runner::readStateFile(config.stateDir, kCommitmentName) + '\n');
+    return storage::parseCommitment(
+        runner::readStateFile(config.stateDir, kCommitmentFileName) + '\n');
 }
 
-Result<void> storeDeparture(const config::Config &config)
+Result<void> storeSignedDeparture(const config::Config &config)
 {
     const std::optional<runner::JoinKey> key = runner::JoinKey::readFrom(config.stateDir);
     if (!key)

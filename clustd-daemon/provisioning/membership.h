@@ -13,15 +13,15 @@ namespace clustd::provisioning {
 [[nodiscard]] Result<void> beginCluster(const config::Config &config);
 
 /// Deletes this machine's membership, but keeps the journal. The daemon must not be running.
-[[nodiscard]] Result<void> forgetCluster(const config::Config &config);
+[[nodiscard]] Result<void> removeClusterState(const config::Config &config);
 
-/// Like forgetCluster(), but also records that this machine has left. Without that marker, clustd
-/// could mistake the empty state for the first start of a new cluster (rule V4).
-[[nodiscard]] Result<void> markAsLeft(const config::Config &config);
-/// Returns whether this machine has left its cluster (see markAsLeft()) and has not joined one
-/// since.
+/// Like removeClusterState(), but also records that this machine has left. Without that marker,
+/// clustd could mistake the empty state for the first start of a new cluster (rule V4).
+[[nodiscard]] Result<void> markAsLeftAndRemoveState(const config::Config &config);
+/// Returns whether this machine has left its cluster (see markAsLeftAndRemoveState()) and has not
+/// joined one since.
 [[nodiscard]] bool hasLeftCluster(const config::Config &config);
-/// Undoes markAsLeft(), for a machine that creates or joins a cluster.
+/// Undoes markAsLeftAndRemoveState(), for a machine that creates or joins a cluster.
 [[nodiscard]] Result<void> clearLeftClusterMarker(const config::Config &config);
 
 /// Returns the sorted ids of the voters that are stored in the state directory. The list is empty
@@ -32,12 +32,12 @@ namespace clustd::provisioning {
 /// Reads the file `commitment` in the state directory. It stores the duration of the longest
 /// promise not to vote that this machine may have given (rule V3). It also stores whether the
 /// machine is a learner (rule J3).
-[[nodiscard]] election::Commitment storedCommitment(const config::Config &config);
+[[nodiscard]] election::Commitment readCommitmentFile(const config::Config &config);
 
 /// Stores a signed statement that this machine has left the cluster. The daemon sends the statement
 /// to the other machines after its next reload. Errors: System; Refused, if there is no join key to
 /// sign with.
-[[nodiscard]] Result<void> storeDeparture(const config::Config &config);
+[[nodiscard]] Result<void> storeSignedDeparture(const config::Config &config);
 
 /// Returns the cluster's join key, and creates one if there is none yet.
 [[nodiscard]] Result<runner::JoinKey> joinKeyOf(const config::Config &config);

@@ -23,7 +23,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr int kLookupTimeoutMs = 5000;
+constexpr int kHostLookupTimeoutMs = 5000;
 constexpr int kConnectTimeoutMs = 1200; ///< Long enough for one SYN retransmission
 
 /// Whether @p interface is a bridge for the containers or virtual machines of this host.
@@ -34,7 +34,7 @@ bool isHostOnlyBridge(const QString &interface)
         || interface.startsWith(u"lxcbr") || interface.startsWith(u"lxdbr");
 }
 
-QHostAddress hostOf(const QString &floating)
+QHostAddress addressWithoutPrefixLength(const QString &floating)
 {
     return QHostAddress(floating.section(u'/', 0, 0));
 }
@@ -58,7 +58,7 @@ QList<QNetworkAddressEntry> externalAddressEntries()
 
 /// Returns whether another machine answers an ARP probe (RFC 5227) for @p floating. The probe works
 /// even if this machine has the address too.
-bool isClaimedByNeighbour(const QString &floating, const QString &interfaceName)
+bool doesOtherHostAnswerArpProbe(const QString &floating, const QString &interfaceName)
 {
     constexpr int kProbeTimeoutMs = 300;
     const std::optional<IpPrefix> address = parseIpPrefix(floating.toStdString());
@@ -104,7 +104,7 @@ Result<QString> addressTowards(const QUrl &other)
 {
     QUdpSocket socket;
     socket.connectToHost(other.host(), static_cast<quint16>(other.port()));
-    if (!socket.waitForConnected(kLookupTimeoutMs) || socket.localAddress().isNull())
+    if (!socket.waitForConnected(kHostLookupTimeoutMs) || socket.localAddress().isNull())
         return fail(ErrorCode::Usage, u"--machine"_s,
             u"there is no route to %1: %2"_s.arg(other.host(), socket.errorString()),
             u"correct it, or give this machine's own address with --address"_s);
@@ -113,16 +113,16 @@ Result<QString> addressTowards(const QUrl &other)
     return address.toString();
 }
 
-QStringList ownAddresses(const QString &floating)
+QStringList advertisableLocalAddresses(const QString &floating)
 {
     QStringList sameSubnet;
     QStringList ipv4;
     QStringList ipv6;
     for (const QNetworkAddressEntry &entry : externalAddressEntries()) {
-        if (entry.ip() == hostOf(floating))
+        if (entry.ip() == addressWithoutPrefixLength(floating))
             continue;
         const QString text = entry.ip().toString();
-        if (hostOf(floating).isInSubnet(entry.ip(), entry.prefixLength()))
+        if (addressWithoutPrefixLength(floating).isInSubnet(entry.ip(), entry.prefixLength()))
             sameSubnet += text;
         (entry.ip().protocol() == QAbstractSocket::IPv4Protocol ? ipv4 : ipv6) += text;
     }
@@ -141,9 +141,9 @@ QString interfaceOf(const QString &host)
     return {};
 }
 
-bool isOnlyAddressOf(const QString &interface, const QString &floating)
+bool isOnlyAddressOnInterface(const QString &interface, const QString &floating)
 {
-    const QHostAddress host = hostOf(floating);
+    const QHostAddress host = addressWithoutPrefixLength(floating);
     QList<QNetworkAddressEntry> entries
         = QNetworkInterface::interfaceFromName(interface).addressEntries();
     entries.removeIf([&host](const QNetworkAddressEntry &entry) {
@@ -169,12 +169,12 @@ bool isHostUp(const QString &host, int port)
 
 bool isTakenElsewhere(const QString &floating, int port)
 {
-    const QHostAddress address = hostOf(floating);
+    const QHostAddress address = addressWithoutPrefixLength(floating);
     const QList<QNetworkAddressEntry> entries = externalAddressEntries();
     const bool isOnLink = std::any_of(entries.begin(), entries.end(),
         [&](const auto &entry) { return address.isInSubnet(entry.ip(), entry.prefixLength()); });
     if (const QString interface = interfaceOf(address.toString()); !interface.isEmpty())
-        return isClaimedByNeighbour(floating, interface);
+        return doesOtherHostAnswerArpProbe(floating, interface);
     if (!isOnLink)
         return false;
     if (isHostUp(address.toString(), port))

@@ -16,25 +16,25 @@ using drivers::yamlQuoted;
 
 namespace {
 
-const QString kHead
+const QString kConfigHeaderComment
     = u"# Created by 'clustd%1 init', and the same on every machine: each finds its own entry in\n"
       "# 'machines', which clustd keeps as they join and leave. After a change, 'clustd%1 apply'\n"
       "# brings this file to all of them.\n"_s;
 
-const QString kPreferred
+const QString kPreferAndFailbackYaml
     = u"  prefer: [%1]\n"
       "  failback: 5m    # back to the first of them once it has been healthy for so long; delete "
       "this\n"
       "                  # line to move only when the master fails\n"_s;
 
-const QString kRunsEverywhere
+const QString kRunOnAllYaml
     = u"    run_on: all    # on every machine; delete this line if it must only run on the "
       u"master,\n"
       "                   # after 'systemctl disable --now' on every machine\n"_s;
 
 const QString kVipDriverName = u"address"_s;
 
-QString entryOf(const Member &member)
+QString machineEntryYaml(const Member &member)
 {
     const QString uri = yamlQuoted(member.uri.toString());
     return member.id.isEmpty() ? uri : u"{uri: %1, id: %2}"_s.arg(uri, yamlQuoted(member.id));
@@ -42,7 +42,7 @@ QString entryOf(const Member &member)
 
 /// Derives a driver name from a unit name, such as "backup" from backup.timer. Appends a number if
 /// the name is already in @p taken.
-QString driverNameFor(const QString &unit, const QStringList &taken)
+QString uniqueDriverNameForUnit(const QString &unit, const QStringList &taken)
 {
     static const QRegularExpression plain(u"^[A-Za-z][A-Za-z0-9_-]{0,47}"_s);
     const QString begin = plain.match(unit).captured();
@@ -55,30 +55,31 @@ QString driverNameFor(const QString &unit, const QStringList &taken)
 
 /// Returns the YAML entries for the drivers that the user requested with type-specific options of
 /// `init`. Only drivers with the start position @p order are included.
-QString optionEntries(const NewCluster &cluster, TypeOption::StartOrder order)
+QString driverYamlForInitOptions(const NewCluster &cluster, TypeOption::StartOrder order)
 {
     QString text;
     for (const TypeOption &option : typeOptions()) {
         if (option.startOrder == order && cluster.optionValues.contains(option.name))
-            text += u"  - name: %1\n    type: %2\n"_s.arg(option.driverName, option.type->name())
-                + option.type->provisioning().driverConfigYaml(
+            text += u"  - name: %1\n    type: %2\n"_s.arg(
+                        option.driverName, option.driverType->name())
+                + option.driverType->provisioning().driverConfigYaml(
                     cluster.optionValues.value(option.name))
                 + cluster.detectedKeys.value(option.name);
     }
     return text;
 }
 
-QString unitEntries(const NewCluster &cluster)
+QString driverYamlForUnits(const NewCluster &cluster)
 {
     QStringList names{kVipDriverName};
     for (const TypeOption &option : typeOptions())
         names += option.driverName;
     QString text;
     for (const QString &unit : cluster.services) {
-        names += driverNameFor(unit, names);
+        names += uniqueDriverNameForUnit(unit, names);
         text += drivers::systemdDriverYaml(names.last(), unit, cluster.checks.value(unit));
         if (cluster.areServicesEverywhere)
-            text += kRunsEverywhere;
+            text += kRunOnAllYaml;
         else if (isServiceUnit(unit)) // Only a .service unit has processes to suspend.
             text += drivers::suspendSettingYaml();
     }
@@ -155,22 +156,24 @@ std::optional<Error> conflictIn(const NewCluster &cluster)
 
 QByteArray configTextOf(const NewCluster &cluster)
 {
-    QString text = kHead.arg(cluster.name.isEmpty() ? QString() : u" -i "_s + cluster.name);
+    QString text
+        = kConfigHeaderComment.arg(cluster.name.isEmpty() ? QString() : u" -i "_s + cluster.name);
     text += u"cluster:\n"_s;
     if (!cluster.name.isEmpty())
         text += u"  name: %1\n"_s.arg(cluster.name);
     text += u"  secret: %1\n  machines:\n"_s.arg(yamlQuoted(QString::fromLatin1(cluster.secret)));
     for (const Member &member : QList<Member>{cluster.self} + cluster.others)
-        text += u"    - %1\n"_s.arg(entryOf(member));
+        text += u"    - %1\n"_s.arg(machineEntryYaml(member));
     if (!cluster.preferred.isEmpty())
-        text += kPreferred.arg(cluster.preferred.join(u", "_s));
+        text += kPreferAndFailbackYaml.arg(cluster.preferred.join(u", "_s));
     if (!cluster.stateDir.isEmpty())
         text += u"state_dir: %1\n"_s.arg(cluster.stateDir);
-    QString entries = optionEntries(cluster, TypeOption::StartOrder::First) + unitEntries(cluster);
+    QString entries = driverYamlForInitOptions(cluster, TypeOption::StartOrder::First)
+        + driverYamlForUnits(cluster);
     if (!cluster.address.isEmpty())
         entries += drivers::vipDriverYaml(
             kVipDriverName, {cluster.address, cluster.interface}, cluster.isOnlyAddress);
-    entries += optionEntries(cluster, TypeOption::StartOrder::Last);
+    entries += driverYamlForInitOptions(cluster, TypeOption::StartOrder::Last);
     if (!entries.isEmpty())
         text += u"drivers:\n"_s + entries;
     return text.toUtf8();

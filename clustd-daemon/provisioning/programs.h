@@ -11,7 +11,7 @@
 namespace clustd::provisioning {
 
 /// A callback that shows the user a progress message about a running or completed step.
-using ProgressReport = std::function<void(const QString &)>;
+using ProgressCallback = std::function<void(const QString &)>;
 
 using drivers::runProgram;
 using drivers::systemctl;

@@ -13,7 +13,7 @@ namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
-std::vector<RolloutTarget> rolloutTargets(const config::Config &proposed,
+std::vector<RolloutTarget> listRolloutTargets(const config::Config &proposed,
     const control::ClusterStatus &status, const QStringList &excluded)
 {
     const std::vector<config::Machine> &listed = proposed.cluster.machines;
@@ -33,7 +33,7 @@ std::vector<RolloutTarget> rolloutTargets(const config::Config &proposed,
     }
     targets.push_back({status.self});
     std::stable_partition(targets.begin(), targets.end(),
-        [&status](const RolloutTarget &one) { return one.name != status.master; });
+        [&status](const RolloutTarget &one) { return one.machineName != status.master; });
     return targets;
 }
 
@@ -63,26 +63,28 @@ Result<QJsonObject> buildRolloutCheckRequest(const config::Loaded &loaded, bool 
     return offer;
 }
 
-RolloutCheckResult checkRollout(const std::vector<RolloutTarget> &targets, const QJsonObject &offer)
+RolloutCheckResult validateConfigOnTargets(
+    const std::vector<RolloutTarget> &targets, const QJsonObject &offer)
 {
     RolloutCheckResult check;
     QHash<QString, QStringList> machinesByChange;
     for (const RolloutTarget &target : targets) {
-        const Result<QJsonObject> answer = target.ask(offer);
+        const Result<QJsonObject> answer = target.sendRequest(offer);
         if (!answer) {
-            check.refusals += Error{{}, target.name, answer.error().what, answer.error().remedy};
+            check.refusals
+                += Error{{}, target.machineName, answer.error().what, answer.error().remedy};
             continue;
         }
-        check.changedKeys += changedKeysIn(QCborMap::fromJsonObject(*answer));
+        check.changedConfigKeys += changedKeysIn(QCborMap::fromJsonObject(*answer));
         if (!target.uri.isEmpty())
-            check.previous = (*answer)[u"previous"_s].toString();
+            check.previousConfigBase64 = (*answer)[u"previous"_s].toString();
         for (const QString &change : (*answer)[u"changes"_s].toVariant().toStringList()) {
             if (!machinesByChange.contains(change))
-                check.changes += change;
-            machinesByChange[change] += target.name;
+                check.changeDescriptions += change;
+            machinesByChange[change] += target.machineName;
         }
     }
-    for (QString &change : check.changes) {
+    for (QString &change : check.changeDescriptions) {
         if (const QStringList &names = machinesByChange[change];
             std::size_t(names.size()) < targets.size())
             change += u" (on %1)"_s.arg(names.join(u", "_s));
@@ -95,23 +97,23 @@ Result<void> runRollout(
 {
     const DeferredSignals deferred;
     const bool wasUnfinished = record.exists();
-    if (Result<void> stored = record.store(); !stored)
+    if (Result<void> stored = record.addValuesAndSave(); !stored)
         return stored;
     for (auto next = targets.begin(); next != targets.end(); ++next) {
-        const Result<QJsonObject> put = next->ask({{u"step"_s, u"put"_s}});
+        const Result<QJsonObject> put = next->sendRequest({{u"step"_s, u"put"_s}});
         if (put)
             continue;
         QStringList uncertain;
         if (put.error().code != ErrorCode::Refused)
-            uncertain += next->name;
+            uncertain += next->machineName;
         for (auto done = targets.begin(); done != next; ++done) {
             QJsonObject undo{{u"step"_s, u"undo"_s}};
             if (done->uri.isEmpty())
-                undo[u"previous"_s] = check.previous;
-            if (!done->ask(undo))
-                uncertain += done->name;
+                undo[u"previous"_s] = check.previousConfigBase64;
+            if (!done->sendRequest(undo))
+                uncertain += done->machineName;
         }
-        Error why{ErrorCode::Refused, next->name, put.error().what,
+        Error why{ErrorCode::Refused, next->machineName, put.error().what,
             uncertain.isEmpty()
                 ? u"all others have their former file again"_s
                 : u"the new file may be in force on %1"_s.arg(uncertain.join(u", "_s))};

@@ -8,25 +8,25 @@
 #include <vector>
 
 /// Coordinates `clustd apply`, which installs a configuration on all machines or on none.
-/// FileChange performs the steps on each machine. Thread: main; all functions block.
+/// ConfigApplySession performs the steps on each machine. Thread: main; all functions block.
 namespace clustd::provisioning {
 
 /// A machine on which `clustd apply` installs the new configuration.
 struct RolloutTarget
 {
-    QString name;
+    QString machineName;
     /// The machine's address. Empty if the target is the local machine.
     QUrl uri = {};
-    bool isConnected = true; ///< The local daemon has a link to that machine
-    /// Sends a request to the machine's FileChange. Errors: System, if the reply was lost.
-    std::function<Result<QJsonObject>(const QJsonObject &)> ask = {};
+    bool isConnectedToLocalDaemon = true; ///< The local daemon has a link to that machine
+    /// Sends a request to the machine's ConfigApplySession. Errors: System, if the reply was lost.
+    std::function<Result<QJsonObject>(const QJsonObject &)> sendRequest = {};
 };
 
 /// Returns the members of the running cluster that the new configuration @p proposed still lists.
 /// They are in reload order: the other followers, this machine, and the master last. The addresses
 /// come from @p proposed. With etcd, the file lists no machines, so the addresses come from @p
 /// status and the user must confirm them.
-[[nodiscard]] std::vector<RolloutTarget> rolloutTargets(const config::Config &proposed,
+[[nodiscard]] std::vector<RolloutTarget> listRolloutTargets(const config::Config &proposed,
     const control::ClusterStatus &status, const QStringList &excluded);
 
 /// Builds the request that asks each machine to validate the new configuration @p loaded. This
@@ -38,14 +38,14 @@ struct RolloutCheckResult
 {
     /// One line of text per configuration change. If a change affects only some machines, its line
     /// names those machines.
-    QStringList changes;
+    QStringList changeDescriptions;
     QList<Error> refusals;
     /// The existing configuration file of the last remote machine that was checked, in base64. It
-    /// is sent with the step `undo` (see FileChange). May be empty.
-    QString previous;
-    QStringList changedKeys; ///< The configuration keys that change on any machine.
+    /// is sent with the step `undo` (see ConfigApplySession). May be empty.
+    QString previousConfigBase64;
+    QStringList changedConfigKeys; ///< The configuration keys that change on any machine.
 };
-[[nodiscard]] RolloutCheckResult checkRollout(
+[[nodiscard]] RolloutCheckResult validateConfigOnTargets(
     const std::vector<RolloutTarget> &targets, const QJsonObject &offer);
 
 /// Installs the validated configuration on one machine at a time. If a machine refuses it, the

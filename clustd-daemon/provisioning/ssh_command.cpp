@@ -16,7 +16,7 @@ namespace {
 
 constexpr int kSshTimeoutMs = 300'000; ///< The user may have to type a password
 /// The size limit of a reply. It leaves room for a configuration of 1 MiB in base64.
-constexpr qint64 kAnswerBytesMax = qint64{4} * 1024 * 1024;
+constexpr qint64 kSshReplyBytesMax = qint64{4} * 1024 * 1024;
 
 QString shellQuoted(const QString &word)
 {
@@ -25,11 +25,11 @@ QString shellQuoted(const QString &word)
 
 } // namespace
 
-SshCommand::SshCommand(
-    const SshAccess &access, const QString &host, const QString &file, const QStringList &arguments)
+SshCommand::SshCommand(const SshOptions &access, const QString &host, const QString &file,
+    const QStringList &arguments)
     : m_host(host)
 {
-    QStringList ssh = QProcess::splitCommand(access.command);
+    QStringList ssh = QProcess::splitCommand(access.commandLine);
     if (ssh.isEmpty())
         ssh += u"ssh"_s;
     const std::optional<config::Instance> instance = config::Instance::ofFile(file);
@@ -49,10 +49,10 @@ SshCommand::SshCommand(
 
 SshCommand::~SshCommand()
 {
-    static_cast<void>(finish());
+    static_cast<void>(closeInputAndWait());
 }
 
-Error SshCommand::failure() const
+Error SshCommand::describeProcessFailure() const
 {
     return {ErrorCode::System, m_host,
         m_process.error() == QProcess::FailedToStart
@@ -64,12 +64,12 @@ Error SshCommand::failure() const
         u"user or key"_s.arg(m_host)};
 }
 
-Result<QJsonObject> SshCommand::ask(const QJsonObject &question)
+Result<QJsonObject> SshCommand::sendRequest(const QJsonObject &question)
 {
     m_process.write(QJsonDocument(question).toJson(QJsonDocument::Compact) + '\n');
     qint64 received = 0;
     while (m_process.canReadLine() || m_process.waitForReadyRead(kSshTimeoutMs)) {
-        if (received + m_process.bytesAvailable() > kAnswerBytesMax) {
+        if (received + m_process.bytesAvailable() > kSshReplyBytesMax) {
             m_process.kill();
             return fail(ErrorCode::System, m_host, u"its answer is longer than 4 MiB"_s,
                 u"see what 'ssh %1 true' prints"_s.arg(m_host));
@@ -86,7 +86,7 @@ Result<QJsonObject> SshCommand::ask(const QJsonObject &question)
         if (answer.contains(u"ok"_s))
             return answer;
     }
-    return fail(failure());
+    return fail(describeProcessFailure());
 }
 
 QJsonObject SshCommand::encodeReply(const Result<QJsonObject> &result)
@@ -97,7 +97,7 @@ QJsonObject SshCommand::encodeReply(const Result<QJsonObject> &result)
         {u"unfinished"_s, result.error().code == ErrorCode::Timeout}};
 }
 
-Result<void> SshCommand::finish()
+Result<void> SshCommand::closeInputAndWait()
 {
     m_process.closeWriteChannel();
     if (m_process.state() != QProcess::NotRunning && !m_process.waitForFinished(kSshTimeoutMs))
@@ -105,7 +105,7 @@ Result<void> SshCommand::finish()
     const bool isDone = m_process.state() == QProcess::NotRunning
         && m_process.error() != QProcess::FailedToStart
         && m_process.exitStatus() == QProcess::NormalExit && m_process.exitCode() == 0;
-    return isDone ? Result<void>() : fail(failure());
+    return isDone ? Result<void>() : fail(describeProcessFailure());
 }
 
 } // namespace clustd::provisioning

@@ -8,10 +8,10 @@
 namespace clustd::provisioning {
 
 /// The settings for reaching the other machines over SSH.
-struct SshAccess
+struct SshOptions
 {
     /// The SSH command line, such as "ssh -l admin". If it is empty, plain `ssh` is used.
-    QString command = {};
+    QString commandLine = {};
     bool usesSudo = false;
 };
 
@@ -25,7 +25,7 @@ class SshCommand
 public:
     /// @param file the path of the configuration, which is the same on both machines
     /// @param arguments the arguments for clustd, such as "leave", "--receive"
-    SshCommand(const SshAccess &access, const QString &host, const QString &file,
+    SshCommand(const SshOptions &access, const QString &host, const QString &file,
         const QStringList &arguments);
     /// Closes the command's input, and waits for it to exit.
     ~SshCommand();
@@ -34,16 +34,16 @@ public:
 
     /// Sends one JSON line to the remote command and reads the reply. Errors: Refused or Timeout,
     /// if the remote command reports a failure; System, if there is no reply.
-    [[nodiscard]] Result<QJsonObject> ask(const QJsonObject &question);
+    [[nodiscard]] Result<QJsonObject> sendRequest(const QJsonObject &question);
     /// Closes the command's input, and waits for it to exit. Errors: System, unless it exits with
     /// 0.
-    [[nodiscard]] Result<void> finish();
+    [[nodiscard]] Result<void> closeInputAndWait();
 
     /// Encodes @p result as the reply that the remote command prints.
     [[nodiscard]] static QJsonObject encodeReply(const Result<QJsonObject> &result);
 
 private:
-    [[nodiscard]] Error failure() const;
+    [[nodiscard]] Error describeProcessFailure() const;
 
     const QString m_host;
     QProcess m_process;

@@ -16,7 +16,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-Result<void> controlUnit(const QString &unit, const QStringList &arguments)
+Result<void> runSystemctlForUnit(const QString &unit, const QStringList &arguments)
 {
     const Result<QString> done = systemctl(arguments);
     if (done)
@@ -56,7 +56,7 @@ Result<void> installDropIn(const config::Instance &instance, const drivers::Syst
         return fail(ErrorCode::System, file.fileName(),
             u"cannot be written: "_s + file.errorString(),
             u"the drivers need it: copy %1 there"_s.arg(dropIn.sourceTreePath));
-    return controlUnit(unit, {u"daemon-reload"_s});
+    return runSystemctlForUnit(unit, {u"daemon-reload"_s});
 }
 
 Result<void> disableUnits(const QStringList &units, const QString &directory)
@@ -75,18 +75,20 @@ Result<void> disableUnits(const QStringList &units, const QString &directory)
     return done ? Result<void>() : fail(done.error());
 }
 
-Result<void> stopSystemUnit(const config::Instance &instance)
+Result<void> disableAndStopClustdUnit(const config::Instance &instance)
 {
-    return controlUnit(instance.systemdUnitName(),
+    return runSystemctlForUnit(instance.systemdUnitName(),
         {u"disable"_s, u"--quiet"_s, u"--now"_s, instance.systemdUnitName()});
 }
 
-Result<void> startSystemUnit(const config::Instance &instance, Restart restart)
+Result<void> enableAndStartClustdUnit(const config::Instance &instance, RestartIfRunning restart)
 {
     const QString unit = instance.systemdUnitName();
-    if (Result<void> enabled = controlUnit(unit, {u"enable"_s, u"--quiet"_s, unit}); !enabled)
+    if (Result<void> enabled = runSystemctlForUnit(unit, {u"enable"_s, u"--quiet"_s, unit});
+        !enabled)
         return enabled;
-    return controlUnit(unit, {restart == Restart::Yes ? u"restart"_s : u"start"_s, unit});
+    return runSystemctlForUnit(
+        unit, {restart == RestartIfRunning::Yes ? u"restart"_s : u"start"_s, unit});
 }
 
 } // namespace clustd::provisioning

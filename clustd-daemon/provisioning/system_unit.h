@@ -16,13 +16,13 @@ namespace clustd::provisioning {
 /// has the Linux capabilities that the file grants. Errors: System.
 [[nodiscard]] Result<void> installDropIn(
     const config::Instance &instance, const drivers::SystemdDropIn &dropIn);
-enum class Restart { No, Yes };
+enum class RestartIfRunning { No, Yes };
 /// Enables and starts the unit. If it is already running, @p restart decides whether it is
 /// restarted. Returns when the daemon is ready. Errors: System.
-[[nodiscard]] Result<void> startSystemUnit(
-    const config::Instance &instance, Restart restart = Restart::Yes);
+[[nodiscard]] Result<void> enableAndStartClustdUnit(
+    const config::Instance &instance, RestartIfRunning restart = RestartIfRunning::Yes);
 /// Disables and stops the unit. A master first hands its services over. Errors: System.
-[[nodiscard]] Result<void> stopSystemUnit(const config::Instance &instance);
+[[nodiscard]] Result<void> disableAndStopClustdUnit(const config::Instance &instance);
 
 /// Disables the systemd @p units of a service. If a unit file is a symbolic link in @p directory,
 /// the link is recreated afterwards, so that systemd still finds the unit. Errors: System.

@@ -18,11 +18,11 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr qsizetype kRecordBytesMax = qsizetype{64} * 1024;
+constexpr qsizetype kProgressFileBytesMax = qsizetype{64} * 1024;
 
 /// Returns the path of a hidden file that belongs to @p file, such as
 /// "/etc/clustd/.config.yml.lock" for the suffix "lock".
-QString companionPathOf(const QString &file, const QString &suffix)
+QString hiddenSidecarPath(const QString &file, const QString &suffix)
 {
     const QFileInfo info(file);
     QString directory = info.absolutePath();
@@ -33,7 +33,7 @@ QString companionPathOf(const QString &file, const QString &suffix)
     return u"%1/.%2.%3"_s.arg(directory, info.fileName(), suffix);
 }
 
-struct flock wholeFileLock()
+struct flock makeEntireFileWriteLock()
 {
     struct flock range = {};
     range.l_type = F_WRLCK;
@@ -44,15 +44,15 @@ struct flock wholeFileLock()
 } // namespace
 
 Unfinished::Unfinished(QString file, Kind kind)
-    : m_file(std::move(file))
+    : m_configFilePath(std::move(file))
     , m_kind(kind)
 {
     // Check for the file separately from reading it, so that users without read access also learn
     // that a command is unfinished.
-    const QString path = companionPathOf(m_file, suffix());
-    m_exists = QFileInfo::exists(path);
-    if (const auto bytes = readTrustedFile(path, kRecordBytesMax))
-        m_values = QJsonDocument::fromJson(*bytes).object();
+    const QString path = hiddenSidecarPath(m_configFilePath, progressFileSuffix());
+    m_progressFileExists = QFileInfo::exists(path);
+    if (const auto bytes = readTrustedFile(path, kProgressFileBytesMax))
+        m_progressValues = QJsonDocument::fromJson(*bytes).object();
 }
 
 QList<Unfinished> Unfinished::allOf(const QString &file)
@@ -65,7 +65,7 @@ QList<Unfinished> Unfinished::allOf(const QString &file)
     return records;
 }
 
-void Unfinished::removeAllOf(const QString &file)
+void Unfinished::removeAllForConfigFile(const QString &file)
 {
     for (Unfinished &record : allOf(file))
         record.remove();
@@ -88,7 +88,7 @@ QString Unfinished::command() const
     return {};
 }
 
-QString Unfinished::suffix() const
+QString Unfinished::progressFileSuffix() const
 {
     return u"unfinished-"_s + command().replace(u" --"_s, u"-"_s);
 }
@@ -107,24 +107,25 @@ QString Unfinished::text() const
 
 void Unfinished::setLine(const QString &line)
 {
-    m_values[u"line"_s] = line;
+    m_progressValues[u"line"_s] = line;
 }
 
-Result<void> Unfinished::store(const QJsonObject &values)
+Result<void> Unfinished::addValuesAndSave(const QJsonObject &values)
 {
     for (auto it = values.begin(); it != values.end(); ++it)
-        m_values[it.key()] = it.value();
+        m_progressValues[it.key()] = it.value();
     Result<void> written
-        = replaceTrustedFile(companionPathOf(m_file, suffix()), QJsonDocument(m_values).toJson());
-    m_exists = m_exists || written;
+        = replaceTrustedFile(hiddenSidecarPath(m_configFilePath, progressFileSuffix()),
+            QJsonDocument(m_progressValues).toJson());
+    m_progressFileExists = m_progressFileExists || written;
     return written;
 }
 
 void Unfinished::remove()
 {
-    const QFileInfo info(companionPathOf(m_file, suffix()));
-    m_values = {};
-    m_exists = false;
+    const QFileInfo info(hiddenSidecarPath(m_configFilePath, progressFileSuffix()));
+    m_progressValues = {};
+    m_progressFileExists = false;
     if (!QFile::remove(info.filePath()))
         return;
     if (const auto directory = TrustedFolder::open(QFile::encodeName(info.path()).toStdString()))
@@ -138,14 +139,14 @@ Error Unfinished::failure(const Error &cause) const
 }
 
 CommandLock::CommandLock(QString path, Descriptor descriptor)
-    : m_path(std::move(path))
+    : m_lockFilePath(std::move(path))
     , m_descriptor(std::move(descriptor))
 {
 }
 
 Result<CommandLock> CommandLock::acquire(const QString &file)
 {
-    const QString path = companionPathOf(file, u"lock"_s);
+    const QString path = hiddenSidecarPath(file, u"lock"_s);
     const QByteArray name = QFile::encodeName(path);
     for (;;) {
         Descriptor descriptor(
@@ -153,7 +154,7 @@ Result<CommandLock> CommandLock::acquire(const QString &file)
         if (!descriptor.isOpen())
             return fail(ErrorCode::System, path, errnoText(u"cannot be created"_s, errno),
                 u"run this as root"_s);
-        struct flock range = wholeFileLock();
+        struct flock range = makeEntireFileWriteLock();
         if (::fcntl(descriptor.get(), F_OFD_SETLK, &range) != 0) {
             if (errno != EAGAIN && errno != EACCES)
                 return fail(ErrorCode::System, path, errnoText(u"cannot be locked"_s, errno));
@@ -171,9 +172,9 @@ Result<CommandLock> CommandLock::acquire(const QString &file)
 bool CommandLock::isHeld(const QString &file)
 {
     const Descriptor descriptor(
-        ::open(QFile::encodeName(companionPathOf(file, u"lock"_s)).constData(),
+        ::open(QFile::encodeName(hiddenSidecarPath(file, u"lock"_s)).constData(),
             O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-    struct flock range = wholeFileLock();
+    struct flock range = makeEntireFileWriteLock();
     return descriptor.isOpen() && ::fcntl(descriptor.get(), F_OFD_GETLK, &range) == 0
         && range.l_type != F_UNLCK;
 }
@@ -181,7 +182,7 @@ bool CommandLock::isHeld(const QString &file)
 CommandLock::~CommandLock()
 {
     if (m_descriptor.isOpen())
-        QFile::remove(m_path);
+        QFile::remove(m_lockFilePath);
 }
 
 } // namespace clustd::provisioning

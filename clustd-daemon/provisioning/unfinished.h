@@ -27,9 +27,9 @@ public:
 
     /// Returns all unfinished commands for the configuration @p file.
     [[nodiscard]] static QList<Unfinished> allOf(const QString &file);
-    static void removeAllOf(const QString &file);
+    static void removeAllForConfigFile(const QString &file);
 
-    [[nodiscard]] bool exists() const { return m_exists; }
+    [[nodiscard]] bool exists() const { return m_progressFileExists; }
     [[nodiscard]] Kind kind() const { return m_kind; }
     /// The name of the command, such as "init" or "leave --all".
     [[nodiscard]] QString command() const;
@@ -37,13 +37,13 @@ public:
     [[nodiscard]] QString remedy() const;
     /// The complete message: "'clustd leave' is unfinished on this machine", followed by remedy().
     [[nodiscard]] QString text() const;
-    [[nodiscard]] QJsonValue value(const QString &key) const { return m_values.value(key); }
+    [[nodiscard]] QJsonValue value(const QString &key) const { return m_progressValues.value(key); }
 
-    /// Sets the command line that the user is told to run again. The next store() writes it to
-    /// disk.
+    /// Sets the command line that the user is told to run again. The next addValuesAndSave() writes
+    /// it to disk.
     void setLine(const QString &line);
     /// Adds @p values to the progress file and syncs the file to disk. Errors: System.
-    [[nodiscard]] Result<void> store(const QJsonObject &values = {});
+    [[nodiscard]] Result<void> addValuesAndSave(const QJsonObject &values = {});
     void remove();
 
     /// Returns an error that tells the user that the command is unfinished because of @p cause. The
@@ -51,12 +51,12 @@ public:
     [[nodiscard]] Error failure(const Error &cause) const;
 
 private:
-    [[nodiscard]] QString suffix() const;
+    [[nodiscard]] QString progressFileSuffix() const;
 
-    QString m_file;
+    QString m_configFilePath;
     Kind m_kind;
-    QJsonObject m_values;
-    bool m_exists = false;
+    QJsonObject m_progressValues;
+    bool m_progressFileExists = false;
 };
 
 /// A file lock that lets only one command at a time change the host for a configuration. The kernel
@@ -76,7 +76,7 @@ public:
 private:
     CommandLock(QString path, Descriptor descriptor);
 
-    QString m_path;
+    QString m_lockFilePath;
     Descriptor m_descriptor;
 };
 

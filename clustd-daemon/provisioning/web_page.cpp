@@ -15,13 +15,13 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr int kPageTimeoutMs = 2000;
+constexpr int kPageRequestTimeoutMs = 2000;
 constexpr qsizetype kPageBytesMax = qsizetype{64} * 1024;
-constexpr qsizetype kTitleLengthMax = 60;
+constexpr qsizetype kPageTitleLengthMax = 60;
 
 /// Returns the HTTP status code and the page title, such as `200 "Shop"`. Returns an empty string
 /// if the server sends no HTTP response.
-QString pageSummary(const QString &address, quint16 port, const QByteArray &request)
+QString requestStatusAndTitle(const QString &address, quint16 port, const QByteArray &request)
 {
     static const QRegularExpression status(u"^HTTP/1\\.[01] ([0-9]{3})"_s);
     static const QRegularExpression title(
@@ -29,12 +29,12 @@ QString pageSummary(const QString &address, quint16 port, const QByteArray &requ
     // Matches control characters. They are removed from the title, which is printed on a terminal.
     static const QRegularExpression control(u"\\p{C}"_s);
 
-    const QDeadlineTimer end(kPageTimeoutMs);
+    const QDeadlineTimer end(kPageRequestTimeoutMs);
     QTcpSocket socket;
     socket.setProxy(QNetworkProxy::NoProxy);
     socket.setReadBufferSize(kPageBytesMax);
     socket.connectToHost(address, port);
-    if (!socket.waitForConnected(kPageTimeoutMs))
+    if (!socket.waitForConnected(kPageRequestTimeoutMs))
         return {};
     socket.write(request);
     QByteArray answer;
@@ -45,7 +45,7 @@ QString pageSummary(const QString &address, quint16 port, const QByteArray &requ
     const QString text = QString::fromUtf8(answer.left(kPageBytesMax));
     const QString code = status.match(text).captured(1);
     const QString name
-        = title.match(text).captured(1).simplified().remove(control).left(kTitleLengthMax);
+        = title.match(text).captured(1).simplified().remove(control).left(kPageTitleLengthMax);
     return code.isEmpty() || name.isEmpty() ? code : u"%1 \"%2\""_s.arg(code, name);
 }
 
@@ -58,15 +58,16 @@ bool mayRunWebServer(const config::Config &config)
 
 } // namespace
 
-QString webPageWarning(const WebServers &servers)
+QString webPageMismatchWarning(const WebServerAddresses &servers)
 {
     // Send the virtual IP as the Host header to both servers, as clients would before and after a
     // failover.
     const QString &address = servers.virtualIp;
     const QString host = address.contains(u':') ? u"[%1]"_s.arg(address) : address;
     const QByteArray request = "GET / HTTP/1.0\r\nHost: " + host.toLatin1() + "\r\n\r\n";
-    const QString here = pageSummary(servers.ownAddress, servers.port, request);
-    const QString there = here.isEmpty() ? QString() : pageSummary(address, servers.port, request);
+    const QString here = requestStatusAndTitle(servers.localAddress, servers.port, request);
+    const QString there
+        = here.isEmpty() ? QString() : requestStatusAndTitle(address, servers.port, request);
     if (there.isEmpty() || there == here)
         return {};
     return u"warning: on port %1, this machine answers %2, but %3 answers %4. After a failover, "
@@ -80,8 +81,8 @@ QString webPageWarningFor(const config::Config &config)
     if (!mayRunWebServer(config))
         return {};
     for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
-        QString warning
-            = webPageWarning({config.server.remoteAddress.host(), one.address.section(u'/', 0, 0)});
+        QString warning = webPageMismatchWarning(
+            {config.server.remoteAddress.host(), one.address.section(u'/', 0, 0)});
         if (!warning.isEmpty())
             return warning;
     }

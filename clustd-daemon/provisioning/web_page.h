@@ -4,9 +4,9 @@
 
 namespace clustd::provisioning {
 
-struct WebServers
+struct WebServerAddresses
 {
-    QString ownAddress;
+    QString localAddress;
     QString virtualIp;
     quint16 port = 80;
 };
@@ -17,10 +17,10 @@ struct WebServers
 ///
 /// @return a warning that tells the user what to do. It is empty if the responses match, or if
 /// either server sends no HTTP response.
-[[nodiscard]] QString webPageWarning(const WebServers &servers);
+[[nodiscard]] QString webPageMismatchWarning(const WebServerAddresses &servers);
 
-/// Calls webPageWarning() for the virtual IPs of @p config, and returns the first warning. Returns
-/// an empty string if none of this machine's drivers could be running a web server.
+/// Calls webPageMismatchWarning() for the virtual IPs of @p config, and returns the first warning.
+/// Returns an empty string if none of this machine's drivers could be running a web server.
 [[nodiscard]] QString webPageWarningFor(const config::Config &config);
 
 } // namespace clustd::provisioning

@@ -11,8 +11,8 @@ namespace clustd::daemon {
 ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &kept,
     const runner::ServiceControl &services, Worker &worker)
     : m_startupConfig(started)
-    , m_keptConfig(kept)
-    , m_services(services)
+    , m_sharedConfigCache(kept)
+    , m_serviceControl(services)
     , m_worker(worker)
     , m_lastAcceptedRead{kept.latest(),
           drivers::serializeRunRecord(started.drivers, services.scope())}
@@ -21,46 +21,46 @@ ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &kept
     // Replace the result of kept.latest() with the configuration that was parsed at startup.
     // kept.latest() parses the text again, which fails if a file that the configuration refers to
     // has since been deleted.
-    m_lastAcceptedRead.loaded.config = m_lastAcceptedRead.loaded.asFarAsRead = started;
+    m_lastAcceptedRead.loadedConfig.config = m_lastAcceptedRead.loadedConfig.asFarAsRead = started;
 }
 
 void ConfigReader::read(const runner::ReadConfig &request)
 {
-    m_nextRequest = request;
+    m_queuedReadRequest = request;
     if (!m_isReading)
         startNextRead();
 }
 
 void ConfigReader::startNextRead()
 {
-    const runner::ReadConfig request = *std::exchange(m_nextRequest, std::nullopt);
-    std::vector<Drivers> replaced{m_services.configuredDrivers()};
-    if (const std::optional<Drivers> waiting = latestDrivers();
+    const runner::ReadConfig request = *std::exchange(m_queuedReadRequest, std::nullopt);
+    std::vector<DriverConfigs> replaced{m_serviceControl.configuredDrivers()};
+    if (const std::optional<DriverConfigs> waiting = latestDrivers();
         waiting && *waiting != m_driversInUse)
         replaced.push_back(*waiting);
     m_isReading = true;
     m_worker.run(
-        [request, latest = m_lastAcceptedRead.loaded, replaced, scope = m_services.scope()] {
-            return readFile(request, latest, replaced, scope);
+        [request, latest = m_lastAcceptedRead.loadedConfig, replaced,
+            scope = m_serviceControl.scope()] {
+            return parseAndCheckConfigFile(request, latest, replaced, scope);
         },
         [this, request](const ReadResult &reading) {
             m_isReading = false;
-            m_readAwaitingAcceptance
-                = reading.loaded.config ? std::optional(reading) : std::nullopt;
-            if (m_nextRequest)
+            m_candidateRead = reading.loadedConfig.config ? std::optional(reading) : std::nullopt;
+            if (m_queuedReadRequest)
                 startNextRead();
             else
-                Q_EMIT fileRead(request, reading.loaded, reading.answer);
+                Q_EMIT fileRead(request, reading.loadedConfig, reading.replyToDaemon);
         });
 }
 
-ConfigReader::ReadResult ConfigReader::readFile(const runner::ReadConfig &request,
-    const config::Loaded &latest, const std::vector<Drivers> &replaced,
+ConfigReader::ReadResult ConfigReader::parseAndCheckConfigFile(const runner::ReadConfig &request,
+    const config::Loaded &latest, const std::vector<DriverConfigs> &replaced,
     const drivers::ProcessScope &scope)
 {
     ReadResult reading{config::loadConfig(latest.asFarAsRead.file)};
-    config::Loaded &loaded = reading.loaded;
-    runner::ConfigRead &answer = reading.answer;
+    config::Loaded &loaded = reading.loadedConfig;
+    runner::ConfigRead &answer = reading.replyToDaemon;
     answer.askedAt = request.askedAt;
     if (!loaded.config) {
         answer.faults = loaded.faultText();
@@ -78,8 +78,8 @@ ConfigReader::ReadResult ConfigReader::readFile(const runner::ReadConfig &reques
     if (request.isDryRun)
         return reading;
     loaded.findings.warnings += conflictsWithOtherInstances(loaded);
-    reading.runRecord = drivers::serializeRunRecord(loaded.config->drivers, scope);
-    for (const Drivers &old : replaced) {
+    reading.driversFileContent = drivers::serializeRunRecord(loaded.config->drivers, scope);
+    for (const DriverConfigs &old : replaced) {
         if (const Result<void> fits = runner::canReplace(old, loaded.config->drivers, scope); !fits)
             answer.driversRefusal = fits.error().what;
     }
@@ -88,43 +88,42 @@ ConfigReader::ReadResult ConfigReader::readFile(const runner::ReadConfig &reques
 
 bool ConfigReader::accept(Instant askedAt)
 {
-    // Accept only the result of the matching request. Refuse the result of a dry run (its runRecord
-    // is empty), because its drivers were not checked. Also refuse while another read is running,
-    // because that read does not check its drivers against the ones accepted here.
-    if (!m_readAwaitingAcceptance || m_readAwaitingAcceptance->answer.askedAt != askedAt
-        || m_readAwaitingAcceptance->runRecord.isEmpty() || m_isReading)
+    // Accept only the result of the matching request. Refuse the result of a dry run (its
+    // driversFileContent is empty), because its drivers were not checked. Also refuse while another
+    // read is running, because that read does not check its drivers against the ones accepted here.
+    if (!m_candidateRead || m_candidateRead->replyToDaemon.askedAt != askedAt
+        || m_candidateRead->driversFileContent.isEmpty() || m_isReading)
         return false;
-    m_lastAcceptedRead = *std::exchange(m_readAwaitingAcceptance, std::nullopt);
-    m_keptConfig.reread(m_lastAcceptedRead.loaded, m_startupConfig);
+    m_lastAcceptedRead = *std::exchange(m_candidateRead, std::nullopt);
+    m_sharedConfigCache.reread(m_lastAcceptedRead.loadedConfig, m_startupConfig);
     return true;
 }
 
 void ConfigReader::recordDriversTaken()
 {
-    m_driversInUse = m_lastAcceptedRead.loaded.config->drivers;
-    m_keptConfig.noteDriversTaken();
+    m_driversInUse = m_lastAcceptedRead.loadedConfig.config->drivers;
+    m_sharedConfigCache.noteDriversTaken();
 }
 
 config::Config ConfigReader::inForce() const
 {
-    config::Config config = *m_lastAcceptedRead.loaded.config;
+    config::Config config = *m_lastAcceptedRead.loadedConfig.config;
     config::takeKeys(config::KeyRow::AtStart, config, m_startupConfig);
     config.drivers = m_driversInUse;
     return config;
 }
 
-std::optional<ConfigReader::Drivers> ConfigReader::latestDrivers() const
+std::optional<ConfigReader::DriverConfigs> ConfigReader::latestDrivers() const
 {
-    if (!m_lastAcceptedRead.answer.driversRefusal.isEmpty())
+    if (!m_lastAcceptedRead.replyToDaemon.driversRefusal.isEmpty())
         return std::nullopt;
-    return m_lastAcceptedRead.loaded.config->drivers;
+    return m_lastAcceptedRead.loadedConfig.config->drivers;
 }
 
-std::optional<ConfigReader::Drivers> ConfigReader::candidateDrivers() const
+std::optional<ConfigReader::DriverConfigs> ConfigReader::candidateDrivers() const
 {
-    return m_readAwaitingAcceptance
-        ? std::optional(m_readAwaitingAcceptance->loaded.config->drivers)
-        : std::nullopt;
+    return m_candidateRead ? std::optional(m_candidateRead->loadedConfig.config->drivers)
+                           : std::nullopt;
 }
 
 } // namespace clustd::daemon

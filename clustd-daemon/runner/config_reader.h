@@ -23,7 +23,7 @@ class ConfigReader : public QObject
 {
     Q_OBJECT
 public:
-    using Drivers = std::vector<drivers::DriverConfig>;
+    using DriverConfigs = std::vector<drivers::DriverConfig>;
 
     /// All arguments outlive this object.
     /// @param started the configuration with which the runner started
@@ -42,19 +42,22 @@ public:
     void recordDriversTaken();
 
     /// The configuration that was accepted last, or the one read at startup.
-    [[nodiscard]] const config::Loaded &latest() const { return m_lastAcceptedRead.loaded; }
+    [[nodiscard]] const config::Loaded &latest() const { return m_lastAcceptedRead.loadedConfig; }
     /// Returns the configuration that is in effect. This is latest(), except that keys that need a
     /// restart keep their startup values, and the drivers are the ones now in use.
     [[nodiscard]] config::Config inForce() const;
     /// Returns the drivers of the last accepted configuration. Returns nothing if they cannot
     /// replace the running drivers, because the guard's fence plan has no room for both sets.
-    [[nodiscard]] std::optional<Drivers> latestDrivers() const;
+    [[nodiscard]] std::optional<DriverConfigs> latestDrivers() const;
     /// Returns the content of drivers.json for the last accepted configuration. The next run uses
     /// that file to find this run's processes; see drivers::serializeRunRecord().
-    [[nodiscard]] const QByteArray &runRecord() const { return m_lastAcceptedRead.runRecord; }
+    [[nodiscard]] const QByteArray &runRecord() const
+    {
+        return m_lastAcceptedRead.driversFileContent;
+    }
     /// Returns the drivers of the configuration that was read but not yet accepted, if there is
     /// one.
-    [[nodiscard]] std::optional<Drivers> candidateDrivers() const;
+    [[nodiscard]] std::optional<DriverConfigs> candidateDrivers() const;
 
 Q_SIGNALS:
     /// Emitted when read() has finished. If the file has errors, `loaded.config` is unset.
@@ -64,28 +67,28 @@ Q_SIGNALS:
 private:
     struct ReadResult
     {
-        config::Loaded loaded;
-        QByteArray runRecord = {};
-        runner::ConfigRead answer = {};
+        config::Loaded loadedConfig;
+        QByteArray driversFileContent = {};
+        runner::ConfigRead replyToDaemon = {};
     };
     /// Parses and checks the configuration file. Runs on the worker thread.
     /// @param replaced all driver lists that the new drivers may have to replace: the current list,
     /// and an accepted list that is not in use yet
-    [[nodiscard]] static ReadResult readFile(const runner::ReadConfig &request,
-        const config::Loaded &latest, const std::vector<Drivers> &replaced,
+    [[nodiscard]] static ReadResult parseAndCheckConfigFile(const runner::ReadConfig &request,
+        const config::Loaded &latest, const std::vector<DriverConfigs> &replaced,
         const drivers::ProcessScope &scope);
     void startNextRead();
 
     const config::Config &m_startupConfig;
-    const KeptConfig &m_keptConfig;
-    const runner::ServiceControl &m_services;
+    const KeptConfig &m_sharedConfigCache;
+    const runner::ServiceControl &m_serviceControl;
     Worker &m_worker;
     ReadResult m_lastAcceptedRead;
     /// The drivers that are in use. After a reload, they differ from latestDrivers() until the new
     /// drivers replace them, which may have to wait for the other machines.
-    Drivers m_driversInUse;
-    std::optional<ReadResult> m_readAwaitingAcceptance;
-    std::optional<runner::ReadConfig> m_nextRequest;
+    DriverConfigs m_driversInUse;
+    std::optional<ReadResult> m_candidateRead;
+    std::optional<runner::ReadConfig> m_queuedReadRequest;
     bool m_isReading = false;
 };
 

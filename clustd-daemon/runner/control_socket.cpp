@@ -28,7 +28,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr int kListenBacklog = 64;
-const QString kGroup = u"clustd"_s;
+const QString kControlSocketGroupName = u"clustd"_s;
 
 /// Returns the prefix of the socket name for a configuration file, such as "control-1f2e3d4c-". All
 /// paths that lead to the same file give the same prefix. The file need not exist.
@@ -42,21 +42,21 @@ QString socketNamePrefix(const QString &file)
 
 /// While this object exists, new files are created with the given group. This avoids a later
 /// chown(), for which the process may lack the privilege.
-class GroupOfNewFiles
+class ScopedFilesystemGroup
 {
 public:
-    explicit GroupOfNewFiles(const QString &group)
+    explicit ScopedFilesystemGroup(const QString &group)
     {
         if (const Result<drivers::Account> account = drivers::findAccount({}, group))
             m_previousGid = ::setfsgid(account->gid);
     }
-    ~GroupOfNewFiles()
+    ~ScopedFilesystemGroup()
     {
         if (m_previousGid >= 0)
             ::setfsgid(gid_t(m_previousGid));
     }
-    GroupOfNewFiles(const GroupOfNewFiles &) = delete;
-    GroupOfNewFiles &operator=(const GroupOfNewFiles &) = delete;
+    ScopedFilesystemGroup(const ScopedFilesystemGroup &) = delete;
+    ScopedFilesystemGroup &operator=(const ScopedFilesystemGroup &) = delete;
 
 private:
     int m_previousGid = -1;
@@ -81,7 +81,7 @@ std::optional<pid_t> guardPidOfSocket(const QString &path, uid_t directoryOwner)
 
 /// Returns the user who owns the directory. For a systemd runtime directory, which only systemd can
 /// create, this is the user that the unit runs as.
-uid_t ownerOf(const QString &folder)
+uid_t ownerUidOfDirectory(const QString &folder)
 {
     struct stat info
     {
@@ -89,7 +89,7 @@ uid_t ownerOf(const QString &folder)
     return ::stat(QFile::encodeName(folder).constData(), &info) == 0 ? info.st_uid : 0;
 }
 
-QStringList socketsIn(const QString &folder, const QString &begin)
+QStringList listSocketsWithPrefix(const QString &folder, const QString &begin)
 {
     QStringList found;
     for (const QString &name : QDir(folder).entryList({begin + u'*'}, QDir::System))
@@ -102,26 +102,26 @@ QStringList socketsIn(const QString &folder, const QString &begin)
 ControlSocket::~ControlSocket()
 {
     if (m_socket.isOpen())
-        QFile::remove(m_path);
+        QFile::remove(m_socketPath);
 }
 
 void ControlSocket::open(const config::Config &config)
 {
     const QString runtime = runtimeDirectory();
-    m_path = (runtime.isEmpty() ? config.stateDir : runtime) + u'/' + socketNamePrefix(config.file)
-        + QString::fromStdString(config.cluster.id.value());
-    QFile::remove(m_path); // A runner that was killed leaves its socket behind.
-    const GroupOfNewFiles group(runtime.isEmpty() ? QString() : kGroup);
+    m_socketPath = (runtime.isEmpty() ? config.stateDir : runtime) + u'/'
+        + socketNamePrefix(config.file) + QString::fromStdString(config.cluster.id.value());
+    QFile::remove(m_socketPath); // A runner that was killed leaves its socket behind.
+    const ScopedFilesystemGroup group(runtime.isEmpty() ? QString() : kControlSocketGroupName);
     Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     // Set the permissions between bind() and listen(). No client can connect before listen(), so
     // there is no race.
-    if (link::LocalAddress(m_path).bind(socket.get())
-        && ::chmod(QFile::encodeName(m_path).constData(), 0660) == 0
+    if (link::LocalAddress(m_socketPath).bind(socket.get())
+        && ::chmod(QFile::encodeName(m_socketPath).constData(), 0660) == 0
         && ::listen(socket.get(), kListenBacklog) == 0)
         m_socket = std::move(socket);
     else
         qCWarning(lcDaemon).noquote()
-            << errnoText(m_path, errno) << "-> commands on this machine use the network";
+            << errnoText(m_socketPath, errno) << "-> commands on this machine use the network";
 }
 
 Descriptor ControlSocket::takeFrom(std::vector<Descriptor> &files)
@@ -166,8 +166,8 @@ std::optional<ControlSocket::Running> ControlSocket::find(const config::Config &
     for (const QString &folder : folders) {
         const bool isRuntimeDirectory
             = folder == runtimeDirectory() || folder == unitRuntimeDirectory;
-        const uid_t directoryOwner = isRuntimeDirectory ? ownerOf(folder) : 0;
-        for (const QString &path : socketsIn(folder, begin)) {
+        const uid_t directoryOwner = isRuntimeDirectory ? ownerUidOfDirectory(folder) : 0;
+        for (const QString &path : listSocketsWithPrefix(folder, begin)) {
             const bool matchesId = path.endsWith(u'-' + id);
             if (!idFromEnvironment.isEmpty() && !matchesId)
                 continue;

@@ -48,7 +48,7 @@ public:
 
 private:
     Descriptor m_socket;
-    QString m_path;
+    QString m_socketPath;
 };
 
 } // namespace clustd::daemon

@@ -33,13 +33,13 @@ std::vector<config::Config> otherInstanceConfigs(const QString &file)
 /// Returns whether the configuration file is in the directory that contains the files of all clustd
 /// instances. A file elsewhere is not checked for conflicts. It may be a draft of an instance's
 /// file, and would then seem to conflict with that instance.
-bool isInstance(const config::Loaded &loaded)
+bool isInstanceConfigFile(const config::Loaded &loaded)
 {
     return config::Instance::ofFile(loaded.asFarAsRead.file).has_value();
 }
 
 /// Warns about names in `cluster.avoid` that have no configuration file next to this one.
-void findUnknownInstances(const config::Loaded &loaded, yaml::Findings &findings)
+void warnAboutUnknownAvoidNames(const config::Loaded &loaded, yaml::Findings &findings)
 {
     const QFileInfo file(loaded.asFarAsRead.file);
     QStringList known;
@@ -67,20 +67,20 @@ void findUnknownInstances(const config::Loaded &loaded, yaml::Findings &findings
 QList<yaml::Finding> conflictsWithOtherInstances(const config::Loaded &loaded)
 {
     yaml::Findings findings;
-    if (isInstance(loaded)) {
+    if (isInstanceConfigFile(loaded)) {
         for (const config::Config &other : otherInstanceConfigs(loaded.asFarAsRead.file)) {
             for (const config::ResourceConflict &one : config::findResourceConflicts(loaded, other))
                 findings.warn(one.warning);
         }
     }
-    findUnknownInstances(loaded, findings);
+    warnAboutUnknownAvoidNames(loaded, findings);
     return findings.warnings;
 }
 
 std::optional<yaml::Finding> harmfulConflict(const config::Loaded &loaded, Against against)
 {
     const QString own = loaded.asFarAsRead.file;
-    if (against != Against::Running && !isInstance(loaded))
+    if (against != Against::Running && !isInstanceConfigFile(loaded))
         return std::nullopt;
     for (const config::Config &other : otherInstanceConfigs(own)) {
         const QList<config::ResourceConflict> claimed

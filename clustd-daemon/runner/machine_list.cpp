@@ -18,8 +18,8 @@ MachineList::MachineList(const config::Config &config, const KeptConfig &kept,
     runner::DaemonLine &line, runner::ServicesHost &host)
     : m_configFilePath(config.file)
     , m_stateDirectory(config.stateDir)
-    , m_ownMachineId(QString::fromStdString(config.cluster.id.value()))
-    , m_keptConfig(kept)
+    , m_localMachineId(QString::fromStdString(config.cluster.id.value()))
+    , m_sharedConfigCache(kept)
     , m_daemonConnection(line)
     , m_servicesHost(host)
 {
@@ -29,30 +29,30 @@ void MachineList::admit(const QString &line)
 {
     constexpr qsizetype kPendingLinesMax = 1024;
     constexpr qsizetype kLineLengthMax = 512;
-    if (m_pendingAdmissionLines.size() < kPendingLinesMax && line.size() <= kLineLengthMax)
-        m_pendingAdmissionLines += line;
+    if (m_unprocessedAdmissions.size() < kPendingLinesMax && line.size() <= kLineLengthMax)
+        m_unprocessedAdmissions += line;
     follow();
 }
 
 void MachineList::follow()
 {
-    m_isRerunDue = m_isWorkerBusy;
+    m_isAnotherUpdatePending = m_isWorkerBusy;
     if (std::exchange(m_isWorkerBusy, true))
         return;
     const auto handleOutcome = [this](const UpdateResult &outcome) {
         m_isWorkerBusy = false;
-        if (outcome.known) {
-            m_knownAdmissionLines = *outcome.known;
-            m_servicesHost.setAlarm(u"admission-waits"_s, outcome.alarm);
-            m_daemonConnection.say(runner::AdmissionsKnown{*outcome.known, true});
+        if (outcome.latestSignedAdmissions) {
+            m_latestSignedAdmissions = *outcome.latestSignedAdmissions;
+            m_servicesHost.setAlarm(u"admission-waits"_s, outcome.alarmText);
+            m_daemonConnection.say(runner::AdmissionsKnown{*outcome.latestSignedAdmissions, true});
         }
         if (outcome.wasConfigFileWritten)
             m_daemonConnection.say(runner::Reload{});
-        if (m_isRerunDue)
+        if (m_isAnotherUpdatePending)
             follow();
     };
-    m_workerPool.start([this, handleOutcome, loadedYaml = m_keptConfig.latestYaml(),
-                           receivedLines = std::exchange(m_pendingAdmissionLines, {})] {
+    m_workerPool.start([this, handleOutcome, loadedYaml = m_sharedConfigCache.latestYaml(),
+                           receivedLines = std::exchange(m_unprocessedAdmissions, {})] {
         QMetaObject::invokeMethod(
             &m_workerResultReceiver,
             [handleOutcome, outcome = applyAdmissions(loadedYaml, receivedLines)] {
@@ -83,7 +83,7 @@ MachineList::UpdateResult MachineList::applyAdmissions(
         if (!known.add(one))
             continue;
         // Keep this machine's own entry: a configuration without it would be invalid.
-        const bool isOwnDeparture = one.entry.id == m_ownMachineId && !one.entry.role;
+        const bool isOwnDeparture = one.entry.id == m_localMachineId && !one.entry.role;
         const Result<QByteArray> changed
             = isOwnDeparture ? wantedYaml : config::withEntry(wantedYaml, one.entry);
         if (changed && *changed == wantedYaml) {
@@ -114,7 +114,7 @@ QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteAr
     const config::Loaded now = config::loadConfig(m_configFilePath);
     // Do not touch a file that the user has edited but not reloaded. The reload that follows this
     // write would also apply those edits, which may be unfinished.
-    if (now.yaml != loadedYaml && now.yaml != m_writtenYaml)
+    if (now.yaml != loadedYaml && now.yaml != m_lastWrittenYaml)
         return m_configFilePath + u" was changed and not reloaded, so clustd leaves it alone"_s;
     if (!QFileInfo(m_configFilePath).permission(QFile::WriteOwner))
         return m_configFilePath + u" is read-only, so clustd leaves it alone"_s;
@@ -127,7 +127,7 @@ QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteAr
         qCInfo(lcDaemon).noquote()
             << u"a machine has joined or leaves -> written to "_s + m_configFilePath;
     }
-    m_writtenYaml = wantedYaml;
+    m_lastWrittenYaml = wantedYaml;
     return {};
 }
 

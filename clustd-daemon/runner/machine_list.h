@@ -34,15 +34,15 @@ public:
     /// @param known a copy of knownLines()
     void complete(
         runner::ConfigReadFor &answer, const QString &nonce, const QStringList &known) const;
-    [[nodiscard]] const QStringList &knownLines() const { return m_knownAdmissionLines; }
+    [[nodiscard]] const QStringList &knownLines() const { return m_latestSignedAdmissions; }
 
 private:
     struct UpdateResult
     {
-        QString alarm = {};
+        QString alarmText = {};
         /// The newest signed join or departure of each machine. Unset if this machine has no key to
         /// verify them.
-        std::optional<QStringList> known = {};
+        std::optional<QStringList> latestSignedAdmissions = {};
         bool wasConfigFileWritten = false;
     };
     // The next two functions run on the worker thread.
@@ -55,22 +55,22 @@ private:
 
     const QString m_configFilePath;
     const QString m_stateDirectory;
-    const QString m_ownMachineId;
-    const KeptConfig &m_keptConfig;
+    const QString m_localMachineId;
+    const KeptConfig &m_sharedConfigCache;
     runner::DaemonLine &m_daemonConnection;
     runner::ServicesHost &m_servicesHost;
     /// Signed joins and departures that the daemon has forwarded and that are not yet processed.
-    QStringList m_pendingAdmissionLines;
+    QStringList m_unprocessedAdmissions;
     /// The newest signed join or departure of each machine, whether or not it has been applied.
-    QStringList m_knownAdmissionLines;
+    QStringList m_latestSignedAdmissions;
     bool m_isWorkerBusy = false;
     /// True if follow() must run again, because it was called while the worker thread was busy.
-    bool m_isRerunDue = false;
+    bool m_isAnotherUpdatePending = false;
     // Only the worker thread uses the next two members.
     /// The valid joins and departures that have been received since the runner started.
     runner::Admissions m_receivedAdmissions;
     /// The text that this class last wrote to the configuration file. It may not be reloaded yet.
-    QByteArray m_writtenYaml;
+    QByteArray m_lastWrittenYaml;
     QObject m_workerResultReceiver;
     /// Runs the file operations. It is the last member, so that its destructor waits for a running
     /// job before the other members are destroyed.

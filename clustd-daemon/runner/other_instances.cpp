@@ -17,8 +17,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto kAvoidedPollInterval = 2s;
-constexpr auto kInstanceListInterval = 30s;
+constexpr auto kAvoidedInstancePollInterval = 2s;
+constexpr auto kInstanceRescanInterval = 30s;
 constexpr auto kInstanceQueryTimeout = 1s;
 /// The maximum size of an answer from another instance. The limit protects this process, which runs
 /// as root, from a daemon that was compromised over the network.
@@ -39,11 +39,11 @@ OtherInstances::OtherInstances(
 void OtherInstances::follow(const config::Config &config)
 {
     ++m_reloadCount;
-    m_lastScan.file = config.file;
-    m_lastScan.own = {config.cluster.avoid, config.cluster.failback.has_value()};
-    m_lastScan.directoryModifiedAt.reset();
+    m_lastScan.localConfigFilePath = config.file;
+    m_lastScan.localAntiAffinity = {config.cluster.avoid, config.cluster.failback.has_value()};
+    m_lastScan.configDirectoryModifiedAt.reset();
     m_scanTimer.stop();
-    m_clients.clear();
+    m_clientsByInstance.clear();
     m_avoidedInstancesThatAreMaster.clear();
     startInstanceScan();
 }
@@ -56,56 +56,56 @@ void OtherInstances::tell()
 void OtherInstances::startInstanceScan()
 {
     QStringList connected;
-    for (const auto &[name, client] : m_clients) {
+    for (const auto &[name, client] : m_clientsByInstance) {
         if (client)
             connected += name;
     }
     m_worker.run(
         [before = m_lastScan, connected] {
             InstanceScan scan = before;
-            scan.update(connected);
+            scan.rescan(connected);
             return scan;
         },
         [this, reloads = m_reloadCount](const InstanceScan &scan) {
             if (reloads != m_reloadCount)
                 return;
             m_lastScan = scan;
-            m_scanTimer.start(
-                scan.avoided.isEmpty() ? kInstanceListInterval : kAvoidedPollInterval);
-            for (const QString &name : scan.avoided)
-                queryInstance(name);
+            m_scanTimer.start(scan.avoidedInstances.isEmpty() ? kInstanceRescanInterval
+                                                              : kAvoidedInstancePollInterval);
+            for (const QString &name : scan.avoidedInstances)
+                queryWhetherInstanceIsMaster(name);
             weigh();
         });
 }
 
-void OtherInstances::InstanceScan::update(const QStringList &connected)
+void OtherInstances::InstanceScan::rescan(const QStringList &connected)
 {
-    const QDateTime changed = QFileInfo(QFileInfo(file).path()).lastModified();
-    if (std::exchange(directoryModifiedAt, changed) != changed) {
-        listInstances();
+    const QDateTime changed = QFileInfo(QFileInfo(localConfigFilePath).path()).lastModified();
+    if (std::exchange(configDirectoryModifiedAt, changed) != changed) {
+        readInstanceUris();
         readAntiAffinityRules();
     }
-    sockets.clear();
-    for (const QString &name : std::as_const(avoided)) {
+    socketsToConnectByInstance.clear();
+    for (const QString &name : std::as_const(avoidedInstances)) {
         if (connected.contains(name))
             continue;
         config::Config other;
         other.file = configFileOfInstance(name);
         if (const std::optional<ControlSocket::Running> running = ControlSocket::find(other))
-            sockets[name] = running->uri;
+            socketsToConnectByInstance[name] = running->uri;
     }
 }
 
-void OtherInstances::InstanceScan::listInstances()
+void OtherInstances::InstanceScan::readInstanceUris()
 {
-    const std::optional<config::Instance> self = config::Instance::ofFile(file);
-    addresses.clear();
+    const std::optional<config::Instance> self = config::Instance::ofFile(localConfigFilePath);
+    urisByInstance.clear();
     if (!self)
         return;
     for (const config::Instance &one : config::Instance::all()) {
         const QUrl uri = config::loadConfig(one.file()).asFarAsRead.server.remoteAddress;
         if (one != *self && !uri.isEmpty())
-            addresses.insert(one.name(), uri.toString());
+            urisByInstance.insert(one.name(), uri.toString());
     }
 }
 
@@ -113,9 +113,9 @@ void OtherInstances::InstanceScan::listInstances()
 /// the configuration files of the other instances.
 void OtherInstances::InstanceScan::readAntiAffinityRules()
 {
-    const QString self = QFileInfo(file).completeBaseName();
-    QMap<QString, config::AntiAffinitySettings> files{{self, own}};
-    QStringList names = own.avoidedInstances;
+    const QString self = QFileInfo(localConfigFilePath).completeBaseName();
+    QMap<QString, config::AntiAffinitySettings> files{{self, localAntiAffinity}};
+    QStringList names = localAntiAffinity.avoidedInstances;
     while (!names.isEmpty()) {
         const QString name = names.takeFirst();
         if (files.contains(name))
@@ -126,25 +126,25 @@ void OtherInstances::InstanceScan::readAntiAffinityRules()
         names += cluster.avoid;
     }
     const config::AntiAffinity avoidance(self, files);
-    avoided = avoidance.avoidedInstances();
+    avoidedInstances = avoidance.avoidedInstances();
     higherPriorityInstances = avoidance.higherPriorityInstances();
 }
 
 QString OtherInstances::InstanceScan::configFileOfInstance(const QString &name) const
 {
-    return QFileInfo(file).absolutePath() + u'/' + name + u".yml"_s;
+    return QFileInfo(localConfigFilePath).absolutePath() + u'/' + name + u".yml"_s;
 }
 
-void OtherInstances::queryInstance(const QString &name)
+void OtherInstances::queryWhetherInstanceIsMaster(const QString &name)
 {
-    std::unique_ptr<control::ControlClient> &client = m_clients[name];
+    std::unique_ptr<control::ControlClient> &client = m_clientsByInstance[name];
     if (!client) {
-        if (!m_lastScan.sockets.contains(name)) {
+        if (!m_lastScan.socketsToConnectByInstance.contains(name)) {
             m_avoidedInstancesThatAreMaster.remove(name);
             return;
         }
         control::ControlClient::Setup setup;
-        setup.uris.push_back(m_lastScan.sockets.value(name));
+        setup.uris.push_back(m_lastScan.socketsToConnectByInstance.value(name));
         setup.software = ownSoftware();
         setup.hereMax = kInstanceAnswerBytesMax;
         client = std::make_unique<control::ControlClient>(std::move(setup));
@@ -159,7 +159,7 @@ void OtherInstances::queryInstance(const QString &name)
         // Drop the connection after a failed request; the next poll reconnects. Use deleteLater(),
         // because this code runs in the client's own callback.
         if (!answer)
-            std::exchange(m_clients[name], nullptr).release()->deleteLater();
+            std::exchange(m_clientsByInstance[name], nullptr).release()->deleteLater();
         weigh();
     };
     client->request(u"get_cluster"_s, {}, kInstanceQueryTimeout, handleAnswer);
@@ -167,11 +167,11 @@ void OtherInstances::queryInstance(const QString &name)
 
 void OtherInstances::weigh()
 {
-    const QStringList &relevant
-        = m_servicesHost.active() ? m_lastScan.higherPriorityInstances : m_lastScan.avoided;
+    const QStringList &relevant = m_servicesHost.active() ? m_lastScan.higherPriorityInstances
+                                                          : m_lastScan.avoidedInstances;
     const bool comesLast = std::any_of(relevant.begin(), relevant.end(),
         [this](const QString &name) { return m_avoidedInstancesThatAreMaster.contains(name); });
-    const runner::Instances now{m_lastScan.addresses, comesLast};
+    const runner::Instances now{m_lastScan.urisByInstance, comesLast};
     if (std::exchange(m_lastReportedInstances, now) != now)
         tell();
 }

@@ -48,30 +48,30 @@ private:
     /// Information about the other instances, read from their configuration files.
     struct InstanceScan
     {
-        QString file; ///< This instance's configuration file.
-        config::AntiAffinitySettings own;
+        QString localConfigFilePath; ///< This instance's configuration file.
+        config::AntiAffinitySettings localAntiAffinity;
         /// The modification time of the configuration directory when its files were last read.
-        std::optional<QDateTime> directoryModifiedAt = {};
+        std::optional<QDateTime> configDirectoryModifiedAt = {};
         /// The instances that should not be master on the same machine as this instance. See
         /// config::AntiAffinity::avoidedInstances().
-        QStringList avoided = {};
+        QStringList avoidedInstances = {};
         /// If one of these instances is master on the same machine as this instance, this instance
         /// moves to another machine. See config::AntiAffinity::higherPriorityInstances().
         QStringList higherPriorityInstances = {};
-        QMap<QString, QString> addresses = {}; ///< The URI of each other instance, by name.
+        QMap<QString, QString> urisByInstance = {}; ///< The URI of each other instance, by name.
         /// The control sockets to connect to, by instance name. Lists the running instances in
         /// `avoided` that have no connection yet.
-        QMap<QString, QUrl> sockets = {};
+        QMap<QString, QUrl> socketsToConnectByInstance = {};
 
         // The next three functions read files, so they run on the worker thread.
-        void update(const QStringList &connected);
-        void listInstances();
+        void rescan(const QStringList &connected);
+        void readInstanceUris();
         void readAntiAffinityRules();
         [[nodiscard]] QString configFileOfInstance(const QString &name) const;
     };
 
     void startInstanceScan();
-    void queryInstance(const QString &name);
+    void queryWhetherInstanceIsMaster(const QString &name);
 
     runner::DaemonLine &m_daemonConnection;
     const runner::ServicesHost &m_servicesHost;
@@ -81,9 +81,9 @@ private:
     /// discarded.
     quint64 m_reloadCount = 0;
     QTimer m_scanTimer;
-    /// The connections to the instances in InstanceScan::avoided, by instance name.
-    std::map<QString, std::unique_ptr<control::ControlClient>> m_clients;
-    /// The instances in InstanceScan::avoided that are now master on this machine.
+    /// The connections to the instances in InstanceScan::avoidedInstances, by instance name.
+    std::map<QString, std::unique_ptr<control::ControlClient>> m_clientsByInstance;
+    /// The instances in InstanceScan::avoidedInstances that are now master on this machine.
     QSet<QString> m_avoidedInstancesThatAreMaster;
     runner::Instances m_lastReportedInstances;
 };

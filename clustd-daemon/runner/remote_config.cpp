@@ -34,7 +34,7 @@ RemoteConfig::RemoteConfig(runner::RunnerLine &line, QString file)
     m_readTimeoutTimer.setSingleShot(true);
     m_readTimeoutTimer.setInterval(kConfigReadTimeout);
     connect(&m_readTimeoutTimer, &QTimer::timeout, this, [this] {
-        finishReadRequest(m_pendingReadRequest->askedAt,
+        finishReadRequest(m_pendingReadRequest->requestedAt,
             fail(ErrorCode::System, {}, u"reading the configuration takes too long"_s,
                 u"see whether its disk responds, then try again"_s));
     });
@@ -44,19 +44,19 @@ void RemoteConfig::read(
     bool isDryRun, runner::RemoteServices &services, node::FreshConfig::Handler then)
 {
     CLUSTD_ASSERT(!m_pendingReadRequest);
-    m_pendingReadRequest = Request{clusterNow(), &services, std::move(then)};
+    m_pendingReadRequest = PendingRead{clusterNow(), &services, std::move(then)};
     m_readTimeoutTimer.start();
-    m_runnerConnection.say(runner::ReadConfig{isDryRun, m_pendingReadRequest->askedAt});
+    m_runnerConnection.say(runner::ReadConfig{isDryRun, m_pendingReadRequest->requestedAt});
 }
 
 void RemoteConfig::handleConfigRead(const runner::ConfigRead &answer)
 {
-    if (!m_pendingReadRequest || m_pendingReadRequest->askedAt != answer.askedAt)
+    if (!m_pendingReadRequest || m_pendingReadRequest->requestedAt != answer.askedAt)
         return;
     if (!answer.faults.isEmpty())
         return finishReadRequest(answer.askedAt, fail(ErrorCode::Config, {}, answer.faults));
     m_worker.run([content = answer.config] { return KeptConfig::inForce(content); },
-        [this, answer, services = m_pendingReadRequest->services](
+        [this, answer, services = m_pendingReadRequest->remoteServices](
             const std::optional<config::Config> &config) {
             if (!config)
                 return finishReadRequest(answer.askedAt,
@@ -115,10 +115,10 @@ void RemoteConfig::handleFilesRenewed(const runner::FilesRenewed &renewed)
 /// Passes the result to the caller of read(). Does nothing if the request has already timed out.
 void RemoteConfig::finishReadRequest(Instant askedAt, const Result<node::FreshConfig> &result)
 {
-    if (!m_pendingReadRequest || m_pendingReadRequest->askedAt != askedAt)
+    if (!m_pendingReadRequest || m_pendingReadRequest->requestedAt != askedAt)
         return;
     m_readTimeoutTimer.stop();
-    std::exchange(m_pendingReadRequest, std::nullopt)->then(result);
+    std::exchange(m_pendingReadRequest, std::nullopt)->resultHandler(result);
 }
 
 } // namespace clustd::daemon

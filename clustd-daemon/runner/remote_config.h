@@ -45,16 +45,16 @@ private:
     void handleFilesRenewed(const runner::FilesRenewed &renewed);
     void finishReadRequest(Instant askedAt, const Result<node::FreshConfig> &result);
 
-    struct Request
+    struct PendingRead
     {
-        Instant askedAt;
-        runner::RemoteServices *services = nullptr;
-        node::FreshConfig::Handler then;
+        Instant requestedAt;
+        runner::RemoteServices *remoteServices = nullptr;
+        node::FreshConfig::Handler resultHandler;
     };
 
     runner::RunnerLine &m_runnerConnection;
     const QString m_configFilePath;
-    std::optional<Request> m_pendingReadRequest;
+    std::optional<PendingRead> m_pendingReadRequest;
     /// Pending readFor() requests, by the time of the request.
     std::map<Instant, std::pair<config::Host, HandoutHandler>> m_pendingJoinConfigRequests;
     QTimer m_readTimeoutTimer;

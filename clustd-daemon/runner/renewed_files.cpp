@@ -24,7 +24,7 @@ constexpr qint64 kCertificateCheckIntervalSeconds = 3600;
 const QString kConfigInvalidAlarm = u"config-invalid"_s;
 
 /// Returns a value that changes whenever one of @p files does. A missing file contributes zeros.
-QByteArray stampOf(const QList<yaml::RenewedFile> &files)
+QByteArray fileMetadataFingerprint(const QList<yaml::RenewedFile> &files)
 {
     QByteArray stamp;
     for (const yaml::RenewedFile &file : files) {
@@ -43,7 +43,7 @@ QByteArray stampOf(const QList<yaml::RenewedFile> &files)
 
 RenewedFiles::RenewedFiles(
     const KeptConfig &kept, runner::DaemonLine &line, runner::ServicesHost &host, Worker &worker)
-    : m_keptConfig(kept)
+    : m_sharedConfigCache(kept)
     , m_daemonConnection(line)
     , m_servicesHost(host)
     , m_worker(worker)
@@ -59,7 +59,7 @@ void RenewedFiles::follow(const config::Config &config)
     // The daemon might process the older message after the reload, and would then keep outdated
     // files.
     if (std::exchange(m_hasSentRenewedFiles, false))
-        m_daemonConnection.say(runner::FilesRenewed{m_keptConfig.content()});
+        m_daemonConnection.say(runner::FilesRenewed{m_sharedConfigCache.content()});
     m_watchedFiles = config.renewed;
     // Force the next poll to read the files, because one may have been renewed since the
     // configuration was read.
@@ -71,19 +71,20 @@ void RenewedFiles::follow(const config::Config &config)
         m_pollTimer.start();
     if (std::exchange(m_areFilesInvalid, false))
         m_servicesHost.setAlarm(kConfigInvalidAlarm, {});
-    checkCertificates();
+    checkCertificateExpiry();
 }
 
 void RenewedFiles::pollFiles()
 {
-    if (m_expiryCheckedAt.secsTo(QDateTime::currentDateTimeUtc())
+    if (m_certificatesCheckedAt.secsTo(QDateTime::currentDateTimeUtc())
         >= kCertificateCheckIntervalSeconds)
-        checkCertificates();
+        checkCertificateExpiry();
     if (std::exchange(m_isReading, true))
         return;
     m_worker.run(
-        [files = m_watchedFiles, known = m_filesFingerprint, content = m_keptConfig.content()] {
-            const QByteArray stamp = stampOf(files);
+        [files = m_watchedFiles, known = m_filesFingerprint,
+            content = m_sharedConfigCache.content()] {
+            const QByteArray stamp = fileMetadataFingerprint(files);
             return std::pair(stamp,
                 stamp == known ? std::nullopt : std::optional(KeptConfig::readFiles(content)));
         },
@@ -104,19 +105,21 @@ void RenewedFiles::handleFilesRead(const QByteArray &stamp, const Result<KeptCon
         m_servicesHost.setAlarm(kConfigInvalidAlarm,
             files ? QString() : files.error().text() + u" (what was there before stays in use)"_s);
     m_areFilesInvalid = !files;
-    if (files && m_keptConfig.takeFiles(*files)) {
+    if (files && m_sharedConfigCache.takeFiles(*files)) {
         qCInfo(lcConfig, "a certificate, password or token was renewed -> it is in use");
-        m_daemonConnection.say(runner::FilesRenewed{m_keptConfig.content()});
+        m_daemonConnection.say(runner::FilesRenewed{m_sharedConfigCache.content()});
         m_hasSentRenewedFiles = true;
     }
-    checkCertificates();
+    checkCertificateExpiry();
 }
 
-void RenewedFiles::checkCertificates()
+void RenewedFiles::checkCertificateExpiry()
 {
-    m_expiryCheckedAt = QDateTime::currentDateTimeUtc();
-    m_worker.run([files = m_watchedFiles,
-                     now = m_expiryCheckedAt] { return config::endingCertificates(files, now); },
+    m_certificatesCheckedAt = QDateTime::currentDateTimeUtc();
+    m_worker.run(
+        [files = m_watchedFiles, now = m_certificatesCheckedAt] {
+            return config::endingCertificates(files, now);
+        },
         [this](const QList<yaml::Finding> &found) {
             QStringList ending;
             for (const yaml::Finding &one : found)

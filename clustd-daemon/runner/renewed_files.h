@@ -35,9 +35,9 @@ public:
 private:
     void pollFiles();
     void handleFilesRead(const QByteArray &stamp, const Result<KeptConfig::Files> &files);
-    void checkCertificates();
+    void checkCertificateExpiry();
 
-    const KeptConfig &m_keptConfig;
+    const KeptConfig &m_sharedConfigCache;
     runner::DaemonLine &m_daemonConnection;
     runner::ServicesHost &m_servicesHost;
     Worker &m_worker;
@@ -52,7 +52,7 @@ private:
     int m_readFailureCount = 0; ///< Failed attempts to read the files since they changed.
     /// True if the changed files are invalid, so that their previous content stays in use.
     bool m_areFilesInvalid = false;
-    QDateTime m_expiryCheckedAt; ///< When the certificates' expiry was last checked.
+    QDateTime m_certificatesCheckedAt; ///< When the certificates' expiry was last checked.
     QTimer m_pollTimer;
 };
 

@@ -17,16 +17,16 @@ class Worker
 public:
     Worker()
     {
-        m_state->pool.setMaxThreadCount(1);
-        m_state->pool.setExpiryTimeout(kIdleTimeoutMs);
+        m_threadResources->pool.setMaxThreadCount(1);
+        m_threadResources->pool.setExpiryTimeout(kThreadIdleTimeoutMs);
     }
     /// Drops the queued jobs and waits briefly for the running one. A job that hangs is abandoned,
     /// so that the process can still stop its services and exit.
     ~Worker()
     {
-        m_state->pool.clear();
-        if (!m_state->pool.waitForDone(kExitTimeoutMs))
-            std::ignore = m_state.release();
+        m_threadResources->pool.clear();
+        if (!m_threadResources->pool.waitForDone(kShutdownTimeoutMs))
+            std::ignore = m_threadResources.release();
     }
     Worker(const Worker &) = delete;
     Worker &operator=(const Worker &) = delete;
@@ -35,22 +35,22 @@ public:
     /// the calling thread. Objects that the job captures by reference must outlive this worker.
     template <typename Job, typename Then> void run(Job job, Then then)
     {
-        m_state->pool.start([receiver = &m_state->receiver, job, then] {
+        m_threadResources->pool.start([receiver = &m_threadResources->resultReceiver, job, then] {
             QMetaObject::invokeMethod(
                 receiver, [then, result = job()] { then(result); }, Qt::QueuedConnection);
         });
     }
 
 private:
-    static constexpr int kIdleTimeoutMs = 3000;
-    static constexpr int kExitTimeoutMs = 2000;
+    static constexpr int kThreadIdleTimeoutMs = 3000;
+    static constexpr int kShutdownTimeoutMs = 2000;
 
-    struct State
+    struct ThreadResources
     {
-        QObject receiver;
+        QObject resultReceiver;
         QThreadPool pool;
     };
-    std::unique_ptr<State> m_state = std::make_unique<State>();
+    std::unique_ptr<ThreadResources> m_threadResources = std::make_unique<ThreadResources>();
 };
 
 } // namespace clustd::daemon

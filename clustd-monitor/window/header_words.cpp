@@ -14,7 +14,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// Escapes untrusted text for a label that renders rich text.
-QString escaped(const QString &text)
+QString escapeForRichText(const QString &text)
 {
     return printable(text).toHtmlEscaped();
 }
@@ -94,13 +94,14 @@ QStringList sublineParts(const Cluster &cluster, const QPalette &colors)
             continue;
         const QString order
             = node.maintenanceOrder ? orderWords(*node.maintenanceOrder, now) : QString();
-        maintained << escaped(order.isEmpty() ? node.id : u"%1 (%2)"_s.arg(node.id, order));
+        maintained << escapeForRichText(
+            order.isEmpty() ? node.id : u"%1 (%2)"_s.arg(node.id, order));
     }
     if (!maintained.isEmpty())
         parts << HeaderView::tr("in maintenance: %1").arg(maintained.join(u", "_s));
     if (!status.waitingFor.isEmpty())
         parts << inTone(
-            HeaderView::tr("waits for %1").arg(escaped(status.waitingFor.join(u", "_s))),
+            HeaderView::tr("waits for %1").arg(escapeForRichText(status.waitingFor.join(u", "_s))),
             Tone::Warning, colors);
     if (status.election == u"naive")
         parts << inTone(electionWord(status.election), Tone::Warning, colors, true);
@@ -113,7 +114,7 @@ QStringList sublineParts(const Cluster &cluster, const QPalette &colors)
     // Explain why there is no master only if the cluster has a quorum. Without a quorum, the
     // voter counts in the header already show the reason.
     if (!status.master && !status.why.isEmpty() && control::hasQuorum(status))
-        parts.prepend(escaped(status.why));
+        parts.prepend(escapeForRichText(status.why));
     for (QString &part : parts)
         part = withShortNames(part, status);
     return parts;

@@ -19,11 +19,11 @@ SoleMonitor::SoleMonitor(const QString &folder, const QString &settingsFile, QOb
     m_socketPath = u"%1/clustd-monitor-%2"_s.arg(folder,
         QLatin1StringView(
             QCryptographicHash::hash(sessionKey, QCryptographicHash::Sha256).toHex().first(12)));
-    m_lock = std::make_unique<QLockFile>(m_socketPath + u".lock"_s);
+    m_singleInstanceLock = std::make_unique<QLockFile>(m_socketPath + u".lock"_s);
     // The lock is stale only if its process has ended, never because of its age.
-    m_lock->setStaleLockTime(0);
-    if (!m_lock->tryLock()) {
-        m_isFirst = m_lock->error() != QLockFile::LockFailedError;
+    m_singleInstanceLock->setStaleLockTime(0);
+    if (!m_singleInstanceLock->tryLock()) {
+        m_isFirstInstance = m_singleInstanceLock->error() != QLockFile::LockFailedError;
         return;
     }
     QLocalServer::removeServer(m_socketPath);

@@ -17,7 +17,7 @@ public:
     /// disabled and isFirst() is always true.
     SoleMonitor(const QString &folder, const QString &settingsFile, QObject *parent = nullptr);
 
-    [[nodiscard]] bool isFirst() const { return m_isFirst; }
+    [[nodiscard]] bool isFirst() const { return m_isFirstInstance; }
     /// Asks the monitor that is already running to show its window. Returns false if it is not
     /// listening.
     [[nodiscard]] bool callFirst() const;
@@ -28,9 +28,9 @@ Q_SIGNALS:
 
 private:
     QString m_socketPath;
-    std::unique_ptr<QLockFile> m_lock;
+    std::unique_ptr<QLockFile> m_singleInstanceLock;
     QLocalServer m_server;
-    bool m_isFirst = true;
+    bool m_isFirstInstance = true;
 };
 
 } // namespace clustd::monitor

@@ -58,11 +58,11 @@ private Q_SLOTS:
         const runner::JoinKey key = runner::JoinKey::generate();
         const QStringList admissions{key.sign({u"b"_s, QUrl(u"ws://b:1"_s), {}}, 1).signedText};
         const JoinNotes sent{{u"host all all all md5"_s}, true};
-        const QStringList lines = admissions + sent.lines();
+        const QStringList lines = admissions + sent.toReplyLines();
         QCOMPARE(runner::Admissions(key, lines).signedTexts(), admissions);
-        QCOMPARE(JoinNotes::fromLines(lines).accessRules, sent.accessRules);
-        QVERIFY(JoinNotes::fromLines(lines).isDatabaseEmpty);
-        QVERIFY(!JoinNotes::fromLines(admissions).isDatabaseEmpty);
+        QCOMPARE(JoinNotes::fromReplyLines(lines).accessRules, sent.accessRules);
+        QVERIFY(JoinNotes::fromReplyLines(lines).isDatabaseEmpty);
+        QVERIFY(!JoinNotes::fromReplyLines(admissions).isDatabaseEmpty);
     }
 };
 

@@ -44,11 +44,12 @@ private Q_SLOTS:
         QFETCH(QString, sockets);
         QFETCH(QString, check);
         QFETCH(QString, requested);
-        QList<Listener> listeners;
+        QList<ListeningSocket> listeners;
         const QStringList words = sockets.split(u' ', Qt::SkipEmptyParts);
         for (const QString &word : words) {
             const QStringList parts = word.split(u',');
-            listeners += Listener{QHostAddress(parts[0]), parts[1].toUShort(), parts.value(2)};
+            listeners
+                += ListeningSocket{QHostAddress(parts[0]), parts[1].toUShort(), parts.value(2)};
         }
         QStringList seen;
         const auto connect = [&seen](const QUrl &address) {
@@ -81,7 +82,8 @@ private Q_SLOTS:
     {
         QTcpServer server;
         QVERIFY(server.listen(QHostAddress(u"127.0.0.7"_s)));
-        const QList<Listener> found = listenersOfProcess(QCoreApplication::applicationPid());
+        const QList<ListeningSocket> found
+            = listeningSocketsOfProcess(QCoreApplication::applicationPid());
         QCOMPARE(found.size(), 1);
         QCOMPARE(found[0].address, server.serverAddress());
         QCOMPARE(found[0].port, server.serverPort());

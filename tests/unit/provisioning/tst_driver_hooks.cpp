@@ -132,7 +132,7 @@ private Q_SLOTS:
         const ScriptedHost host;
         const LedgerType type;
         host.storeVoters({"a", "b", "c"});
-        QVERIFY(forgetCluster(type.configWith(host, {u"books"_s})));
+        QVERIFY(removeClusterState(type.configWith(host, {u"books"_s})));
         QCOMPARE(type.calls, QStringList{u"keep"_s});
     }
 

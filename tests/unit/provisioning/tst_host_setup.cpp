@@ -66,7 +66,7 @@ private Q_SLOTS:
             = HostSetup(*m_file, kInit, false).begin(m_loaded, {{u"web.service"_s}}, {});
         QVERIFY(!begun && begun.error().code == ErrorCode::Timeout);
         m_systemctl->setFails(false);
-        QVERIFY(HostSetup::abandon(m_host->file()).value());
+        QVERIFY(HostSetup::undoInterruptedSetup(m_host->file()).value());
         QVERIFY(m_systemctl->calls().endsWith("\nenable web.service\n"));
         QVERIFY(m_host->files().isEmpty());
     }
@@ -86,7 +86,8 @@ private Q_SLOTS:
         const auto recordAfter = [this](bool hasKeepalived) {
             const NewConfigFile file = NewConfigFile::prepare(m_host->file(), true).value();
             HostSetup setup(file, kInit, false);
-            const bool isDone = setup.begin(m_loaded, {.hasKeepalived = hasKeepalived}, {})
+            const bool isDone
+                = setup.begin(m_loaded, {.isKeepalivedManagingVirtualIp = hasKeepalived}, {})
                 && setup.write(m_loaded, [] { return Result<void>(); })
                 && setup.start(*m_loaded.config, m_host->daemon);
             return isDone ? m_host->read(u"state/keepalived.state"_s) : QByteArray();
@@ -99,7 +100,7 @@ private Q_SLOTS:
 
     void aMachineThatHasLeftMayBeginAgain()
     {
-        QVERIFY(markAsLeft(*m_loaded.config));
+        QVERIFY(markAsLeftAndRemoveState(*m_loaded.config));
         HostSetup setup(*m_file, kInit, false);
         QVERIFY(setup.begin(m_loaded, {}, {}));
         QVERIFY(setup.write(m_loaded, [] { return Result<void>(); }));

@@ -67,13 +67,16 @@ private Q_SLOTS:
     {
         const ScriptedHost host(vip("10.0.0.100"));
         const KeepalivedRestartPolicy alone = beside({});
-        QVERIFY(alone.decide(host.config()).isStarted); // An earlier release has left no record.
-        QVERIFY(alone.record(host.config(), false));
-        QVERIFY(!alone.decide(host.config()).isStarted);
-        QVERIFY(alone.decide(host.config()).text.contains(u"systemctl enable --now keepalived"));
-        QVERIFY(alone.record(host.config(), true));
-        QVERIFY(alone.decide(host.config()).isStarted);
-        QVERIFY(alone.decide(host.config()).text.contains(u"keepalived is enabled and started"));
+        QVERIFY(alone.decide(host.config())
+                    .shouldStartKeepalived); // An earlier release has left no record.
+        QVERIFY(alone.recordWhetherStopped(host.config(), false));
+        QVERIFY(!alone.decide(host.config()).shouldStartKeepalived);
+        QVERIFY(
+            alone.decide(host.config()).explanation.contains(u"systemctl enable --now keepalived"));
+        QVERIFY(alone.recordWhetherStopped(host.config(), true));
+        QVERIFY(alone.decide(host.config()).shouldStartKeepalived);
+        QVERIFY(
+            alone.decide(host.config()).explanation.contains(u"keepalived is enabled and started"));
     }
 
     void returnsWithTheLastInstanceThatHasOneOfItsAddresses()
@@ -81,15 +84,16 @@ private Q_SLOTS:
         const ScriptedHost first(vip("10.0.0.100"));
         const ScriptedHost second(vip("10.0.0.101"));
         const ScriptedHost unrelated(vip("10.0.0.102"));
-        QVERIFY(beside({}).record(first.config(), true));
-        QVERIFY(beside({first.config()}).record(second.config(), false));
+        QVERIFY(beside({}).recordWhetherStopped(first.config(), true));
+        QVERIFY(beside({first.config()}).recordWhetherStopped(second.config(), false));
 
         const auto early = beside({unrelated.config(), second.config()}).decide(first.config());
-        QVERIFY(!early.isStarted);
-        QVERIFY2(early.text.contains(u"also claim 10.0.0.101"), qPrintable(early.text));
-        QVERIFY(beside({unrelated.config()}).decide(second.config()).isStarted);
+        QVERIFY(!early.shouldStartKeepalived);
+        QVERIFY2(
+            early.explanation.contains(u"also claim 10.0.0.101"), qPrintable(early.explanation));
+        QVERIFY(beside({unrelated.config()}).decide(second.config()).shouldStartKeepalived);
         const auto none = beside({}).decide(unrelated.config());
-        QVERIFY(!none.isStarted && none.text.isEmpty());
+        QVERIFY(!none.shouldStartKeepalived && none.explanation.isEmpty());
     }
 };
 

@@ -34,15 +34,17 @@ class TestRollout : public QObject
     [[nodiscard]] std::optional<ErrorCode> apply(
         const std::function<bool()> &confirm = [] { return true; }) const
     {
-        std::vector<std::unique_ptr<FileChange>> changes;
+        std::vector<std::unique_ptr<ConfigApplySession>> changes;
         std::vector<RolloutTarget> targets;
         for (std::size_t i = 0; i < m_hosts->size(); ++i) {
             changes.push_back(
-                std::make_unique<FileChange>(host(i).file(), host(i).daemon, nullptr));
+                std::make_unique<ConfigApplySession>(host(i).file(), host(i).daemon, nullptr));
             targets.push_back({QString::number(i), i == kOwn ? QUrl() : QUrl(u"ws://other:1"_s),
-                true, [&change = *changes.back()](const QJsonObject &q) { return change.ask(q); }});
+                true, [&change = *changes.back()](const QJsonObject &q) {
+                    return change.handleRequest(q);
+                }});
         }
-        const RolloutCheckResult check = checkRollout(targets,
+        const RolloutCheckResult check = validateConfigOnTargets(targets,
             {{u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(m_fresh.toBase64())},
                 {u"key"_s, QString::fromLatin1(runner::JoinKey::generate().text())}});
         if (!check.refusals.isEmpty())
@@ -50,7 +52,7 @@ class TestRollout : public QObject
         Unfinished record(host(kOwn).file(), Unfinished::Kind::Apply);
         Result<void> done = confirm() ? runRollout(targets, check, record) : Result<void>();
         for (const auto &change : changes) {
-            if (const Result<void> finished = change->finish(); !finished)
+            if (const Result<void> finished = change->storeJoinKeyIfInstalled(); !finished)
                 done = finished;
         }
         return done ? std::nullopt : std::optional(done.error().code);
@@ -84,8 +86,8 @@ private Q_SLOTS:
             status.nodes.back().uri = u"ws://%1:3001"_s.arg(id);
         }
         QStringList names;
-        for (const RolloutTarget &target : rolloutTargets(host(kOwn).config(), status, {}))
-            names += target.name;
+        for (const RolloutTarget &target : listRolloutTargets(host(kOwn).config(), status, {}))
+            names += target.machineName;
         QCOMPARE(names, (QStringList{u"c"_s, u"a"_s, u"b"_s}));
     }
 
@@ -98,7 +100,7 @@ private Q_SLOTS:
             status.nodes.back().uri = u"ws://elsewhere:3001"_s;
         }
         const config::Config config = host(kOwn).config();
-        const std::vector<RolloutTarget> targets = rolloutTargets(config, status, {});
+        const std::vector<RolloutTarget> targets = listRolloutTargets(config, status, {});
         QCOMPARE(targets.size(), std::size_t(2));
         QCOMPARE(targets.front().uri, config.cluster.machines.front().uri);
     }
@@ -205,11 +207,12 @@ private Q_SLOTS:
         QCOMPARE(changedKeysIn({{u"changes"_s, lines}}), QStringList{u"cluster.secret"_s});
         QCOMPARE(changedKeysIn({{u"changes"_s, lines}, {u"keys"_s, QCborArray{u"log"_s}}}),
             QStringList{u"log"_s});
-        FileChange change(host(kOwn).file(), host(kOwn).daemon, nullptr);
-        const RolloutCheckResult check = checkRollout(
-            {{u"a"_s, QUrl(), true, [&change](const QJsonObject &q) { return change.ask(q); }}},
+        ConfigApplySession change(host(kOwn).file(), host(kOwn).daemon, nullptr);
+        const RolloutCheckResult check = validateConfigOnTargets(
+            {{u"a"_s, QUrl(), true,
+                [&change](const QJsonObject &q) { return change.handleRequest(q); }}},
             {{u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(m_fresh.toBase64())}});
-        QCOMPARE(check.changedKeys, QStringList{u"log.level"_s});
+        QCOMPARE(check.changedConfigKeys, QStringList{u"log.level"_s});
     }
 
     void anEditWhileItAsksIsNotOverwritten()

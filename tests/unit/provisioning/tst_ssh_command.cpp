@@ -19,7 +19,7 @@ class TestSshCommand : public QObject
             = u"read question; %1 2>/dev/null; printf '\\n{\\42ok\\42: true}\\n'"_s.arg(noise);
         SshCommand command(
             {u"sh -c \"%1\""_s.arg(script)}, u"cm-2"_s, u"/etc/clustd/config.yml"_s, {u"apply"_s});
-        return command.ask({});
+        return command.sendRequest({});
     }
 
 private Q_SLOTS:
