@@ -37,35 +37,40 @@ constexpr Duration kContainerReplacementTimeout = 10s;
 
 ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : Driver(std::move(config), std::move(scope), parent)
-    , m_docker(own(), this)
-    , m_events(this)
-    , m_policies(this->scope(), this->config().name)
-    , m_lock(own(), this->scope())
-    , m_action(this)
-    , m_pendingReplies(this)
-    , m_check(this)
-    , m_probe(this)
-    , m_bus(false, this)
-    , m_pollTimer(this)
+    , m_docker(containerSettings(), this)
+    , m_dockerEvents(this)
+    , m_restartPolicies(this->scope(), this->config().name)
+    , m_projectLock(containerSettings(), this->scope())
+    , m_pendingStartOrStop(this)
+    , m_pendingCallbacks(this)
+    , m_pendingHealthCheck(this)
+    , m_healthProbe(this)
+    , m_systemdBus(false, this)
+    , m_processPollTimer(this)
 {
-    connect(&m_pollTimer, &QTimer::timeout, this, &ContainerDriver::pollProcesses);
-    connect(&m_probe, &ServiceProbe::output, this, &Driver::checkOutput);
-    connect(&m_docker, &Docker::listRetryDue, this, &ContainerDriver::refreshContainers);
-    connect(&m_events, &DockerEvents::changed, this, &ContainerDriver::refreshContainers);
-    connect(&m_events, &DockerEvents::createdOrStarted, this, [this] { m_hasNewContainer = true; });
-    connect(&m_events, &DockerEvents::disconnected, this, [this] {
-        m_manualChangeDeadline = {}; // Treat the exits as an engine failure, not a manual change.
+    connect(&m_processPollTimer, &QTimer::timeout, this, &ContainerDriver::pollContainerProcesses);
+    connect(&m_healthProbe, &ServiceProbe::output, this, &Driver::checkOutput);
+    connect(&m_docker, &Docker::listRetryRequested, this, &ContainerDriver::refreshContainers);
+    connect(&m_dockerEvents, &DockerEvents::containerStateChanged, this,
+        &ContainerDriver::refreshContainers);
+    connect(&m_dockerEvents, &DockerEvents::containerCreatedOrStarted, this,
+        [this] { m_hasContainerAppearedDuringStop = true; });
+    connect(&m_dockerEvents, &DockerEvents::disconnected, this, [this] {
+        m_containerReplacementDeadline
+            = {}; // Treat the exits as an engine failure, not a manual change.
         refreshContainers();
     });
-    connect(&m_events, &DockerEvents::signalled, this, [this](const QString &id, int signal) {
-        const bool isStopSignal = std::any_of(
-            m_containers.begin(), m_containers.end(), [&id, signal](const Container &one) {
-                return one.id == id && (signal == SIGKILL || signal == one.stopSignal);
-            });
-        if (isStopSignal && isServing() && !m_restartingIds.contains(id))
-            m_manualChangeDeadline = clusterNow() + kContainerReplacementTimeout;
-    });
-    connect(&m_bus, &SystemdBus::ready, this, &ContainerDriver::makeDockerStopAfterClustd);
+    connect(&m_dockerEvents, &DockerEvents::containerSignalled, this,
+        [this](const QString &id, int signal) {
+            const bool isStopSignal = std::any_of(
+                m_containers.begin(), m_containers.end(), [&id, signal](const Container &one) {
+                    return one.id == id && (signal == SIGKILL || signal == one.stopSignal);
+                });
+            if (isStopSignal && isSupervisingContainers() && !m_restartingIds.contains(id))
+                m_containerReplacementDeadline = clusterNow() + kContainerReplacementTimeout;
+        });
+    connect(
+        &m_systemdBus, &SystemdBus::ready, this, &ContainerDriver::orderDockerShutdownAfterClustd);
 }
 
 ContainerDriver::~ContainerDriver()
@@ -74,54 +79,54 @@ ContainerDriver::~ContainerDriver()
         m_processes.kill();
 }
 
-void ContainerDriver::begin(Step step, Done done)
+void ContainerDriver::beginStartOrStop(Step step, Done done)
 {
-    dropPendingReplies();
-    m_docker.cancel();
+    dropPendingCallbacks();
+    m_docker.cancelPendingCalls();
     m_step = step;
-    m_action.begin(std::move(done));
+    m_pendingStartOrStop.begin(std::move(done));
 }
 
-void ContainerDriver::dropPendingReplies()
+void ContainerDriver::dropPendingCallbacks()
 {
-    m_pendingReplies.forget();
-    abortCheck();
-    m_isRefreshing = m_needsAnotherRefresh = false;
-    m_isStartUnderWay = isStartUnderWay();
+    m_pendingCallbacks.forget();
+    abortHealthCheck();
+    m_isRefreshingContainers = m_needsAnotherRefresh = false;
+    m_isDockerStartInFlight = isStartOrRestartInFlight();
     m_restartingIds.clear();
 }
 
-void ContainerDriver::finish(const Outcome &outcome)
+void ContainerDriver::finishStartOrStop(const Outcome &outcome)
 {
     const bool wasStop = m_step == Step::Stopping;
     if (wasStop || !outcome.isOk)
-        dropPendingReplies();
-    m_pollTimer.start(kProcessPollInterval);
+        dropPendingCallbacks();
+    m_processPollTimer.start(kProcessPollInterval);
     if (outcome.isOk)
         m_step = wasStop ? Step::Down : Step::Up;
     else
         m_step = std::exchange(m_isStoppingUnauthorized, false) ? Step::Down : Step::Unknown;
     m_isStoppingUnauthorized = false;
-    m_action.answer(outcome);
+    m_pendingStartOrStop.answer(outcome);
 }
 
 void ContainerDriver::setActionTimeout(Duration within)
 {
-    m_action.limit(within, [this] { onTimeout(); });
+    m_pendingStartOrStop.limit(within, [this] { onActionTimeout(); });
 }
 
-void ContainerDriver::onTimeout()
+void ContainerDriver::onActionTimeout()
 {
     if (m_step != Step::Stopping) {
-        const QString what = m_step == Step::Probing ? m_checkFailure
+        const QString what = m_step == Step::AwaitingHealthCheck ? m_startupCheckFailure
             : m_step == Step::AwaitingGuard ? u"the guard does not take the plan for stopping it"_s
                                             : u"Docker is still at work"_s;
-        finish(Outcome::failed(
+        finishStartOrStop(Outcome::failed(
             u"start took longer than %1: %2"_s.arg(spanText(config().timeouts.start), what),
-            m_checkOutput));
+            m_startupCheckOutput));
         return;
     }
-    if (!std::exchange(m_isKilling, true)) {
+    if (!std::exchange(m_wasSigkillSent, true)) {
         if (m_processes.isAnyAlive())
             Q_EMIT output(u"%1 not stopped yet -> SIGKILL"_s.arg(
                 joinContainerNames(runningContainersOf(m_containers))));
@@ -129,7 +134,7 @@ void ContainerDriver::onTimeout()
         setActionTimeout(m_killTimeout);
         return;
     }
-    finish(Outcome::failed(m_processes.isAnyAlive()
+    finishStartOrStop(Outcome::failed(m_processes.isAnyAlive()
             ? u"processes of its containers survived SIGKILL"_s
             : u"Docker does not respond, and may still start a container"_s));
 }
@@ -138,36 +143,36 @@ void ContainerDriver::onTimeout()
 
 void ContainerDriver::start(const Activation &activation, Done done)
 {
-    m_mustStopBeforeStart = std::exchange(m_isStoppingUnauthorized, false);
-    begin(Step::Preparing, std::move(done));
+    m_mustFinishStopBeforeStart = std::exchange(m_isStoppingUnauthorized, false);
+    beginStartOrStop(Step::Preparing, std::move(done));
     m_activation = activation;
-    m_hasTriedCreatingContainers = m_areNetworksChecked = false;
-    m_restartCounts.clear();
+    m_hasTriedCreatingContainers = m_areServiceNetworksChecked = false;
+    m_restartCountByContainerId.clear();
     m_alreadyRunningIds.clear();
-    m_manualChangeDeadline = {};
-    m_checkFailure.clear();
-    m_checkOutput.clear();
-    m_startedAt = QDateTime::currentDateTimeUtc();
+    m_containerReplacementDeadline = {};
+    m_startupCheckFailure.clear();
+    m_startupCheckOutput.clear();
+    m_startRequestedAt = QDateTime::currentDateTimeUtc();
     m_startDeadline = clusterNow() + config().timeouts.start;
     setActionTimeout(config().timeouts.start);
-    m_events.open();
+    m_dockerEvents.ensureListening();
     // INVOCATION_ID is set if clustd runs as a systemd service.
     if (qEnvironmentVariableIsSet("INVOCATION_ID"))
-        m_bus.open();
+        m_systemdBus.open();
     // Read the Compose version unless a preflight check has already done so. An error is ignored
     // here, because the start itself reports a broken Compose.
-    if (m_docker.needsComposeVersion())
-        m_docker.askComposeVersion(
-            m_pendingReplies.whileOn([this](const Result<void> &) { prepareStart(); }));
+    if (m_docker.needsComposeVersionQuery())
+        m_docker.queryComposeVersion(
+            m_pendingCallbacks.whileOn([this](const Result<void> &) { prepareStart(); }));
     else
         prepareStart();
 }
 
 /// Makes systemd stop Docker only after clustd at shutdown. After=docker.service in clustd's unit
 /// would do the same, but a Docker engine that hangs at boot would then keep clustd from starting.
-void ContainerDriver::makeDockerStopAfterClustd()
+void ContainerDriver::orderDockerShutdownAfterClustd()
 {
-    findShutdownOrder(m_bus, orderingSlice(u"%1-%2"_s.arg(scope().cluster, config().name)),
+    findShutdownOrder(m_systemdBus, orderingSlice(u"%1-%2"_s.arg(scope().cluster, config().name)),
         {u"docker.service"_s}, [this](const QStringList &command) {
             auto *run = new CommandRun(this);
             ChildSpec spec;
@@ -178,61 +183,64 @@ void ContainerDriver::makeDockerStopAfterClustd()
         });
 }
 
-void ContainerDriver::list(const Docker::ListCallback &then)
+void ContainerDriver::listContainers(const Docker::ListCallback &then)
 {
-    m_docker.setTimeout(config().timeouts.check);
-    m_docker.list(m_policies.containerIds(), m_pendingReplies.whileOn(then));
+    m_docker.setReplyTimeout(config().timeouts.check);
+    m_docker.listContainers(m_restartPolicies.containerIds(), m_pendingCallbacks.whileOn(then));
 }
 
 void ContainerDriver::prepareStart()
 {
     const Instant since = m_startDeadline - config().timeouts.start;
-    if (!m_lock.tryLock()
+    if (!m_projectLock.tryLock()
         && clusterNow() < since + std::min(kProjectLockTimeout, config().timeouts.start / 2)) {
         QTimer::singleShot(
-            kStartPollInterval, this, m_pendingReplies.whileOn([this] { prepareStart(); }));
+            kStartPollInterval, this, m_pendingCallbacks.whileOn([this] { prepareStart(); }));
         return;
     }
-    list([this, since](const Result<Containers> &found) {
+    listContainers([this, since](const Result<Containers> &found) {
         if (!found) {
             if (clusterNow() < since + kEngineRestartTimeout)
                 QTimer::singleShot(kDockerRetryInterval, this,
-                    m_pendingReplies.whileOn([this] { prepareStart(); }));
+                    m_pendingCallbacks.whileOn([this] { prepareStart(); }));
             else
-                finish(Outcome::failed(
+                finishStartOrStop(Outcome::failed(
                     u"start: Docker does not respond; remedy: 'systemctl start docker'"_s,
                     found.error().text()));
             return;
         }
         m_containers = *found;
-        if (std::exchange(m_mustStopBeforeStart, false) && !runningContainersOf(*found).isEmpty()) {
+        if (std::exchange(m_mustFinishStopBeforeStart, false)
+            && !runningContainersOf(*found).isEmpty()) {
             // The driver was still stopping containers that someone had started without clustd.
             // Complete that stop first, and then prepare the start again.
             m_docker.stop(runningContainersOf(*found), m_startDeadline - clusterNow(),
-                m_pendingReplies.whileOn([this](const Result<void> &) { prepareStart(); }));
+                m_pendingCallbacks.whileOn([this](const Result<void> &) { prepareStart(); }));
             return;
         }
-        const bool isProject = own().isComposeProject();
+        const bool isProject = containerSettings().isComposeProject();
         m_alreadyRunningIds += idsOf(runningContainersOf(*found));
         const bool needsCreate = isProject && m_alreadyRunningIds.isEmpty()
-            && (found->isEmpty() || areProjectFilesNewer(own().projectDirectory, *found));
+            && (found->isEmpty()
+                || isComposeConfigNewerThanContainers(
+                    containerSettings().projectDirectory, *found));
         if (needsCreate && !std::exchange(m_hasTriedCreatingContainers, true)) {
-            create();
+            createMissingContainers();
             return;
         }
         const Containers services = withoutOneOffContainers(m_containers);
         if (services.isEmpty() || (!isProject && services.first().isAutoRemoved)) {
-            finish(Outcome::failed(isProject
+            finishStartOrStop(Outcome::failed(isProject
                     ? u"start: the project in %1 has no service; remedy: if they belong to "
                       u"profiles, name those in its .env: COMPOSE_PROFILES=..."_s.arg(
-                          own().projectDirectory)
+                          containerSettings().projectDirectory)
                     : u"start: there is no container %1 that can be started again; remedy: "
-                      u"'docker create --name %1 ...'"_s.arg(own().containerName)));
+                      u"'docker create --name %1 ...'"_s.arg(containerSettings().containerName)));
             return;
         }
         disableRestartPolicies(m_containers, [this] {
             m_step = Step::AwaitingGuard;
-            m_lock.release();
+            m_projectLock.release();
             const bool isPlanned = std::exchange(m_idsInFirstFencePlan, {}) == idsOf(m_containers);
             // Add the containers to the guard's fence plan before they start. Start them at once if
             // the plan already lists them, or if there is no guard: `clustd driver test` leaves the
@@ -240,25 +248,27 @@ void ContainerDriver::prepareStart()
             if (!isPlanned && isSignalConnected(QMetaMethod::fromSignal(&Driver::runningChanged)))
                 Q_EMIT runningChanged();
             else
-                startAll();
+                startContainers();
         });
     });
 }
 
-void ContainerDriver::create()
+void ContainerDriver::createMissingContainers()
 {
     const Duration within = config().timeouts.start;
     const auto reconnectNetworks
-        = m_pendingReplies.whileOn([this, within](const Result<void> &created) {
+        = m_pendingCallbacks.whileOn([this, within](const Result<void> &created) {
               if (created)
                   m_docker.reconnectNetworks(withoutOneOffContainers(m_containers), within,
-                      m_pendingReplies.whileOn([this] { prepareStart(); }));
+                      m_pendingCallbacks.whileOn([this] { prepareStart(); }));
               else
-                  finish(Outcome::failed(u"start: Compose refuses %1"_s.arg(own().projectDirectory),
+                  finishStartOrStop(Outcome::failed(
+                      u"start: Compose refuses %1"_s.arg(containerSettings().projectDirectory),
                       created.error().text()));
           });
-    if (own().isComposeProject())
-        m_docker.create(Docker::ImagePolicy::PullOrBuild, within, reconnectNetworks);
+    if (containerSettings().isComposeProject())
+        m_docker.createMissingContainers(
+            Docker::ImagePolicy::PullOrBuild, within, reconnectNetworks);
     else
         reconnectNetworks(Result<void>());
 }
@@ -266,7 +276,7 @@ void ContainerDriver::create()
 void ContainerDriver::disableRestartPolicies(
     const Containers &containers, const std::function<void()> &then)
 {
-    m_policies.record(containers);
+    m_restartPolicies.record(containers);
     Containers affected = containers;
     affected.removeIf([](const Container &one) { return one.restartPolicy == u"no"; });
     if (affected.isEmpty()) {
@@ -274,14 +284,15 @@ void ContainerDriver::disableRestartPolicies(
         return;
     }
     m_docker.disableRestartPolicy(
-        affected, m_pendingReplies.whileOn([this, affected, then](const Result<void> &disabled) {
+        affected, m_pendingCallbacks.whileOn([this, affected, then](const Result<void> &disabled) {
             if (disabled)
                 Q_EMIT output(u"restart policy of %1 taken off -> clustd restarts them"_s.arg(
                     joinContainerNames(affected)));
             else if (m_step == Step::Preparing)
-                return finish(Outcome::failed(u"the restart policy of %1 cannot be taken off"_s.arg(
-                                                  joinContainerNames(affected)),
-                    disabled.error().text()));
+                return finishStartOrStop(
+                    Outcome::failed(u"the restart policy of %1 cannot be taken off"_s.arg(
+                                        joinContainerNames(affected)),
+                        disabled.error().text()));
             then();
         }));
 }
@@ -289,24 +300,24 @@ void ContainerDriver::disableRestartPolicies(
 void ContainerDriver::onPlanHeld()
 {
     if (m_step == Step::AwaitingGuard)
-        startAll();
+        startContainers();
 }
 
-void ContainerDriver::startAll()
+void ContainerDriver::startContainers()
 {
     m_step = Step::Starting;
-    m_isStartUnderWay = true;
+    m_isDockerStartInFlight = true;
     const Duration left = m_startDeadline - clusterNow();
-    if (own().isComposeProject() && !std::exchange(m_areNetworksChecked, true)
-        && mayHaveServiceNetworks(own().projectDirectory)) {
-        m_docker.joinServiceNetworks(withoutOneOffContainers(m_containers), left,
-            m_pendingReplies.whileOn([this](const Result<bool> &changed) {
+    if (containerSettings().isComposeProject() && !std::exchange(m_areServiceNetworksChecked, true)
+        && mayNeedNetworkModeRepair(containerSettings().projectDirectory)) {
+        m_docker.repairServiceNetworkModes(withoutOneOffContainers(m_containers), left,
+            m_pendingCallbacks.whileOn([this](const Result<bool> &changed) {
                 if (!changed)
-                    return finish(
-                        Outcome::failed(u"start: Compose refuses %1"_s.arg(own().projectDirectory),
-                            changed.error().text()));
+                    return finishStartOrStop(Outcome::failed(
+                        u"start: Compose refuses %1"_s.arg(containerSettings().projectDirectory),
+                        changed.error().text()));
                 if (!*changed)
-                    return startAll();
+                    return startContainers();
                 // Prepare the start again, so that the recreated containers are in the guard's
                 // fence plan before they run.
                 m_step = Step::Preparing;
@@ -315,8 +326,8 @@ void ContainerDriver::startAll()
         return;
     }
     m_docker.start(withoutOneOffContainers(m_containers), left,
-        m_pendingReplies.whileOn([this](const Result<void> &started) {
-            list([this, started](const Result<Containers> &found) {
+        m_pendingCallbacks.whileOn([this](const Result<void> &started) {
+            listContainers([this, started](const Result<Containers> &found) {
                 startRemainingContainers(started, found ? *found : m_containers);
             });
         }));
@@ -329,116 +340,122 @@ void ContainerDriver::startRemainingContainers(const Result<void> &started, cons
 {
     Containers left = withoutOneOffContainers(found);
     left.removeIf([this](const Container &one) {
-        return one.isRunning() || !one.isDeclaredInComposeFiles || hasBeenStarted(one);
+        return one.isRunning() || !one.isDeclaredInComposeFiles || hasRunSinceDriverStart(one);
     });
     Containers others = left;
-    others.removeIf([this](const Container &one) { return !m_policies.wouldRestart(one); });
+    others.removeIf([this](const Container &one) { return !m_restartPolicies.wouldRestart(one); });
     // If Compose started nothing because every service belongs to a profile, start all existing
     // containers.
     if (others.isEmpty() && std::none_of(found.begin(), found.end(), [this](const Container &one) {
-            return hasBeenStarted(one);
+            return hasRunSinceDriverStart(one);
         }))
         others = left;
-    if (!own().isComposeProject() || others.isEmpty()) {
-        onStarted(started, found);
+    if (!containerSettings().isComposeProject() || others.isEmpty()) {
+        onContainersStarted(started, found);
         return;
     }
     // If all remaining containers are started explicitly here, ignore the result of the earlier
     // `docker compose start`. Compose 1 reports a failure when it has nothing to start.
     const bool areAllSelected = others.size() == left.size();
-    m_docker.startExplicitly(others, m_startDeadline - clusterNow(),
-        m_pendingReplies.whileOn([this, started, areAllSelected](
-                                     const Result<void> &explicitStart) {
-            list([this, all = explicitStart && !areAllSelected ? started : explicitStart](
-                     const Result<Containers> &now) { onStarted(all, now ? *now : m_containers); });
+    m_docker.startByServiceName(others, m_startDeadline - clusterNow(),
+        m_pendingCallbacks.whileOn([this, started, areAllSelected](
+                                       const Result<void> &explicitStart) {
+            listContainers([this, all = explicitStart && !areAllSelected ? started : explicitStart](
+                               const Result<Containers> &now) {
+                onContainersStarted(all, now ? *now : m_containers);
+            });
         }));
 }
 
-void ContainerDriver::onStarted(const Result<void> &started, const Containers &found)
+void ContainerDriver::onContainersStarted(const Result<void> &started, const Containers &found)
 {
     if (started) {
-        m_step = Step::Probing;
-        m_isStartUnderWay = false;
+        m_step = Step::AwaitingHealthCheck;
+        m_isDockerStartInFlight = false;
         m_processes.setTrackedContainers(found);
         Q_EMIT runningChanged();
         handleContainerList(found);
-        if (m_step == Step::Probing)
-            probe();
+        if (m_step == Step::AwaitingHealthCheck)
+            probeUntilHealthy();
     } else if (!std::exchange(m_hasTriedCreatingContainers, true)) {
         m_step = Step::Preparing;
         // The start may have failed because the project's network was pruned. Create whatever is
         // missing, and try once more.
-        create();
+        createMissingContainers();
     } else {
-        finish(Outcome::failed(u"start: Docker cannot start it"_s, started.error().text()));
+        finishStartOrStop(
+            Outcome::failed(u"start: Docker cannot start it"_s, started.error().text()));
     }
 }
 
-void ContainerDriver::probe()
+void ContainerDriver::probeUntilHealthy()
 {
-    if (own().check.isEmpty()) {
-        finish(Outcome::ok());
+    if (containerSettings().check.isEmpty()) {
+        finishStartOrStop(Outcome::ok());
         return;
     }
     const Duration within = config().timeouts.check;
-    m_probe.start(
-        own().check, checkSpec(), within, m_pendingReplies.whileOn([this](const Outcome &outcome) {
+    m_healthProbe.start(containerSettings().check, healthCheckChildSpec(), within,
+        m_pendingCallbacks.whileOn([this](const Outcome &outcome) {
             if (outcome.isOk) {
-                finish(Outcome::ok());
+                finishStartOrStop(Outcome::ok());
                 return;
             }
-            m_checkFailure = outcome.why;
-            m_checkOutput = outcome.output;
-            QTimer::singleShot(
-                kStartPollInterval, this, m_pendingReplies.whileOn([this] { probe(); }));
+            m_startupCheckFailure = outcome.why;
+            m_startupCheckOutput = outcome.output;
+            QTimer::singleShot(kStartPollInterval, this,
+                m_pendingCallbacks.whileOn([this] { probeUntilHealthy(); }));
         }));
 }
 
 // ---- polling, aborting and fencing
 
-void ContainerDriver::pollProcesses()
+void ContainerDriver::pollContainerProcesses()
 {
     if (m_step == Step::Stopping) {
-        if (m_isStartUnderWay || m_isStopListPending || m_isRefreshing || m_processes.isAnyAlive())
+        if (m_isDockerStartInFlight || m_isStopAwaitingDocker || m_isRefreshingContainers
+            || m_processes.isAnyAlive())
             return;
-        if (std::exchange(m_hasNewContainer, false))
+        if (std::exchange(m_hasContainerAppearedDuringStop, false))
             stopNewlyStartedContainers();
         else
-            finish(Outcome::ok());
+            finishStartOrStop(Outcome::ok());
         return;
     }
     if (isPaused())
-        m_lock.tryLock();
+        m_projectLock.tryLock();
     else if (m_step != Step::Preparing)
-        m_lock.release();
-    const bool wasPaused = std::exchange(m_wasPaused, isPaused());
+        m_projectLock.release();
+    const bool wasPaused = std::exchange(m_wasClusterPausedAtLastPoll, isPaused());
     const bool hasEnded
         = std::any_of(m_containers.begin(), m_containers.end(), [this](const Container &one) {
               return one.isRunning() && !m_processes.isContainerAlive(one.id);
           });
-    if ((isServing() && hasEnded) || (wasPaused && !isPaused()))
+    if ((isSupervisingContainers() && hasEnded) || (wasPaused && !isPaused()))
         refreshContainers();
 }
 
-void ContainerDriver::abortCheck()
+void ContainerDriver::abortHealthCheck()
 {
-    m_check.answerLater(Outcome::failed(u"check was interrupted"_s));
+    m_pendingHealthCheck.answerLater(Outcome::failed(u"check was interrupted"_s));
 }
 
 void ContainerDriver::cutShort()
 {
-    abortCheck();
-    m_probe.cutShort();
-    if (!m_action.isOn() || m_isStoppingUnauthorized)
+    abortHealthCheck();
+    m_healthProbe.cutShort();
+    if (!m_pendingStartOrStop.isOn() || m_isStoppingUnauthorized)
         return;
-    m_docker.cancel();
+    m_docker.cancelPendingCalls();
     const QString what = m_step == Step::Stopping ? u"stop"_s : u"start"_s;
-    m_pendingReplies.later([this, what] { finish(Outcome::failed(what + u" was interrupted"_s)); });
+    m_pendingCallbacks.later(
+        [this, what] { finishStartOrStop(Outcome::failed(what + u" was interrupted"_s)); });
 }
 
 Result<QList<QByteArray>> ContainerDriver::cgroupsToFreeze() const
 {
-    if (m_step != Step::Up || isStartUnderWay() || clusterNow() < m_manualChangeDeadline)
+    if (m_step != Step::Up || isStartOrRestartInFlight()
+        || clusterNow() < m_containerReplacementDeadline)
         return fail(ErrorCode::System, {}, u"a container is starting or stopping"_s);
     const QList<QByteArray> groups = m_processes.cgroups();
     if (groups.contains(QByteArray()))
@@ -458,7 +475,8 @@ bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*acti
     // Add `docker stop` to the fence plan only while a start is imminent or in progress. Docker
     // completes an accepted start even if clustd dies, so killing the known processes would not be
     // enough.
-    if (m_idsInFirstFencePlan.isEmpty() && m_step != Step::AwaitingGuard && !isStartUnderWay())
+    if (m_idsInFirstFencePlan.isEmpty() && m_step != Step::AwaitingGuard
+        && !isStartOrRestartInFlight())
         return true;
     std::vector<std::string> argv{"docker", "stop", "-t", "0"};
     for (const Container &one : m_containers)

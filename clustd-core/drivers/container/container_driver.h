@@ -69,39 +69,39 @@ private:
         AwaitingGuard,
         Starting,
         /// The containers run, but the configured health check has not succeeded yet.
-        Probing,
+        AwaitingHealthCheck,
         Up,
         /// The driver has reported that the service ended. An operator may start the containers
         /// again.
-        Ended,
+        ExitReported,
         Stopping,
         Down
     };
 
-    [[nodiscard]] const ContainerSettings &own() const
+    [[nodiscard]] const ContainerSettings &containerSettings() const
     {
         return config().own.as<ContainerSettings>();
     }
-    void begin(Step step, Done done);
-    void dropPendingReplies();
-    void finish(const Outcome &outcome);
+    void beginStartOrStop(Step step, Done done);
+    void dropPendingCallbacks();
+    void finishStartOrStop(const Outcome &outcome);
     void setActionTimeout(Duration within);
-    void onTimeout();
+    void onActionTimeout();
 
     /// Lists the driver's containers and passes them to the callback. The callback is dropped if
     /// another start or stop begins before Docker replies.
-    void list(const Docker::ListCallback &then);
+    void listContainers(const Docker::ListCallback &then);
     void prepareStart();
-    void create();
+    void createMissingContainers();
     void disableRestartPolicies(const Containers &containers, const std::function<void()> &then);
-    void startAll();
-    [[nodiscard]] bool hasBeenStarted(const Container &one) const
+    void startContainers();
+    [[nodiscard]] bool hasRunSinceDriverStart(const Container &one) const
     {
-        return one.startedAt >= m_startedAt || m_alreadyRunningIds.contains(one.id);
+        return one.startedAt >= m_startRequestedAt || m_alreadyRunningIds.contains(one.id);
     }
     void startRemainingContainers(const Result<void> &started, const Containers &found);
-    void onStarted(const Result<void> &started, const Containers &found);
-    void probe();
+    void onContainersStarted(const Result<void> &started, const Containers &found);
+    void probeUntilHealthy();
 
     [[nodiscard]] Duration stopTimeout() const;
 
@@ -109,33 +109,36 @@ private:
     void stopContainers(const Containers &containers);
     void listAndStopRunningContainers();
     void stopNewlyStartedContainers();
-    void pollProcesses();
+    void pollContainerProcesses();
 
     void refreshContainers();
     void handleContainerList(const Containers &containers);
     [[nodiscard]] Containers exitedContainers() const;
     [[nodiscard]] bool hasUnexpectedExit() const;
     void applyRestartPolicies();
-    bool restart(const Container &container, const QString &what);
+    bool scheduleContainerRestart(const Container &container, const QString &what);
     void restartWithStaleNamespaces(const Containers &stale);
-    void onRestarted(const QStringList &ids);
-    void reportEnded(const QString &why);
+    void onContainersRestarted(const QStringList &ids);
+    void reportServiceEnded(const QString &why);
     void stopUnauthorizedContainers(const Containers &running);
-    [[nodiscard]] bool isStartUnderWay() const
+    [[nodiscard]] bool isStartOrRestartInFlight() const
     {
-        return m_isStartUnderWay || !m_restartingIds.isEmpty();
+        return m_isDockerStartInFlight || !m_restartingIds.isEmpty();
     }
-    [[nodiscard]] bool isServing() const { return m_step == Step::Probing || m_step == Step::Up; }
-    void makeDockerStopAfterClustd();
-    [[nodiscard]] ChildSpec checkSpec() const;
-    void abortCheck();
+    [[nodiscard]] bool isSupervisingContainers() const
+    {
+        return m_step == Step::AwaitingHealthCheck || m_step == Step::Up;
+    }
+    void orderDockerShutdownAfterClustd();
+    [[nodiscard]] ChildSpec healthCheckChildSpec() const;
+    void abortHealthCheck();
 
     Docker m_docker;
-    DockerEvents m_events;
-    OriginalRestartPolicies m_policies;
+    DockerEvents m_dockerEvents;
+    OriginalRestartPolicies m_restartPolicies;
     /// Keeps a preflight check from creating containers. The driver holds this lock while it
     /// prepares a start and while the cluster is paused.
-    ComposeProjectLock m_lock;
+    ComposeProjectLock m_projectLock;
     ContainerProcesses m_processes;
     Containers m_containers; ///< The containers as Docker last described them.
     /// IDs of the containers in the fence plan that the guard received when this machine became
@@ -143,15 +146,16 @@ private:
     mutable QStringList m_idsInFirstFencePlan;
 
     Step m_step = Step::Unknown;
-    PendingAction m_action; ///< The start or stop in progress.
+    PendingAction m_pendingStartOrStop; ///< The start or stop in progress.
     /// Tracks the pending callbacks from Docker and from timers, so that the next start or stop can
     /// drop them. The callbacks remain valid after a start has succeeded.
-    PendingAction m_pendingReplies;
+    PendingAction m_pendingCallbacks;
     Activation m_activation;
-    bool m_isStartUnderWay = false; ///< True while Docker may still carry out a start command.
+    bool m_isDockerStartInFlight
+        = false; ///< True while Docker may still carry out a start command.
     /// When the driver began its last start. The driver does not supervise containers that have not
     /// run since then, such as those of an inactive Compose profile.
-    QDateTime m_startedAt;
+    QDateTime m_startRequestedAt;
     /// IDs of the containers that were already running when the driver started. The driver
     /// supervises them like the containers that it started itself.
     QStringList m_alreadyRunningIds;
@@ -162,47 +166,48 @@ private:
     /// True once the current start has tried to create the missing containers.
     bool m_hasTriedCreatingContainers = false;
     /// True once the current start has checked whether containers with `network_mode: service:NAME`
-    /// must be recreated. See Docker::joinServiceNetworks().
-    bool m_areNetworksChecked = false;
+    /// must be recreated. See Docker::repairServiceNetworkModes().
+    bool m_areServiceNetworksChecked = false;
     /// The reason why the most recent health check failed while the containers were starting.
-    QString m_checkFailure;
-    QString m_checkOutput;
+    QString m_startupCheckFailure;
+    QString m_startupCheckOutput;
     /// How long the containers may take to exit after SIGKILL before the stop counts as failed.
     Duration m_killTimeout{};
-    bool m_isKilling = false;
+    bool m_wasSigkillSent = false;
     /// True if the current stop is a forced one, begun by fence() or sweep().
     bool m_isStopForced = false;
     /// True while the current stop waits for Docker to list or stop further containers.
-    bool m_isStopListPending = false;
-    bool m_hasNewContainer = false; ///< True if a container was created or started during the stop.
+    bool m_isStopAwaitingDocker = false;
+    bool m_hasContainerAppearedDuringStop
+        = false; ///< True if a container was created or started during the stop.
     /// True while the driver is stopping containers that someone started without clustd.
     bool m_isStoppingUnauthorized = false;
     /// True if, when the start began, the driver was still stopping containers that someone had
     /// started without clustd. That stop must finish first.
-    bool m_mustStopBeforeStart = false;
+    bool m_mustFinishStopBeforeStart = false;
     bool m_shouldLeaveContainersRunning = false;
     /// True if the cluster was paused at the last poll. The driver uses this to detect the end of a
     /// pause, and then handles the containers that were started during the pause.
-    bool m_wasPaused = false;
+    bool m_wasClusterPausedAtLastPoll = false;
 
     /// Until this time, the driver assumes that an operator is replacing containers with Docker
     /// commands, and does not treat a stopped container as a failure.
-    Instant m_manualChangeDeadline{};
+    Instant m_containerReplacementDeadline{};
     /// Times of the recent container restarts, within the period that `restarts.within` configures.
     QList<Instant> m_restartTimes;
     /// Number of restarts by container ID, for the exponential back-off.
-    QHash<QString, int> m_restartCounts;
+    QHash<QString, int> m_restartCountByContainerId;
     /// IDs of the containers that are being restarted. An ID is removed when Docker has listed the
     /// container again.
     QSet<QString> m_restartingIds;
-    bool m_isRefreshing = false;
+    bool m_isRefreshingContainers = false;
     bool m_needsAnotherRefresh = false;
 
-    PendingAction m_check;
-    ServiceProbe m_probe;
+    PendingAction m_pendingHealthCheck;
+    ServiceProbe m_healthProbe;
     /// The connection to systemd, used to make Docker stop after clustd at shutdown.
-    SystemdBus m_bus;
-    QTimer m_pollTimer; ///< Triggers pollProcesses().
+    SystemdBus m_systemdBus;
+    QTimer m_processPollTimer; ///< Triggers pollContainerProcesses().
 };
 
 } // namespace clustd::drivers

@@ -78,7 +78,7 @@ public:
         , m_clustdPort(scope.port)
         , m_isReadOnly(scope.isReadOnly)
     {
-        m_docker.setTimeout(driver.timeouts.check);
+        m_docker.setReplyTimeout(driver.timeouts.check);
     }
 
     QList<Finding> run()
@@ -148,11 +148,11 @@ private:
                                 u"{{.Swarm.LocalNodeState}}' "
                                 u"|| true"_s,
                 {}),
-            m_docker.timeout());
+            m_docker.replyTimeout());
         if (!versionOutput)
             return recordDockerUnresponsive(versionOutput.error());
         // Some releases of `docker info` succeed even if no engine runs. The later call of
-        // Docker::list() detects a missing engine.
+        // Docker::listContainers() detects a missing engine.
         const QString text = versionOutput->join(u'\n');
         m_isInSwarm = text.contains(u"] active"_s);
         if (text.contains(u"podman"_s, Qt::CaseInsensitive))
@@ -182,11 +182,11 @@ private:
     bool loadContainerList()
     {
         // Errors are ignored here, because loadComposeProject() reports a broken Compose.
-        if (m_docker.needsComposeVersion())
+        if (m_docker.needsComposeVersionQuery())
             std::ignore = waitForReply<Result<void>>(
-                [this](const auto &then) { m_docker.askComposeVersion(then); });
+                [this](const auto &then) { m_docker.queryComposeVersion(then); });
         const auto found = waitForReply<Result<Containers>>(
-            [this](const auto &then) { m_docker.list({}, then); });
+            [this](const auto &then) { m_docker.listContainers({}, then); });
         if (!found)
             return recordDockerUnresponsive(found.error());
         m_containers = withoutOneOffContainers(*found);
@@ -207,7 +207,7 @@ private:
     {
         const Instant since = clusterNow();
         const Result<QStringList> config
-            = runAndWait(m_docker.compose({u"config"_s}), kComposeCommandTimeout);
+            = runAndWait(m_docker.projectComposeCommand({u"config"_s}), kComposeCommandTimeout);
         if (!config)
             return recordComposeFailure(u"Compose refuses %1"_s.arg(m_settings.projectDirectory),
                 u"config"_s, config.error(), since);
@@ -242,7 +242,8 @@ private:
         Result<void> created;
         if (mayCreate)
             created = waitForReply<Result<void>>([this](const auto &then) {
-                m_docker.create(Docker::ImagePolicy::LocalOnly, kComposeCommandTimeout, then);
+                m_docker.createMissingContainers(
+                    Docker::ImagePolicy::LocalOnly, kComposeCommandTimeout, then);
             });
         if ((!mayCreate || !created) && !(checkBuiltImagesExist() && checkExternalResourcesExist()))
             return false;
@@ -266,16 +267,16 @@ private:
     bool areContainersUpToDate()
     {
         if (m_containers.isEmpty()
-            || !areProjectFilesNewer(m_settings.projectDirectory, m_containers))
+            || !isComposeConfigNewerThanContainers(m_settings.projectDirectory, m_containers))
             return true;
-        const Result<QStringList> wanted
-            = runAndWait(m_docker.compose({u"config"_s, u"--hash=*"_s}), kComposeCommandTimeout);
+        const Result<QStringList> wanted = runAndWait(
+            m_docker.projectComposeCommand({u"config"_s, u"--hash=*"_s}), kComposeCommandTimeout);
         const QString format = u"{{index .Config.Labels \"com.docker.compose.service\"}} "
                                u"{{index .Config.Labels \"com.docker.compose.config-hash\"}}"_s;
         const QStringList inspect{u"container"_s, u"inspect"_s, u"--format"_s, format};
         const QStringList present
             = runAndWait(dockerCommand(inspect + idsOf(withoutOneOffContainers(m_containers))),
-                m_docker.timeout())
+                m_docker.replyTimeout())
                   .value_or(QStringList());
         QStringList outdated;
         for (const QString &line : wanted.value_or(QStringList())) {
@@ -298,7 +299,7 @@ private:
     [[nodiscard]] bool dockerObjectExists(const QString &kind, const QString &name) const
     {
         return runAndWait(dockerCommand({kind, u"inspect"_s, u"--format"_s, u"there"_s, name}),
-            m_docker.timeout())
+            m_docker.replyTimeout())
             .has_value();
     }
 
@@ -330,7 +331,7 @@ private:
                 continue;
             const Result<QStringList> ids = runAndWait(
                 dockerCommand({u"images"_s, u"-q"_s, u"*[_\\-]"_s + one.name.toLower()}),
-                m_docker.timeout());
+                m_docker.replyTimeout());
             if (ids && ids->isEmpty()) {
                 addFault(
                     u"the image of %1 has not been built"_s.arg(one.name), missingImageRemedy());
@@ -379,8 +380,9 @@ private:
     {
         const Containers containers = containersToStart();
         const auto describe = [&] {
-            return waitForReply<Result<QList<ContainerRequirements>>>(
-                [&](const auto &then) { m_docker.describe(containers, m_docker.timeout(), then); });
+            return waitForReply<Result<QList<ContainerRequirements>>>([&](const auto &then) {
+                m_docker.inspectRequirements(containers, m_docker.replyTimeout(), then);
+            });
         };
         Result<QList<ContainerRequirements>> all = describe();
         const bool isAnyLost = all
@@ -463,7 +465,8 @@ QStringList detectComposeOptions(const QString &folder)
     ContainerSettings settings;
     settings.projectDirectory = QDir::cleanPath(folder);
     Docker docker(settings);
-    return waitForReply<QStringList>([&docker](const auto &then) { docker.findOptions(then); });
+    return waitForReply<QStringList>(
+        [&docker](const auto &then) { docker.findComposeOptionsFromLabels(then); });
 }
 
 QList<Finding> runContainerPreflight(const DriverConfig &driver, const ProcessScope &scope)

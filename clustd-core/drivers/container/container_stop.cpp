@@ -22,8 +22,8 @@ void ContainerDriver::stop(const Activation &activation, Done done)
 {
     m_activation = activation;
     m_isStoppingUnauthorized = false;
-    const bool isKnown = m_step != Step::Unknown && !isStartUnderWay() && !m_isRefreshing
-        && clusterNow() >= m_manualChangeDeadline;
+    const bool isKnown = m_step != Step::Unknown && !isStartOrRestartInFlight()
+        && !m_isRefreshingContainers && clusterNow() >= m_containerReplacementDeadline;
     beginStop(stopTimeout(), kKillWithin, std::move(done));
     if (!isKnown)
         listAndStopRunningContainers();
@@ -38,7 +38,8 @@ Duration ContainerDriver::stopTimeout() const
 {
     Duration within = config().timeouts.stop;
     for (const Container &one : m_containers) {
-        if (!own().isStopTimeoutConfigured && one.isRunning() && one.healthStatus != u"unhealthy")
+        if (!containerSettings().isStopTimeoutConfigured && one.isRunning()
+            && one.healthStatus != u"unhealthy")
             within += one.stopGracePeriod.value_or(Duration::zero());
     }
     return within;
@@ -49,19 +50,19 @@ void ContainerDriver::fence(
 {
     m_activation = activation;
     m_isStoppingUnauthorized = false;
-    const bool isManualChange = clusterNow() < m_manualChangeDeadline;
+    const bool isManualChange = clusterNow() < m_containerReplacementDeadline;
     const Duration killAfter = std::min(within / 2, kForcedStopGracePeriodMax);
     beginStop(killAfter, within - killAfter + killWithin, std::move(done));
     m_isStopForced = true;
     m_processes.sendStopSignal();
-    if (m_isStartUnderWay || isManualChange)
+    if (m_isDockerStartInFlight || isManualChange)
         listAndStopRunningContainers();
 }
 
 void ContainerDriver::sweep(Duration killWithin, Done done)
 {
     m_isStoppingUnauthorized = false;
-    m_events.open();
+    m_dockerEvents.ensureListening();
     beginStop(std::min(killWithin / 2, kForcedStopGracePeriodMax), killWithin, std::move(done));
     m_isStopForced = true;
     listAndStopRunningContainers();
@@ -69,47 +70,47 @@ void ContainerDriver::sweep(Duration killWithin, Done done)
 
 void ContainerDriver::beginStop(Duration killAfter, Duration killWithin, Done done)
 {
-    begin(Step::Stopping, std::move(done));
+    beginStartOrStop(Step::Stopping, std::move(done));
     m_killTimeout = killWithin;
-    m_isKilling = false;
+    m_wasSigkillSent = false;
     m_isStopForced = false;
-    m_isStopListPending = false;
-    m_hasNewContainer = false;
+    m_isStopAwaitingDocker = false;
+    m_hasContainerAppearedDuringStop = false;
     setActionTimeout(killAfter);
-    m_pollTimer.start(kStopPollInterval);
+    m_processPollTimer.start(kStopPollInterval);
 }
 
 /// Asks Docker for the current containers and stops the running ones. A stop uses this when the
 /// driver's own list may be incomplete.
 void ContainerDriver::listAndStopRunningContainers()
 {
-    m_isStopListPending = true;
-    list([this](const Result<Containers> &found) {
+    m_isStopAwaitingDocker = true;
+    listContainers([this](const Result<Containers> &found) {
         if (found) {
             m_containers = *found;
             m_processes.setTrackedContainers(*found);
-            if (!m_isStopForced && !m_isKilling)
+            if (!m_isStopForced && !m_wasSigkillSent)
                 setActionTimeout(stopTimeout());
             disableRestartPolicies(*found, [this] {
-                if (m_isKilling)
+                if (m_wasSigkillSent)
                     m_processes.kill();
                 // If a start is in progress, also stop the containers that do not run yet. Docker
                 // replies to `docker stop` only after their start has finished.
                 const Containers affected
-                    = m_isStartUnderWay ? m_containers : runningContainersOf(m_containers);
-                m_isStopListPending = !affected.isEmpty();
-                if (m_isStopListPending)
+                    = m_isDockerStartInFlight ? m_containers : runningContainersOf(m_containers);
+                m_isStopAwaitingDocker = !affected.isEmpty();
+                if (m_isStopAwaitingDocker)
                     stopContainers(affected);
             });
-        } else if (m_isStartUnderWay) {
+        } else if (m_isDockerStartInFlight) {
             QTimer::singleShot(kDockerRetryInterval, this,
-                m_pendingReplies.whileOn([this] { listAndStopRunningContainers(); }));
+                m_pendingCallbacks.whileOn([this] { listAndStopRunningContainers(); }));
         } else {
             // Docker did not answer, so find the running containers in /proc by their stored IDs.
             // Those IDs are sufficient, because no new container can start while Docker is down.
-            m_processes.findAndTrackInProc(m_policies.containerIds());
+            m_processes.findAndTrackInProc(m_restartPolicies.containerIds());
             m_processes.sendStopSignal();
-            m_isStopListPending = false;
+            m_isStopAwaitingDocker = false;
         }
     });
 }
@@ -117,12 +118,12 @@ void ContainerDriver::listAndStopRunningContainers()
 void ContainerDriver::stopContainers(const Containers &containers)
 {
     m_docker.stop(containers, stopTimeout() + kKillWithin,
-        m_pendingReplies.whileOn([this](const Result<void> &stopped) {
+        m_pendingCallbacks.whileOn([this](const Result<void> &stopped) {
             if (stopped)
-                m_isStartUnderWay = m_isStopListPending = false;
+                m_isDockerStartInFlight = m_isStopAwaitingDocker = false;
             else
                 QTimer::singleShot(kDockerRetryInterval, this,
-                    m_pendingReplies.whileOn([this] { listAndStopRunningContainers(); }));
+                    m_pendingCallbacks.whileOn([this] { listAndStopRunningContainers(); }));
         }));
 }
 
@@ -130,9 +131,9 @@ void ContainerDriver::stopContainers(const Containers &containers)
 /// one.
 void ContainerDriver::stopNewlyStartedContainers()
 {
-    m_isRefreshing = true;
-    list([this](const Result<Containers> &found) {
-        m_isRefreshing = false;
+    m_isRefreshingContainers = true;
+    listContainers([this](const Result<Containers> &found) {
+        m_isRefreshingContainers = false;
         if (!found)
             return;
         m_containers = *found;

@@ -29,19 +29,19 @@ constexpr qint64 kBackOffResetUptimeSeconds = 10;
 
 void ContainerDriver::refreshContainers()
 {
-    if (m_isRefreshing) {
+    if (m_isRefreshingContainers) {
         m_needsAnotherRefresh = true;
         return;
     }
-    if (!isServing() && m_step != Step::Down && m_step != Step::Ended)
+    if (!isSupervisingContainers() && m_step != Step::Down && m_step != Step::ExitReported)
         return;
-    m_isRefreshing = true;
-    list([this](const Result<Containers> &found) {
-        m_isRefreshing = false;
+    m_isRefreshingContainers = true;
+    listContainers([this](const Result<Containers> &found) {
+        m_isRefreshingContainers = false;
         if (found)
             handleContainerList(*found);
-        else if (isServing() && !m_processes.isAnyAlive())
-            reportEnded(u"its containers have ended, and Docker does not respond"_s);
+        else if (isSupervisingContainers() && !m_processes.isAnyAlive())
+            reportServiceEnded(u"its containers have ended, and Docker does not respond"_s);
         if (std::exchange(m_needsAnotherRefresh, false))
             refreshContainers();
     });
@@ -52,13 +52,13 @@ void ContainerDriver::handleContainerList(const Containers &containers)
     m_containers = containers;
     const bool haveProcessesChanged = m_processes.setTrackedContainers(containers);
     const Containers running = runningContainersOf(containers);
-    if (isServing()) {
+    if (isSupervisingContainers()) {
         if (haveProcessesChanged)
             Q_EMIT runningChanged();
         // Disable the restart policies again. An operator may have recreated a container, which
         // restores its original policy.
         disableRestartPolicies(containers, [this] { applyRestartPolicies(); });
-    } else if (m_step == Step::Ended && !running.isEmpty() && !hasUnexpectedExit()) {
+    } else if (m_step == Step::ExitReported && !running.isEmpty() && !hasUnexpectedExit()) {
         m_step = Step::Up;
         Q_EMIT runningChanged();
         Q_EMIT revived();
@@ -75,7 +75,7 @@ Containers ContainerDriver::exitedContainers() const
 {
     Containers ended = withoutOneOffContainers(m_containers);
     ended.removeIf([this](const Container &one) {
-        return one.isRunning() || !hasBeenStarted(one) || m_restartingIds.contains(one.id);
+        return one.isRunning() || !hasRunSinceDriverStart(one) || m_restartingIds.contains(one.id);
     });
     return ended;
 }
@@ -85,8 +85,9 @@ Containers ContainerDriver::exitedContainers() const
 bool ContainerDriver::hasUnexpectedExit() const
 {
     const Containers ended = exitedContainers();
-    return std::any_of(ended.begin(), ended.end(),
-        [this](const Container &one) { return one.exitCode != 0 || m_policies.wouldRestart(one); });
+    return std::any_of(ended.begin(), ended.end(), [this](const Container &one) {
+        return one.exitCode != 0 || m_restartPolicies.wouldRestart(one);
+    });
 }
 
 /// Applies the `restart:` policy of each exited container. Nothing is restarted while the cluster
@@ -95,19 +96,19 @@ void ContainerDriver::applyRestartPolicies()
 {
     const Containers ended = exitedContainers();
     const bool isAnyRunning = !runningContainersOf(m_containers).isEmpty();
-    const Duration manualChangeLeft = m_manualChangeDeadline - clusterNow();
+    const Duration manualChangeLeft = m_containerReplacementDeadline - clusterNow();
     if (manualChangeLeft > Duration::zero() && (!ended.isEmpty() || !isAnyRunning)) {
         QTimer::singleShot(timerSpan(manualChangeLeft), this,
-            m_pendingReplies.whileOn([this] { refreshContainers(); }));
+            m_pendingCallbacks.whileOn([this] { refreshContainers(); }));
         return;
     }
     for (const Container &one : ended) {
         const QString what = u"%1 ended with exit code %2"_s.arg(one.name).arg(one.exitCode);
-        if (m_policies.wouldRestart(one) && !isPaused()) {
-            if (!restart(one, what))
+        if (m_restartPolicies.wouldRestart(one) && !isPaused()) {
+            if (!scheduleContainerRestart(one, what))
                 return;
         } else if (one.exitCode != 0) {
-            reportEnded(what);
+            reportServiceEnded(what);
             return;
         }
     }
@@ -116,15 +117,15 @@ void ContainerDriver::applyRestartPolicies()
     if (!stale.isEmpty() && !isPaused())
         restartWithStaleNamespaces(stale);
     if (!isAnyRunning && m_restartingIds.isEmpty())
-        reportEnded(ended.isEmpty() ? u"its containers are gone"_s
-                                    : u"%1 ended"_s.arg(joinContainerNames(ended)));
+        reportServiceEnded(ended.isEmpty() ? u"its containers are gone"_s
+                                           : u"%1 ended"_s.arg(joinContainerNames(ended)));
 }
 
 /// Restarts a container after a back-off delay. Restarts within the start timeout do not count
 /// towards the restart limit, because a container may keep failing until its dependencies are
 /// ready.
 /// @return false if the restart limit is exceeded
-bool ContainerDriver::restart(const Container &container, const QString &what)
+bool ContainerDriver::scheduleContainerRestart(const Container &container, const QString &what)
 {
     const RestartLimit &limit = config().restarts;
     const Instant now = clusterNow();
@@ -132,9 +133,9 @@ bool ContainerDriver::restart(const Container &container, const QString &what)
     if (now >= m_startDeadline) {
         m_restartTimes.removeIf([&](Instant at) { return now - at >= limit.within; });
         if (m_restartTimes.size() >= limit.count) {
-            reportEnded(u"%1, more than %2 times within %3"_s.arg(what)
-                            .arg(limit.count)
-                            .arg(spanText(limit.within)));
+            reportServiceEnded(u"%1, more than %2 times within %3"_s.arg(what)
+                                   .arg(limit.count)
+                                   .arg(spanText(limit.within)));
             return false;
         }
         m_restartTimes += now;
@@ -144,21 +145,21 @@ bool ContainerDriver::restart(const Container &container, const QString &what)
     }
     Q_EMIT output(u"%1 -> started again%2"_s.arg(what, count));
     if (container.startedAt.secsTo(QDateTime::currentDateTimeUtc()) >= kBackOffResetUptimeSeconds)
-        m_restartCounts.remove(container.id);
-    int &tries = m_restartCounts[container.id];
+        m_restartCountByContainerId.remove(container.id);
+    int &tries = m_restartCountByContainerId[container.id];
     const std::chrono::milliseconds pause
         = kFirstRestartDelay * (1 << std::min(tries++, kBackOffExponentMax));
     m_restartingIds += container.id;
     // Update the guard's fence plan now, so that it covers the restart when the delay ends.
     Q_EMIT runningChanged();
-    QTimer::singleShot(pause, this, m_pendingReplies.whileOn([this, container] {
+    QTimer::singleShot(pause, this, m_pendingCallbacks.whileOn([this, container] {
         // Do not restart the container if the master's lease has expired. The guard may have killed
         // the container while this process was stalled.
         if (!m_activation.isLeaseHeld(clusterNow()))
-            return onRestarted({container.id});
+            return onContainersRestarted({container.id});
         m_docker.startExitedContainer(container, config().timeouts.start,
-            m_pendingReplies.whileOn(
-                [this, id = container.id](const Result<void> &) { onRestarted({id}); }));
+            m_pendingCallbacks.whileOn(
+                [this, id = container.id](const Result<void> &) { onContainersRestarted({id}); }));
     }));
     return true;
 }
@@ -174,12 +175,13 @@ void ContainerDriver::restartWithStaleNamespaces(const Containers &stale)
     m_restartingIds += QSet<QString>(ids.begin(), ids.end());
     Q_EMIT runningChanged();
     m_docker.restart(stale, stopTimeout() + config().timeouts.start,
-        m_pendingReplies.whileOn([this, ids](const Result<void> &) { onRestarted(ids); }));
+        m_pendingCallbacks.whileOn(
+            [this, ids](const Result<void> &) { onContainersRestarted(ids); }));
 }
 
-void ContainerDriver::onRestarted(const QStringList &ids)
+void ContainerDriver::onContainersRestarted(const QStringList &ids)
 {
-    list([this, ids](const Result<Containers> &found) {
+    listContainers([this, ids](const Result<Containers> &found) {
         if (found)
             m_processes.setTrackedContainers(*found);
         m_restartingIds -= QSet<QString>(ids.begin(), ids.end());
@@ -191,13 +193,13 @@ void ContainerDriver::onRestarted(const QStringList &ids)
     });
 }
 
-void ContainerDriver::reportEnded(const QString &why)
+void ContainerDriver::reportServiceEnded(const QString &why)
 {
-    if (m_action.isOn()) {
-        finish(Outcome::failed(u"start: "_s + why));
+    if (m_pendingStartOrStop.isOn()) {
+        finishStartOrStop(Outcome::failed(u"start: "_s + why));
         return;
     }
-    m_step = Step::Ended;
+    m_step = Step::ExitReported;
     Q_EMIT ended(why);
 }
 
@@ -218,25 +220,26 @@ void ContainerDriver::stopUnauthorizedContainers(const Containers &running)
 void ContainerDriver::check(const Activation &activation, Done done)
 {
     m_activation = activation;
-    m_check.begin(std::move(done));
-    list([this](const Result<Containers> &found) {
-        // If Docker does not respond, use the last known state. pollProcesses() detects exits
-        // without Docker.
+    m_pendingHealthCheck.begin(std::move(done));
+    listContainers([this](const Result<Containers> &found) {
+        // If Docker does not respond, use the last known state. pollContainerProcesses() detects
+        // exits without Docker.
         const Containers known = found ? *found : m_containers;
         const auto unhealthy = std::find_if(known.begin(), known.end(), [](const Container &one) {
             return one.isRunning() && one.healthStatus == u"unhealthy";
         });
         if (unhealthy != known.end())
-            m_check.answer(Outcome::failed(
+            m_pendingHealthCheck.answer(Outcome::failed(
                 unhealthy->name + u" is unhealthy"_s, unhealthy->healthCheckOutput));
-        else if (own().check.isEmpty())
-            m_check.answer(Outcome::ok());
+        else if (containerSettings().check.isEmpty())
+            m_pendingHealthCheck.answer(Outcome::ok());
         else
-            m_probe.start(own().check, checkSpec(), config().timeouts.check, m_check.answerer());
+            m_healthProbe.start(containerSettings().check, healthCheckChildSpec(),
+                config().timeouts.check, m_pendingHealthCheck.answerer());
     });
 }
 
-ChildSpec ContainerDriver::checkSpec() const
+ChildSpec ContainerDriver::healthCheckChildSpec() const
 {
     ChildSpec spec;
     spec.environment = withEnvironment(inheritedEnvironment(),

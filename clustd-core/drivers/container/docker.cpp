@@ -173,17 +173,17 @@ Docker::Docker(const ContainerSettings &settings, QObject *parent)
 {
     m_pendingCalls.forget();
     m_listRetryTimer.setSingleShot(true);
-    connect(&m_listRetryTimer, &QTimer::timeout, this, &Docker::listRetryDue);
+    connect(&m_listRetryTimer, &QTimer::timeout, this, &Docker::listRetryRequested);
 }
 
-void Docker::cancel()
+void Docker::cancelPendingCalls()
 {
     m_pendingCalls.forget();
     for (ToolRun *tool : findChildren<ToolRun *>(Qt::FindDirectChildrenOnly))
         tool->cancel();
 }
 
-void Docker::run(
+void Docker::runCommand(
     ChildSpec spec, Duration timeout, const std::function<void(const Result<QStringList> &)> &then)
 {
     auto *tool = new ToolRun(this);
@@ -196,7 +196,7 @@ void Docker::run(
 
 void Docker::runWithoutOutput(ChildSpec spec, Duration timeout, const ResultCallback &then)
 {
-    run(std::move(spec), timeout, [then](const Result<QStringList> &lines) {
+    runCommand(std::move(spec), timeout, [then](const Result<QStringList> &lines) {
         then(lines ? Result<void>() : fail(lines.error()));
     });
 }
@@ -213,7 +213,7 @@ bool Docker::belongsToDriver(const Container &one, const QStringList &known) con
 {
     return (one.isRunning() && known.contains(one.id))
         || (m_settings.isComposeProject() ? m_declaredContainerIds.contains(one.id)
-                    || hasUndeclaredService(one) || isHookContainer(one)
+                    || hasUndeclaredService(one) || isPreStartHookContainer(one)
                                           : one.name == m_settings.containerName);
 }
 
@@ -221,38 +221,38 @@ bool Docker::belongsToDriver(const Container &one, const QStringList &known) con
 /// not declare its service.
 bool Docker::hasUndeclaredService(const Container &one) const
 {
-    return !m_project.isEmpty() && one.composeProject == m_project
+    return !m_composeProjectName.isEmpty() && one.composeProject == m_composeProjectName
         && !m_declaredContainerIds.contains(one.id)
         && isSameDirectory(one.composeWorkingDirectory, m_settings.projectDirectory);
 }
 
 /// Returns true if the container runs a `pre_start` hook. Compose 5.3 omits such containers from
 /// `compose ps`. They have project and service labels, but no directory label.
-bool Docker::isHookContainer(const Container &one) const
+bool Docker::isPreStartHookContainer(const Container &one) const
 {
-    return !m_project.isEmpty() && one.composeProject == m_project
+    return !m_composeProjectName.isEmpty() && one.composeProject == m_composeProjectName
         && !m_declaredContainerIds.contains(one.id) && one.composeWorkingDirectory.isEmpty()
-        && m_services.contains(one.composeService);
+        && m_declaredServiceNames.contains(one.composeService);
 }
 
-bool Docker::needsComposeVersion() const
+bool Docker::needsComposeVersionQuery() const
 {
     return m_settings.isComposeProject() && !isComposeVersionKnown();
 }
 
-void Docker::askComposeVersion(const ResultCallback &then)
+void Docker::queryComposeVersion(const ResultCallback &then)
 {
-    run(composeCommand(m_settings.projectDirectory, {u"version"_s, u"--short"_s}), m_replyTimeout,
-        [then](const Result<QStringList> &lines) {
+    runCommand(composeCommand(m_settings.projectDirectory, {u"version"_s, u"--short"_s}),
+        m_replyTimeout, [then](const Result<QStringList> &lines) {
             if (lines)
                 recordComposeVersion(*lines);
             then(lines ? Result<void>() : fail(lines.error()));
         });
 }
 
-void Docker::findOptions(const std::function<void(const QStringList &)> &then)
+void Docker::findComposeOptionsFromLabels(const std::function<void(const QStringList &)> &then)
 {
-    run(inspectAllContainersCommand(), m_replyTimeout,
+    runCommand(inspectAllContainersCommand(), m_replyTimeout,
         [this, then](const Result<QStringList> &lines) {
             Containers here
                 = withoutOneOffContainers(parseContainers(lines.value_or(QStringList())));
@@ -267,9 +267,9 @@ void Docker::findOptions(const std::function<void(const QStringList &)> &then)
         });
 }
 
-void Docker::list(const QStringList &known, const ListCallback &then)
+void Docker::listContainers(const QStringList &known, const ListCallback &then)
 {
-    run(inspectAllContainersCommand(), m_replyTimeout,
+    runCommand(inspectAllContainersCommand(), m_replyTimeout,
         [this, known, then](const Result<QStringList> &lines) {
             if (!lines) {
                 then(fail(lines.error()));
@@ -279,25 +279,26 @@ void Docker::list(const QStringList &known, const ListCallback &then)
             const auto answer = [this, known, then, all] {
                 Containers ours = all;
                 ours.removeIf([&](const Container &one) { return !belongsToDriver(one, known); });
-                m_options.clear();
+                m_composeOptionsFromLabels.clear();
                 for (Container &one : ours) {
-                    one.isOneOff = one.isOneOff || isHookContainer(one);
+                    one.isOneOff = one.isOneOff || isPreStartHookContainer(one);
                     one.isDeclaredInComposeFiles
                         = !m_settings.isComposeProject() || m_declaredContainerIds.contains(one.id);
                     // Derive the Compose options from the newest regular container. The list is in
                     // order of creation, so the last assignment wins.
                     if (m_declaredContainerIds.contains(one.id) && !one.isOneOff)
-                        m_options = usesNonDefaultComposeFiles(one, m_settings.projectDirectory)
+                        m_composeOptionsFromLabels
+                            = usesNonDefaultComposeFiles(one, m_settings.projectDirectory)
                             ? composeOptionsFromLabels(one)
                             : QStringList();
                 }
                 then(ours);
             };
             const bool isAnyNew = std::any_of(all.begin(), all.end(), [this](const Container &one) {
-                return !one.composeProject.isEmpty() && !m_membershipCheckedIds.contains(one.id);
+                return !one.composeProject.isEmpty() && !m_idsCheckedWithCompose.contains(one.id);
             });
             if (m_settings.isComposeProject() && isAnyNew)
-                queryProjectContainers(all, answer);
+                queryDeclaredContainerIds(all, answer);
             else
                 answer();
         });
@@ -306,9 +307,9 @@ void Docker::list(const QStringList &known, const ListCallback &then)
 /// Asks Compose which containers belong to the project. The containers' labels are not enough, for
 /// two reasons. Only Compose knows the project's name, which may come from the directory, the files
 /// or `.env`. Also, a project in another directory may have the same name.
-void Docker::queryProjectContainers(const Containers &all, const std::function<void()> &then)
+void Docker::queryDeclaredContainerIds(const Containers &all, const std::function<void()> &then)
 {
-    run(composeContainerIdsCommand(m_settings.projectDirectory, m_settings.composeOptions),
+    runCommand(composeContainerIdsCommand(m_settings.projectDirectory, m_settings.composeOptions),
         kComposeListTimeout, [this, all, then](const Result<QStringList> &ids) {
             if (!ids) {
                 m_listRetryTimer.start(kContainerListRetryDelay);
@@ -316,24 +317,24 @@ void Docker::queryProjectContainers(const Containers &all, const std::function<v
                 return;
             }
             m_declaredContainerIds = QSet<QString>(ids->begin(), ids->end());
-            m_membershipCheckedIds.clear();
-            m_project.clear();
-            m_services.clear();
+            m_idsCheckedWithCompose.clear();
+            m_composeProjectName.clear();
+            m_declaredServiceNames.clear();
             for (const Container &one : all) {
-                m_membershipCheckedIds += one.id;
+                m_idsCheckedWithCompose += one.id;
                 if (m_declaredContainerIds.contains(one.id)) {
-                    m_project = one.composeProject;
-                    m_services += one.composeService;
+                    m_composeProjectName = one.composeProject;
+                    m_declaredServiceNames += one.composeService;
                 }
             }
-            queryExtraFileContainers(all, then);
+            queryIdsFromExtraComposeFiles(all, then);
         });
 }
 
 /// Finds the containers that an operator created with additional Compose files. Takes the file
 /// names from the labels of the newest undeclared container, and asks Compose again with those
 /// files. A container that remains undeclared belongs to the project, but must not be started.
-void Docker::queryExtraFileContainers(const Containers &all, const std::function<void()> &then)
+void Docker::queryIdsFromExtraComposeFiles(const Containers &all, const std::function<void()> &then)
 {
     const auto last = std::find_if(all.rbegin(), all.rend(),
         [this](const Container &one) { return hasUndeclaredService(one); });
@@ -341,7 +342,8 @@ void Docker::queryExtraFileContainers(const Containers &all, const std::function
         then();
         return;
     }
-    run(composeContainerIdsCommand(m_settings.projectDirectory, composeOptionsFromLabels(*last)),
+    runCommand(
+        composeContainerIdsCommand(m_settings.projectDirectory, composeOptionsFromLabels(*last)),
         kComposeListTimeout, [this, then](const Result<QStringList> &ids) {
             if (ids)
                 m_declaredContainerIds += QSet<QString>(ids->begin(), ids->end());
@@ -349,10 +351,10 @@ void Docker::queryExtraFileContainers(const Containers &all, const std::function
         });
 }
 
-ChildSpec Docker::compose(const QStringList &arguments) const
+ChildSpec Docker::projectComposeCommand(const QStringList &arguments) const
 {
-    const QStringList &options
-        = m_settings.composeOptions.isEmpty() ? m_options : m_settings.composeOptions;
+    const QStringList &options = m_settings.composeOptions.isEmpty() ? m_composeOptionsFromLabels
+                                                                     : m_settings.composeOptions;
     return composeCommand(m_settings.projectDirectory, options + arguments);
 }
 
@@ -361,12 +363,12 @@ void Docker::start(const Containers &containers, Duration timeout, const ResultC
     // Prefer Compose for the start, because it waits until dependencies are healthy and skips the
     // services of inactive profiles.
     runWithoutOutput(shouldUseCompose(containers)
-            ? compose({u"start"_s})
+            ? projectComposeCommand({u"start"_s})
             : dockerCommand(QStringList(u"start"_s) + idsOf(containers)),
         timeout, then);
 }
 
-void Docker::startExplicitly(
+void Docker::startByServiceName(
     const Containers &containers, Duration timeout, const ResultCallback &then)
 {
     QStringList services;
@@ -379,7 +381,7 @@ void Docker::startExplicitly(
             runWithoutOutput(
                 dockerCommand(QStringList(u"start"_s) + idsOf(containers)), timeout, then);
     };
-    runWithoutOutput(compose(QStringList(u"start"_s) + services), timeout, startThem);
+    runWithoutOutput(projectComposeCommand(QStringList(u"start"_s) + services), timeout, startThem);
 }
 
 void Docker::startExitedContainer(
@@ -401,7 +403,7 @@ void Docker::stop(const Containers &containers, Duration timeout, const ResultCa
     // Compose stops the containers in dependency order. `docker stop` then stops any that Compose
     // skipped, or all of them if the Compose file is broken.
     if (shouldUseCompose(containers))
-        runWithoutOutput(compose({u"stop"_s}), timeout, stopAll);
+        runWithoutOutput(projectComposeCommand({u"stop"_s}), timeout, stopAll);
     else
         stopAll({});
 }
@@ -412,7 +414,7 @@ void Docker::disableRestartPolicy(const Containers &containers, const ResultCall
         m_replyTimeout, then);
 }
 
-bool areProjectFilesNewer(const QString &folder, const Containers &containers)
+bool isComposeConfigNewerThanContainers(const QString &folder, const Containers &containers)
 {
     const QFileInfoList files = QDir(folder).entryInfoList(
         {u"compose*.y*ml"_s, u"docker-compose*.y*ml"_s, u".env"_s}, QDir::Files | QDir::Hidden);

@@ -21,14 +21,14 @@ namespace clustd::drivers {
 ///
 /// Thread: the driver chain's thread. Owner: QObject parent.
 /// Errors: ErrorCode::System, with the output line that gives the reason. Each callback is called
-/// once, from the event loop, and never after cancel().
+/// once, from the event loop, and never after cancelPendingCalls().
 class Docker : public QObject
 {
     Q_OBJECT
 public:
     using ResultCallback = std::function<void(const Result<void> &)>;
     using ListCallback = std::function<void(const Result<Containers> &)>;
-    using DescribeCallback = std::function<void(const Result<QList<ContainerRequirements>> &)>;
+    using RequirementsCallback = std::function<void(const Result<QList<ContainerRequirements>> &)>;
     enum class ImagePolicy {
         PullOrBuild, ///< Missing images are pulled or built.
         LocalOnly
@@ -38,27 +38,28 @@ public:
 
     /// Sets how long the Docker engine may take to answer a query. The minimum is 5 s.
     /// @param check the driver's `timeouts.check` setting
-    void setTimeout(Duration check) { m_replyTimeout = std::max(check, kReplyTimeoutMin); }
-    [[nodiscard]] Duration timeout() const { return m_replyTimeout; }
+    void setReplyTimeout(Duration check) { m_replyTimeout = std::max(check, kReplyTimeoutMin); }
+    [[nodiscard]] Duration replyTimeout() const { return m_replyTimeout; }
 
     /// Returns true if the Compose version is needed but still unknown. The caller should then call
-    /// askComposeVersion() before it creates or starts containers.
-    [[nodiscard]] bool needsComposeVersion() const;
+    /// queryComposeVersion() before it creates or starts containers.
+    [[nodiscard]] bool needsComposeVersionQuery() const;
     /// Runs the stand-alone `docker-compose` program to read its version, and records the version
     /// for hasComposeV2OrLater().
-    void askComposeVersion(const ResultCallback &then);
+    void queryComposeVersion(const ResultCallback &then);
 
     /// Lists the driver's containers, running or not, in order of creation. Compose creates a
     /// container after those in its `depends_on`.
     /// @param known container IDs from an earlier call. These containers are listed for as long as
     /// they run, even if they or their project were renamed.
-    void list(const QStringList &known, const ListCallback &then);
+    void listContainers(const QStringList &known, const ListCallback &then);
     /// Finds the Compose options with which the project's existing containers were created. The
     /// result is empty if Compose finds the project's files without any option.
-    void findOptions(const std::function<void(const QStringList &)> &then);
+    void findComposeOptionsFromLabels(const std::function<void(const QStringList &)> &then);
     /// Creates the project's missing containers, and leaves existing ones unchanged.
-    void create(ImagePolicy images, Duration timeout, const ResultCallback &then);
-    void describe(const Containers &containers, Duration timeout, const DescribeCallback &then);
+    void createMissingContainers(ImagePolicy images, Duration timeout, const ResultCallback &then);
+    void inspectRequirements(
+        const Containers &containers, Duration timeout, const RequirementsCallback &then);
     /// Reconnects stopped containers to networks that were removed, creating the networks again
     /// where possible.
     void reconnectNetworks(
@@ -66,14 +67,14 @@ public:
     /// Recreates the containers that have `network_mode: service:X` but are not on the network of
     /// X. Compose 1 puts such a container on the default network if X is not running, so this
     /// function starts X first. The callback receives true if any container was affected.
-    void joinServiceNetworks(const Containers &containers, Duration timeout,
+    void repairServiceNetworkModes(const Containers &containers, Duration timeout,
         const std::function<void(const Result<bool> &)> &then);
     /// Starts the stopped containers in dependency order. For a project, starts only the services
     /// that `docker compose start` selects.
     void start(const Containers &containers, Duration timeout, const ResultCallback &then);
     /// Starts the given containers of a Compose project, including those that `docker compose
     /// start` would skip, such as the containers of an inactive profile.
-    void startExplicitly(
+    void startByServiceName(
         const Containers &containers, Duration timeout, const ResultCallback &then);
     /// Starts one container that has exited.
     void startExitedContainer(
@@ -86,31 +87,32 @@ public:
     void disableRestartPolicy(const Containers &containers, const ResultCallback &then);
 
     /// Builds a Compose command for this project. The command uses the configured `options`. If
-    /// none are configured, it uses the options that list() last derived from the containers'
-    /// labels.
-    [[nodiscard]] ChildSpec compose(const QStringList &arguments) const;
+    /// none are configured, it uses the options that listContainers() last derived from the
+    /// containers' labels.
+    [[nodiscard]] ChildSpec projectComposeCommand(const QStringList &arguments) const;
 
     /// Drops the callbacks of all pending calls. The Docker engine still completes the requests
     /// that it has already accepted.
-    void cancel();
+    void cancelPendingCalls();
 
 Q_SIGNALS:
     /// Emitted some time after Compose failed to list the project's containers. The receiver should
-    /// call list() again.
-    void listRetryDue();
+    /// call listContainers() again.
+    void listRetryRequested();
 
 private:
-    void run(ChildSpec spec, Duration timeout,
+    void runCommand(ChildSpec spec, Duration timeout,
         const std::function<void(const Result<QStringList> &)> &then);
     void runWithoutOutput(ChildSpec spec, Duration timeout, const ResultCallback &then);
     void runAllIgnoringErrors(
         const QList<ChildSpec> &commands, Duration timeout, const std::function<void()> &then);
-    [[nodiscard]] ChildSpec createCommand(ImagePolicy images, const QStringList &services) const;
-    void queryProjectContainers(const Containers &all, const std::function<void()> &then);
-    void queryExtraFileContainers(const Containers &all, const std::function<void()> &then);
+    [[nodiscard]] ChildSpec containerCreationCommand(
+        ImagePolicy images, const QStringList &services) const;
+    void queryDeclaredContainerIds(const Containers &all, const std::function<void()> &then);
+    void queryIdsFromExtraComposeFiles(const Containers &all, const std::function<void()> &then);
     [[nodiscard]] bool shouldUseCompose(const Containers &containers) const;
     [[nodiscard]] bool hasUndeclaredService(const Container &one) const;
-    [[nodiscard]] bool isHookContainer(const Container &one) const;
+    [[nodiscard]] bool isPreStartHookContainer(const Container &one) const;
     [[nodiscard]] bool belongsToDriver(const Container &one, const QStringList &known) const;
 
     static constexpr Duration kReplyTimeoutMin = std::chrono::seconds(5);
@@ -118,27 +120,28 @@ private:
     const ContainerSettings m_settings;
     Duration m_replyTimeout = kReplyTimeoutMin;
     /// IDs of the containers whose project membership has already been checked with Compose.
-    QSet<QString> m_membershipCheckedIds;
+    QSet<QString> m_idsCheckedWithCompose;
     /// IDs of the containers whose services the Compose files declare.
     QSet<QString> m_declaredContainerIds;
     /// Names of the services that the Compose files declare and that have a container.
-    QSet<QString> m_services;
+    QSet<QString> m_declaredServiceNames;
     /// The project's name; empty if it is unknown or the project has no container.
-    QString m_project;
+    QString m_composeProjectName;
     /// Compose options derived from the containers' labels. Empty if Compose needs no option to
     /// find the project's files.
-    QStringList m_options;
+    QStringList m_composeOptionsFromLabels;
     QTimer m_listRetryTimer;
-    /// Tracks the callbacks of pending Docker commands, so that cancel() can drop them.
+    /// Tracks the callbacks of pending Docker commands, so that cancelPendingCalls() can drop them.
     PendingAction m_pendingCalls;
 };
 
 /// Returns true if Compose 1 is used and a YAML file in the directory has `network_mode: service:`.
-/// This quick test avoids a slow call of Docker::joinServiceNetworks() where none is needed.
-[[nodiscard]] bool mayHaveServiceNetworks(const QString &folder);
+/// This quick test avoids a slow call of Docker::repairServiceNetworkModes() where none is needed.
+[[nodiscard]] bool mayNeedNetworkModeRepair(const QString &folder);
 
 /// Returns true if the Compose files in the directory were modified after the newest of the given
 /// containers was created.
-[[nodiscard]] bool areProjectFilesNewer(const QString &folder, const Containers &containers);
+[[nodiscard]] bool isComposeConfigNewerThanContainers(
+    const QString &folder, const Containers &containers);
 
 } // namespace clustd::drivers

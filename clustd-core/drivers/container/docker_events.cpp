@@ -19,40 +19,40 @@ DockerEvents::DockerEvents(QObject *parent)
     , m_reconnectTimer(this)
 {
     m_reconnectTimer.setSingleShot(true);
-    connect(&m_reconnectTimer, &QTimer::timeout, this, &DockerEvents::listen);
+    connect(&m_reconnectTimer, &QTimer::timeout, this, &DockerEvents::startEventsCommand);
 }
 
-void DockerEvents::open()
+void DockerEvents::ensureListening()
 {
-    if (!m_command && !m_reconnectTimer.isActive())
-        listen();
+    if (!m_eventsCommand && !m_reconnectTimer.isActive())
+        startEventsCommand();
 }
 
-void DockerEvents::listen()
+void DockerEvents::startEventsCommand()
 {
     QStringList arguments{u"events"_s, u"--since"_s, QString::number(m_eventsSinceUnixTime),
         u"--format"_s, u"{{.Action}} {{.Actor.ID}} {{.Actor.Attributes.signal}}"_s};
     for (const QString &one :
         {u"type=container"_s, u"event=create"_s, u"event=start"_s, u"event=kill"_s, u"event=die"_s})
         arguments += {u"--filter"_s, one};
-    m_command = new CommandRun(this);
-    m_command->start(dockerCommand(arguments), u"events"_s,
+    m_eventsCommand = new CommandRun(this);
+    m_eventsCommand->start(dockerCommand(arguments), u"events"_s,
         {kEventStreamTimeout, Duration::zero(), kKillWithin}, [this](const Outcome &) {
-            m_command->deleteLater();
-            m_command = nullptr;
+            m_eventsCommand->deleteLater();
+            m_eventsCommand = nullptr;
             m_eventsSinceUnixTime = QDateTime::currentSecsSinceEpoch();
             m_reconnectTimer.start(kReconnectInterval);
             Q_EMIT disconnected();
         });
-    if (const OutputReader *reader = m_command->output())
+    if (const OutputReader *reader = m_eventsCommand->output())
         connect(reader, &OutputReader::line, this, [this](const QString &line) {
             if (line.startsWith("kill "_L1)) {
-                Q_EMIT signalled(line.section(u' ', 1, 1), line.section(u' ', 2).toInt());
+                Q_EMIT containerSignalled(line.section(u' ', 1, 1), line.section(u' ', 2).toInt());
                 return;
             }
             if (!line.startsWith("die "_L1))
-                Q_EMIT createdOrStarted();
-            Q_EMIT changed();
+                Q_EMIT containerCreatedOrStarted();
+            Q_EMIT containerStateChanged();
         });
 }
 

@@ -12,7 +12,7 @@ namespace clustd::drivers {
 /// Follows `docker events` on the local engine, and signals when a container is created, starts or
 /// exits. The signals are only hints: the receiver must query the current state.
 ///
-/// Thread: the thread that calls open(); it needs an event loop. Owner: QObject parent.
+/// Thread: the thread that calls ensureListening(); it needs an event loop. Owner: QObject parent.
 class DockerEvents : public QObject
 {
     Q_OBJECT
@@ -20,21 +20,22 @@ public:
     explicit DockerEvents(QObject *parent = nullptr);
 
     /// Starts listening, unless already listening. Reconnects until the engine is available.
-    void open();
+    void ensureListening();
 
 Q_SIGNALS:
-    void changed();
-    /// Emitted when Docker has created or started a container. The signal changed() follows.
-    void createdOrStarted();
+    void containerStateChanged();
+    /// Emitted when Docker has created or started a container. The signal containerStateChanged()
+    /// follows.
+    void containerCreatedOrStarted();
     /// Emitted when the event stream ends. The engine may have stopped, and its containers with it.
     void disconnected();
     /// Emitted when a Docker command sends a Unix signal to a container, possibly to stop it.
-    void signalled(const QString &id, int signal);
+    void containerSignalled(const QString &id, int signal);
 
 private:
-    void listen();
+    void startEventsCommand();
 
-    QPointer<CommandRun> m_command;
+    QPointer<CommandRun> m_eventsCommand;
     /// The Unix time passed to `docker events --since`, so that a reconnection misses no event.
     qint64 m_eventsSinceUnixTime = QDateTime::currentSecsSinceEpoch();
     QTimer m_reconnectTimer;

@@ -10,7 +10,7 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-ChildSpec Docker::createCommand(ImagePolicy images, const QStringList &services) const
+ChildSpec Docker::containerCreationCommand(ImagePolicy images, const QStringList &services) const
 {
     QStringList arguments{u"up"_s, u"--no-start"_s, u"--no-recreate"_s};
     if (images == ImagePolicy::LocalOnly)
@@ -19,22 +19,23 @@ ChildSpec Docker::createCommand(ImagePolicy images, const QStringList &services)
         arguments += u"--pull=never"_s;
     if (!services.isEmpty())
         arguments += QStringList(u"--no-deps"_s) + services;
-    return compose(arguments);
+    return projectComposeCommand(arguments);
 }
 
-void Docker::create(ImagePolicy images, Duration timeout, const ResultCallback &then)
+void Docker::createMissingContainers(
+    ImagePolicy images, Duration timeout, const ResultCallback &then)
 {
     // Check again which containers belong to the project, because its name may have changed.
-    m_membershipCheckedIds.clear();
-    runWithoutOutput(
-        createCommand(images, {}), timeout, [this, timeout, then](const Result<void> &created) {
+    m_idsCheckedWithCompose.clear();
+    runWithoutOutput(containerCreationCommand(images, {}), timeout,
+        [this, timeout, then](const Result<void> &created) {
             if (created) {
                 then(created);
                 return;
             }
             // If all services belong to inactive profiles, Compose 2 fails because it has nothing
             // to do. That is not an error here.
-            run(compose({u"config"_s}), timeout,
+            runCommand(projectComposeCommand({u"config"_s}), timeout,
                 [created, then](const Result<QStringList> &config) {
                     const bool isIdle = config && ComposeProject::parse(*config).services.isEmpty();
                     then(isIdle ? Result<void>() : created);
@@ -42,12 +43,13 @@ void Docker::create(ImagePolicy images, Duration timeout, const ResultCallback &
         });
 }
 
-void Docker::describe(const Containers &containers, Duration timeout, const DescribeCallback &then)
+void Docker::inspectRequirements(
+    const Containers &containers, Duration timeout, const RequirementsCallback &then)
 {
-    run(dockerScriptCommand(
-            u"docker network ls --no-trunc --format 'network {{.Name}} {{.ID}}' || exit\n"
-            u"[ $# = 0 ] || docker container inspect --format '{{json .}}' \"$@\""_s,
-            idsOf(containers)),
+    runCommand(dockerScriptCommand(
+                   u"docker network ls --no-trunc --format 'network {{.Name}} {{.ID}}' || exit\n"
+                   u"[ $# = 0 ] || docker container inspect --format '{{json .}}' \"$@\""_s,
+                   idsOf(containers)),
         timeout, [then](const Result<QStringList> &lines) {
             if (lines)
                 then(ContainerRequirements::parseInspectOutput(*lines));
@@ -62,7 +64,7 @@ void Docker::describe(const Containers &containers, Duration timeout, const Desc
 void Docker::reconnectNetworks(
     const Containers &containers, Duration timeout, const std::function<void()> &then)
 {
-    describe(containers, timeout,
+    inspectRequirements(containers, timeout,
         [this, timeout, then](const Result<QList<ContainerRequirements>> &all) {
             QStringList services;
             QList<ChildSpec> commands;
@@ -75,46 +77,47 @@ void Docker::reconnectNetworks(
                 }
             }
             if (m_settings.isComposeProject() && !services.isEmpty())
-                commands.prepend(createCommand(ImagePolicy::LocalOnly, services));
+                commands.prepend(containerCreationCommand(ImagePolicy::LocalOnly, services));
             runAllIgnoringErrors(commands, timeout, then);
         });
 }
 
-void Docker::joinServiceNetworks(const Containers &containers, Duration timeout,
+void Docker::repairServiceNetworkModes(const Containers &containers, Duration timeout,
     const std::function<void(const Result<bool> &)> &then)
 {
-    run(compose({u"config"_s}), timeout, [=, this](const Result<QStringList> &config) {
-        QStringList misplaced;
-        QStringList providers;
-        const ComposeProject project = ComposeProject::parse(config.value_or(QStringList()));
-        for (const ComposeProject::Service &service : project.services) {
-            const auto isMisplaced = [&service](const Container &one) {
-                return one.composeService == service.name && !one.isRunning()
-                    && one.namespaceOwnerIds.isEmpty();
-            };
-            if (service.networkModeServiceName.isEmpty()
-                || std::ranges::none_of(containers, isMisplaced))
-                continue;
-            misplaced += service.name;
-            providers += service.networkModeServiceName;
-        }
-        if (misplaced.isEmpty())
-            return then(false);
-        const QStringList recreate{
-            u"up"_s, u"--no-start"_s, u"--no-deps"_s, u"--no-build"_s, u"--force-recreate"_s};
-        runWithoutOutput(compose(QStringList{u"start"_s} + providers), timeout,
-            [=, this](const Result<void> &started) {
-                if (!started)
-                    return then(fail(started.error()));
-                runWithoutOutput(
-                    compose(recreate + misplaced), timeout, [then](const Result<void> &created) {
-                        then(created ? Result<bool>(true) : fail(created.error()));
-                    });
-            });
-    });
+    runCommand(projectComposeCommand({u"config"_s}), timeout,
+        [=, this](const Result<QStringList> &config) {
+            QStringList misplaced;
+            QStringList providers;
+            const ComposeProject project = ComposeProject::parse(config.value_or(QStringList()));
+            for (const ComposeProject::Service &service : project.services) {
+                const auto isMisplaced = [&service](const Container &one) {
+                    return one.composeService == service.name && !one.isRunning()
+                        && one.namespaceOwnerIds.isEmpty();
+                };
+                if (service.networkModeServiceName.isEmpty()
+                    || std::ranges::none_of(containers, isMisplaced))
+                    continue;
+                misplaced += service.name;
+                providers += service.networkModeServiceName;
+            }
+            if (misplaced.isEmpty())
+                return then(false);
+            const QStringList recreate{
+                u"up"_s, u"--no-start"_s, u"--no-deps"_s, u"--no-build"_s, u"--force-recreate"_s};
+            runWithoutOutput(projectComposeCommand(QStringList{u"start"_s} + providers), timeout,
+                [=, this](const Result<void> &started) {
+                    if (!started)
+                        return then(fail(started.error()));
+                    runWithoutOutput(projectComposeCommand(recreate + misplaced), timeout,
+                        [then](const Result<void> &created) {
+                            then(created ? Result<bool>(true) : fail(created.error()));
+                        });
+                });
+        });
 }
 
-bool mayHaveServiceNetworks(const QString &folder)
+bool mayNeedNetworkModeRepair(const QString &folder)
 {
     static const QRegularExpression mode(u"network_mode:\\s*[\"']?service:"_s);
     if (hasComposeV2OrLater())

@@ -12,23 +12,23 @@ using namespace std::chrono_literals;
 
 ReplicatedDriver::ReplicatedDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : PromotableDriver(std::move(config), std::move(scope), parent)
-    , m_retryTimer(this)
-    , m_dataTermFile(this->scope(), this->config().name, u"followed"_s)
-    , m_dataTerm(m_dataTermFile.readAll().toULongLong())
+    , m_followRetryTimer(this)
+    , m_lastWriterTermFile(this->scope(), this->config().name, u"followed"_s)
+    , m_lastWriterTerm(m_lastWriterTermFile.readAll().toULongLong())
 {
-    m_retryTimer.setSingleShot(true);
-    connect(&m_retryTimer, &QTimer::timeout, this, &ReplicatedDriver::followCurrentMaster);
+    m_followRetryTimer.setSingleShot(true);
+    connect(&m_followRetryTimer, &QTimer::timeout, this, &ReplicatedDriver::followCurrentMaster);
 }
 
 void ReplicatedDriver::start(const Activation &activation, Done done)
 {
     m_activation = activation;
-    m_isActionRunning = true;
-    m_followedHost.clear();
+    m_isStartOrStopRunning = true;
+    m_followedMasterHost.clear();
     PromotableDriver::start(activation, [this, activation, done](const Outcome &outcome) {
-        m_isActionRunning = false;
+        m_isStartOrStopRunning = false;
         if (outcome.isOk && activation.isOfMaster())
-            recordDataTerm(activation.token);
+            recordLastWriterTerm(activation.token);
         done(outcome);
         followCurrentMaster();
     });
@@ -36,9 +36,9 @@ void ReplicatedDriver::start(const Activation &activation, Done done)
 
 void ReplicatedDriver::stop(const Activation &activation, Done done)
 {
-    m_isActionRunning = true;
+    m_isStartOrStopRunning = true;
     PromotableDriver::stop(activation, [this, done](const Outcome &outcome) {
-        m_isActionRunning = false;
+        m_isStartOrStopRunning = false;
         done(outcome);
     });
 }
@@ -46,9 +46,9 @@ void ReplicatedDriver::stop(const Activation &activation, Done done)
 void ReplicatedDriver::fence(
     const Activation &activation, Duration within, Duration killWithin, Done done)
 {
-    m_isActionRunning = true;
+    m_isStartOrStopRunning = true;
     PromotableDriver::fence(activation, within, killWithin, [this, done](const Outcome &outcome) {
-        m_isActionRunning = false;
+        m_isStartOrStopRunning = false;
         done(outcome);
     });
 }
@@ -71,38 +71,38 @@ void ReplicatedDriver::followCurrentMaster()
 {
     const bool isReplica = isStarted() && !m_activation.isOfMaster()
         && m_topology.master != scope().node && !m_topology.host.isEmpty();
-    if (!isReplica || m_isActionRunning)
+    if (!isReplica || m_isStartOrStopRunning)
         return;
-    if (m_followedHost == m_topology.host) {
+    if (m_followedMasterHost == m_topology.host) {
         // Store the master's current term, because the same master may have been elected again.
-        recordDataTerm(m_topology.fencingToken);
+        recordLastWriterTerm(m_topology.fencingToken);
         return;
     }
     if (isCheckOrDemotionRunning()) {
         // Try again shortly, because a check is running and commands must not overlap.
-        m_retryTimer.start(50ms);
+        m_followRetryTimer.start(50ms);
         return;
     }
     demoteWhileIdle(m_activation, [this, to = m_topology](const Outcome &outcome) {
         if (outcome.isOk) {
-            m_followedHost = to.host;
-            recordDataTerm(to.fencingToken);
+            m_followedMasterHost = to.host;
+            recordLastWriterTerm(to.fencingToken);
             qCInfo(lcDrivers).noquote()
                 << u"%1: replicates from %2"_s.arg(config().name, to.master);
         } else {
             qCWarning(lcDrivers).noquote()
                 << u"%1: cannot replicate from %2: %3"_s.arg(config().name, to.master, outcome.why);
         }
-        m_retryTimer.start(outcome.isOk ? 0ms : 1s);
+        m_followRetryTimer.start(outcome.isOk ? 0ms : 1s);
     });
 }
 
-void ReplicatedDriver::recordDataTerm(Term token)
+void ReplicatedDriver::recordLastWriterTerm(Term token)
 {
-    if (token == Term{} || token == m_dataTerm)
+    if (token == Term{} || token == m_lastWriterTerm)
         return;
-    m_dataTerm = token;
-    m_dataTermFile.write(QByteArray::number(token.value()));
+    m_lastWriterTerm = token;
+    m_lastWriterTermFile.write(QByteArray::number(token.value()));
 }
 
 void ReplicatedDriver::readData(const DataRead &then)
@@ -119,9 +119,9 @@ void ReplicatedDriver::readData(const DataRead &then)
             bool isNumber = false;
             const quint64 offset = m_positionOutput.trimmed().toULongLong(&isNumber);
             if (outcome.isOk && isNumber) {
-                m_lastReplicaState = DataCopy{m_dataTerm, offset, true};
+                m_lastReplicaState = DataCopy{m_lastWriterTerm, offset, true};
                 m_lastReplicaState->isReplicating
-                    = m_activation.isOfMaster() || !m_followedHost.isEmpty();
+                    = m_activation.isOfMaster() || !m_followedMasterHost.isEmpty();
                 then(*m_lastReplicaState);
                 return;
             }
@@ -129,7 +129,7 @@ void ReplicatedDriver::readData(const DataRead &then)
                 outcome.isOk ? u"'%1' is not a number"_s.arg(m_positionOutput) : outcome.why);
             // Report no position if none has ever been read and no term is stored. In that case
             // clustd cannot tell whether this machine has any data (first start, D8).
-            if (!m_lastReplicaState && m_dataTerm == Term{})
+            if (!m_lastReplicaState && m_lastWriterTerm == Term{})
                 return;
             // Report the last known position, and mark the replica as inconsistent. This machine
             // then uses the position when it votes, but does not become a candidate.

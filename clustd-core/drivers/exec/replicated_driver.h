@@ -30,18 +30,18 @@ protected:
 
 private:
     void followCurrentMaster();
-    void recordDataTerm(Term token);
+    void recordLastWriterTerm(Term token);
 
     /// The fencing token and lease that were passed to the last start().
     Activation m_activation;
     Topology m_topology;
-    QString m_followedHost; ///< The host that the service was last told to replicate from.
-    bool m_isActionRunning = false;
-    QTimer m_retryTimer;
-    const DriverStateFile m_dataTermFile;
+    QString m_followedMasterHost; ///< The host that the service was last told to replicate from.
+    bool m_isStartOrStopRunning = false;
+    QTimer m_followRetryTimer;
+    const DriverStateFile m_lastWriterTermFile;
     /// The term of the master that last wrote the local data. That master is either this machine or
     /// the one that it replicated from.
-    Term m_dataTerm;
+    Term m_lastWriterTerm;
     std::optional<DataCopy> m_lastReplicaState;
     QString m_positionOutput; ///< The last line that the `position` command printed.
     CommandRun *m_positionCommand = nullptr;

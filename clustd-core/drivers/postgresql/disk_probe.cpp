@@ -43,7 +43,7 @@ void writeProbeFile(const QString &folder)
 
 } // namespace
 
-QStringList storageDirectoriesOf(const QString &dataFolder)
+QStringList listStorageDirectories(const QString &dataFolder)
 {
     QStringList folders{dataFolder, dataFolder + u"/pg_wal"_s};
     const QDir tablespaces(dataFolder + u"/pg_tblspc"_s);
@@ -53,7 +53,7 @@ QStringList storageDirectoriesOf(const QString &dataFolder)
     return folders;
 }
 
-struct DiskProbe::WriteRound
+struct DiskProbe::TestWriteState
 {
     std::atomic<bool> isFinished = false;
     std::mutex mutex;
@@ -64,7 +64,7 @@ struct DiskProbe::WriteRound
         sigset_t all;
         ::sigfillset(&all);
         ::pthread_sigmask(SIG_SETMASK, &all, nullptr);
-        const QStringList folders = storageDirectoriesOf(dataFolder);
+        const QStringList folders = listStorageDirectories(dataFolder);
         for (const QString &one : folders) {
             const QString place = QDir(one).canonicalPath();
             {
@@ -79,55 +79,55 @@ struct DiskProbe::WriteRound
 
 DiskProbe::DiskProbe(QString dataFolder, QObject *parent)
     : QObject(parent)
-    , m_dataFolder(std::move(dataFolder))
-    , m_timer(this)
+    , m_dataDirectoryPath(std::move(dataFolder))
+    , m_pollTimer(this)
 {
-    connect(&m_timer, &QTimer::timeout, this, &DiskProbe::poll);
+    connect(&m_pollTimer, &QTimer::timeout, this, &DiskProbe::poll);
 }
 
-void DiskProbe::begin(Duration hangTimeout)
+void DiskProbe::startProbing(Duration hangTimeout)
 {
     m_hangTimeout = hangTimeout;
     m_isEnabled = true;
-    m_timer.start(kDiskPollInterval);
+    m_pollTimer.start(kDiskPollInterval);
 }
 
 Duration DiskProbe::pendingWriteAge() const
 {
-    return m_writeRound && !m_writeRound->isFinished ? clusterNow() - m_writeRoundStartedAt
-                                                     : Duration::zero();
+    return m_testWrite && !m_testWrite->isFinished ? clusterNow() - m_testWriteStartedAt
+                                                   : Duration::zero();
 }
 
 QString DiskProbe::hangDescription() const
 {
-    if (!m_writeRound)
+    if (!m_testWrite)
         return {};
-    const std::lock_guard lock(m_writeRound->mutex);
-    return u"the disk of %1 takes no writes"_s.arg(m_writeRound->currentDirectory);
+    const std::lock_guard lock(m_testWrite->mutex);
+    return u"the disk of %1 takes no writes"_s.arg(m_testWrite->currentDirectory);
 }
 
 void DiskProbe::poll()
 {
-    if (const bool isHanging = hangs(); std::exchange(m_isAlarmRaised, isHanging) != isHanging)
+    if (const bool isHanging = isDiskHung(); std::exchange(m_isAlarmRaised, isHanging) != isHanging)
         Q_EMIT alarmed(u"disk-hangs"_s,
             isHanging ? hangDescription()
                     + u". This machine cannot be the primary until the disk responds. To fix: "
                       u"check the storage, and whether a backup has frozen it"_s
                       : QString());
-    if (m_writeRound && !m_writeRound->isFinished)
+    if (m_testWrite && !m_testWrite->isFinished)
         return;
     if (!m_isEnabled && !m_isAlarmRaised)
-        m_timer.stop();
-    if (!m_isEnabled || clusterNow() - m_writeRoundStartedAt < kDiskWriteInterval)
+        m_pollTimer.stop();
+    if (!m_isEnabled || clusterNow() - m_testWriteStartedAt < kDiskWriteInterval)
         return;
-    m_writeRoundStartedAt = clusterNow();
-    m_writeRound = std::make_shared<WriteRound>();
-    m_writeRound->currentDirectory = m_dataFolder;
+    m_testWriteStartedAt = clusterNow();
+    m_testWrite = std::make_shared<TestWriteState>();
+    m_testWrite->currentDirectory = m_dataDirectoryPath;
     try {
-        std::thread(&WriteRound::run, m_writeRound, m_dataFolder).detach();
+        std::thread(&TestWriteState::run, m_testWrite, m_dataDirectoryPath).detach();
     } catch (
         const std::system_error &) { // Failing to start a thread does not indicate a disk fault.
-        m_writeRound.reset();
+        m_testWrite.reset();
     }
 }
 

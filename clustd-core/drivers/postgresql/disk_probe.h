@@ -11,7 +11,7 @@
 namespace clustd::drivers {
 
 /// The directories that hold a server's data, WAL and tablespaces. Each may be on a separate disk.
-[[nodiscard]] QStringList storageDirectoriesOf(const QString &dataFolder);
+[[nodiscard]] QStringList listStorageDirectories(const QString &dataFolder);
 
 /// Detects hung disks under a database. A server whose disk hangs still answers from memory, so
 /// this class writes a block to each disk every two seconds, in a detached thread.
@@ -26,12 +26,12 @@ public:
 
     /// Starts the periodic test writes to the database's disks.
     /// @param hangTimeout a write that takes longer than this counts as hung
-    void begin(Duration hangTimeout);
+    void startProbing(Duration hangTimeout);
     /// Stops the periodic test writes. A write that is in progress is still monitored until it
     /// ends.
-    void end() { m_isEnabled = false; }
+    void stopProbing() { m_isEnabled = false; }
 
-    [[nodiscard]] bool hangs() const { return pendingWriteAge() >= m_hangTimeout; }
+    [[nodiscard]] bool isDiskHung() const { return pendingWriteAge() >= m_hangTimeout; }
     /// How long the current test write to the disk has been running; zero if none is running.
     [[nodiscard]] Duration pendingWriteAge() const;
     /// Describes the hang, for example "the disk of /srv/db takes no writes".
@@ -42,18 +42,18 @@ Q_SIGNALS:
     void alarmed(const QString &code, const QString &what);
 
 private:
-    struct WriteRound;
+    struct TestWriteState;
     void poll();
 
-    const QString m_dataFolder;
+    const QString m_dataDirectoryPath;
     Duration m_hangTimeout = Duration::max();
     bool m_isEnabled = false;
     bool m_isAlarmRaised = false;
     /// The state of the latest round of test writes. It is shared with the writing thread, which
     /// may outlive this object.
-    std::shared_ptr<WriteRound> m_writeRound;
-    Instant m_writeRoundStartedAt{};
-    QTimer m_timer;
+    std::shared_ptr<TestWriteState> m_testWrite;
+    Instant m_testWriteStartedAt{};
+    QTimer m_pollTimer;
 };
 
 } // namespace clustd::drivers

@@ -13,24 +13,25 @@ constexpr std::chrono::milliseconds kStandbySlotsPollInterval = 500ms;
 
 } // namespace
 
-FailoverSlots::FailoverSlots(PsqlSession &server, QObject *parent)
+StandbySlotsUpdater::StandbySlotsUpdater(PsqlSession &server, QObject *parent)
     : QObject(parent)
     , m_localSession(server)
-    , m_timer(this)
+    , m_pollTimer(this)
 {
-    connect(&m_timer, &QTimer::timeout, this, &FailoverSlots::updateStandbySlots);
+    connect(
+        &m_pollTimer, &QTimer::timeout, this, &StandbySlotsUpdater::updateSynchronizedStandbySlots);
 }
 
-void FailoverSlots::begin()
+void StandbySlotsUpdater::startPolling()
 {
-    m_timer.start(kStandbySlotsPollInterval);
+    m_pollTimer.start(kStandbySlotsPollInterval);
 }
 
-void FailoverSlots::updateStandbySlots()
+void StandbySlotsUpdater::updateSynchronizedStandbySlots()
 {
     m_localSession.ask(queries::synchronizedStandbySlotsUpdate(), 5s,
         [this](const Result<queries::SynchronizedStandbySlotsUpdate> &change) {
-            if (!change || !change->isNeeded || !m_timer.isActive())
+            if (!change || !change->isNeeded || !m_pollTimer.isActive())
                 return;
             const QString &names = change->slotNames;
             m_localSession.ask(names.isEmpty()

@@ -14,21 +14,21 @@ namespace clustd::drivers {
 ///
 /// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
 /// next poll.
-class FailoverSlots : public QObject
+class StandbySlotsUpdater : public QObject
 {
     Q_OBJECT
 public:
     /// @param server a session with the local server
-    FailoverSlots(PsqlSession &server, QObject *parent);
+    StandbySlotsUpdater(PsqlSession &server, QObject *parent);
 
-    void begin();
-    void end() { m_timer.stop(); }
+    void startPolling();
+    void stopPolling() { m_pollTimer.stop(); }
 
 private:
-    void updateStandbySlots();
+    void updateSynchronizedStandbySlots();
 
     PsqlSession &m_localSession;
-    QTimer m_timer;
+    QTimer m_pollTimer;
 };
 
 } // namespace clustd::drivers

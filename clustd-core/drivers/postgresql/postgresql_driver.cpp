@@ -54,63 +54,64 @@ quint64 readProcessTreeCpuTicks(pid_t server)
 PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : ExecDriver(std::move(config), std::move(scope), parent)
     , m_dataDirectory(settings().dataDirectory, settings().ownerAccount)
-    , m_memory(this->scope(), this->config().name)
+    , m_persistentState(this->scope(), this->config().name)
     , m_currentStepCallbacks(this)
-    , m_action(this)
+    , m_runningAction(this)
     , m_standbySignalWatcher(this)
     , m_localSession(this)
-    , m_slowSession(this)
+    , m_slowQuerySession(this)
     , m_offlineToolRunner(this)
     , m_onlineToolRunner(this)
-    , m_serverWatch(
-          m_slowSession,
+    , m_serverHealthMonitor(
+          m_slowQuerySession,
           [this] {
-              return toolSpec({settings().binDirectory + u"/postgres"_s, u"--version"_s});
+              return makeToolChildSpec({settings().binDirectory + u"/postgres"_s, u"--version"_s});
           },
           settings(), this)
     , m_diskProbe(settings().dataDirectory, this)
-    , m_shutdownWatch(m_dataDirectory, m_diskProbe, this->config().name, this)
+    , m_shutdownStallMonitor(m_dataDirectory, m_diskProbe, this->config().name, this)
     , m_masterSession(this)
     , m_masterPollSession(this)
-    , m_storedMasterPort(this->scope(), this->config().name, u"port"_s)
+    , m_masterPortFile(this->scope(), this->config().name, u"port"_s)
     , m_masterPort(settings().port)
-    , m_masterQuery(this)
+    , m_pendingMasterQuery(this)
     , m_masterPollTimer(this)
-    , m_replicaWatch(this->scope(), this->config().name, settings().maxLagBytes, this)
-    , m_replayWatch(m_localSession, this)
-    , m_replicationRole(m_slowSession, this->config().name, this)
-    , m_slotWatch(m_slowSession, this->scope(), this->config().name, this)
-    , m_failoverSlots(m_localSession, this)
-    , m_primarySettings(m_slowSession, m_dataDirectory, this->scope(), this->config().name, this)
-    , m_synchronousStandbys(m_localSession, m_slowSession, this->config().name, this)
+    , m_replicaLagMonitor(this->scope(), this->config().name, settings().maxLagBytes, this)
+    , m_replayUnblocker(m_localSession, this)
+    , m_databaseRoleMaintainer(m_slowQuerySession, this->config().name, this)
+    , m_thirdPartySlotMonitor(m_slowQuerySession, this->scope(), this->config().name, this)
+    , m_standbySlotsUpdater(m_localSession, this)
+    , m_primarySettingsSync(
+          m_slowQuerySession, m_dataDirectory, this->scope(), this->config().name, this)
+    , m_synchronousStandbys(m_localSession, m_slowQuerySession, this->config().name, this)
     , m_repair(
-          settings(), m_dataDirectory, m_memory, m_masterSession,
-          [this](const QStringList &argv) { return toolSpec(argv); }, this->scope(),
+          settings(), m_dataDirectory, m_persistentState, m_masterSession,
+          [this](const QStringList &argv) { return makeToolChildSpec(argv); }, this->scope(),
           this->config().name, this)
 {
     setStep(Step::Down);
     m_masterPollTimer.setSingleShot(true);
     connect(&m_masterPollTimer, &QTimer::timeout, this, &PostgresqlDriver::pollMaster);
-    connect(this, &Driver::ended, this, &PostgresqlDriver::onServerEnded);
+    connect(this, &Driver::ended, this, &PostgresqlDriver::onServerExited);
     connect(this, &Driver::output, this, &PostgresqlDriver::recordStartOutput);
     connect(&m_standbySignalWatcher, &QFileSystemWatcher::fileChanged, this, [this] {
         if (m_step == Step::Replica && !m_dataDirectory.hasStandbySignal())
-            onLeftRecovery();
+            onUnexpectedPromotion();
     });
-    connect(&m_replicaWatch, &ReplicaLagMonitor::lagChanged, this, &Driver::rowChanged);
-    connect(&m_replicaWatch, &ReplicaLagMonitor::alarmed, this, &Driver::alarmed);
-    connect(&m_serverWatch, &ServerHealthMonitor::alarmed, this, &Driver::alarmed);
+    connect(&m_replicaLagMonitor, &ReplicaLagMonitor::lagChanged, this, &Driver::rowChanged);
+    connect(&m_replicaLagMonitor, &ReplicaLagMonitor::alarmed, this, &Driver::alarmed);
+    connect(&m_serverHealthMonitor, &ServerHealthMonitor::alarmed, this, &Driver::alarmed);
     connect(&m_diskProbe, &DiskProbe::alarmed, this, &Driver::alarmed);
-    connect(&m_slotWatch, &ThirdPartySlotMonitor::alarmed, this, &Driver::alarmed);
-    connect(&m_primarySettings, &PrimarySettingsSync::alarmed, this, &Driver::alarmed);
-    connect(&m_shutdownWatch, &ShutdownWatch::stuck, this, [this] {
+    connect(&m_thirdPartySlotMonitor, &ThirdPartySlotMonitor::alarmed, this, &Driver::alarmed);
+    connect(&m_primarySettingsSync, &PrimarySettingsSync::alarmed, this, &Driver::alarmed);
+    connect(&m_shutdownStallMonitor, &ShutdownStallMonitor::diskHangDetected, this, [this] {
         killNow();
         ExecDriver::cutShort();
     });
-    connect(&m_serverWatch, &ServerHealthMonitor::pollStarted, this,
-        &PostgresqlDriver::pollSlotsAndSettings);
-    connect(&m_serverWatch, &ServerHealthMonitor::replicaRestartRequested, this,
-        &PostgresqlDriver::scheduleRestart);
+    connect(&m_serverHealthMonitor, &ServerHealthMonitor::pollStarted, this,
+        &PostgresqlDriver::syncSlotsAndSettingsFromPrimary);
+    connect(&m_serverHealthMonitor, &ServerHealthMonitor::replicaRestartRequested, this,
+        &PostgresqlDriver::scheduleStaggeredReplicaRestart);
     connect(&m_synchronousStandbys, &SynchronousStandbys::caughtUpReplicasReported, this,
         [this](const CaughtUpReplicasReport &seen) {
             CopiesReported report{seen.sequenceNumber, {}};
@@ -121,8 +122,8 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
             report.ruleAcks = seen.enforcedCommitRule.requiredAckCount;
             Q_EMIT said(ServiceReport(report));
         });
-    connect(&m_synchronousStandbys, &SynchronousStandbys::standbyNamesRestored, &m_serverWatch,
-        &ServerHealthMonitor::recordStandbyNamesRestored);
+    connect(&m_synchronousStandbys, &SynchronousStandbys::standbyNamesRestored,
+        &m_serverHealthMonitor, &ServerHealthMonitor::recordStandbyNamesRestored);
     connect(&m_synchronousStandbys, &SynchronousStandbys::commitsBlockedChanged, this,
         [this](bool isDelayed) {
             Q_EMIT alarmed(u"no-synchronous-standby"_s,
@@ -131,10 +132,10 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
                             u"begin with SET synchronous_commit = local"_s
                           : QString());
         });
-    connect(&m_repair, &ReplicaRepair::ended, this, &PostgresqlDriver::onRepaired);
+    connect(&m_repair, &ReplicaRepair::ended, this, &PostgresqlDriver::onRepairFinished);
     connect(&m_repair, &ReplicaRepair::progressChanged, this, &Driver::rowChanged);
     connect(
-        &m_repair, &ReplicaRepair::problemOccurred, this, &PostgresqlDriver::reportRepairTrouble);
+        &m_repair, &ReplicaRepair::problemOccurred, this, &PostgresqlDriver::reportRepairProblem);
 }
 
 void PostgresqlDriver::take(const DriverOrder &order)
@@ -144,18 +145,18 @@ void PostgresqlDriver::take(const DriverOrder &order)
     else if (const auto *rule = std::get_if<CommitRule>(&order))
         setCommitRule(*rule);
     else if (std::holds_alternative<RebuildReplica>(order))
-        rebuild();
+        requestReplicaRebuild();
 }
 
 void PostgresqlDriver::describe(control::DriverRow &row) const
 {
-    row.lagBytes = m_replicaWatch.replayLagBytes();
-    row.writtenBytes = m_replicaWatch.primaryWalPosition();
-    row.isLate = m_replicaWatch.isMaxLagExceeded();
-    row.isDelayed = m_replicaWatch.hasApplyDelay()
-        || (m_step == Step::Replica && m_serverWatch.hasCollationMismatch());
+    row.lagBytes = m_replicaLagMonitor.replayLagBytes();
+    row.writtenBytes = m_replicaLagMonitor.primaryWalPosition();
+    row.isLate = m_replicaLagMonitor.isMaxLagExceeded();
+    row.isDelayed = m_replicaLagMonitor.hasApplyDelay()
+        || (m_step == Step::Replica && m_serverHealthMonitor.hasCollationMismatch());
     row.copy = m_repair.progress();
-    if (m_step == Step::Resting && row.isUp() && row.detail.isEmpty()) {
+    if (m_step == Step::ShutDownAwaitingMaster && row.isUp() && row.detail.isEmpty()) {
         row.state = toText(Phase::Stopped);
         row.detail = m_topology.master.isEmpty()
             ? u"shut down until a master is elected"_s
@@ -168,15 +169,15 @@ std::chrono::milliseconds PostgresqlDriver::probeInterval() const
     return kServerProcessPollInterval;
 }
 
-QString PostgresqlDriver::ownerName() const
+QString PostgresqlDriver::serverUserName() const
 {
     return settings().ownerAccount ? settings().ownerAccount->user : u"postgres"_s;
 }
 
-Result<bool> PostgresqlDriver::ensureReplicaAccess() const
+Result<bool> PostgresqlDriver::ensureRequiredHbaRules() const
 {
     const PostgresqlSettings &own = settings();
-    return addRequiredHbaRules(own.hbaFile, ownerName(),
+    return addRequiredHbaRules(own.hbaFile, serverUserName(),
         accountForEditingFile(own.hbaFile, own.externalConfigFile, own.ownerAccount));
 }
 
@@ -187,7 +188,7 @@ bool PostgresqlDriver::isGettingOn()
     // Mark the data as broken if the server waits for WAL that the master has removed. This
     // happens, for example, if an old backup was restored and there is no WAL archive.
     if (isWaitingForRemovedWal()) {
-        m_memory.setDataUnusable(true);
+        m_persistentState.setDataUnusable(true);
         return false;
     }
     const quint64 cpuTicks = readProcessTreeCpuTicks(servicePid());
@@ -203,9 +204,10 @@ void PostgresqlDriver::setStep(Step step)
 {
     if (step == Step::Primary && m_step != Step::Primary)
         m_primarySince = clusterNow();
-    if ((std::exchange(m_step, step) == Step::Resting) != (step == Step::Resting))
+    if ((std::exchange(m_step, step) == Step::ShutDownAwaitingMaster)
+        != (step == Step::ShutDownAwaitingMaster))
         Q_EMIT rowChanged();
-    m_shutdownWatch.end();
+    m_shutdownStallMonitor.stopPolling();
     m_currentStepCallbacks.forget();
 }
 
@@ -223,22 +225,22 @@ void PostgresqlDriver::queueAction(Done done, bool isStop, const Continuation &n
     // Any new action aborts a running repair, because a repair may take hours. Other operations,
     // such as a start of the server, are aborted only by a stop.
     m_queuedAction = QueuedAction{answer, next, isStop || m_repair.isRunning()};
-    if (!isBusy())
+    if (!isOperationOrRepairRunning())
         runQueuedAction();
-    else if (m_queuedAction->isUrgent)
-        interrupt();
+    else if (m_queuedAction->shouldAbortRunningOperation)
+        abortOperationOrRepair();
 }
 
 void PostgresqlDriver::runQueuedAction()
 {
-    if (!m_queuedAction || isBusy())
+    if (!m_queuedAction || isOperationOrRepairRunning())
         return;
     const QueuedAction order = *std::exchange(m_queuedAction, std::nullopt);
-    m_action.begin(order.done);
-    order.next();
+    m_runningAction.begin(order.completionCallback);
+    order.run();
 }
 
-void PostgresqlDriver::interrupt()
+void PostgresqlDriver::abortOperationOrRepair()
 {
     if (m_repair.isRunning())
         m_repair.cancel();
@@ -252,13 +254,13 @@ void PostgresqlDriver::interrupt()
 /// outcome is emitted through ended(), as if the server had exited.
 void PostgresqlDriver::finishAction(const Outcome &outcome)
 {
-    if (m_action.isOn())
-        m_action.answer(outcome);
+    if (m_runningAction.isOn())
+        m_runningAction.answer(outcome);
     else if (!outcome.isOk)
         Q_EMIT ended(outcome.why, outcome.output);
 }
 
-void PostgresqlDriver::fail(const QString &why, const QString &output)
+void PostgresqlDriver::failAndEnterDownStep(const QString &why, const QString &output)
 {
     setStep(Step::Down);
     finishAction(Outcome::failed(why, output));
@@ -267,12 +269,12 @@ void PostgresqlDriver::fail(const QString &why, const QString &output)
 void PostgresqlDriver::cutShort()
 {
     if (m_queuedAction) {
-        m_action.begin(std::exchange(m_queuedAction, std::nullopt)->done);
+        m_runningAction.begin(std::exchange(m_queuedAction, std::nullopt)->completionCallback);
         finishAction(Outcome::failed(u"was cut short"_s));
-    } else if (m_action.isOn()) {
-        if (isBusy())
-            interrupt();
-        fail(u"was cut short"_s);
+    } else if (m_runningAction.isOn()) {
+        if (isOperationOrRepairRunning())
+            abortOperationOrRepair();
+        failAndEnterDownStep(u"was cut short"_s);
     }
 }
 
@@ -282,20 +284,21 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
 {
     queueAction(std::move(done), false, [this, activation] {
         m_activation = activation;
-        m_wasStarted = true;
+        m_wasStartEverRequested = true;
         const bool isOfMaster = activation.isOfMaster();
-        if (m_diskProbe.hangs() && (isOfMaster || m_step != Step::Replica)) {
-            fail(m_diskProbe.hangDescription());
+        if (m_diskProbe.isDiskHung() && (isOfMaster || m_step != Step::Replica)) {
+            failAndEnterDownStep(m_diskProbe.hangDescription());
         } else if (const QString missing = settings().pathValidationError(); !missing.isEmpty()) {
             // Fail on a replica too. If pg_createcluster has not run yet, a base backup must not
             // fill the data directory.
-            fail(missing);
-        } else if (!isUsable() && isOfMaster) {
-            fail(u"%1 holds no whole database: create one with initdb or pg_createcluster"_s.arg(
-                m_dataDirectory.path()));
+            failAndEnterDownStep(missing);
+        } else if (!hasUsableData() && isOfMaster) {
+            failAndEnterDownStep(
+                u"%1 holds no whole database: create one with initdb or pg_createcluster"_s.arg(
+                    m_dataDirectory.path()));
         } else if (m_step == Step::Replica && isOfMaster) {
             promote();
-        } else if (!isUsable() || m_step == Step::Replica
+        } else if (!hasUsableData() || m_step == Step::Replica
             || (m_isRebuildRequested && !isOfMaster && !m_topology.master.isEmpty())) {
             // There is no server to start now: either the replica is already running, or a base
             // backup must be taken first.
@@ -307,54 +310,54 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
     });
 }
 
-void PostgresqlDriver::onServerEnded()
+void PostgresqlDriver::onServerExited()
 {
     if (m_step == Step::Down)
         return;
-    detachFromServer();
+    stopMonitorsAndCloseSessions();
     setStep(Step::Down);
-    if (m_action.isOn())
+    if (m_runningAction.isOn())
         finishAction(Outcome::failed(u"the server has ended"_s, lastFatalLogLine()));
 }
 
-void PostgresqlDriver::detachFromServer()
+void PostgresqlDriver::stopMonitorsAndCloseSessions()
 {
     if (const QStringList watched = m_standbySignalWatcher.files(); !watched.isEmpty())
         m_standbySignalWatcher.removePaths(watched);
-    m_followedConninfo.clear();
+    m_followedMasterConninfo.clear();
     m_masterPollTimer.stop();
-    m_replicaWatch.clearLagAndAlarms();
+    m_replicaLagMonitor.clearLagAndAlarms();
     m_synchronousStandbys.stop();
-    m_serverWatch.stopPolling();
-    m_diskProbe.end();
-    m_replayWatch.end();
-    m_replicationRole.end();
-    m_slotWatch.clearAlarms();
-    m_failoverSlots.end();
-    m_primarySettings.clearAlarm();
-    if (m_step == Step::Primary && !m_diskProbe.hangs())
-        m_slotWatch.recordLocalPrimarySlots(m_dataDirectory.slotNames());
+    m_serverHealthMonitor.stopPolling();
+    m_diskProbe.stopProbing();
+    m_replayUnblocker.stopPolling();
+    m_databaseRoleMaintainer.stopMaintaining();
+    m_thirdPartySlotMonitor.clearAlarms();
+    m_standbySlotsUpdater.stopPolling();
+    m_primarySettingsSync.clearAlarm();
+    if (m_step == Step::Primary && !m_diskProbe.isDiskHung())
+        m_thirdPartySlotMonitor.recordLocalPrimarySlots(m_dataDirectory.slotNames());
     m_localSession.close(u"the server has stopped"_s);
-    m_slowSession.close(u"the server has stopped"_s);
+    m_slowQuerySession.close(u"the server has stopped"_s);
     // Close the sessions with the master too. Otherwise their psql processes would be mistaken for
     // leftover processes of the local server.
     m_masterSession.close(u"the server here has stopped"_s);
     m_masterPollSession.close(u"the server here has stopped"_s);
     m_repair.cancelLeftoverCleanup();
-    if (!m_diskProbe.hangs() && m_dataDirectory.hasData())
-        m_memory.setTablespacePaths(
+    if (!m_diskProbe.isDiskHung() && m_dataDirectory.hasData())
+        m_persistentState.setTablespacePaths(
             BaseBackupDirectories::readTablespacePaths(m_dataDirectory.path()));
 }
 
 /// Returns the callback that completes a stop. If the disk hangs, the stop succeeds even though
 /// killed processes remain blocked on it. Those processes cannot acknowledge commits and can only
 /// change the local data, so another machine may safely take over.
-Driver::Done PostgresqlDriver::makeStopCallback()
+Driver::Done PostgresqlDriver::beginStopOperation()
 {
-    return whenOperationEnds([this](const Outcome &outcome) {
+    return beginBlockingOperation([this](const Outcome &outcome) {
         setStep(Step::Down);
         const QList<FoundProcess> left = outcome.isOk ? QList<FoundProcess>() : processesLeft();
-        const bool isHarmless = !outcome.isOk && m_diskProbe.hangs()
+        const bool isHarmless = !outcome.isOk && m_diskProbe.isDiskHung()
             && std::all_of(left.begin(), left.end(),
                 [](const FoundProcess &process) { return isKilled(process.pid); });
         finishAction(isHarmless ? Outcome::ok() : outcome);
@@ -364,17 +367,18 @@ Driver::Done PostgresqlDriver::makeStopCallback()
 void PostgresqlDriver::stop(const Activation &activation, Done done)
 {
     queueAction(std::move(done), true, [this, activation] {
-        detachFromServer();
+        stopMonitorsAndCloseSessions();
         setStep(Step::Stopping);
-        stopForeignServer(clusterNow() + config().timeouts.stop, [this, activation] {
+        stopUnmanagedServer(clusterNow() + config().timeouts.stop, [this, activation] {
             // After a crash or on a hung disk, a clean shutdown is impossible.
-            if (servicePid() == 0 || m_diskProbe.hangs()) {
+            if (servicePid() == 0 || m_diskProbe.isDiskHung()) {
                 ExecDriver::fence(activation, Duration::zero(),
-                    m_diskProbe.hangs() ? kHungDiskKillTimeout : kKillWithin, makeStopCallback());
+                    m_diskProbe.isDiskHung() ? kHungDiskKillTimeout : kKillWithin,
+                    beginStopOperation());
                 return;
             }
-            m_shutdownWatch.begin(servicePid());
-            ExecDriver::stop(activation, makeStopCallback());
+            m_shutdownStallMonitor.startPolling(servicePid());
+            ExecDriver::stop(activation, beginStopOperation());
         });
     });
 }
@@ -383,9 +387,9 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
 /// the downtime.
 void PostgresqlDriver::prepareStop(const std::function<void()> &then)
 {
-    if (m_step == Step::Primary && !m_diskProbe.hangs())
-        m_slowSession.ask(u"CHECKPOINT;"_s, kPreStopCheckpointTimeout,
-            [this, then](const auto &) { awaitReplicasOfNewPrimary(then); });
+    if (m_step == Step::Primary && !m_diskProbe.isDiskHung())
+        m_slowQuerySession.ask(u"CHECKPOINT;"_s, kPreStopCheckpointTimeout,
+            [this, then](const auto &) { awaitReplicasAfterPromotion(then); });
     else
         then();
 }
@@ -394,13 +398,13 @@ void PostgresqlDriver::prepareStop(const std::function<void()> &then)
 /// that shuts down sends its last WAL only to connected replicas. Without the wait, a switchover
 /// could lose the commits made since the promotion. The wait has a time limit, because a machine
 /// that is down never connects.
-void PostgresqlDriver::awaitReplicasOfNewPrimary(const Continuation &then)
+void PostgresqlDriver::awaitReplicasAfterPromotion(const Continuation &then)
 {
     if (m_step != Step::Primary || clusterNow() - m_primarySince >= kReplicasConnectTimeout) {
         then();
         return;
     }
-    m_slowSession.ask(queries::streamingStatus(), kReplicasConnectTimeout,
+    m_slowQuerySession.ask(queries::streamingStatus(), kReplicasConnectTimeout,
         [this, then](const Result<queries::StreamingStatus> &standbys) {
             QStringList missing = m_topology.machines;
             missing.removeAll(scope().node);
@@ -412,21 +416,21 @@ void PostgresqlDriver::awaitReplicasOfNewPrimary(const Continuation &then)
                 then();
             else
                 QTimer::singleShot(kReplicasConnectPollInterval, this,
-                    [this, then] { awaitReplicasOfNewPrimary(then); });
+                    [this, then] { awaitReplicasAfterPromotion(then); });
         });
 }
 
-bool PostgresqlDriver::isForeignServerRunning() const
+bool PostgresqlDriver::isUnmanagedServerRunning() const
 {
     const auto server = m_dataDirectory.readPostmasterInfo();
     return server && server->pid != servicePid() && m_dataDirectory.isServerRunning();
 }
 
 /// Cleanly shuts down a server that runs in the data directory but was not started by clustd.
-void PostgresqlDriver::stopForeignServer(Instant until, const Continuation &then)
+void PostgresqlDriver::stopUnmanagedServer(Instant until, const Continuation &then)
 {
     const auto server = m_dataDirectory.readPostmasterInfo();
-    if (!server || !isForeignServerRunning() || clusterNow() >= until) {
+    if (!server || !isUnmanagedServerRunning() || clusterNow() >= until) {
         then();
         return;
     }
@@ -434,14 +438,14 @@ void PostgresqlDriver::stopForeignServer(Instant until, const Continuation &then
         << u"%1: a server that clustd has not started runs in %2 -> shut it down"_s.arg(
                config().name, m_dataDirectory.path());
     ::kill(server->pid, SIGINT);
-    awaitForeignServerExit(until, then);
+    awaitUnmanagedServerExit(until, then);
 }
 
-void PostgresqlDriver::awaitForeignServerExit(Instant until, const Continuation &then)
+void PostgresqlDriver::awaitUnmanagedServerExit(Instant until, const Continuation &then)
 {
     scheduleWithinCurrentStep(kServerProcessPollInterval, [this, until, then] {
-        if (isForeignServerRunning() && clusterNow() < until)
-            awaitForeignServerExit(until, then);
+        if (isUnmanagedServerRunning() && clusterNow() < until)
+            awaitUnmanagedServerExit(until, then);
         else
             then();
     });
@@ -451,20 +455,20 @@ void PostgresqlDriver::fence(
     const Activation &activation, Duration /*within*/, Duration killWithin, Done done)
 {
     queueAction(std::move(done), true, [this, activation, killWithin] {
-        detachFromServer();
+        stopMonitorsAndCloseSessions();
         setStep(Step::Stopping);
         ExecDriver::fence(activation, Duration::zero(),
-            m_diskProbe.hangs() ? std::min(killWithin, kHungDiskKillTimeout) : killWithin,
-            makeStopCallback());
+            m_diskProbe.isDiskHung() ? std::min(killWithin, kHungDiskKillTimeout) : killWithin,
+            beginStopOperation());
     });
 }
 
 void PostgresqlDriver::sweep(Duration killWithin, Done done)
 {
     queueAction(std::move(done), true, [this, killWithin] {
-        detachFromServer();
+        stopMonitorsAndCloseSessions();
         setStep(Step::Stopping);
-        ExecDriver::sweep(killWithin, makeStopCallback());
+        ExecDriver::sweep(killWithin, beginStopOperation());
     });
 }
 

@@ -65,7 +65,7 @@ public:
     void readData(const DataRead &then) override;
     void describe(control::DriverRow &row) const override;
     void prepareStop(const std::function<void()> &then) override;
-    void rebuild();
+    void requestReplicaRebuild();
 
 protected:
     [[nodiscard]] const ExecSettings &own() const override { return settings().serverProcess; }
@@ -86,7 +86,7 @@ private:
         Preparing, ///< The data directory is being inspected before a start.
         /// The data directory is consistent, but the server stays shut down until a master is
         /// known.
-        Resting,
+        ShutDownAwaitingMaster,
         Launching,
         Replica,
         Promoting,
@@ -98,26 +98,26 @@ private:
     /// A placeholder for m_appliedStandbyNames when the server's `synchronous_standby_names` is
     /// unknown. It differs from every real value, so the next update always writes the setting.
     static constexpr QLatin1StringView kStandbyNamesUnknown{"?"};
-    struct Position
+    struct LocalDataPosition
     {
-        WriteHistory history;
-        quint64 end = 0;
-        bool isPaused = false; ///< WAL replay is paused.
-        bool hasReceived = false; ///< The server has received WAL since it started.
+        WriteHistory writeHistory;
+        quint64 walEndLsn = 0;
+        bool isReplayPaused = false; ///< WAL replay is paused.
+        bool hasReceivedWalSinceStart = false; ///< The server has received WAL since it started.
     };
 
     [[nodiscard]] const PostgresqlSettings &settings() const
     {
         return config().own.as<PostgresqlSettings>();
     }
-    [[nodiscard]] QString ownerName() const;
-    [[nodiscard]] Result<bool> ensureReplicaAccess() const;
+    [[nodiscard]] QString serverUserName() const;
+    [[nodiscard]] Result<bool> ensureRequiredHbaRules() const;
 
     // Running one action at a time: postgresql_driver.cpp
     void setStep(Step step);
     /// Wraps the callback @p then. The returned callback does nothing if setStep() has been called
     /// in the meantime.
-    template <typename Then> [[nodiscard]] auto guardedByCurrentStep(Then then)
+    template <typename Then> [[nodiscard]] auto unlessStepChanges(Then then)
     {
         return m_currentStepCallbacks.whileOn(then);
     }
@@ -125,123 +125,127 @@ private:
     /// the operation must call when it ends. Until that call, new actions such as start() or stop()
     /// are queued. The callback calls @p then, and afterwards runs the queued action. It skips
     /// @p then if the queued action is urgent.
-    template <typename Then> [[nodiscard]] auto whenOperationEnds(Then then)
+    template <typename Then> [[nodiscard]] auto beginBlockingOperation(Then then)
     {
         m_isOperationRunning = true;
-        return [this, then = guardedByCurrentStep(then)](const auto &...results) {
+        return [this, then = unlessStepChanges(then)](const auto &...results) {
             m_isOperationRunning = false;
-            if (!m_queuedAction || !m_queuedAction->isUrgent)
+            if (!m_queuedAction || !m_queuedAction->shouldAbortRunningOperation)
                 then(results...);
             runQueuedAction();
         };
     }
     void queueAction(Done done, bool isStop, const Continuation &next);
-    [[nodiscard]] bool isBusy() const { return m_isOperationRunning || m_repair.isRunning(); }
+    [[nodiscard]] bool isOperationOrRepairRunning() const
+    {
+        return m_isOperationRunning || m_repair.isRunning();
+    }
     void runQueuedAction();
-    void interrupt();
+    void abortOperationOrRepair();
     void finishAction(const Outcome &outcome);
-    void fail(const QString &why, const QString &output = {});
+    void failAndEnterDownStep(const QString &why, const QString &output = {});
     void scheduleWithinCurrentStep(std::chrono::milliseconds after, const Continuation &next);
-    void onServerEnded();
-    void detachFromServer();
-    [[nodiscard]] Done makeStopCallback();
-    void awaitReplicasOfNewPrimary(const Continuation &then);
-    void stopForeignServer(Instant until, const Continuation &then);
-    void awaitForeignServerExit(Instant until, const Continuation &then);
-    [[nodiscard]] bool isForeignServerRunning() const;
+    void onServerExited();
+    void stopMonitorsAndCloseSessions();
+    [[nodiscard]] Done beginStopOperation();
+    void awaitReplicasAfterPromotion(const Continuation &then);
+    void stopUnmanagedServer(Instant until, const Continuation &then);
+    void awaitUnmanagedServerExit(Instant until, const Continuation &then);
+    [[nodiscard]] bool isUnmanagedServerRunning() const;
 
     // Health checks: postgresql_health.cpp
     void reportOutcomeAsync(const Done &done, const Outcome &outcome);
-    void onProgress(const queries::ReplicationProgress &row);
+    void onReplicationProgress(const queries::ReplicationProgress &row);
     [[nodiscard]] bool areWritesStalled(qint64 written);
-    void pollSlotsAndSettings();
-    void recheckReplicaAccess();
+    void syncSlotsAndSettingsFromPrimary();
+    void restoreHbaRulesIfFileChanged();
 
     // Starting the server: postgresql_start.cpp
     void prepareStart();
     void onControlDataRead(const ControlData &control);
-    void surveyDatabase(const QString &database);
-    void onDatabaseSurveyed(const QStringList &lines);
+    void inspectInSingleUserMode(const QString &database);
+    void onDatabaseInspected(const QStringList &lines);
     void detectManualPromotion();
-    [[nodiscard]] bool needsSurvey() const;
-    [[nodiscard]] StartDecisionInputs startFacts() const;
+    [[nodiscard]] bool needsSingleUserInspection() const;
+    [[nodiscard]] StartDecisionInputs collectStartDecisionInputs() const;
     void stayShutDownUntilMasterIsKnown();
-    void launch(ServerStartMode as);
-    [[nodiscard]] Result<void> writeStartFiles(ServerStartMode as);
-    void onLaunched(ServerStartMode as);
+    void launchServer(ServerStartMode as);
+    [[nodiscard]] Result<void> writeConfigFilesForLaunch(ServerStartMode as);
+    void onServerLaunched(ServerStartMode as);
     [[nodiscard]] bool hasSettingsThatWeakenSyncCommits() const;
-    void checkSettingsAgainstPrimary();
-    void compareSettings(const std::function<void(bool isTooSmall)> &then);
-    [[nodiscard]] ServerConfig serverConfig() const;
+    void restartIfSettingsBelowPrimary();
+    void compareSettingsWithPrimary(const std::function<void(bool isTooSmall)> &then);
+    [[nodiscard]] ServerConfig loadServerConfig() const;
     void recordStartOutput(const QString &line);
     [[nodiscard]] QStringList recentLogLines() const;
     [[nodiscard]] QString lastFatalLogLine() const;
     [[nodiscard]] bool isWaitingForRemovedWal() const;
-    [[nodiscard]] ChildSpec toolSpec(const QStringList &argv) const;
+    [[nodiscard]] ChildSpec makeToolChildSpec(const QStringList &argv) const;
 
     // The primary: postgresql_primary.cpp
     void promote();
-    void beginPromotion();
-    void promoteFrom(const Position &position);
+    void readPositionAndPromote();
+    void promoteAtPosition(const LocalDataPosition &position);
     void awaitPromotion(Instant until);
     /// Returns the SQL that updates `synchronous_standby_names` to match m_commitRule, or an empty
     /// string if the setting is up to date. The caller must run the SQL, because this function
     /// already records the new value as applied.
     [[nodiscard]] QString commitRuleUpdateSql();
     void recordTenureInWriteHistory();
-    [[nodiscard]] bool restartToDropRaisedSettings();
+    [[nodiscard]] bool restartIfSettingsWereRaised();
     void enterPrimaryRole();
 
     // The replica: postgresql_replica.cpp
-    void onLeftRecovery();
+    void onUnexpectedPromotion();
     void pollMaster();
     void configureMasterSessions();
     void switchToAlternateMasterPort();
     void recordMasterPort(quint16 port);
-    void compareWithMaster(const queries::MasterState &master);
-    void compareHistories(const Position &local, const WriteHistory &master);
-    void follow(const WriteHistory &master);
+    void decideHowToFollowMaster(const queries::MasterState &master);
+    void followOrRepairByWriteHistory(const LocalDataPosition &local, const WriteHistory &master);
+    void startFollowingMaster(const WriteHistory &master);
     void prepareReplicationSlots();
     void configureReplication(const QString &extraSql);
-    [[nodiscard]] QString slotName() const;
+    [[nodiscard]] QString computeReplicationSlotName() const;
     void diagnoseStalledStream();
     void verifyReplicationSettings();
     void scheduleMasterPoll(std::chrono::milliseconds after);
     void stopAndRepair(const QString &what, const Continuation &repair);
     void takeBaseBackup(const QString &why, BaseBackupJob::LocalDataState existingData);
-    void onRepaired(bool isRepaired);
-    void scheduleRestart(const QString &why);
+    void onRepairFinished(bool isRepaired);
+    void scheduleStaggeredReplicaRestart(const QString &why);
     void restartIfAllReplicasAreStreaming(const QString &why);
-    void relaunch(const QString &why);
+    void restartServer(const QString &why);
     [[nodiscard]] QString masterConninfo() const;
     /// Returns the `primary_conninfo` with which this replica streams WAL from the master.
     /// @param name the application_name, which the primary looks up in `synchronous_standby_names`
     [[nodiscard]] QString replicationConninfo(const QString &name) const;
-    void reportRepairTrouble(const RepairProblem &trouble);
+    void reportRepairProblem(const RepairProblem &trouble);
 
     // The data position: postgresql_position.cpp
     /// Queries the running server for its WAL position and write history, and passes them to
     /// @p then. Passes std::nullopt if the position is not known yet.
-    void readPosition(const std::function<void(const std::optional<Position> &)> &then);
-    [[nodiscard]] std::optional<Position> positionFromQueryResult(
+    void queryRunningServerPosition(
+        const std::function<void(const std::optional<LocalDataPosition> &)> &then);
+    [[nodiscard]] std::optional<LocalDataPosition> positionFromQueryResult(
         const queries::LocalWalState &row);
     void findWalEnd(const std::function<void(quint64)> &then);
     void findWalEnd(const WalFile &file, const std::function<void(quint64)> &then);
-    void readStoppedPosition(const DataRead &then);
-    void readEndOfWal(const DataRead &then);
-    [[nodiscard]] DataCopy toDataCopy(const Position &position) const;
+    void readStoppedServerPosition(const DataRead &then);
+    void readPositionFromWalOnDisk(const DataRead &then);
+    [[nodiscard]] DataCopy toElectionDataPosition(const LocalDataPosition &position) const;
     /// Whether the data directory contains a database that can be started. Returns false if the
     /// directory is empty or marked as broken, for example after an interrupted repair.
-    [[nodiscard]] bool isUsable() const
+    [[nodiscard]] bool hasUsableData() const
     {
-        return m_dataDirectory.hasData() && !m_memory.isDataUnusable();
+        return m_dataDirectory.hasData() && !m_persistentState.isDataUnusable();
     }
 
     const DataDirectory m_dataDirectory;
-    PersistentReplicationState m_memory;
+    PersistentReplicationState m_persistentState;
     /// The arguments of the last start(), which tell whether this machine is the master.
     Activation m_activation;
-    bool m_wasStarted = false;
+    bool m_wasStartEverRequested = false;
     Topology m_topology;
     CommitRule m_commitRule;
 
@@ -250,15 +254,15 @@ private:
     /// Cancels the pending callbacks and timers of the current step when m_step changes.
     PendingAction m_currentStepCallbacks;
     /// The running start, stop, fence or sweep, whose caller is waiting for the result.
-    PendingAction m_action;
+    PendingAction m_runningAction;
     /// The server is starting or stopping, or a tool is working on the data directory.
     bool m_isOperationRunning = false;
     struct QueuedAction
     {
-        Done done;
-        Continuation next;
+        Done completionCallback;
+        Continuation run;
         /// True if the running operation must be aborted so that this action can run.
-        bool isUrgent = false;
+        bool shouldAbortRunningOperation = false;
     };
     std::optional<QueuedAction> m_queuedAction; ///< Runs when the current operation has ended.
 
@@ -267,32 +271,32 @@ private:
     std::optional<ControlData> m_controlData;
     /// The write history and WAL position that the survey found; empty if no survey was needed. The
     /// survey inspects, in single-user mode, a database that clustd has never run.
-    std::optional<Position> m_surveyedPosition;
+    std::optional<LocalDataPosition> m_singleUserInspectionPosition;
     /// The database's system identifier if the survey found user data; otherwise 0. The election
     /// receives it as DataCopy::origin, and uses it to recognize unrelated databases.
-    quint64 m_userDataSystemId = 0;
+    quint64 m_systemIdIfUserDataFound = 0;
     /// The end of the WAL that was on disk before the server's last start.
-    std::optional<quint64> m_walEnd;
+    std::optional<quint64> m_walEndBeforeLaunch;
     /// The command-line options that the driver added at the server's last start.
-    QStringList m_serverOptions;
+    QStringList m_serverCommandLineOptions;
     /// True if the server was started with the command-line options for synchronous replication.
     /// They override configured settings that would weaken it.
     bool m_hasSyncCommitOverrides = false;
     /// The name of this replica's replication slot on the master; empty if it needs no slot. The
     /// name is determined each time the server starts.
-    QString m_slotName;
+    QString m_replicationSlotName;
     /// True if the server cannot finish starting without WAL from the master, as after pg_rewind.
-    bool m_needsMasterWal = false;
+    bool m_needsMasterWalToStart = false;
     /// True if clustd raised settings such as max_connections to the primary's values when it
     /// started the replica.
-    bool m_hasRaisedSettings = false;
-    /// True while restartToDropRaisedSettings() is restarting the newly promoted server.
-    bool m_isRestartingToDropRaisedSettings = false;
-    /// The election term in which restartToDropRaisedSettings() last restarted the server. It
+    bool m_areSettingsRaisedToMatchPrimary = false;
+    /// True while restartIfSettingsWereRaised() is restarting the newly promoted server.
+    bool m_isRestartingToResetSettings = false;
+    /// The election term in which restartIfSettingsWereRaised() last restarted the server. It
     /// limits these restarts to one per term.
-    Term m_lastSettingsRestartTerm;
+    Term m_termOfLastSettingsReset;
     /// The text of the alarm `settings-differ`; empty while the alarm is not raised.
-    QString m_settingsAlarmText;
+    QString m_settingsDifferAlarmText;
     Instant m_settingsComparedAt{};
     quint64 m_lastCpuTicks = 0; ///< The server's CPU time at the last progress check.
     /// Watches standby.signal, which the server deletes when it leaves recovery.
@@ -306,46 +310,46 @@ private:
     /// True if the primary was restarted while this machine remained master.
     bool m_isPrimaryRestartedInSameTerm = false;
     PsqlSession m_localSession;
-    PsqlSession m_slowSession; ///< A second local session, for slow statements.
+    PsqlSession m_slowQuerySession; ///< A second local session, for slow statements.
     /// Runs programs, such as pg_controldata, that need the server to be stopped.
     ToolRun m_offlineToolRunner;
     /// Runs programs, such as pg_waldump, that may run while the server is running.
     ToolRun m_onlineToolRunner;
-    ServerHealthMonitor m_serverWatch;
+    ServerHealthMonitor m_serverHealthMonitor;
     DiskProbe m_diskProbe;
     qint64 m_lastFlushedWalPosition = 0; ///< The primary's WAL position at the last check.
     Instant m_flushAdvancedAt{}; ///< When m_lastFlushedWalPosition last changed.
-    ShutdownWatch m_shutdownWatch;
+    ShutdownStallMonitor m_shutdownStallMonitor;
 
     // Replication
     PsqlSession m_masterSession; ///< A session with the master's server.
     /// A second session with the master's server, for periodic checks.
     PsqlSession m_masterPollSession;
     /// Stores on disk the TCP port on which a primary was last reached.
-    const DriverStateFile m_storedMasterPort;
+    const DriverStateFile m_masterPortFile;
     /// The TCP port for connections to the master's server. It is either the local server's port or
     /// the port on which a primary was last reached.
     quint16 m_masterPort;
     /// The connection string of the primary from which the local server is configured to replicate.
-    QString m_followedConninfo;
+    QString m_followedMasterConninfo;
     /// The fencing token (election term) of the master that this replica was last configured to
     /// follow.
     Term m_followedMasterTerm;
     /// The master's write history, as read when this replica last compared itself with the master.
-    WriteHistory m_masterHistory;
+    WriteHistory m_masterWriteHistory;
     QString m_masterSystemId;
     /// pg_rewind has already been tried. If the replica still diverges, it takes a base backup.
-    bool m_wasRewound = false;
+    bool m_wasRewindAttempted = false;
     bool m_isRebuildRequested = false;
     /// Tracks the latest query to the master, so that results of earlier queries are ignored.
-    PendingAction m_masterQuery;
+    PendingAction m_pendingMasterQuery;
     QTimer m_masterPollTimer;
-    ReplicaLagMonitor m_replicaWatch;
-    ReplayWatch m_replayWatch;
-    ReplicationRole m_replicationRole;
-    ThirdPartySlotMonitor m_slotWatch;
-    FailoverSlots m_failoverSlots;
-    PrimarySettingsSync m_primarySettings;
+    ReplicaLagMonitor m_replicaLagMonitor;
+    WalReplayUnblocker m_replayUnblocker;
+    DatabaseRoleMaintainer m_databaseRoleMaintainer;
+    ThirdPartySlotMonitor m_thirdPartySlotMonitor;
+    StandbySlotsUpdater m_standbySlotsUpdater;
+    PrimarySettingsSync m_primarySettingsSync;
     SynchronousStandbys m_synchronousStandbys;
     ReplicaRepair m_repair;
 };

@@ -34,10 +34,10 @@ void PostgresqlDriver::checkStart(const Activation & /*activation*/, Done done)
 void PostgresqlDriver::check(const Activation &activation, Done done)
 {
     if (m_step != Step::Replica && m_step != Step::Primary) {
-        if (m_step == Step::Resting && isForeignServerRunning())
-            stopForeignServer(clusterNow() + config().timeouts.stop, [this] { prepareStart(); });
-        if (m_step == Step::Resting || (m_step == Step::Down && !isUsable()))
-            m_replicaWatch.updateStreamingAlarm(false);
+        if (m_step == Step::ShutDownAwaitingMaster && isUnmanagedServerRunning())
+            stopUnmanagedServer(clusterNow() + config().timeouts.stop, [this] { prepareStart(); });
+        if (m_step == Step::ShutDownAwaitingMaster || (m_step == Step::Down && !hasUsableData()))
+            m_replicaLagMonitor.updateStreamingAlarm(false);
         reportOutcomeAsync(done, Outcome::ok());
         return;
     }
@@ -48,7 +48,7 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
                 done(Outcome::failed(row.error().text()));
                 return;
             }
-            onProgress(*row);
+            onReplicationProgress(*row);
             if (isOfMaster && row->isReplica)
                 done(Outcome::failed(u"the server is a replica"_s));
             else if (isOfMaster && areWritesStalled(row->receivedPosition))
@@ -58,7 +58,7 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
         });
 }
 
-void PostgresqlDriver::onProgress(const queries::ReplicationProgress &row)
+void PostgresqlDriver::onReplicationProgress(const queries::ReplicationProgress &row)
 {
     const bool isPaused = row.isReplayPaused;
     const bool isInConflict = row.isReplayBlocked;
@@ -72,33 +72,33 @@ void PostgresqlDriver::onProgress(const queries::ReplicationProgress &row)
         progress.replayBlockedReason
             = u"a query holds up the replay here; a switchover to this machine would "
               u"end it"_s;
-    m_replicaWatch.recordProgress(progress);
+    m_replicaLagMonitor.recordProgress(progress);
     if (progress.isStreaming && progress.primaryWalEnd > 0)
         m_repair.recordReplicaStreaming();
-    recheckReplicaAccess();
+    restoreHbaRulesIfFileChanged();
     if (m_step != Step::Replica)
         return;
     if (m_commitRule.isSynchronous() && (isInConflict || isPaused))
-        m_replayWatch.begin(m_topology.host);
+        m_replayUnblocker.startPolling(m_topology.host);
     if (!progress.isReplica)
-        onLeftRecovery();
-    else if (isPaused || m_hasRaisedSettings || !m_settingsAlarmText.isEmpty())
-        checkSettingsAgainstPrimary();
+        onUnexpectedPromotion();
+    else if (isPaused || m_areSettingsRaisedToMatchPrimary || !m_settingsDifferAlarmText.isEmpty())
+        restartIfSettingsBelowPrimary();
 }
 
 /// Restores clustd's lines in pg_hba.conf, which a configuration management tool may have replaced.
-void PostgresqlDriver::recheckReplicaAccess()
+void PostgresqlDriver::restoreHbaRulesIfFileChanged()
 {
     const QDateTime changedAt = QFileInfo(settings().hbaFile).lastModified();
     if (std::exchange(m_hbaModifiedAt, changedAt) == changedAt)
         return;
-    const Result<bool> admitted = ensureReplicaAccess();
+    const Result<bool> admitted = ensureRequiredHbaRules();
     Q_EMIT alarmed(u"replicas-refused"_s,
         admitted
             ? QString()
             : u"the lines for clustd cannot be written into %1, without which no replica is let "
               u"in. To fix: add them at its top: %2"_s.arg(admitted.error().what,
-                  requiredHbaRules(ownerName()).trimmed().replace(u'\n', u" / "_s)));
+                  requiredHbaRules(serverUserName()).trimmed().replace(u'\n', u" / "_s)));
     if (!admitted || !*admitted)
         return;
     qCWarning(lcDrivers).noquote()
@@ -120,19 +120,19 @@ bool PostgresqlDriver::areWritesStalled(qint64 written)
 }
 
 /// Checks the replication slots of other programs and, on a replica, the primary's settings.
-void PostgresqlDriver::pollSlotsAndSettings()
+void PostgresqlDriver::syncSlotsAndSettingsFromPrimary()
 {
     // Skip this poll if the disk is slow, because reading files would block this thread.
     if (m_diskProbe.pendingWriteAge() > 1s)
         return;
     if (m_step == Step::Primary)
-        m_slotWatch.syncFromPrimary(scope().node, m_slowSession);
-    const bool isFollowing
-        = m_followedConninfo == masterConninfo() && m_followedMasterTerm == m_topology.fencingToken;
+        m_thirdPartySlotMonitor.syncFromPrimary(scope().node, m_slowQuerySession);
+    const bool isFollowing = m_followedMasterConninfo == masterConninfo()
+        && m_followedMasterTerm == m_topology.fencingToken;
     if (m_step != Step::Replica || !isFollowing || !m_masterPollSession.isIdle())
         return;
-    m_slotWatch.syncFromPrimary(m_topology.master, m_masterPollSession);
-    m_primarySettings.syncFromPrimary(m_topology.master, m_masterPollSession);
+    m_thirdPartySlotMonitor.syncFromPrimary(m_topology.master, m_masterPollSession);
+    m_primarySettingsSync.syncFromPrimary(m_topology.master, m_masterPollSession);
     // Close the session once the queries above have finished, to free a connection on the master.
     m_masterPollSession.ask(QString(), 5s, [this](const auto &) {
         if (m_masterPollSession.isIdle())

@@ -18,8 +18,8 @@ constexpr Duration kWalDumpTimeout = 10min;
 
 } // namespace
 
-void PostgresqlDriver::readPosition(
-    const std::function<void(const std::optional<Position> &)> &then)
+void PostgresqlDriver::queryRunningServerPosition(
+    const std::function<void(const std::optional<LocalDataPosition> &)> &then)
 {
     m_localSession.ask(queries::localWalState(), config().timeouts.check,
         [this, then](const Result<queries::LocalWalState> &row) {
@@ -30,31 +30,34 @@ void PostgresqlDriver::readPosition(
 /// Computes the local data position from a query result. The position includes WAL that is received
 /// but not yet replayed, because the replica has acknowledged that WAL. The write history in
 /// clustd's state files is preferred, because the history in the database covers only replayed WAL.
-std::optional<PostgresqlDriver::Position> PostgresqlDriver::positionFromQueryResult(
+std::optional<PostgresqlDriver::LocalDataPosition> PostgresqlDriver::positionFromQueryResult(
     const queries::LocalWalState &row)
 {
     const bool isReplica = row.isReplica;
     const quint64 received = row.receivedPosition;
     const quint64 replayed = row.replayedPosition;
     const WriteHistory &known = row.writeHistory;
-    if (isReplica && received == 0 && !m_walEnd) {
+    if (isReplica && received == 0 && !m_walEndBeforeLaunch) {
         // Find the end of the WAL on disk first. The replica has received nothing since its start,
         // but may still have unreplayed WAL from before.
-        findWalEnd([this](quint64 end) { m_walEnd = end; });
+        findWalEnd([this](quint64 end) { m_walEndBeforeLaunch = end; });
         return std::nullopt;
     }
-    const quint64 end
-        = isReplica ? std::max(replayed, received > 0 ? received : *m_walEnd) : replayed;
-    const WriteHistory recorded = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier);
+    const quint64 end = isReplica
+        ? std::max(replayed, received > 0 ? received : *m_walEndBeforeLaunch)
+        : replayed;
+    const WriteHistory recorded
+        = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
     const WriteHistory history
         = recorded.extendsOrEquals(known) ? recorded.truncatedAt(end) : known;
     // Report no position if the master was re-elected after this replica last read the master's
     // write history. The unreplayed WAL could then belong to either the old or the new term.
     const bool isHistoryStale = isReplica && replayed < end
-        && m_followedConninfo == masterConninfo()
+        && m_followedMasterConninfo == masterConninfo()
         && m_topology.fencingToken != m_followedMasterTerm;
-    return isHistoryStale ? std::nullopt
-                          : std::optional(Position{history, end, row.isReplayPaused, received > 0});
+    return isHistoryStale
+        ? std::nullopt
+        : std::optional(LocalDataPosition{history, end, row.isReplayPaused, received > 0});
 }
 
 /// Finds the end of the last WAL record on disk. If that fails, @p then is not called.
@@ -70,11 +73,11 @@ void PostgresqlDriver::findWalEnd(const std::function<void(quint64)> &then)
 void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(quint64)> &then)
 {
     const QString last = u"\"$1\" \"$2\" 2>/dev/null | tail -n 1"_s;
-    m_onlineToolRunner.start(
-        toolSpec({u"/bin/sh"_s, u"-c"_s, last, u"sh"_s, settings().binDirectory + u"/pg_waldump"_s,
-            m_dataDirectory.path() + u"/pg_wal/"_s + file.name()}),
+    m_onlineToolRunner.start(makeToolChildSpec({u"/bin/sh"_s, u"-c"_s, last, u"sh"_s,
+                                 settings().binDirectory + u"/pg_waldump"_s,
+                                 m_dataDirectory.path() + u"/pg_wal/"_s + file.name()}),
         u"pg_waldump"_s, kWalDumpTimeout,
-        guardedByCurrentStep([this, file, then](const Result<QStringList> &lines) {
+        unlessStepChanges([this, file, then](const Result<QStringList> &lines) {
             const auto end = lines
                 ? file.recordEndLsnFromWaldump(lines->value(0), m_controlData->walPageSize)
                 : std::nullopt;
@@ -87,78 +90,87 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
         }));
 }
 
-DataCopy PostgresqlDriver::toDataCopy(const Position &position) const
+DataCopy PostgresqlDriver::toElectionDataPosition(const LocalDataPosition &position) const
 {
     // A database without user data reports offset 1. In the election it then ranks above a machine
     // with no database, and below every database with user data (D8).
-    const bool isEmpty = position.history.lastEntryTerm() == Term{} && m_userDataSystemId == 0;
-    return {position.history.lastEntryTerm(), isEmpty ? 1 : position.end, true, m_userDataSystemId};
+    const bool isEmpty
+        = position.writeHistory.lastEntryTerm() == Term{} && m_systemIdIfUserDataFound == 0;
+    return {position.writeHistory.lastEntryTerm(), isEmpty ? 1 : position.walEndLsn, true,
+        m_systemIdIfUserDataFound};
 }
 
 void PostgresqlDriver::readData(const DataRead &then)
 {
     if (m_step != Step::Replica && m_step != Step::Primary) {
-        readStoppedPosition([then](DataCopy copy) {
+        readStoppedServerPosition([then](DataCopy copy) {
             copy.isReplicating = false;
             then(copy);
         });
         return;
     }
-    readPosition(guardedByCurrentStep([this, then](const std::optional<Position> &position) {
-        if (!position)
-            return;
-        DataCopy copy = toDataCopy(*position);
-        // On a hung disk, a replica cannot be promoted, so report it as unfit to become master.
-        copy.isWhole = m_step == Step::Primary || !m_diskProbe.hangs();
-        copy.isReplicating = m_step == Step::Primary
-            || (position->hasReceived && m_followedConninfo == masterConninfo()
-                && m_followedMasterTerm == m_topology.fencingToken);
-        const RunningPositionChoice vote = chooseRunningServerPosition({.currentPosition = copy,
-            .positionBeforeRepair = m_memory.positionBeforeRepair(),
-            .hasDiverged = m_memory.divergenceLsn().has_value()});
-        if (vote.isRepairComplete)
-            m_memory.clearPositionBeforeRepair();
-        then(vote.positionToReport);
-    }));
+    queryRunningServerPosition(
+        unlessStepChanges([this, then](const std::optional<LocalDataPosition> &position) {
+            if (!position)
+                return;
+            DataCopy copy = toElectionDataPosition(*position);
+            // On a hung disk, a replica cannot be promoted, so report it as unfit to become master.
+            copy.isWhole = m_step == Step::Primary || !m_diskProbe.isDiskHung();
+            copy.isReplicating = m_step == Step::Primary
+                || (position->hasReceivedWalSinceStart
+                    && m_followedMasterConninfo == masterConninfo()
+                    && m_followedMasterTerm == m_topology.fencingToken);
+            const RunningPositionChoice vote = chooseRunningServerPosition({.currentPosition = copy,
+                .positionBeforeRepair = m_persistentState.positionBeforeRepair(),
+                .hasDiverged = m_persistentState.divergenceLsn().has_value()});
+            if (vote.isRepairComplete)
+                m_persistentState.clearPositionBeforeRepair();
+            then(vote.positionToReport);
+        }));
 }
 
-void PostgresqlDriver::readStoppedPosition(const DataRead &then)
+void PostgresqlDriver::readStoppedServerPosition(const DataRead &then)
 {
     // Access the data directory only where the result depends on it, because the disk may hang.
     StoppedServerFacts facts;
-    facts.isUnderRepair = m_memory.positionBeforeRepair().has_value();
-    facts.isDataDirectoryUsable = !facts.isUnderRepair && isUsable();
+    facts.isUnderRepair = m_persistentState.positionBeforeRepair().has_value();
+    facts.isDataDirectoryUsable = !facts.isUnderRepair && hasUsableData();
     facts.isReplicationSynchronous = m_commitRule.isSynchronous();
-    facts.hasEverHadData = facts.isReplicationSynchronous && m_memory.hasEverHadData();
-    facts.isWalReadable = (m_step == Step::Resting || m_step == Step::Launching) && m_controlData;
+    facts.hasEverHadData = facts.isReplicationSynchronous && m_persistentState.hasEverHadData();
+    facts.isWalReadable
+        = (m_step == Step::ShutDownAwaitingMaster || m_step == Step::Launching) && m_controlData;
     facts.isRestoredBackup = facts.isDataDirectoryUsable && facts.isWalReadable
         && m_dataDirectory.isPointInTimeRecoveryPending();
-    facts.isWriteHistoryAvailable = m_surveyedPosition
+    facts.isWriteHistoryAvailable = m_singleUserInspectionPosition
         || (m_controlData
-            && m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).lastEntryTerm()
+            && m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier)
+                    .lastEntryTerm()
                 != Term{});
     switch (chooseStoppedServerPosition(facts)) {
     case StoppedPositionChoice::Unknown:
         return;
     case StoppedPositionChoice::BeforeRepair:
-        return then(*m_memory.positionBeforeRepair());
+        return then(*m_persistentState.positionBeforeRepair());
     case StoppedPositionChoice::NoData:
         return then({{}, 0, true, 0});
     case StoppedPositionChoice::LowestRanking:
-        return then({{}, 1, true, m_userDataSystemId});
+        return then({{}, 1, true, m_systemIdIfUserDataFound});
     case StoppedPositionChoice::EndOfWal:
-        return readEndOfWal(then);
+        return readPositionFromWalOnDisk(then);
     }
 }
 
-void PostgresqlDriver::readEndOfWal(const DataRead &then)
+void PostgresqlDriver::readPositionFromWalOnDisk(const DataRead &then)
 {
-    const bool isResting = m_step == Step::Resting;
-    const WriteHistory recorded = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier);
+    const bool isResting = m_step == Step::ShutDownAwaitingMaster;
+    const WriteHistory recorded
+        = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
     const auto report = [this, then, recorded, isResting](quint64 end) {
-        m_walEnd = end;
-        DataCopy copy = toDataCopy(
-            {m_surveyedPosition ? m_surveyedPosition->history : recorded.truncatedAt(end), end});
+        m_walEndBeforeLaunch = end;
+        DataCopy copy = toElectionDataPosition(
+            {m_singleUserInspectionPosition ? m_singleUserInspectionPosition->writeHistory
+                                            : recorded.truncatedAt(end),
+                end});
         // After clustd has restarted, add one byte to the position of a former primary that is
         // still shut down. It then wins the election over its replicas, which lack the contents of
         // unlogged tables. A primary that has just stepped down gets no extra byte.
@@ -168,8 +180,8 @@ void PostgresqlDriver::readEndOfWal(const DataRead &then)
         copy.isWhole = isResting;
         then(copy);
     };
-    if (m_walEnd)
-        report(*m_walEnd);
+    if (m_walEndBeforeLaunch)
+        report(*m_walEndBeforeLaunch);
     else
         findWalEnd(report);
 }

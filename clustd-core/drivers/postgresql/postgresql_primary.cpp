@@ -39,46 +39,49 @@ void PostgresqlDriver::promote()
     // Drop any pending rebuild request, because the local data are about to become the primary's.
     m_isRebuildRequested = false;
     setStep(Step::Promoting);
-    beginPromotion();
+    readPositionAndPromote();
 }
 
-void PostgresqlDriver::beginPromotion()
+void PostgresqlDriver::readPositionAndPromote()
 {
-    readPosition(guardedByCurrentStep([this](const std::optional<Position> &position) {
-        // Retry if there is no position yet. Right after a start, the driver is still searching for
-        // the end of the WAL on disk.
-        if (!position)
-            scheduleWithinCurrentStep(kPromotionPollInterval, [this] { beginPromotion(); });
-        else if (position->isPaused)
-            compareSettings([this, position](bool isTooSmall) {
-                if (isTooSmall) // The server would exit if it were promoted.
-                    relaunch(u"the former primary had larger settings"_s);
-                else
-                    promoteFrom(*position);
-            });
-        else
-            promoteFrom(*position);
-    }));
+    queryRunningServerPosition(
+        unlessStepChanges([this](const std::optional<LocalDataPosition> &position) {
+            // Retry if there is no position yet. Right after a start, the driver is still searching
+            // for the end of the WAL on disk.
+            if (!position)
+                scheduleWithinCurrentStep(
+                    kPromotionPollInterval, [this] { readPositionAndPromote(); });
+            else if (position->isReplayPaused)
+                compareSettingsWithPrimary([this, position](bool isTooSmall) {
+                    if (isTooSmall) // The server would exit if it were promoted.
+                        restartServer(u"the former primary had larger settings"_s);
+                    else
+                        promoteAtPosition(*position);
+                });
+            else
+                promoteAtPosition(*position);
+        }));
 }
 
 /// Promotes the replica. First adds this tenure to the write history in clustd's state files. Later
 /// writes are then attributed to this master even if the power fails before the history in the
 /// database is updated.
-void PostgresqlDriver::promoteFrom(const Position &position)
+void PostgresqlDriver::promoteAtPosition(const LocalDataPosition &position)
 {
-    WriteHistory history = position.history;
+    WriteHistory history = position.writeHistory;
     if (history.lastEntryTerm() != m_activation.token)
-        history.add({m_activation.token, position.end});
-    m_memory.recordRoleAndHistory(
+        history.add({m_activation.token, position.walEndLsn});
+    m_persistentState.recordRoleAndHistory(
         PersistentReplicationState::Role::Primary, m_controlData->systemIdentifier, history);
     // An earlier release may have left the replica configured for a restore.
     (void)m_dataDirectory.removeRecoverySignal();
     m_localSession.ask(commitRuleUpdateSql() + u"SELECT pg_promote(false);"_s,
-        config().timeouts.check, guardedByCurrentStep([this](const Result<QStringList> &result) {
+        config().timeouts.check, unlessStepChanges([this](const Result<QStringList> &result) {
             if (result)
                 awaitPromotion(clusterNow() + config().timeouts.start);
             else
-                fail(u"cannot be promoted: "_s + result.error().text(), lastFatalLogLine());
+                failAndEnterDownStep(
+                    u"cannot be promoted: "_s + result.error().text(), lastFatalLogLine());
         }));
 }
 
@@ -99,14 +102,14 @@ void PostgresqlDriver::awaitPromotion(Instant until)
     const bool isGraceOver = now >= until - config().timeouts.start + kBlockingQueryGracePeriod;
     const QString end = isGraceOver ? terminateBlockingQueriesSql() + u';' : QString();
     m_localSession.ask(prependStatements(end, queries::isInRecovery()), config().timeouts.check,
-        guardedByCurrentStep([this, until](const Result<bool> &isInRecovery) {
+        unlessStepChanges([this, until](const Result<bool> &isInRecovery) {
             const bool isPastDeadline = clusterNow() >= until;
             if (!isInRecovery)
-                fail(isInRecovery.error().text(), lastFatalLogLine());
+                failAndEnterDownStep(isInRecovery.error().text(), lastFatalLogLine());
             else if (!*isInRecovery)
                 recordTenureInWriteHistory();
             else if (isPastDeadline && !isGettingOn())
-                fail(u"is still a replica"_s);
+                failAndEnterDownStep(u"is still a replica"_s);
             else
                 scheduleWithinCurrentStep(kPromotionPollInterval, [=, this] {
                     awaitPromotion(isPastDeadline ? clusterNow() + config().timeouts.start : until);
@@ -121,9 +124,9 @@ void PostgresqlDriver::recordTenureInWriteHistory()
 {
     m_localSession.ask(prependStatements(commitRuleUpdateSql(), queries::tenureStart()),
         config().timeouts.check,
-        guardedByCurrentStep([this](const Result<queries::TenureStart> &tenure) {
+        unlessStepChanges([this](const Result<queries::TenureStart> &tenure) {
             if (!tenure) {
-                fail(tenure.error().text(), lastFatalLogLine());
+                failAndEnterDownStep(tenure.error().text(), lastFatalLogLine());
                 return;
             }
             // All WAL is replayed, so the history in the tables is current.
@@ -132,20 +135,23 @@ void PostgresqlDriver::recordTenureInWriteHistory()
             // Fall back to the history on disk if the database has none. That happens if someone
             // has dropped the database role that stores the history.
             if (history.lastEntryTerm() == Term{})
-                history = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier);
+                history
+                    = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
             if (history.lastEntryTerm() != token)
                 history.add({token, tenure->walPosition});
-            m_localSession.ask(ReplicationRole::storeHistorySql(history), config().timeouts.check,
-                guardedByCurrentStep([this, history](const Result<QStringList> &written) {
+            m_localSession.ask(DatabaseRoleMaintainer::storeWriteHistorySql(history),
+                config().timeouts.check,
+                unlessStepChanges([this, history](const Result<QStringList> &written) {
                     if (!written) {
-                        fail(written.error().text(), lastFatalLogLine());
+                        failAndEnterDownStep(written.error().text(), lastFatalLogLine());
                         return;
                     }
-                    m_memory.recordRoleAndHistory(PersistentReplicationState::Role::Primary,
-                        m_controlData->systemIdentifier, history);
-                    m_memory.setDivergenceLsn({});
-                    m_memory.clearPositionBeforeRepair();
-                    if (!restartToDropRaisedSettings())
+                    m_persistentState.recordRoleAndHistory(
+                        PersistentReplicationState::Role::Primary, m_controlData->systemIdentifier,
+                        history);
+                    m_persistentState.setDivergenceLsn({});
+                    m_persistentState.clearPositionBeforeRepair();
+                    if (!restartIfSettingsWereRaised())
                         enterPrimaryRole();
                 }));
         }));
@@ -156,45 +162,48 @@ void PostgresqlDriver::recordTenureInWriteHistory()
 /// would inherit the raised values, and they could never be lowered. The server has no clients yet,
 /// so a restart is cheapest now.
 /// @return whether a restart has begun
-bool PostgresqlDriver::restartToDropRaisedSettings()
+bool PostgresqlDriver::restartIfSettingsWereRaised()
 {
     // Do not restart if max_prepared_transactions was raised. With a lower value, the server would
     // fail to start if its data hold more prepared transactions than that.
-    if (!m_hasRaisedSettings || !m_serverOptions.filter(u"max_prepared_transactions="_s).isEmpty()
-        || std::exchange(m_lastSettingsRestartTerm, m_activation.token) == m_activation.token)
+    if (!m_areSettingsRaisedToMatchPrimary
+        || !m_serverCommandLineOptions.filter(u"max_prepared_transactions="_s).isEmpty()
+        || std::exchange(m_termOfLastSettingsReset, m_activation.token) == m_activation.token)
         return false;
     qCInfo(lcDrivers).noquote() << config().name
             + u": it runs with the larger settings of the former primary -> restart it with its own"_s;
-    m_isRestartingToDropRaisedSettings = true;
-    detachFromServer();
+    m_isRestartingToResetSettings = true;
+    stopMonitorsAndCloseSessions();
     setStep(Step::Repairing);
-    ExecDriver::stop(m_activation, whenOperationEnds([this](const Outcome &) { prepareStart(); }));
+    ExecDriver::stop(
+        m_activation, beginBlockingOperation([this](const Outcome &) { prepareStart(); }));
     return true;
 }
 
 void PostgresqlDriver::enterPrimaryRole()
 {
-    const bool isNew = !m_isPrimaryRestartedInSameTerm || m_isRestartingToDropRaisedSettings;
-    m_isPrimaryRestartedInSameTerm = m_isRestartingToDropRaisedSettings = false;
-    if (!std::exchange(m_settingsAlarmText, {}).isEmpty())
+    const bool isNew = !m_isPrimaryRestartedInSameTerm || m_isRestartingToResetSettings;
+    m_isPrimaryRestartedInSameTerm = m_isRestartingToResetSettings = false;
+    if (!std::exchange(m_settingsDifferAlarmText, {}).isEmpty())
         Q_EMIT alarmed(u"settings-differ"_s, {});
     setStep(Step::Primary);
-    m_followedConninfo.clear();
-    reportRepairTrouble({});
+    m_followedMasterConninfo.clear();
+    reportRepairProblem({});
     finishAction(Outcome::ok());
-    m_replicationRole.begin(m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier));
+    m_databaseRoleMaintainer.startMaintaining(
+        m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier));
     // A rewound replica cannot start until the new primary has run a checkpoint.
-    m_slowSession.ask(u"CHECKPOINT;"_s, 1h,
-        guardedByCurrentStep([this](const auto &) { m_repair.startLeftoverCleanup(); }));
+    m_slowQuerySession.ask(u"CHECKPOINT;"_s, 1h,
+        unlessStepChanges([this](const auto &) { m_repair.startLeftoverCleanup(); }));
     m_onlineToolRunner.cancel();
     m_onlineToolRunner.start(
-        toolSpec({u"/bin/sh"_s, u"-c"_s, QString::fromLatin1(kRestorePartialWalScript), u"sh"_s,
-            m_dataDirectory.path() + u"/pg_wal"_s}),
+        makeToolChildSpec({u"/bin/sh"_s, u"-c"_s, QString::fromLatin1(kRestorePartialWalScript),
+            u"sh"_s, m_dataDirectory.path() + u"/pg_wal"_s}),
         u"cp"_s, 10min, [](const auto &) {});
     recordMasterPort(settings().port);
-    if (!m_slotName.isEmpty())
-        m_failoverSlots.begin();
-    m_serverWatch.startPolling(true);
+    if (!m_replicationSlotName.isEmpty())
+        m_standbySlotsUpdater.startPolling();
+    m_serverHealthMonitor.startPolling(true);
     // Update `synchronous_standby_names` if the commit rule has changed since the setting was last
     // written.
     if (const QString statements = commitRuleUpdateSql(); !statements.isEmpty())

@@ -37,19 +37,19 @@ void PostgresqlDriver::setTopology(const Topology &topology)
         || m_topology.host != topology.host || m_topology.fencingToken != topology.fencingToken
         || m_topology.password != topology.password;
     m_topology = topology;
-    m_replicaWatch.setTopology(topology);
+    m_replicaLagMonitor.setTopology(topology);
     m_synchronousStandbys.setTopology(topology);
-    m_replicationRole.setPassword(topology.password);
+    m_databaseRoleMaintainer.setPassword(topology.password);
     if (!hasMasterChanged || topology.master.isEmpty())
         return;
     configureMasterSessions();
     if (m_step == Step::Replica && m_commitRule.isSynchronous() && topology.master != scope().node)
-        m_replayWatch.begin(topology.host);
-    m_wasRewound = false;
+        m_replayUnblocker.startPolling(topology.host);
+    m_wasRewindAttempted = false;
     // If the server was launched before the master was known and needs the master's WAL to start,
     // give it the master's address now.
-    const bool isWaitingForWal = m_step == Step::Launching && m_needsMasterWal && servicePid() > 0
-        && topology.master != scope().node;
+    const bool isWaitingForWal = m_step == Step::Launching && m_needsMasterWalToStart
+        && servicePid() > 0 && topology.master != scope().node;
     if (isWaitingForWal && m_dataDirectory.writePasswordFile(topology.password)
         && m_dataDirectory.updateAutoConf(
             {{u"primary_conninfo"_s, replicationConninfo(u"clustd-mending"_s)}}))
@@ -66,11 +66,11 @@ void PostgresqlDriver::setCommitRule(const CommitRule &rule)
     if (std::exchange(m_commitRule, rule) == rule)
         return;
     m_synchronousStandbys.setCommitRule(rule);
-    m_serverWatch.setSynchronous(rule.isSynchronous());
+    m_serverHealthMonitor.setSynchronous(rule.isSynchronous());
     if (m_step != Step::Replica)
         return;
     if (hasSettingsThatWeakenSyncCommits())
-        relaunch(u"replication is synchronous, and its settings would weaken that"_s);
+        restartServer(u"replication is synchronous, and its settings would weaken that"_s);
     else if (const QString statements = commitRuleUpdateSql(); !statements.isEmpty())
         m_localSession.ask(
             statements, config().timeouts.check, [this](const Result<QStringList> &result) {
@@ -81,8 +81,8 @@ void PostgresqlDriver::setCommitRule(const CommitRule &rule)
 
 void PostgresqlDriver::configureMasterSessions()
 {
-    const ChildSpec psql
-        = toolSpec(psqlCommand(settings().binDirectory, masterConninfo() + u" dbname=postgres"_s));
+    const ChildSpec psql = makeToolChildSpec(
+        psqlCommand(settings().binDirectory, masterConninfo() + u" dbname=postgres"_s));
     m_masterSession.setPsqlCommand(psql);
     m_masterPollSession.setPsqlCommand(psql);
 }
@@ -92,15 +92,15 @@ void PostgresqlDriver::configureMasterSessions()
 /// local cluster gets the next free port, while the upgraded primary keeps its old one.
 void PostgresqlDriver::switchToAlternateMasterPort()
 {
-    const quint16 recorded = m_storedMasterPort.readAll().toUShort();
+    const quint16 recorded = m_masterPortFile.readAll().toUShort();
     m_masterPort = m_masterPort == settings().port && recorded != 0 ? recorded : settings().port;
     configureMasterSessions();
 }
 
 void PostgresqlDriver::recordMasterPort(quint16 port)
 {
-    if (m_storedMasterPort.readAll().toUShort() != port)
-        m_storedMasterPort.write(QByteArray::number(port));
+    if (m_masterPortFile.readAll().toUShort() != port)
+        m_masterPortFile.write(QByteArray::number(port));
 }
 
 QString PostgresqlDriver::masterConninfo() const
@@ -130,29 +130,29 @@ void PostgresqlDriver::scheduleMasterPoll(std::chrono::milliseconds after)
 void PostgresqlDriver::pollMaster()
 {
     const bool shouldFollow = !m_topology.master.isEmpty() && m_topology.master != scope().node
-        && m_wasStarted && !m_activation.isOfMaster() && !m_repair.isRunning();
+        && m_wasStartEverRequested && !m_activation.isOfMaster() && !m_repair.isRunning();
     const bool canFollow = m_step == Step::Replica
-        || (m_step == Step::Resting && !m_isOperationRunning)
-        || (m_step == Step::Down && (!isUsable() || m_isRebuildRequested));
+        || (m_step == Step::ShutDownAwaitingMaster && !m_isOperationRunning)
+        || (m_step == Step::Down && (!hasUsableData() || m_isRebuildRequested));
     if (!shouldFollow || !canFollow || !settings().pathValidationError().isEmpty())
         return;
-    if (m_diskProbe.hangs()) { // Any statement on the local server would hang too.
-        m_replicaWatch.setNotStreamingReason(m_diskProbe.hangDescription());
+    if (m_diskProbe.isDiskHung()) { // Any statement on the local server would hang too.
+        m_replicaLagMonitor.setNotStreamingReason(m_diskProbe.hangDescription());
         scheduleMasterPoll(kMasterPollInterval);
         return;
     }
-    const bool isFollowing = m_step == Step::Replica && m_followedConninfo == masterConninfo()
+    const bool isFollowing = m_step == Step::Replica && m_followedMasterConninfo == masterConninfo()
         && m_followedMasterTerm == m_topology.fencingToken && !m_isRebuildRequested;
-    if (isFollowing && m_replicaWatch.timeSinceReceiveProgress() < kStreamSilenceMax) {
+    if (isFollowing && m_replicaLagMonitor.timeSinceReceiveProgress() < kStreamSilenceMax) {
         scheduleMasterPoll(kMasterPollInterval);
         return;
     }
-    m_masterQuery.forget();
+    m_pendingMasterQuery.forget();
     m_masterSession.ask(queries::masterState(), 5s,
-        guardedByCurrentStep(
-            m_masterQuery.whileOn([this, isFollowing](const Result<queries::MasterState> &state) {
+        unlessStepChanges(m_pendingMasterQuery.whileOn(
+            [this, isFollowing](const Result<queries::MasterState> &state) {
                 if (!state)
-                    m_replicaWatch.setNotStreamingReason(state.error().text());
+                    m_replicaLagMonitor.setNotStreamingReason(state.error().text());
                 if (!state && !isFollowing)
                     switchToAlternateMasterPort();
                 if (!state || !state->isPromoted)
@@ -160,11 +160,11 @@ void PostgresqlDriver::pollMaster()
                 else if (isFollowing)
                     diagnoseStalledStream();
                 else
-                    compareWithMaster(*state);
+                    decideHowToFollowMaster(*state);
             })));
 }
 
-void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
+void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterState &master)
 {
     const WriteHistory masterHistory = master.writeHistory;
     // Retry shortly if the master is promoted but has not yet added its own term to the write
@@ -173,19 +173,20 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
         scheduleMasterPoll(kMasterPollRetryDelay);
         return;
     }
-    m_masterHistory = masterHistory;
+    m_masterWriteHistory = masterHistory;
     m_masterSystemId = master.systemIdentifier;
-    m_memory.capPositionBeforeRepair({masterHistory.lastEntryTerm(), master.flushedPosition});
+    m_persistentState.capPositionBeforeRepair(
+        {masterHistory.lastEntryTerm(), master.flushedPosition});
     using Contents = FollowDecisionInputs::DatabaseKind;
-    const Contents surveyed
-        = m_userDataSystemId == 0 ? Contents::UnmanagedEmpty : Contents::UnmanagedWithUserData;
-    const FollowDecisionInputs facts{
-        .isRebuildRequested = m_isRebuildRequested || m_memory.isDataReplacementRequested(),
-        .hasUsableData = isUsable(),
+    const Contents surveyed = m_systemIdIfUserDataFound == 0 ? Contents::UnmanagedEmpty
+                                                             : Contents::UnmanagedWithUserData;
+    const FollowDecisionInputs facts{.isRebuildRequested
+        = m_isRebuildRequested || m_persistentState.isDataReplacementRequested(),
+        .hasUsableData = hasUsableData(),
         .isUnrelatedDatabase = m_controlData && m_controlData->systemIdentifier != m_masterSystemId,
-        .databaseKind = m_surveyedPosition ? surveyed : Contents::Managed,
+        .databaseKind = m_singleUserInspectionPosition ? surveyed : Contents::Managed,
         .isMasterChosenByOperator = m_topology.isMasterDataChosenByOperator,
-        .isStartDeferredForMaster = m_step == Step::Resting};
+        .isStartDeferredForMaster = m_step == Step::ShutDownAwaitingMaster};
     using ExistingData = BaseBackupJob::LocalDataState;
     const QString otherDatabase = u"it holds another database than the master"_s;
     switch (decideFollowStep(facts)) {
@@ -198,43 +199,44 @@ void PostgresqlDriver::compareWithMaster(const queries::MasterState &master)
     case FollowStep::CloneAndPreserveUnrelatedDatabase:
         return takeBaseBackup(otherDatabase, ExistingData::UnrelatedDatabase);
     case FollowStep::AwaitOperator:
-        return reportRepairTrouble({u"%1 holds a database in use, and not that of %2"_s.arg(
+        return reportRepairProblem({u"%1 holds a database in use, and not that of %2"_s.arg(
                                         m_dataDirectory.path(), m_topology.master),
             u"it is left alone. Save what you need of it; 'clustd rebuild' here sets it aside "
             u"and fetches the master's"_s});
     case FollowStep::StartReplica:
-        return launch(ServerStartMode::Replica);
+        return launchServer(ServerStartMode::Replica);
     case FollowStep::CompareWriteHistories:
-        return readPosition(
-            guardedByCurrentStep([this, masterHistory](const std::optional<Position> &own) {
+        return queryRunningServerPosition(
+            unlessStepChanges([this, masterHistory](const std::optional<LocalDataPosition> &own) {
                 if (own)
-                    compareHistories(*own, masterHistory);
+                    followOrRepairByWriteHistory(*own, masterHistory);
                 else
                     scheduleMasterPoll(kMasterPollRetryDelay);
             }));
     }
 }
 
-void PostgresqlDriver::compareHistories(const Position &local, const WriteHistory &master)
+void PostgresqlDriver::followOrRepairByWriteHistory(
+    const LocalDataPosition &local, const WriteHistory &master)
 {
-    const HistoryComparisonResult step = compareWriteHistories({.localHistory = local.history,
-        .localEndLsn = local.end,
+    const HistoryComparisonResult step = compareWriteHistories({.localHistory = local.writeHistory,
+        .localEndLsn = local.walEndLsn,
         .masterHistory = master,
-        .recordedDivergenceLsn = m_memory.divergenceLsn(),
+        .recordedDivergenceLsn = m_persistentState.divergenceLsn(),
         .isJustRepaired
-        = m_memory.recordedRole() == PersistentReplicationState::Role::RepairedReplica,
-        .isStreaming = m_replicaWatch.timeSinceReceiveProgress() < kStreamSilenceMax,
-        .wasRewindAttempted = m_wasRewound});
+        = m_persistentState.recordedRole() == PersistentReplicationState::Role::RepairedReplica,
+        .isStreaming = m_replicaLagMonitor.timeSinceReceiveProgress() < kStreamSilenceMax,
+        .wasRewindAttempted = m_wasRewindAttempted});
     switch (step.action) {
     case HistoryComparisonResult::Action::Follow:
-        return follow(master);
+        return startFollowingMaster(master);
     case HistoryComparisonResult::Action::Wait:
         return scheduleMasterPoll(kMasterPollInterval);
     case HistoryComparisonResult::Action::Clone:
         return takeBaseBackup(u"pg_rewind did not bring it back to the master's history"_s,
             BaseBackupJob::LocalDataState::Diverged);
     case HistoryComparisonResult::Action::Rewind:
-        m_wasRewound = true;
+        m_wasRewindAttempted = true;
         return stopAndRepair(u"it has writes that the master does not have"_s, [this, step] {
             m_repair.startRewind({m_topology.host, masterConninfo()}, step.divergenceLsn);
         });
@@ -243,19 +245,19 @@ void PostgresqlDriver::compareHistories(const Position &local, const WriteHistor
 
 /// Makes the local replica stream from the master. The master's write history is stored first,
 /// because the replica acknowledges the master's commits as soon as it streams.
-void PostgresqlDriver::follow(const WriteHistory &master)
+void PostgresqlDriver::startFollowingMaster(const WriteHistory &master)
 {
-    m_memory.recordRoleAndHistory(
+    m_persistentState.recordRoleAndHistory(
         PersistentReplicationState::Role::Replica, m_controlData->systemIdentifier, master);
-    m_surveyedPosition.reset();
+    m_singleUserInspectionPosition.reset();
     recordMasterPort(m_masterPort);
     if (const Result<void> written = m_dataDirectory.writePasswordFile(m_topology.password);
         !written) {
-        m_replicaWatch.setNotStreamingReason(written.error().text());
+        m_replicaLagMonitor.setNotStreamingReason(written.error().text());
         scheduleMasterPoll(kMasterPollInterval);
         return;
     }
-    if (m_slotName.isEmpty())
+    if (m_replicationSlotName.isEmpty())
         configureReplication({});
     else
         prepareReplicationSlots();
@@ -263,11 +265,11 @@ void PostgresqlDriver::follow(const WriteHistory &master)
 
 /// Returns the name of this replica's physical slot, or an empty string if it needs none. From
 /// PostgreSQL 17, a replica needs such a slot to synchronize logical failover slots.
-QString PostgresqlDriver::slotName() const
+QString PostgresqlDriver::computeReplicationSlotName() const
 {
     static const QRegularExpression invalidCharacters(u"[^a-z0-9]"_s);
     const bool hasSlots = m_dataDirectory.majorVersion() >= kSlotSyncVersionMin
-        && serverConfig().value(u"wal_level"_s).toLower() == u"logical";
+        && loadServerConfig().value(u"wal_level"_s).toLower() == u"logical";
     return hasSlots ? truncateToIdentifierLength(
                u"clustd_"_s + scope().node.toLower().replace(invalidCharacters, u"_"_s))
                     : QString();
@@ -278,11 +280,11 @@ QString PostgresqlDriver::slotName() const
 /// unsynchronized local slot has the same name.
 void PostgresqlDriver::prepareReplicationSlots()
 {
-    const Query<QStringList> query = queries::createSlotAndListFailoverSlots(m_slotName);
+    const Query<QStringList> query = queries::createSlotAndListFailoverSlots(m_replicationSlotName);
     m_masterSession.ask(
-        query, 5s, guardedByCurrentStep([this](const Result<QStringList> &failoverSlots) {
+        query, 5s, unlessStepChanges([this](const Result<QStringList> &failoverSlots) {
             if (!failoverSlots) {
-                m_replicaWatch.setNotStreamingReason(failoverSlots.error().text());
+                m_replicaLagMonitor.setNotStreamingReason(failoverSlots.error().text());
                 scheduleMasterPoll(kMasterPollInterval);
                 return;
             }
@@ -309,26 +311,25 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
     m_localSession.ask(extraSql
             + u"ALTER SYSTEM SET primary_slot_name = '%1'; ALTER SYSTEM SET primary_conninfo = %2; "
               u"SELECT pg_reload_conf(); "_s.arg(
-                  m_slotName, sqlLiteral(replicationConninfo(scope().node)))
+                  m_replicationSlotName, sqlLiteral(replicationConninfo(scope().node)))
             + rule,
         config().timeouts.check,
-        guardedByCurrentStep([this, names, address = masterConninfo(),
-                                 token = m_topology.fencingToken](
-                                 const Result<QStringList> &result) {
+        unlessStepChanges([this, names, address = masterConninfo(),
+                              token = m_topology.fencingToken](const Result<QStringList> &result) {
             if (!result) {
                 scheduleMasterPoll(kMasterPollRetryDelay);
                 return;
             }
-            m_followedConninfo = address;
+            m_followedMasterConninfo = address;
             m_followedMasterTerm = token;
             if (!names.isEmpty())
                 m_appliedStandbyNames = names;
-            m_wasRewound = false;
+            m_wasRewindAttempted = false;
             m_masterSession.close({}); // Free the connection slot on the master.
             qCInfo(lcDrivers).noquote()
                 << u"%1: replicates from %2"_s.arg(config().name, m_topology.master);
-            reportRepairTrouble({});
-            pollSlotsAndSettings();
+            reportRepairProblem({});
+            syncSlotsAndSettingsFromPrimary();
             scheduleMasterPoll(kMasterPollInterval);
         }));
 }
@@ -337,55 +338,59 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
 /// connection, its error is reported. If it has removed the needed WAL, a base backup is taken.
 void PostgresqlDriver::diagnoseStalledStream()
 {
-    const ChildSpec spec = toolSpec({settings().binDirectory + u"/psql"_s, u"-XAtqw"_s, u"-d"_s,
-        masterConninfo() + u" replication=true connect_timeout=2"_s, u"-c"_s,
+    const ChildSpec spec = makeToolChildSpec({settings().binDirectory + u"/psql"_s, u"-XAtqw"_s,
+        u"-d"_s, masterConninfo() + u" replication=true connect_timeout=2"_s, u"-c"_s,
         u"IDENTIFY_SYSTEM"_s});
     if (m_onlineToolRunner.isRunning()) {
         scheduleMasterPoll(kMasterPollInterval);
         return;
     }
     m_onlineToolRunner.start(
-        spec, u"psql"_s, 10s, guardedByCurrentStep([this](const Result<QStringList> &lines) {
+        spec, u"psql"_s, 10s, unlessStepChanges([this](const Result<QStringList> &lines) {
             if (!lines) {
-                m_replicaWatch.setNotStreamingReason(lines.error().text());
+                m_replicaLagMonitor.setNotStreamingReason(lines.error().text());
                 scheduleMasterPoll(kMasterPollInterval);
                 return;
             }
-            readPosition(guardedByCurrentStep([this](const std::optional<Position> &own) {
-                if (!own) {
-                    scheduleMasterPoll(kMasterPollRetryDelay);
-                    return;
-                }
-                const WalFile next{0,
-                    own->end / m_controlData->walSegmentSize * m_controlData->walSegmentSize,
-                    m_controlData->walSegmentSize};
-                const Query<bool> query = queries::hasWalFile(next.name().right(16));
-                m_masterSession.ask(
-                    query, 5s, guardedByCurrentStep([this](const Result<bool> &hasWal) {
-                        const bool isWaitingForArchive
-                            = !serverConfig().value(u"restore_command"_s).isEmpty()
-                            && m_replicaWatch.timeSinceReceiveProgress() < kArchiveRecoveryTimeout;
-                        if (hasWal && !*hasWal && !isWaitingForArchive)
-                            takeBaseBackup(u"the master does not have the WAL that it needs next"_s,
-                                BaseBackupJob::LocalDataState::MissingOrBehind);
-                        else
-                            verifyReplicationSettings();
-                    }));
-            }));
+            queryRunningServerPosition(
+                unlessStepChanges([this](const std::optional<LocalDataPosition> &own) {
+                    if (!own) {
+                        scheduleMasterPoll(kMasterPollRetryDelay);
+                        return;
+                    }
+                    const WalFile next{0,
+                        own->walEndLsn / m_controlData->walSegmentSize
+                            * m_controlData->walSegmentSize,
+                        m_controlData->walSegmentSize};
+                    const Query<bool> query = queries::hasWalFile(next.name().right(16));
+                    m_masterSession.ask(
+                        query, 5s, unlessStepChanges([this](const Result<bool> &hasWal) {
+                            const bool isWaitingForArchive
+                                = !loadServerConfig().value(u"restore_command"_s).isEmpty()
+                                && m_replicaLagMonitor.timeSinceReceiveProgress()
+                                    < kArchiveRecoveryTimeout;
+                            if (hasWal && !*hasWal && !isWaitingForArchive)
+                                takeBaseBackup(
+                                    u"the master does not have the WAL that it needs next"_s,
+                                    BaseBackupJob::LocalDataState::MissingOrBehind);
+                            else
+                                verifyReplicationSettings();
+                        }));
+                }));
         }));
 }
 
 /// Checks the replication settings of the local server, which an operator may have reset.
 void PostgresqlDriver::verifyReplicationSettings()
 {
-    m_localSession.ask(queries::hasSettingValues({{u"primary_slot_name"_s, m_slotName},
+    m_localSession.ask(queries::hasSettingValues({{u"primary_slot_name"_s, m_replicationSlotName},
                            {u"primary_conninfo"_s, replicationConninfo(scope().node)}}),
-        config().timeouts.check, guardedByCurrentStep([this](const Result<bool> &isConfigured) {
+        config().timeouts.check, unlessStepChanges([this](const Result<bool> &isConfigured) {
             // Configure replication again if the settings were changed. Also do so if the replica
             // uses a slot, which may have to be created again. The master drops the slot of a
             // replica that stays disconnected for a long time.
-            if ((isConfigured && !*isConfigured) || !m_slotName.isEmpty())
-                m_followedConninfo.clear();
+            if ((isConfigured && !*isConfigured) || !m_replicationSlotName.isEmpty())
+                m_followedMasterConninfo.clear();
             scheduleMasterPoll(kMasterPollInterval);
         }));
 }
@@ -394,7 +399,7 @@ void PostgresqlDriver::verifyReplicationSettings()
 
 /// Handles a replica that someone has promoted without clustd. It is restarted as a replica, so
 /// that there is no second primary. While the cluster is paused, only an alarm is raised.
-void PostgresqlDriver::onLeftRecovery()
+void PostgresqlDriver::onUnexpectedPromotion()
 {
     if (isPaused()) {
         Q_EMIT alarmed(u"second-primary"_s,
@@ -402,17 +407,17 @@ void PostgresqlDriver::onLeftRecovery()
             u"DISCARDED -> clustd makes it a replica again when the pause ends"_s);
         return;
     }
-    relaunch(u"somebody has promoted the replica here"_s);
+    restartServer(u"somebody has promoted the replica here"_s);
     Q_EMIT alarmed(u"second-primary"_s, {});
 }
 
 /// Schedules a restart of the replica. The delay grows with this machine's index in the list of
 /// machines, so that the replicas do not all restart at the same moment.
-void PostgresqlDriver::scheduleRestart(const QString &why)
+void PostgresqlDriver::scheduleStaggeredReplicaRestart(const QString &why)
 {
     const auto turn = std::max<qsizetype>(m_topology.machines.indexOf(scope().node), 0);
     QTimer::singleShot(turn * kMasterPollInterval, this,
-        guardedByCurrentStep([this, why] { restartIfAllReplicasAreStreaming(why); }));
+        unlessStepChanges([this, why] { restartIfAllReplicasAreStreaming(why); }));
 }
 
 /// Restarts this replica only if all replicas are streaming. A setting that prevents the server
@@ -422,54 +427,57 @@ void PostgresqlDriver::restartIfAllReplicasAreStreaming(const QString &why)
     if (m_step != Step::Replica || isPaused() || m_topology.master.isEmpty())
         return;
     m_masterSession.ask(queries::areAllReplicasStreaming(m_topology.machines), 5s,
-        guardedByCurrentStep([this, why](const Result<bool> &areAllStreaming) {
+        unlessStepChanges([this, why](const Result<bool> &areAllStreaming) {
             if (areAllStreaming && *areAllStreaming)
-                relaunch(why);
+                restartServer(why);
             else
                 m_masterSession.close({});
         }));
 }
 
 /// Stops the server, then decides again how to start it.
-void PostgresqlDriver::relaunch(const QString &why)
+void PostgresqlDriver::restartServer(const QString &why)
 {
     qCWarning(lcDrivers).noquote()
         << u"%1: %2 -> restart it as a replica"_s.arg(config().name, why);
-    detachFromServer();
+    stopMonitorsAndCloseSessions();
     setStep(Step::Repairing);
-    ExecDriver::stop(m_activation, whenOperationEnds([this](const Outcome &) { prepareStart(); }));
+    ExecDriver::stop(
+        m_activation, beginBlockingOperation([this](const Outcome &) { prepareStart(); }));
 }
 
 /// Stops the server and then repairs its data directory.
 /// @param what the reason for the repair, which is logged and shown in an alarm
-/// @param repair starts the repair once the server is down; onRepaired() is called at its end
+/// @param repair starts the repair once the server is down; onRepairFinished() is called at its end
 void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &repair)
 {
     const auto stop = [this, what, repair] {
         qCWarning(lcDrivers).noquote() << u"%1: %2 -> mend the copy"_s.arg(config().name, what);
-        reportRepairTrouble({what});
-        detachFromServer();
+        reportRepairProblem({what});
+        stopMonitorsAndCloseSessions();
         setStep(Step::Repairing);
-        ExecDriver::stop(m_activation, whenOperationEnds([repair](const Outcome &) { repair(); }));
+        ExecDriver::stop(
+            m_activation, beginBlockingOperation([repair](const Outcome &) { repair(); }));
     };
     if (m_step != Step::Replica) {
         // A machine that never had data has acknowledged no commits, so it votes with an empty
         // position during the repair.
-        if (!m_memory.hasEverHadData())
-            m_memory.recordPositionBeforeRepair({});
+        if (!m_persistentState.hasEverHadData())
+            m_persistentState.recordPositionBeforeRepair({});
         stop();
         return;
     }
     // Save the current WAL position. The machine votes with the saved position until the repaired
     // replica has caught up (D5).
-    readPosition(guardedByCurrentStep([this, stop](const std::optional<Position> &position) {
-        if (!position) {
-            scheduleMasterPoll(kMasterPollRetryDelay);
-            return;
-        }
-        m_memory.recordPositionBeforeRepair(toDataCopy(*position));
-        stop();
-    }));
+    queryRunningServerPosition(
+        unlessStepChanges([this, stop](const std::optional<LocalDataPosition> &position) {
+            if (!position) {
+                scheduleMasterPoll(kMasterPollRetryDelay);
+                return;
+            }
+            m_persistentState.recordPositionBeforeRepair(toElectionDataPosition(*position));
+            stop();
+        }));
 }
 
 void PostgresqlDriver::takeBaseBackup(
@@ -482,7 +490,7 @@ void PostgresqlDriver::takeBaseBackup(
 }
 
 /// Requests a new base backup. A base backup that is in progress starts over.
-void PostgresqlDriver::rebuild()
+void PostgresqlDriver::requestReplicaRebuild()
 {
     if (m_step == Step::Primary || m_step == Step::Promoting)
         return;
@@ -492,8 +500,8 @@ void PostgresqlDriver::rebuild()
     } else if (m_step == Step::Launching) {
         // Abort the start and mark the data as broken, because the server may be waiting forever
         // for WAL that no longer exists.
-        m_memory.setDataUnusable(true);
-        interrupt();
+        m_persistentState.setDataUnusable(true);
+        abortOperationOrRepair();
     } else {
         scheduleMasterPoll(0ms);
     }
@@ -501,18 +509,18 @@ void PostgresqlDriver::rebuild()
 
 /// Runs the action that was queued during the repair, or else restarts the server if its data are
 /// usable.
-void PostgresqlDriver::onRepaired(bool isRepaired)
+void PostgresqlDriver::onRepairFinished(bool isRepaired)
 {
     if (isRepaired) {
-        m_memory.recordRoleAndHistory(
-            PersistentReplicationState::Role::RepairedReplica, m_masterSystemId, m_masterHistory);
-        m_memory.setDivergenceLsn({});
-        m_primarySettings.recordSettingsCopiedFrom(m_topology.master);
-        m_surveyedPosition.reset();
+        m_persistentState.recordRoleAndHistory(PersistentReplicationState::Role::RepairedReplica,
+            m_masterSystemId, m_masterWriteHistory);
+        m_persistentState.setDivergenceLsn({});
+        m_primarySettingsSync.recordSettingsCopiedFrom(m_topology.master);
+        m_singleUserInspectionPosition.reset();
     }
     if (m_queuedAction)
         runQueuedAction();
-    else if (isUsable())
+    else if (hasUsableData())
         prepareStart();
     else {
         setStep(Step::Down);
@@ -520,7 +528,7 @@ void PostgresqlDriver::onRepaired(bool isRepaired)
     }
 }
 
-void PostgresqlDriver::reportRepairTrouble(const RepairProblem &trouble)
+void PostgresqlDriver::reportRepairProblem(const RepairProblem &trouble)
 {
     Q_EMIT alarmed(u"replica-not-whole"_s, trouble.alarmText());
 }

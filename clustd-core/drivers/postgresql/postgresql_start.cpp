@@ -40,7 +40,7 @@ bool isFatalLogLine(const QString &line)
 
 } // namespace
 
-ChildSpec PostgresqlDriver::toolSpec(const QStringList &argv) const
+ChildSpec PostgresqlDriver::makeToolChildSpec(const QStringList &argv) const
 {
     ChildSpec spec;
     spec.argv = argv;
@@ -59,7 +59,7 @@ ChildSpec PostgresqlDriver::toolSpec(const QStringList &argv) const
     return spec;
 }
 
-ServerConfig PostgresqlDriver::serverConfig() const
+ServerConfig PostgresqlDriver::loadServerConfig() const
 {
     ServerConfig config(settings().postgresqlConfPath());
     config.readAutoConf(settings().dataDirectory);
@@ -71,15 +71,15 @@ ServerConfig PostgresqlDriver::serverConfig() const
 void PostgresqlDriver::prepareStart()
 {
     setStep(Step::Preparing);
-    m_offlineToolRunner.start(
-        toolSpec({settings().binDirectory + u"/pg_controldata"_s, u"-D"_s, m_dataDirectory.path()}),
+    m_offlineToolRunner.start(makeToolChildSpec({settings().binDirectory + u"/pg_controldata"_s,
+                                  u"-D"_s, m_dataDirectory.path()}),
         u"pg_controldata"_s, kControlDataTimeout,
-        whenOperationEnds([this](const Result<QStringList> &lines) {
+        beginBlockingOperation([this](const Result<QStringList> &lines) {
             const auto control = lines ? ControlData::fromLines(*lines) : std::nullopt;
             if (control)
                 onControlDataRead(*control);
             else
-                fail(u"%1 cannot be read: %2"_s.arg(m_dataDirectory.path(),
+                failAndEnterDownStep(u"%1 cannot be read: %2"_s.arg(m_dataDirectory.path(),
                     lines ? u"pg_controldata says nothing of use"_s : lines.error().text()));
         }));
 }
@@ -87,50 +87,51 @@ void PostgresqlDriver::prepareStart()
 void PostgresqlDriver::onControlDataRead(const ControlData &control)
 {
     m_controlData = control;
-    m_walEnd.reset();
-    if (!m_dataDirectory.isPointInTimeRecoveryPending() && !needsSurvey())
+    m_walEndBeforeLaunch.reset();
+    if (!m_dataDirectory.isPointInTimeRecoveryPending() && !needsSingleUserInspection())
         detectManualPromotion();
-    switch (decideStartStep(startFacts())) {
+    switch (decideStartStep(collectStartDecisionInputs())) {
     case StartStep::InspectDatabase:
-        return surveyDatabase(u"postgres"_s);
+        return inspectInSingleUserMode(u"postgres"_s);
     case StartStep::StayShutDown:
         return stayShutDownUntilMasterIsKnown();
     case StartStep::StartAsReplica:
-        return launch(ServerStartMode::Replica);
+        return launchServer(ServerStartMode::Replica);
     case StartStep::StartAsPrimary:
-        return launch(ServerStartMode::Primary);
+        return launchServer(ServerStartMode::Primary);
     case StartStep::RunPointInTimeRecovery:
-        return launch(ServerStartMode::PointInTimeRecovery);
+        return launchServer(ServerStartMode::PointInTimeRecovery);
     }
 }
 
 /// Whether the database must be inspected in single-user mode before it starts. That is the case if
 /// clustd has never run it and it is not a standby, for example after pg_upgrade.
-bool PostgresqlDriver::needsSurvey() const
+bool PostgresqlDriver::needsSingleUserInspection() const
 {
-    return !m_memory.isManagedDatabase(m_controlData->systemIdentifier) && !m_surveyedPosition
-        && !m_dataDirectory.hasStandbySignal();
+    return !m_persistentState.isManagedDatabase(m_controlData->systemIdentifier)
+        && !m_singleUserInspectionPosition && !m_dataDirectory.hasStandbySignal();
 }
 
-StartDecisionInputs PostgresqlDriver::startFacts() const
+StartDecisionInputs PostgresqlDriver::collectStartDecisionInputs() const
 {
     using Copy = StartDecisionInputs::DataState;
     using Master = StartDecisionInputs::MasterLocation;
-    const Term written
-        = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).lastEntryTerm();
+    const Term written = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier)
+                             .lastEntryTerm();
     const bool isUntouched
-        = !m_dataDirectory.hasStandbySignal() && !m_memory.positionBeforeRepair();
+        = !m_dataDirectory.hasStandbySignal() && !m_persistentState.positionBeforeRepair();
     Copy copy = Copy::Replica;
     if (m_dataDirectory.isPointInTimeRecoveryPending())
         copy = Copy::RestoredBackup;
-    else if (needsSurvey())
+    else if (needsSingleUserInspection())
         copy = Copy::NotInspected;
-    else if (isUntouched && m_memory.recordedRole() == PersistentReplicationState::Role::Primary
+    else if (isUntouched
+        && m_persistentState.recordedRole() == PersistentReplicationState::Role::Primary
         && written != Term{})
         copy = written == m_activation.token ? Copy::PrimaryInCurrentTenure
                                              : Copy::PrimaryInEarlierTenure;
-    else if (isUntouched && m_surveyedPosition)
-        copy = m_userDataSystemId == 0 ? Copy::UnmanagedEmpty : Copy::UnmanagedWithUserData;
+    else if (isUntouched && m_singleUserInspectionPosition)
+        copy = m_systemIdIfUserDataFound == 0 ? Copy::UnmanagedEmpty : Copy::UnmanagedWithUserData;
     const bool isElsewhere = !m_topology.master.isEmpty() && m_topology.master != scope().node;
     const Master master = m_activation.isOfMaster() ? Master::ThisMachine
         : isElsewhere                               ? Master::OtherMachine
@@ -140,14 +141,14 @@ StartDecisionInputs PostgresqlDriver::startFacts() const
 
 /// Inspects a database that clustd has never run. It uses single-user mode, because a start as a
 /// replica would empty the unlogged tables.
-void PostgresqlDriver::surveyDatabase(const QString &database)
+void PostgresqlDriver::inspectInSingleUserMode(const QString &database)
 {
     QStringList argv{
         settings().binDirectory + u"/postgres"_s, u"--single"_s, u"-D"_s, m_dataDirectory.path()};
     if (!settings().externalConfigFile.isEmpty())
         argv += {u"-c"_s, u"config_file="_s + settings().externalConfigFile};
     argv += serverCommandLineOptions(
-        ServerStartMode::Primary, settings(), serverConfig(), *m_controlData);
+        ServerStartMode::Primary, settings(), loadServerConfig(), *m_controlData);
     for (const char *setting : {"lc_messages=C", "log_destination=stderr", "logging_collector=off",
              "default_transaction_read_only=off", "default_transaction_isolation=read committed",
              "statement_timeout=0"})
@@ -155,35 +156,36 @@ void PostgresqlDriver::surveyDatabase(const QString &database)
     // Create a database role for the owner of the data directory if there is none, because clustd
     // connects as that user.
     const QByteArray account = "DO $$BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = "
-        + sqlLiteral(ownerName()).toUtf8() + ") THEN CREATE ROLE \"" + ownerName().toUtf8()
-        + "\" SUPERUSER LOGIN; END IF; END$$\n";
+        + sqlLiteral(serverUserName()).toUtf8() + ") THEN CREATE ROLE \""
+        + serverUserName().toUtf8() + "\" SUPERUSER LOGIN; END IF; END$$\n";
     const QByteArray create = database == u"postgres" ? "" : "CREATE DATABASE postgres\n";
-    m_offlineToolRunner.start(toolSpec(argv + QStringList{database}), u"postgres --single"_s,
-        kSingleUserInspectionTimeout,
-        whenOperationEnds([this, database](const Result<QStringList> &lines) {
+    m_offlineToolRunner.start(makeToolChildSpec(argv + QStringList{database}),
+        u"postgres --single"_s, kSingleUserInspectionTimeout,
+        beginBlockingOperation([this, database](const Result<QStringList> &lines) {
             // The failure may mean that the database "postgres" is missing, so retry with
             // template1. If the cause was something else, the retry fails too and reports the
             // error.
             if (!lines && database == u"postgres")
-                surveyDatabase(u"template1"_s);
+                inspectInSingleUserMode(u"template1"_s);
             else if (lines)
-                onDatabaseSurveyed(*lines);
+                onDatabaseInspected(*lines);
             else
-                fail(lines.error().text());
+                failAndEnterDownStep(lines.error().text());
         }),
         create + account + queries::inspectStoppedDatabase().sql.toUtf8());
 }
 
-void PostgresqlDriver::onDatabaseSurveyed(const QStringList &lines)
+void PostgresqlDriver::onDatabaseInspected(const QStringList &lines)
 {
     const std::optional<queries::DatabaseInspection> found
         = queries::inspectStoppedDatabase().parse(lines);
     if (!found) {
-        fail(u"cannot be asked what its data are"_s, lines.isEmpty() ? QString() : lines.last());
+        failAndEnterDownStep(
+            u"cannot be asked what its data are"_s, lines.isEmpty() ? QString() : lines.last());
         return;
     }
-    m_surveyedPosition = Position{found->writeHistory, 0};
-    m_userDataSystemId = found->hasUserData || found->writeHistory.lastEntryTerm() != Term{}
+    m_singleUserInspectionPosition = LocalDataPosition{found->writeHistory, 0};
+    m_systemIdIfUserDataFound = found->hasUserData || found->writeHistory.lastEntryTerm() != Term{}
         ? m_controlData->systemIdentifier.toULongLong()
         : 0;
     prepareStart(); // The survey has changed pg_control, so read it again.
@@ -194,10 +196,11 @@ void PostgresqlDriver::onDatabaseSurveyed(const QStringList &lines)
 void PostgresqlDriver::detectManualPromotion()
 {
     const bool hasLeftRecovery
-        = m_memory.recordedRole() == PersistentReplicationState::Role::Replica
+        = m_persistentState.recordedRole() == PersistentReplicationState::Role::Replica
         && !m_dataDirectory.hasStandbySignal() && m_controlData->lastRanAsPrimary()
-        && !m_memory.positionBeforeRepair();
-    const WriteHistory history = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier);
+        && !m_persistentState.positionBeforeRepair();
+    const WriteHistory history
+        = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
     if (!hasLeftRecovery || history.lastEntryTerm() == Term{})
         return;
     // If the promotion created a timeline, its start is the divergence point. Otherwise the point
@@ -207,35 +210,35 @@ void PostgresqlDriver::detectManualPromotion()
     qCWarning(lcDrivers).noquote()
         << u"%1: this copy was a primary without clustd's order -> take back what only it has"_s
                .arg(config().name);
-    m_memory.recordPositionBeforeRepair(
+    m_persistentState.recordPositionBeforeRepair(
         {history.truncatedAt(divergence > 0 ? divergence : m_controlData->checkpointLsn)
                 .lastEntryTerm(),
             divergence > 0 ? divergence : m_controlData->checkpointLsn, false});
-    m_memory.setDivergenceLsn(divergence);
+    m_persistentState.setDivergenceLsn(divergence);
 }
 
 void PostgresqlDriver::stayShutDownUntilMasterIsKnown()
 {
-    setStep(Step::Resting);
+    setStep(Step::ShutDownAwaitingMaster);
     finishAction(Outcome::ok());
     scheduleMasterPoll(0ms);
     const bool wasManagedPrimary
-        = m_memory.recordedRole() == PersistentReplicationState::Role::Primary;
+        = m_persistentState.recordedRole() == PersistentReplicationState::Role::Primary;
     if (wasManagedPrimary && !m_dataDirectory.isPointInTimeRecoveryPending())
         scheduleWithinCurrentStep(
-            kFormerPrimaryElectionTimeout, [this] { launch(ServerStartMode::Replica); });
+            kFormerPrimaryElectionTimeout, [this] { launchServer(ServerStartMode::Replica); });
 }
 
 // ---- Launching the server
 
-void PostgresqlDriver::launch(ServerStartMode as)
+void PostgresqlDriver::launchServer(ServerStartMode as)
 {
     setStep(Step::Launching);
     m_wasServerLaunched = true;
     m_lastCpuTicks = 0;
     m_startOutput.clear();
-    if (const Result<void> written = writeStartFiles(as); !written) {
-        fail(written.error().text());
+    if (const Result<void> written = writeConfigFilesForLaunch(as); !written) {
+        failAndEnterDownStep(written.error().text());
         return;
     }
     // Use synchronous replication if the cluster's committed state requires it, even if this
@@ -243,39 +246,40 @@ void PostgresqlDriver::launch(ServerStartMode as)
     PostgresqlSettings effective = settings();
     effective.isSynchronous = effective.isSynchronous || m_commitRule.isSynchronous();
     m_hasSyncCommitOverrides = effective.isSynchronous;
-    m_serverOptions = serverCommandLineOptions(as, effective, serverConfig(), *m_controlData);
+    m_serverCommandLineOptions
+        = serverCommandLineOptions(as, effective, loadServerConfig(), *m_controlData);
     // Allow ALTER SYSTEM, because the driver uses it to configure replication.
     if (m_dataDirectory.majorVersion() >= kAllowAlterSystemVersionMin)
-        m_serverOptions += {u"-c"_s, u"allow_alter_system=on"_s};
-    m_hasRaisedSettings = as == ServerStartMode::Replica
-        && !describeSettingsBelowPrimary(serverConfig(), *m_controlData).isEmpty();
-    m_slotName = slotName();
-    ExecDriver::start(m_activation, whenOperationEnds([this, as](const Outcome &outcome) {
+        m_serverCommandLineOptions += {u"-c"_s, u"allow_alter_system=on"_s};
+    m_areSettingsRaisedToMatchPrimary = as == ServerStartMode::Replica
+        && !describeSettingsBelowPrimary(loadServerConfig(), *m_controlData).isEmpty();
+    m_replicationSlotName = computeReplicationSlotName();
+    ExecDriver::start(m_activation, beginBlockingOperation([this, as](const Outcome &outcome) {
         const QString fatalLine = outcome.isOk ? QString() : lastFatalLogLine();
         if (outcome.isOk)
-            onLaunched(as);
+            onServerLaunched(as);
         else
-            fail(outcome.why, fatalLine.isEmpty() ? outcome.output : fatalLine);
+            failAndEnterDownStep(outcome.why, fatalLine.isEmpty() ? outcome.output : fatalLine);
     }));
 }
 
-Result<void> PostgresqlDriver::writeStartFiles(ServerStartMode as)
+Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
 {
     const bool isReplica = as == ServerStartMode::Replica;
     // A server needs the master's WAL to start after a rewind or a base backup, or if it has lost
     // its own WAL.
-    m_needsMasterWal = isReplica
-        && (m_memory.recordedRole() == PersistentReplicationState::Role::RepairedReplica
+    m_needsMasterWalToStart = isReplica
+        && (m_persistentState.recordedRole() == PersistentReplicationState::Role::RepairedReplica
             || !WalFile::findNewestInUse(
                 m_dataDirectory.path() + u"/pg_wal"_s, m_controlData->walSegmentSize));
-    const QString from
-        = m_needsMasterWal && !m_topology.master.isEmpty() && m_topology.master != scope().node
+    const QString from = m_needsMasterWalToStart && !m_topology.master.isEmpty()
+            && m_topology.master != scope().node
         ? replicationConninfo(u"clustd-mending"_s)
         : QString();
     DataDirectory::AutoConfSettings own = autoConfChangesForParameters(settings());
     own[u"primary_conninfo"_s] = from;
-    own.insert(autoConfChangesToResetSlots(isReplica, serverConfig()));
-    const QString standbys = serverConfig().value(u"synchronous_standby_names"_s);
+    own.insert(autoConfChangesToResetSlots(isReplica, loadServerConfig()));
+    const QString standbys = loadServerConfig().value(u"synchronous_standby_names"_s);
     if (m_commitRule.isSynchronous())
         own[u"synchronous_standby_names"_s] = SynchronousStandbys::formatStandbyNames(m_commitRule);
     else if (standbys.isEmpty() || SynchronousStandbys::isClustdStandbyNamesFormat(standbys))
@@ -290,7 +294,7 @@ Result<void> PostgresqlDriver::writeStartFiles(ServerStartMode as)
         done = m_dataDirectory.writePasswordFile(m_topology.password);
     if (done && isReplica)
         m_dataDirectory.removeUnusedTimelineHistories(m_controlData->timeline);
-    const Result<bool> admitted = done ? ensureReplicaAccess() : Result<bool>(false);
+    const Result<bool> admitted = done ? ensureRequiredHbaRules() : Result<bool>(false);
     const QString startFile = QFileInfo(settings().externalConfigFile).path() + u"/start.conf"_s;
     const Result<bool> isAutostartDisabled = admitted && !settings().externalConfigFile.isEmpty()
         ? disableDebianAutoStart(startFile,
@@ -332,29 +336,30 @@ void PostgresqlDriver::complete(ChildSpec &spec, const char *action, Duration /*
 {
     spec.environment = forPostgresql(spec.environment);
     if (qstrcmp(action, "start") == 0)
-        spec.argv += m_serverOptions;
+        spec.argv += m_serverCommandLineOptions;
 }
 
-void PostgresqlDriver::onLaunched(ServerStartMode as)
+void PostgresqlDriver::onServerLaunched(ServerStartMode as)
 {
     m_startOutput.clear();
     const auto server = m_dataDirectory.readPostmasterInfo();
     if (!server) {
-        fail(u"the server has ended"_s, lastFatalLogLine());
+        failAndEnterDownStep(u"the server has ended"_s, lastFatalLogLine());
         return;
     }
-    ChildSpec spec = toolSpec(psqlCommand(settings().binDirectory,
+    ChildSpec spec = makeToolChildSpec(psqlCommand(settings().binDirectory,
         u"host='%1' port=%2 user='%3' dbname=postgres"_s.arg(
-            server->socketDirectory, QString::number(server->port), ownerName())));
+            server->socketDirectory, QString::number(server->port), serverUserName())));
     m_localSession.setPsqlCommand(spec);
-    m_slowSession.setPsqlCommand(spec);
-    m_diskProbe.begin(config().timeouts.check);
+    m_slowQuerySession.setPsqlCommand(spec);
+    m_diskProbe.startProbing(config().timeouts.check);
     if (hasSettingsThatWeakenSyncCommits()) {
-        relaunch(u"replication became synchronous while it started"_s);
+        restartServer(u"replication became synchronous while it started"_s);
     } else if (as == ServerStartMode::Primary) {
         setStep(Step::Promoting);
         m_isPrimaryRestartedInSameTerm
-            = m_memory.writeHistoryForSystemId(m_controlData->systemIdentifier).lastEntryTerm()
+            = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier)
+                  .lastEntryTerm()
             == m_activation.token;
         if (m_isPrimaryRestartedInSameTerm)
             enterPrimaryRole();
@@ -366,9 +371,10 @@ void PostgresqlDriver::onLaunched(ServerStartMode as)
     } else {
         setStep(Step::Replica);
         m_standbySignalWatcher.addPath(m_dataDirectory.standbySignalPath());
-        m_serverWatch.startPolling(false);
-        m_replicaWatch.updateStreamingAlarm(true); // Start measuring the time without a WAL stream.
-        checkSettingsAgainstPrimary();
+        m_serverHealthMonitor.startPolling(false);
+        m_replicaLagMonitor.updateStreamingAlarm(
+            true); // Start measuring the time without a WAL stream.
+        restartIfSettingsBelowPrimary();
         if (m_activation.isOfMaster()) {
             promote();
         } else {
@@ -386,7 +392,7 @@ bool PostgresqlDriver::hasSettingsThatWeakenSyncCommits() const
 {
     if (!m_commitRule.isSynchronous() || m_hasSyncCommitOverrides)
         return false;
-    const ServerConfig config = serverConfig();
+    const ServerConfig config = loadServerConfig();
     const QString commit = config.value(u"synchronous_commit"_s).toLower();
     const QString delay = config.value(u"recovery_min_apply_delay"_s);
     return !(commit.isEmpty() || commit == u"on" || commit == u"remote_apply")
@@ -395,45 +401,46 @@ bool PostgresqlDriver::hasSettingsThatWeakenSyncCommits() const
 
 /// Restarts the replica if settings such as max_connections are below the primary's. PostgreSQL
 /// pauses WAL replay in that case.
-void PostgresqlDriver::checkSettingsAgainstPrimary()
+void PostgresqlDriver::restartIfSettingsBelowPrimary()
 {
     const Instant now = clusterNow();
     if (m_onlineToolRunner.isRunning() || now - m_settingsComparedAt < kSettingsCompareInterval)
         return;
     m_settingsComparedAt = now;
-    compareSettings([this](bool isTooSmall) {
+    compareSettingsWithPrimary([this](bool isTooSmall) {
         if (isTooSmall)
-            relaunch(u"the primary has larger settings"_s);
+            restartServer(u"the primary has larger settings"_s);
     });
 }
 
-void PostgresqlDriver::compareSettings(const std::function<void(bool isTooSmall)> &then)
+void PostgresqlDriver::compareSettingsWithPrimary(const std::function<void(bool isTooSmall)> &then)
 {
     m_onlineToolRunner.cancel();
-    m_onlineToolRunner.start(
-        toolSpec({settings().binDirectory + u"/pg_controldata"_s, u"-D"_s, m_dataDirectory.path()}),
+    m_onlineToolRunner.start(makeToolChildSpec({settings().binDirectory + u"/pg_controldata"_s,
+                                 u"-D"_s, m_dataDirectory.path()}),
         u"pg_controldata"_s, kControlDataTimeout,
-        guardedByCurrentStep([this, then](const Result<QStringList> &lines) {
+        unlessStepChanges([this, then](const Result<QStringList> &lines) {
             const auto control = lines ? ControlData::fromLines(*lines) : std::nullopt;
             if (!control) {
                 then(false);
                 return;
             }
-            const QStringList smaller = describeSettingsBelowPrimary(serverConfig(), *control);
+            const QStringList smaller = describeSettingsBelowPrimary(loadServerConfig(), *control);
             const QString text = smaller.isEmpty() ? QString()
                                                    : smaller.join(u", "_s)
                     + u" -> the replica runs with the larger value. To fix: set it here too, or "
                       u"the lower limit will apply after a failover to this machine"_s;
-            if (std::exchange(m_settingsAlarmText, text) != text)
+            if (std::exchange(m_settingsDifferAlarmText, text) != text)
                 Q_EMIT alarmed(u"settings-differ"_s, text);
             if (smaller.isEmpty()) {
-                if (m_hasRaisedSettings)
-                    scheduleRestart(u"it needs no larger settings than its own any more"_s);
+                if (m_areSettingsRaisedToMatchPrimary)
+                    scheduleStaggeredReplicaRestart(
+                        u"it needs no larger settings than its own any more"_s);
                 then(false);
                 return;
             }
             m_localSession.ask(queries::isAnySettingBelowMinimum(control->replicaSettingMinimums),
-                config().timeouts.check, guardedByCurrentStep([then](const Result<bool> &isBelow) {
+                config().timeouts.check, unlessStepChanges([then](const Result<bool> &isBelow) {
                     then(isBelow && *isBelow);
                 }));
         }));
@@ -481,7 +488,7 @@ bool PostgresqlDriver::isWaitingForRemovedWal() const
 {
     constexpr int kFailedWalRequestsMin = 3;
     if (m_step != Step::Launching
-        || m_memory.recordedRole() != PersistentReplicationState::Role::RepairedReplica)
+        || m_persistentState.recordedRole() != PersistentReplicationState::Role::RepairedReplica)
         return false;
     const QStringList lines = recentLogLines();
     return lines.filter(u"has already been removed"_s).size() >= kFailedWalRequestsMin

@@ -16,31 +16,31 @@ constexpr Duration kReplayPollingDurationMin = 2s;
 
 } // namespace
 
-ReplayWatch::ReplayWatch(PsqlSession &server, QObject *parent)
+WalReplayUnblocker::WalReplayUnblocker(PsqlSession &server, QObject *parent)
     : QObject(parent)
     , m_localSession(server)
-    , m_timer(this)
+    , m_pollTimer(this)
 {
-    connect(&m_timer, &QTimer::timeout, this, &ReplayWatch::pollReplay);
+    connect(&m_pollTimer, &QTimer::timeout, this, &WalReplayUnblocker::terminateBlockingQueries);
 }
 
-void ReplayWatch::begin(const QString &host)
+void WalReplayUnblocker::startPolling(const QString &host)
 {
     m_masterHost = host;
-    m_pollUntil = clusterNow() + kReplayPollingDurationMin;
-    if (!m_timer.isActive())
-        m_timer.start(kReplayPollInterval);
+    m_pollAtLeastUntil = clusterNow() + kReplayPollingDurationMin;
+    if (!m_pollTimer.isActive())
+        m_pollTimer.start(kReplayPollInterval);
 }
 
-void ReplayWatch::pollReplay()
+void WalReplayUnblocker::terminateBlockingQueries()
 {
     if (std::exchange(m_isQueryPending, true))
         return;
     m_localSession.ask(
         queries::unblockReplay(m_masterHost), 5s, [this](const Result<bool> &isBlocked) {
             m_isQueryPending = false;
-            if (!isBlocked || (!*isBlocked && clusterNow() >= m_pollUntil))
-                end();
+            if (!isBlocked || (!*isBlocked && clusterNow() >= m_pollAtLeastUntil))
+                stopPolling();
         });
 }
 

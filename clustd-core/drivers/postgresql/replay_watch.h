@@ -13,27 +13,27 @@ namespace clustd::drivers {
 /// local WAL. No query is terminated while the replica is streaming from the current master.
 ///
 /// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query ends the polling.
-class ReplayWatch : public QObject
+class WalReplayUnblocker : public QObject
 {
     Q_OBJECT
 public:
     /// @param server a session with the local server
-    ReplayWatch(PsqlSession &server, QObject *parent);
+    WalReplayUnblocker(PsqlSession &server, QObject *parent);
 
     /// Starts checking for queries that block WAL replay. The checks run for a short minimum time,
     /// and then continue for as long as replay is blocked.
     /// @param host the master's host name or address
-    void begin(const QString &host);
-    void end() { m_timer.stop(); }
+    void startPolling(const QString &host);
+    void stopPolling() { m_pollTimer.stop(); }
 
 private:
-    void pollReplay();
+    void terminateBlockingQueries();
 
     PsqlSession &m_localSession;
     QString m_masterHost;
-    Instant m_pollUntil{};
+    Instant m_pollAtLeastUntil{};
     bool m_isQueryPending = false;
-    QTimer m_timer;
+    QTimer m_pollTimer;
 };
 
 } // namespace clustd::drivers

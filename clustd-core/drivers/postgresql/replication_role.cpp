@@ -23,38 +23,38 @@ constexpr QStringView kFunctionsGrantedToRole
 
 } // namespace
 
-ReplicationRole::ReplicationRole(PsqlSession &server, QString driver, QObject *parent)
+DatabaseRoleMaintainer::DatabaseRoleMaintainer(PsqlSession &server, QString driver, QObject *parent)
     : QObject(parent)
     , m_localSession(server)
     , m_driverName(std::move(driver))
-    , m_timer(this)
+    , m_pollTimer(this)
 {
-    connect(&m_timer, &QTimer::timeout, this, &ReplicationRole::checkRole);
+    connect(&m_pollTimer, &QTimer::timeout, this, &DatabaseRoleMaintainer::restoreRoleIfChanged);
 }
 
-QString ReplicationRole::storeHistorySql(const WriteHistory &history)
+QString DatabaseRoleMaintainer::storeWriteHistorySql(const WriteHistory &history)
 {
     return u"DO $$BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'clustd') THEN CREATE "
            u"ROLE clustd; END IF; END$$; ALTER ROLE clustd SET clustd.history = %1;"_s.arg(
                sqlLiteral(history.toText()));
 }
 
-void ReplicationRole::setPassword(const QByteArray &password)
+void DatabaseRoleMaintainer::setPassword(const QByteArray &password)
 {
     if (std::exchange(m_password, password) != password)
         m_expectedRoleDigest.clear();
 }
 
-void ReplicationRole::begin(const WriteHistory &history)
+void DatabaseRoleMaintainer::startMaintaining(const WriteHistory &history)
 {
-    m_history = history;
-    m_timer.start(kReplicationRolePollInterval);
+    m_writeHistory = history;
+    m_pollTimer.start(kReplicationRolePollInterval);
     createOrRestoreRole();
 }
 
 /// Creates the database role `clustd`, or restores its password and privileges. Statement logging
 /// and pg_stat_statements are disabled first, so that neither records the password.
-void ReplicationRole::createOrRestoreRole()
+void DatabaseRoleMaintainer::createOrRestoreRole()
 {
     m_expectedRoleDigest.clear();
     const QString sql
@@ -65,24 +65,24 @@ void ReplicationRole::createOrRestoreRole()
           u"CONNECTION LIMIT -1 VALID UNTIL 'infinity' PASSWORD %2; GRANT CONNECT ON DATABASE "
           u"postgres TO clustd; GRANT pg_read_all_stats, pg_read_all_settings TO clustd; GRANT "
           u"EXECUTE ON FUNCTION %3 TO clustd; GRANT SELECT ON pg_roles, pg_db_role_setting, "
-          u"pg_settings TO clustd; "_s.arg(storeHistorySql(m_history),
+          u"pg_settings TO clustd; "_s.arg(storeWriteHistorySql(m_writeHistory),
               sqlLiteral(QString::fromLatin1(m_password)), kFunctionsGrantedToRole);
     const Query<QString> query = prependStatements(sql, queries::replicationRoleDigest());
     m_localSession.ask(query, 1min, [this, password = m_password](const Result<QString> &digest) {
         if (digest && password == m_password)
             m_expectedRoleDigest = *digest;
-        else if (!digest && m_timer.isActive())
+        else if (!digest && m_pollTimer.isActive())
             qCWarning(lcDrivers).noquote()
                 << u"%1: replicas cannot be let in: %2"_s.arg(m_driverName, digest.error().text());
     });
 }
 
-void ReplicationRole::checkRole()
+void DatabaseRoleMaintainer::restoreRoleIfChanged()
 {
     if (!m_localSession.isIdle())
         return;
     m_localSession.ask(queries::replicationRoleDigest(), 5s, [this](const Result<QString> &digest) {
-        if (!digest || !m_timer.isActive() || *digest == m_expectedRoleDigest)
+        if (!digest || !m_pollTimer.isActive() || *digest == m_expectedRoleDigest)
             return;
         if (!m_expectedRoleDigest.isEmpty())
             qCWarning(lcDrivers).noquote()

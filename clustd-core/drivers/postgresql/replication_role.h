@@ -11,33 +11,33 @@ namespace clustd::drivers {
 /// Maintains the database role `clustd`, which the other machines use to connect to the primary.
 /// The role is set up at each promotion. It is also restored whenever it changes, because hardening
 /// scripts and password rotation often affect all roles.
-class ReplicationRole : public QObject
+class DatabaseRoleMaintainer : public QObject
 {
     Q_OBJECT
 public:
     /// @param server a session with the local server
-    ReplicationRole(PsqlSession &server, QString driver, QObject *parent);
+    DatabaseRoleMaintainer(PsqlSession &server, QString driver, QObject *parent);
 
     /// Returns SQL that creates the database role `clustd` if it is missing. The SQL also stores
     /// @p history (which master wrote which range of WAL) in the role's settings.
-    [[nodiscard]] static QString storeHistorySql(const WriteHistory &history);
+    [[nodiscard]] static QString storeWriteHistorySql(const WriteHistory &history);
 
     void setPassword(const QByteArray &password);
-    void begin(const WriteHistory &history);
-    void end() { m_timer.stop(); }
+    void startMaintaining(const WriteHistory &history);
+    void stopMaintaining() { m_pollTimer.stop(); }
 
 private:
     void createOrRestoreRole();
-    void checkRole();
+    void restoreRoleIfChanged();
 
     PsqlSession &m_localSession;
     const QString m_driverName;
     QByteArray m_password;
-    WriteHistory m_history;
+    WriteHistory m_writeHistory;
     /// The hash of the database role's definition right after clustd set the role up; empty if the
     /// setup has not succeeded yet.
     QString m_expectedRoleDigest;
-    QTimer m_timer;
+    QTimer m_pollTimer;
 };
 
 } // namespace clustd::drivers

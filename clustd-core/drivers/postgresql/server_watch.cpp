@@ -255,7 +255,7 @@ QString ServerHealthMonitor::pendingRestartRemedy() const
 
 void ServerHealthMonitor::checkDiskSpace()
 {
-    const QStringList folders = storageDirectoriesOf(m_dataDirectoryPath);
+    const QStringList folders = listStorageDirectories(m_dataDirectoryPath);
     QStringList full;
     for (const QString &folder : folders) {
         const DiskSpace disk = m_readDiskSpace(folder);

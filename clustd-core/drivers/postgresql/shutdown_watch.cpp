@@ -37,28 +37,28 @@ QString readWalSenderUser(pid_t pid)
 
 } // namespace
 
-ShutdownWatch::ShutdownWatch(
+ShutdownStallMonitor::ShutdownStallMonitor(
     const DataDirectory &folder, const DiskProbe &disk, QString driver, QObject *parent)
     : QObject(parent)
     , m_dataDirectory(folder)
     , m_diskProbe(disk)
     , m_driverName(std::move(driver))
-    , m_timer(this)
+    , m_pollTimer(this)
 {
-    connect(&m_timer, &QTimer::timeout, this, &ShutdownWatch::pollShutdown);
+    connect(&m_pollTimer, &QTimer::timeout, this, &ShutdownStallMonitor::pollShutdown);
 }
 
-void ShutdownWatch::begin(pid_t server)
+void ShutdownStallMonitor::startPolling(pid_t server)
 {
     m_serverPid = server;
     m_shutdownStartedAt = m_archivingStalledSince = clusterNow();
-    m_timer.start(kShutdownPollInterval);
+    m_pollTimer.start(kShutdownPollInterval);
 }
 
-void ShutdownWatch::pollShutdown()
+void ShutdownStallMonitor::pollShutdown()
 {
-    if (m_diskProbe.hangs()) {
-        Q_EMIT stuck();
+    if (m_diskProbe.isDiskHung()) {
+        Q_EMIT diskHangDetected();
         return;
     }
     const Instant now = clusterNow();
@@ -79,8 +79,8 @@ void ShutdownWatch::pollShutdown()
         ::kill(process.pid, SIGTERM);
     }
     const qsizetype unarchived = m_dataDirectory.unarchivedWalFileCount();
-    if (std::exchange(m_unarchivedCount, unarchived) != unarchived || unarchived == 0 || isSending
-        || !m_dataDirectory.hasShutdownCheckpoint())
+    if (std::exchange(m_unarchivedWalFileCount, unarchived) != unarchived || unarchived == 0
+        || isSending || !m_dataDirectory.hasShutdownCheckpoint())
         m_archivingStalledSince = now;
     if (now - m_archivingStalledSince < kArchiveStallTimeout)
         return;
@@ -89,7 +89,7 @@ void ShutdownWatch::pollShutdown()
            u"lacks %2 files of WAL from %3/pg_wal: take a new backup once it works again"_s.arg(
                m_driverName, QString::number(unarchived), m_dataDirectory.path());
     ::kill(m_serverPid, SIGQUIT);
-    end();
+    stopPolling();
 }
 
 } // namespace clustd::drivers

@@ -14,22 +14,22 @@ namespace clustd::drivers {
 /// data safer.
 ///
 /// Thread: the driver chain's thread. Owner: the driver.
-class ShutdownWatch : public QObject
+class ShutdownStallMonitor : public QObject
 {
     Q_OBJECT
 public:
     /// Both @p folder and @p disk must outlive this object.
-    ShutdownWatch(
+    ShutdownStallMonitor(
         const DataDirectory &folder, const DiskProbe &disk, QString driver, QObject *parent);
 
     /// Starts monitoring a shutdown.
     /// @param server the process id of the server, which has just been signalled to shut down
-    void begin(pid_t server);
-    void end() { m_timer.stop(); }
+    void startPolling(pid_t server);
+    void stopPolling() { m_pollTimer.stop(); }
 
 Q_SIGNALS:
     /// Emitted when the server's disk hangs, so that it cannot shut down cleanly.
-    void stuck();
+    void diskHangDetected();
 
 private:
     void pollShutdown();
@@ -42,8 +42,8 @@ private:
     /// The time since which the shutdown has been waiting only for WAL archiving, without any file
     /// being archived.
     Instant m_archivingStalledSince{};
-    qsizetype m_unarchivedCount = 0;
-    QTimer m_timer;
+    qsizetype m_unarchivedWalFileCount = 0;
+    QTimer m_pollTimer;
 };
 
 } // namespace clustd::drivers

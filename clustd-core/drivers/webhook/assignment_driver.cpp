@@ -29,14 +29,14 @@ constexpr int kFailedRoundsForAlarm = 3;
 
 AssignmentDriver::AssignmentDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : NetworkDriver(std::move(config), std::move(scope), parent)
-    , m_secret(own().secretFile)
-    , m_start(this)
-    , m_round(this)
-    , m_timer(this)
+    , m_apiSecretFile(webhookSettings().secretFile)
+    , m_pendingStart(this)
+    , m_pendingReconciliation(this)
+    , m_reconciliationTimer(this)
 {
-    m_timer.setSingleShot(true);
-    m_timer.setTimerType(Qt::PreciseTimer);
-    connect(&m_timer, &QTimer::timeout, this, &AssignmentDriver::beginRound);
+    m_reconciliationTimer.setSingleShot(true);
+    m_reconciliationTimer.setTimerType(Qt::PreciseTimer);
+    connect(&m_reconciliationTimer, &QTimer::timeout, this, &AssignmentDriver::beginReconciliation);
 }
 
 void AssignmentDriver::start(const Activation &activation, Done done)
@@ -44,22 +44,22 @@ void AssignmentDriver::start(const Activation &activation, Done done)
     // If the provider has recently refused a request in this tenure, fail without sending another.
     // The driver chain restarts a failed driver within seconds, and a request at each restart could
     // exhaust the provider's rate limit.
-    if (activation.token == m_activation.token && clusterNow() < m_refusedUntil) {
-        m_start.begin(std::move(done));
-        m_start.answerLater(m_lastFailure);
+    if (activation.token == m_activation.token && clusterNow() < m_refusalCachedUntil) {
+        m_pendingStart.begin(std::move(done));
+        m_pendingStart.answerLater(m_lastFailure);
         return;
     }
     m_activation = activation;
     m_isStarted = true;
-    m_isConfirmed = false;
-    m_failedRounds = 0;
+    m_isAssignmentConfirmed = false;
+    m_consecutiveFailureCount = 0;
     m_unconfirmedSince = clusterNow();
-    m_resendAt = m_refusedUntil = {};
-    m_interval = firstInterval();
+    m_earliestResendAt = m_refusalCachedUntil = {};
+    m_backOffDelay = initialPollInterval();
     m_lastFailure = Outcome::failed(u"assignment: the provider has not answered yet"_s);
-    m_start.begin(std::move(done));
-    m_start.limit(config().timeouts.start, [this] { handleStartTimeout(); });
-    beginRound();
+    m_pendingStart.begin(std::move(done));
+    m_pendingStart.limit(config().timeouts.start, [this] { handleStartTimeout(); });
+    beginReconciliation();
 }
 
 void AssignmentDriver::handleStartTimeout()
@@ -68,19 +68,19 @@ void AssignmentDriver::handleStartTimeout()
     // without a lease comes from `clustd driver test`. That command does not wait for further
     // attempts, so its start fails.
     if (m_activation.lease) {
-        setAlarm(true);
-        m_start.answer(Outcome::ok());
+        setUnconfirmedAlarm(true);
+        m_pendingStart.answer(Outcome::ok());
         return;
     }
     cutShort();
-    m_start.answer(m_lastFailure);
+    m_pendingStart.answer(m_lastFailure);
 }
 
 void AssignmentDriver::stop(const Activation &activation, Done done)
 {
     cutShort();
     m_isStarted = false;
-    setAlarm(false);
+    setUnconfirmedAlarm(false);
     answer(u"stop"_s, activation, Outcome::ok(), std::move(done));
 }
 
@@ -94,214 +94,235 @@ void AssignmentDriver::check(const Activation &activation, Done done)
 {
     const QString what = u"check"_s;
     if (m_isStarted) {
-        if (!m_round.isOn() && !m_timer.isActive())
-            beginRound();
-        const bool isRefused = !m_isConfirmed && clusterNow() < m_refusedUntil;
+        if (!m_pendingReconciliation.isOn() && !m_reconciliationTimer.isActive())
+            beginReconciliation();
+        const bool isRefused = !m_isAssignmentConfirmed && clusterNow() < m_refusalCachedUntil;
         answer(what, activation, isRefused ? m_lastFailure : Outcome::ok(), std::move(done));
     } else if (activation.lease || isOutsideMastership(activation)) {
         answer(what, activation, Outcome::failed(u"was not started"_s), std::move(done));
     } else {
         NetworkTask *task = begin(what, activation, config().timeouts.check, std::move(done));
-        readHolder(task, [task](const Holder &holder) { task->finish(holder.outcome); });
+        queryAssignee(task, [task](const AssigneeQueryResult &holder) {
+            task->finish(holder.assignedHereOutcome);
+        });
     }
 }
 
 void AssignmentDriver::cutShort()
 {
-    m_timer.stop();
-    m_round.forget();
-    if (m_start.isOn()) {
-        m_start.lift();
-        m_start.answerLater(Outcome::failed(u"start: was interrupted"_s));
+    m_reconciliationTimer.stop();
+    m_pendingReconciliation.forget();
+    if (m_pendingStart.isOn()) {
+        m_pendingStart.lift();
+        m_pendingStart.answerLater(Outcome::failed(u"start: was interrupted"_s));
     }
     NetworkDriver::cutShort();
 }
 
 void AssignmentDriver::reassert()
 {
-    if (m_timer.isActive() && m_timer.remainingTimeAsDuration() > firstInterval())
-        m_timer.start(timerSpan(firstInterval()));
+    if (m_reconciliationTimer.isActive()
+        && m_reconciliationTimer.remainingTimeAsDuration() > initialPollInterval())
+        m_reconciliationTimer.start(timerSpan(initialPollInterval()));
 }
 
-Duration AssignmentDriver::firstInterval() const
+Duration AssignmentDriver::initialPollInterval() const
 {
-    return std::min(readBack().moveTimeout / kFirstPollsPerMoveTimeout, readBack().lookEvery);
+    return std::min(
+        readBackSettings().moveTimeout / kFirstPollsPerMoveTimeout, readBackSettings().lookEvery);
 }
 
-WebCall AssignmentDriver::webCall(const NetworkTask &task, const WebRequest &request,
+WebCall AssignmentDriver::buildWebCall(const NetworkTask &task, const WebRequest &request,
     const QString &action, Duration timeout) const
 {
-    return {request, webhookValues(task.activation(), scope(), config(), action), own().caFile,
-        timeout, false, own().retryOn};
+    return {request, webhookValues(task.activation(), scope(), config(), action),
+        webhookSettings().caFile, timeout, false, webhookSettings().retryOn};
 }
 
 bool AssignmentDriver::mayAssign() const
 {
-    return m_activation.isLeaseHeld(clusterNow()) && (m_start.isOn() || !isPaused());
+    return m_activation.isLeaseHeld(clusterNow()) && (m_pendingStart.isOn() || !isPaused());
 }
 
-void AssignmentDriver::beginRound()
+void AssignmentDriver::beginReconciliation()
 {
     if (!mayAssign()) {
         m_lastFailure = Outcome::failed(
             u"assignment: not sent, because the lease has expired or the cluster is paused"_s);
-        m_timer.start(timerSpan(firstInterval()));
+        m_reconciliationTimer.start(timerSpan(initialPollInterval()));
         return;
     }
     // Preset the cause of failure, in case the task below fails before it sends a request. That
     // happens if the provider has told clustd to wait (rate limiting), or if the secret file is
     // unreadable.
-    m_obstacle = isToWait() ? Obstacle::Unavailable : Obstacle::Unreadable;
-    m_round.begin([this](const Outcome &outcome) {
+    m_unconfirmedReason
+        = isToWait() ? UnconfirmedReason::ApiUnavailable : UnconfirmedReason::ReadBackImpossible;
+    m_pendingReconciliation.begin([this](const Outcome &outcome) {
         if (outcome.isOk)
-            handleSuccess();
+            handleAssignmentConfirmed();
         else
-            handleFailure(outcome);
+            handleAssignmentUnconfirmed(outcome);
     });
     NetworkTask *task = begin(u"assignment"_s, m_activation,
-        readBack().moveTimeout + 2 * config().timeouts.check, m_round.answerer());
-    readHolder(task, [this, task](const Holder &holder) { handleHolder(task, holder); });
+        readBackSettings().moveTimeout + 2 * config().timeouts.check,
+        m_pendingReconciliation.answerer());
+    queryAssignee(task, [this, task](const AssigneeQueryResult &holder) {
+        handleAssigneeQueryResult(task, holder);
+    });
 }
 
-void AssignmentDriver::readHolder(
-    NetworkTask *task, const std::function<void(const Holder &)> &then)
+void AssignmentDriver::queryAssignee(
+    NetworkTask *task, const std::function<void(const AssigneeQueryResult &)> &then)
 {
-    sendOnce(*task, m_secret,
-        webCall(*task, readBack().request, u"check"_s, config().timeouts.check),
+    sendOnce(*task, m_apiSecretFile,
+        buildWebCall(*task, readBackSettings().request, u"check"_s, config().timeouts.check),
         [this, then](const WebReply &reply) {
             if (!reply.isExpected) {
                 then({false, reply.failure(), reply.mayRetry});
                 return;
             }
             const std::optional<QString> value
-                = jsonValueAtPath(reply.answer.body, readBack().field);
+                = jsonValueAtPath(reply.answer.body, readBackSettings().field);
             if (!value) {
                 then({false, Outcome::failed(reply.text + u", but not with JSON"_s, reply.excerpt),
                     true});
                 return;
             }
-            const QString found = u"%1 is %2"_s.arg(
-                readBack().field, value->isEmpty() ? u"empty"_s : quoted(m_secret.hide(*value)));
+            const QString found = u"%1 is %2"_s.arg(readBackSettings().field,
+                value->isEmpty() ? u"empty"_s : quoted(m_apiSecretFile.hide(*value)));
             Q_EMIT checkOutput(found);
-            if (*value == own().target) {
+            if (*value == webhookSettings().target) {
                 then({true, Outcome::ok(), false});
                 return;
             }
-            if (std::exchange(m_isConfirmed, false)) {
+            if (std::exchange(m_isAssignmentConfirmed, false)) {
                 Q_EMIT output(found + u": somebody else has changed the assignment"_s);
                 m_unconfirmedSince = clusterNow();
-                m_interval = firstInterval();
+                m_backOffDelay = initialPollInterval();
             }
-            then({true, Outcome::failed(u"%1, not %2"_s.arg(found, quoted(own().target))), true});
+            then({true,
+                Outcome::failed(u"%1, not %2"_s.arg(found, quoted(webhookSettings().target))),
+                true});
         });
 }
 
-void AssignmentDriver::handleHolder(NetworkTask *task, const Holder &holder)
+void AssignmentDriver::handleAssigneeQueryResult(
+    NetworkTask *task, const AssigneeQueryResult &holder)
 {
-    if (holder.outcome.isOk)
-        task->finish(holder.outcome);
+    if (holder.assignedHereOutcome.isOk)
+        task->finish(holder.assignedHereOutcome);
     else if (!holder.mayRetry)
-        endRound(task, Obstacle::Unreadable, holder.outcome);
-    else if (m_isConfirmed || isToWait() || !mayAssign())
-        endRound(task, Obstacle::Unavailable, holder.outcome);
-    else if (clusterNow() < m_resendAt)
-        endRound(
-            task, holder.isKnown ? Obstacle::InProgress : Obstacle::Unavailable, holder.outcome);
+        failReconciliation(task, UnconfirmedReason::ReadBackImpossible, holder.assignedHereOutcome);
+    else if (m_isAssignmentConfirmed || isToWait() || !mayAssign())
+        failReconciliation(task, UnconfirmedReason::ApiUnavailable, holder.assignedHereOutcome);
+    else if (clusterNow() < m_earliestResendAt)
+        failReconciliation(task,
+            holder.isAssigneeKnown ? UnconfirmedReason::MoveInProgress
+                                   : UnconfirmedReason::ApiUnavailable,
+            holder.assignedHereOutcome);
     else
         // Send the assignment request even if the read-back failed, because an API may have a
         // separate rate limit for reads.
-        assign(task);
+        sendAssignmentRequest(task);
 }
 
-void AssignmentDriver::assign(NetworkTask *task)
+void AssignmentDriver::sendAssignmentRequest(NetworkTask *task)
 {
     const Instant sentAt = clusterNow();
-    sendOnce(*task, m_secret, webCall(*task, *own().start, u"start"_s, readBack().moveTimeout),
+    sendOnce(*task, m_apiSecretFile,
+        buildWebCall(*task, *webhookSettings().start, u"start"_s, readBackSettings().moveTimeout),
         [this, task, sentAt](const WebReply &reply) {
             if (!reply.isExpected && reply.mayRetry) {
-                endRound(task, Obstacle::Unavailable, reply.failure());
+                failReconciliation(task, UnconfirmedReason::ApiUnavailable, reply.failure());
                 return;
             }
-            Q_EMIT output(u"assignment to %1: %2"_s.arg(own().target, reply.text));
+            Q_EMIT output(u"assignment to %1: %2"_s.arg(webhookSettings().target, reply.text));
             if (reply.isExpected)
-                m_resendAt = sentAt + readBack().moveTimeout / kResendsPerMoveTimeout;
+                m_earliestResendAt
+                    = sentAt + readBackSettings().moveTimeout / kResendsPerMoveTimeout;
             // Read the assignment back, whether the provider accepted or refused the request. A
             // refusal may only mean "already assigned".
-            readHolder(task, [this, task, reply](const Holder &holder) {
-                if (holder.outcome.isOk)
-                    task->finish(holder.outcome);
-                else if (!holder.isKnown)
-                    endRound(task, Obstacle::Unavailable, holder.outcome);
+            queryAssignee(task, [this, task, reply](const AssigneeQueryResult &holder) {
+                if (holder.assignedHereOutcome.isOk)
+                    task->finish(holder.assignedHereOutcome);
+                else if (!holder.isAssigneeKnown)
+                    failReconciliation(
+                        task, UnconfirmedReason::ApiUnavailable, holder.assignedHereOutcome);
                 else if (reply.isExpected)
-                    endRound(task, Obstacle::InProgress, holder.outcome);
+                    failReconciliation(
+                        task, UnconfirmedReason::MoveInProgress, holder.assignedHereOutcome);
                 else
-                    endRound(task, Obstacle::Refused, reply.failure());
+                    failReconciliation(task, UnconfirmedReason::AssignmentRefused, reply.failure());
             });
         });
 }
 
-void AssignmentDriver::endRound(NetworkTask *task, Obstacle obstacle, const Outcome &outcome)
+void AssignmentDriver::failReconciliation(
+    NetworkTask *task, UnconfirmedReason obstacle, const Outcome &outcome)
 {
-    m_obstacle = obstacle;
+    m_unconfirmedReason = obstacle;
     task->finish(outcome);
 }
 
-void AssignmentDriver::handleSuccess()
+void AssignmentDriver::handleAssignmentConfirmed()
 {
     const Instant now = clusterNow();
-    if (!std::exchange(m_isConfirmed, true)) {
-        m_watchUntil = now + kFastPollSpanInMoveTimeouts * readBack().moveTimeout;
-        m_interval = firstInterval();
+    if (!std::exchange(m_isAssignmentConfirmed, true)) {
+        m_fastPollingUntil = now + kFastPollSpanInMoveTimeouts * readBackSettings().moveTimeout;
+        m_backOffDelay = initialPollInterval();
     }
-    m_failedRounds = 0;
-    m_resendAt = m_refusedUntil = {};
-    setAlarm(false);
-    if (now < m_watchUntil) {
-        scheduleRound(std::min(readBack().lookEvery, m_watchUntil - now));
+    m_consecutiveFailureCount = 0;
+    m_earliestResendAt = m_refusalCachedUntil = {};
+    setUnconfirmedAlarm(false);
+    if (now < m_fastPollingUntil) {
+        scheduleReconciliation(std::min(readBackSettings().lookEvery, m_fastPollingUntil - now));
     } else {
-        m_interval = firstInterval();
-        m_timer.start(timerSpan(readBack().lookEvery));
+        m_backOffDelay = initialPollInterval();
+        m_reconciliationTimer.start(timerSpan(readBackSettings().lookEvery));
     }
-    if (m_start.isOn())
-        m_start.answer(Outcome::ok());
+    if (m_pendingStart.isOn())
+        m_pendingStart.answer(Outcome::ok());
 }
 
-void AssignmentDriver::handleFailure(const Outcome &outcome)
+void AssignmentDriver::handleAssignmentUnconfirmed(const Outcome &outcome)
 {
     const Instant now = clusterNow();
-    const Duration moveTimeout = readBack().moveTimeout;
+    const Duration moveTimeout = readBackSettings().moveTimeout;
     m_lastFailure = outcome;
-    if (m_obstacle == Obstacle::Refused || (m_obstacle == Obstacle::Unreadable && m_start.isOn())) {
-        m_refusedUntil = now + moveTimeout;
-        if (m_start.isOn()) {
-            m_start.answer(outcome);
+    if (m_unconfirmedReason == UnconfirmedReason::AssignmentRefused
+        || (m_unconfirmedReason == UnconfirmedReason::ReadBackImpossible
+            && m_pendingStart.isOn())) {
+        m_refusalCachedUntil = now + moveTimeout;
+        if (m_pendingStart.isOn()) {
+            m_pendingStart.answer(outcome);
             return;
         }
     }
-    if (m_obstacle != Obstacle::InProgress) {
-        ++m_failedRounds;
+    if (m_unconfirmedReason != UnconfirmedReason::MoveInProgress) {
+        ++m_consecutiveFailureCount;
         Q_EMIT output(outcome.why
             + (outcome.output.isEmpty() ? QString() : u": "_s + outcome.output)
             + u" -> will try again"_s);
     }
-    if (m_isAlarmRaised || m_failedRounds >= kFailedRoundsForAlarm
-        || (!m_isConfirmed && now - m_unconfirmedSince >= moveTimeout))
-        setAlarm(true);
-    scheduleRound(
-        m_isConfirmed ? readBack().lookEvery : std::min(readBack().lookEvery, moveTimeout));
+    if (m_isAlarmRaised || m_consecutiveFailureCount >= kFailedRoundsForAlarm
+        || (!m_isAssignmentConfirmed && now - m_unconfirmedSince >= moveTimeout))
+        setUnconfirmedAlarm(true);
+    scheduleReconciliation(m_isAssignmentConfirmed
+            ? readBackSettings().lookEvery
+            : std::min(readBackSettings().lookEvery, moveTimeout));
 }
 
-void AssignmentDriver::scheduleRound(Duration intervalMax)
+void AssignmentDriver::scheduleReconciliation(Duration intervalMax)
 {
-    m_timer.start(timerSpan(std::min(m_interval, intervalMax)));
-    m_interval = std::min(2 * m_interval, readBack().lookEvery);
+    m_reconciliationTimer.start(timerSpan(std::min(m_backOffDelay, intervalMax)));
+    m_backOffDelay = std::min(2 * m_backOffDelay, readBackSettings().lookEvery);
 }
 
-void AssignmentDriver::setAlarm(bool isRaised)
+void AssignmentDriver::setUnconfirmedAlarm(bool isRaised)
 {
     if (!std::exchange(m_isAlarmRaised, isRaised) && !isRaised)
         return;
-    const QString state = m_isConfirmed
+    const QString state = m_isAssignmentConfirmed
         ? u"clustd cannot verify that the address is still assigned to this machine"_s
         : u"the provider has not confirmed that the address is assigned to this machine, so "
           u"clients may not reach the service"_s;

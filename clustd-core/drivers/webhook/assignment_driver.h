@@ -43,61 +43,67 @@ public:
 
 private:
     /// The reason why a round could not confirm that this machine has the address.
-    enum class Obstacle {
+    enum class UnconfirmedReason {
         /// The provider has accepted the assignment request, but has not moved the address yet.
-        InProgress,
-        Unavailable, ///< The failure may be temporary, so a retry may succeed.
-        Unreadable, ///< The provider refuses the read-back, or the request cannot be made.
-        Refused ///< The address is elsewhere, and the provider refuses the assignment.
+        MoveInProgress,
+        ApiUnavailable, ///< The failure may be temporary, so a retry may succeed.
+        ReadBackImpossible, ///< The provider refuses the read-back, or the request cannot be made.
+        AssignmentRefused ///< The address is elsewhere, and the provider refuses the assignment.
     };
     /// The result of asking the provider which machine has the address.
-    struct Holder
+    struct AssigneeQueryResult
     {
-        bool isKnown = false;
-        Outcome outcome; ///< Ok if this machine has the address.
+        bool isAssigneeKnown = false;
+        Outcome assignedHereOutcome; ///< Ok if this machine has the address.
         bool mayRetry = false;
     };
 
     void onAdjusted() override { reassert(); }
-    [[nodiscard]] const WebhookSettings &own() const { return config().own.as<WebhookSettings>(); }
-    [[nodiscard]] const ReadBack &readBack() const { return *own().readBack; }
-    [[nodiscard]] Duration firstInterval() const;
-    [[nodiscard]] WebCall webCall(const NetworkTask &task, const WebRequest &request,
+    [[nodiscard]] const WebhookSettings &webhookSettings() const
+    {
+        return config().own.as<WebhookSettings>();
+    }
+    [[nodiscard]] const ReadBack &readBackSettings() const { return *webhookSettings().readBack; }
+    [[nodiscard]] Duration initialPollInterval() const;
+    [[nodiscard]] WebCall buildWebCall(const NetworkTask &task, const WebRequest &request,
         const QString &action, Duration timeout) const;
     [[nodiscard]] bool mayAssign() const;
 
-    void beginRound();
-    void readHolder(NetworkTask *task, const std::function<void(const Holder &)> &then);
-    void handleHolder(NetworkTask *task, const Holder &holder);
-    void assign(NetworkTask *task);
-    void endRound(NetworkTask *task, Obstacle obstacle, const Outcome &outcome);
-    void handleSuccess();
-    void handleFailure(const Outcome &outcome);
-    void scheduleRound(Duration intervalMax);
+    void beginReconciliation();
+    void queryAssignee(
+        NetworkTask *task, const std::function<void(const AssigneeQueryResult &)> &then);
+    void handleAssigneeQueryResult(NetworkTask *task, const AssigneeQueryResult &holder);
+    void sendAssignmentRequest(NetworkTask *task);
+    void failReconciliation(NetworkTask *task, UnconfirmedReason obstacle, const Outcome &outcome);
+    void handleAssignmentConfirmed();
+    void handleAssignmentUnconfirmed(const Outcome &outcome);
+    void scheduleReconciliation(Duration intervalMax);
     void handleStartTimeout();
-    void setAlarm(bool isRaised);
+    void setUnconfirmedAlarm(bool isRaised);
 
-    SecretFile m_secret;
+    SecretFile m_apiSecretFile;
     Activation m_activation;
-    PendingAction m_start;
-    PendingAction m_round;
-    QTimer m_timer; ///< Starts the next round.
-    Duration m_interval{}; ///< The delay before the next round; doubles each time.
+    PendingAction m_pendingStart;
+    PendingAction m_pendingReconciliation;
+    QTimer m_reconciliationTimer; ///< Starts the next round.
+    Duration m_backOffDelay{}; ///< The delay before the next round; doubles each time.
     bool m_isStarted = false;
-    bool m_isConfirmed = false; ///< The last successful read-back named this machine.
+    bool m_isAssignmentConfirmed = false; ///< The last successful read-back named this machine.
     bool m_isAlarmRaised = false;
-    Obstacle m_obstacle = Obstacle::Unavailable; ///< Why the current or last round failed.
+    UnconfirmedReason m_unconfirmedReason
+        = UnconfirmedReason::ApiUnavailable; ///< Why the current or last round failed.
     Outcome m_lastFailure;
-    int m_failedRounds = 0; ///< Consecutive failed rounds, not counting Obstacle::InProgress.
+    int m_consecutiveFailureCount
+        = 0; ///< Consecutive failed rounds, not counting UnconfirmedReason::MoveInProgress.
     Instant m_unconfirmedSince{};
     /// After the provider has accepted an assignment request, no other is sent before this time.
-    Instant m_resendAt{};
+    Instant m_earliestResendAt{};
     /// Until this time, rounds are more frequent, because a late request of the previous master may
     /// still move the address.
-    Instant m_watchUntil{};
+    Instant m_fastPollingUntil{};
     /// Set when the provider refuses a request. Until this time, a start() in the same tenure fails
     /// without contacting the provider.
-    Instant m_refusedUntil{};
+    Instant m_refusalCachedUntil{};
 };
 
 } // namespace clustd::drivers
