@@ -4,7 +4,7 @@ set(election_sources
     engine_approvals.cpp engine_catch_up.cpp engine_restarts.cpp engine_suspension.cpp
     engine_identity.cpp engine_invariants.cpp engine_master.cpp engine_members.cpp engine_memory.cpp engine_recovery.cpp
     engine_sets.cpp engine_view.cpp engine_voter.cpp hand_over.cpp kept_set.cpp lease.cpp incarnation_memory.cpp
-    last_machine.cpp name_claims.cpp naive_election.cpp naive_rules.cpp peer_table.cpp promise.cpp recovery.cpp register_access.cpp register_election.cpp
+    last_machine.cpp join_name_reservations.cpp naive_election.cpp naive_rules.cpp peer_table.cpp promise.cpp recovery.cpp register_access.cpp register_election.cpp
     register_master.cpp register_rules.cpp released_incarnations.cpp set_change.cpp succession.cpp vote_tally.cpp
     texts.cpp timing.cpp transition.cpp voter_set.cpp)
 add_library(clustd_election STATIC ${election_sources})

@@ -3,25 +3,25 @@ add_library(clustd_node STATIC
     address_probe.cpp
     alarms.cpp
     probe_schedule.cpp
-    approvals.cpp
+    membership_approvals.cpp
     membership_requests.cpp
     clock_offset.cpp
     cluster_plan.cpp
-    delay_record.cpp
-    lookout.cpp
+    heartbeat_delay_statistics.cpp
+    availability_tracker.cpp
     reach.cpp
     disk_health.cpp
     driver_rollout.cpp
     etcd_fleet.cpp
     event_log.cpp
-    failure_memory.cpp
-    file_orders.cpp
+    service_failure_tracker.cpp
+    config_reloader.cpp
     peer_detail.cpp
     http_front.cpp
-    joining.cpp
-    kept_settings.cpp
+    join_coordinator.cpp
+    persistent_settings.cpp
     missed_apply.cpp
-    near_miss.cpp
+    near_miss_detector.cpp
     peers.cpp
     node.cpp
     node_wiring.cpp
@@ -29,13 +29,13 @@ add_library(clustd_node STATIC
     pause_orders.cpp
     cluster_view.cpp
     explanations.cpp
-    replication_topology.cpp
-    requests.cpp
-    role_change.cpp
-    role_history.cpp
-    role_orders.cpp
+    replication_topology_sender.cpp
+    request_router.cpp
+    master_change_tracker.cpp
+    master_history.cpp
+    role_requests.cpp
     own_machine.cpp
     status_sender.cpp
-    suitability.cpp)
+    master_suitability.cpp)
 target_link_libraries(clustd_node PUBLIC clustd_control clustd_etcd clustd_http clustd_mastership clustd_notify clustd_serving clustd_storage clustd_mesh)
 clustd_qt_target(clustd_node)

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "node/approvals.h"
 #include "node/explanations.h"
-#include "node/role_orders.h"
+#include "node/membership_approvals.h"
+#include "node/role_requests.h"
 #include "node/view_sources.h"
 
 namespace clustd::node {

@@ -2,8 +2,8 @@
 
 #include "mastership/policy_loop.h"
 #include "node/event_log.h"
-#include "node/kept_settings.h"
 #include "node/peers.h"
+#include "node/persistent_settings.h"
 #include "serving/control_backend.h"
 
 #include <vector>

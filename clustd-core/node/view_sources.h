@@ -3,12 +3,12 @@
 #include "mastership/policy_loop.h"
 #include "node/address_probe.h"
 #include "node/alarms.h"
+#include "node/availability_tracker.h"
 #include "node/etcd_fleet.h"
-#include "node/kept_settings.h"
-#include "node/lookout.h"
+#include "node/master_history.h"
+#include "node/master_suitability.h"
 #include "node/peers.h"
-#include "node/role_history.h"
-#include "node/suitability.h"
+#include "node/persistent_settings.h"
 #include "notify/notifications.h"
 
 #include <memory>

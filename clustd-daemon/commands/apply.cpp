@@ -6,8 +6,8 @@
 #include "config/config_text.h"
 #include "control/control_api.h"
 #include "output.h"
+#include "provisioning/config_apply_session.h"
 #include "provisioning/deferred_signals.h"
-#include "provisioning/file_change.h"
 #include "provisioning/neighbours.h"
 #include "provisioning/rollout.h"
 

@@ -5,7 +5,7 @@
 #include "commands/questions.h"
 #include "control/control_api.h"
 #include "output.h"
-#include "provisioning/cluster_end.h"
+#include "provisioning/cluster_dissolution.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/host_setup.h"
 #include "provisioning/membership.h"

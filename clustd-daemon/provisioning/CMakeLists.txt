@@ -1,21 +1,21 @@
 # The steps that init, join, leave and apply take on a host. This library prints nothing and parses no command line.
 add_library(clustd_provisioning STATIC
     check_choice.cpp
-    cluster_end.cpp
+    cluster_dissolution.cpp
     daemon_access.cpp
     deferred_signals.cpp
     departure.cpp
     differences.cpp
     driver_checks.cpp
     driver_hooks.cpp
-    file_change.cpp
+    config_apply_session.cpp
     give_back.cpp
     host_setup.cpp
     invitations.cpp
     join_notes.cpp
     join_request.cpp
     keepalived.cpp
-    keepalived_return.cpp
+    keepalived_restart_policy.cpp
     listening_ports.cpp
     membership.cpp
     neighbours.cpp

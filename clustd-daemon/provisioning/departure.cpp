@@ -2,7 +2,7 @@
 
 #include "provisioning/deferred_signals.h"
 #include "provisioning/give_back.h"
-#include "provisioning/keepalived_return.h"
+#include "provisioning/keepalived_restart_policy.h"
 #include "provisioning/membership.h"
 #include "provisioning/new_config_file.h"
 #include "provisioning/system_unit.h"

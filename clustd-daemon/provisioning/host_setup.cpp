@@ -1,7 +1,7 @@
 #include "provisioning/host_setup.h"
 
 #include "provisioning/driver_hooks.h"
-#include "provisioning/keepalived_return.h"
+#include "provisioning/keepalived_restart_policy.h"
 #include "provisioning/membership.h"
 #include "provisioning/programs.h"
 #include "provisioning/system_unit.h"

@@ -1,6 +1,6 @@
 #include "drivers/chain/former_run.h"
 
-#include "drivers/contract/driver_note.h"
+#include "drivers/contract/driver_state_file.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/processes/driver_processes.h"
 #include "util/log_categories.h"

@@ -6,7 +6,7 @@
 #include "drivers/container/container_settings.h"
 #include "drivers/container/docker.h"
 #include "drivers/container/docker_events.h"
-#include "drivers/container/restart_policies.h"
+#include "drivers/container/original_restart_policies.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/systemd/systemd_bus.h"
 

@@ -1,8 +1,8 @@
 #include "drivers/container/container_provisioning.h"
 
-#include "drivers/container/container_examination.h"
+#include "drivers/container/container_preflight.h"
 #include "drivers/container/container_settings.h"
-#include "drivers/contract/driver_note.h"
+#include "drivers/contract/driver_state_file.h"
 #include "drivers/contract/system_programs.h"
 #include "drop_in.h"
 

@@ -1,5 +1,5 @@
 #include "drivers/container/container_driver.h"
-#include "drivers/container/container_examination.h"
+#include "drivers/container/container_preflight.h"
 #include "drivers/container/container_provisioning.h"
 #include "drivers/contract/builtin_types.h"
 

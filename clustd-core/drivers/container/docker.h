@@ -1,7 +1,7 @@
 #pragma once
 
 #include "drivers/container/container.h"
-#include "drivers/container/container_needs.h"
+#include "drivers/container/container_requirements.h"
 #include "drivers/container/container_settings.h"
 #include "drivers/container/docker_command.h"
 #include "drivers/contract/pending_action.h"

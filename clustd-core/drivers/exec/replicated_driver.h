@@ -1,6 +1,6 @@
 #pragma once
 
-#include "drivers/contract/driver_note.h"
+#include "drivers/contract/driver_state_file.h"
 #include "drivers/exec/promotable_driver.h"
 
 #include <optional>

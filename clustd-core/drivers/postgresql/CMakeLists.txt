@@ -1,7 +1,7 @@
-add_library(clustd_driver_postgresql STATIC backup_places.cpp control_data.cpp copy_fetch.cpp copy_memory.cpp copy_places.cpp copy_repair.cpp data_folder.cpp
-    disk_probe.cpp failover_slots.cpp postgresql_driver.cpp postgresql_health.cpp postgresql_position.cpp postgresql_primary.cpp postgresql_replica.cpp
-    postgresql_start.cpp postgresql_type.cpp primary_settings.cpp psql_session.cpp replay_watch.cpp replica_watch.cpp replication_role.cpp saved_wal.cpp
-    server_config.cpp owner_files.cpp server_options.cpp server_parameters.cpp server_places.cpp server_watch.cpp shutdown_watch.cpp slot_watch.cpp
+add_library(clustd_driver_postgresql STATIC wal_archive_directories.cpp control_data.cpp base_backup_job.cpp persistent_replication_state.cpp base_backup_directories.cpp replica_repair.cpp data_directory.cpp
+    disk_probe.cpp standby_slots_updater.cpp postgresql_driver.cpp postgresql_health.cpp postgresql_position.cpp postgresql_primary.cpp postgresql_replica.cpp
+    postgresql_start.cpp postgresql_type.cpp primary_settings_sync.cpp psql_session.cpp wal_replay_unblocker.cpp replica_lag_monitor.cpp database_role_maintainer.cpp rewind_wal_backup.cpp
+    server_config.cpp untrusted_files.cpp server_options.cpp server_parameters.cpp installation_locator.cpp server_health_monitor.cpp shutdown_stall_monitor.cpp third_party_slot_monitor.cpp
     monitoring_queries.cpp query.cpp replication_queries.cpp synchronous_standbys.cpp wal_end.cpp write_history.cpp
     access_rules.cpp local_database.cpp postgresql_provisioning.cpp)
 target_link_libraries(clustd_driver_postgresql PUBLIC clustd_driver_exec)

@@ -3,10 +3,10 @@
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/system_programs.h"
 #include "drivers/postgresql/access_rules.h"
-#include "drivers/postgresql/copy_memory.h"
-#include "drivers/postgresql/data_folder.h"
+#include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/persistent_replication_state.h"
 #include "drivers/postgresql/server_config.h"
-#include "drivers/processes/file_rights.h"
+#include "drivers/processes/scoped_file_system_user.h"
 
 #include <QDirIterator>
 #include <QFileInfo>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "drivers/exec/exec_settings.h"
-#include "drivers/postgresql/owner_files.h"
+#include "drivers/postgresql/untrusted_files.h"
 
 #include <QFileInfo>
 #include <QString>

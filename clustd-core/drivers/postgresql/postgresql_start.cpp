@@ -3,7 +3,7 @@
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/server_parameters.h"
 #include "drivers/processes/command_environment.h"
-#include "drivers/processes/file_rights.h"
+#include "drivers/processes/scoped_file_system_user.h"
 #include "util/log_categories.h"
 
 #include <QFile>

@@ -1,14 +1,14 @@
 #include "drivers/contract/builtin_types.h"
 #include "drivers/contract/timer_limits.h"
-#include "drivers/postgresql/backup_places.h"
-#include "drivers/postgresql/owner_files.h"
+#include "drivers/postgresql/installation_locator.h"
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/postgresql_provisioning.h"
 #include "drivers/postgresql/server_config.h"
-#include "drivers/postgresql/server_places.h"
+#include "drivers/postgresql/untrusted_files.h"
+#include "drivers/postgresql/wal_archive_directories.h"
 #include "drivers/processes/fence_command.h"
-#include "drivers/processes/file_rights.h"
 #include "drivers/processes/read_commands.h"
+#include "drivers/processes/scoped_file_system_user.h"
 
 #include <QDir>
 #include <QFileInfo>

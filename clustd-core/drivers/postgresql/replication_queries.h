@@ -1,6 +1,6 @@
 #pragma once
 
-#include "drivers/postgresql/copy_places.h"
+#include "drivers/postgresql/base_backup_directories.h"
 #include "drivers/postgresql/query.h"
 #include "drivers/postgresql/write_history.h"
 

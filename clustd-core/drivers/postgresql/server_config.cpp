@@ -1,6 +1,6 @@
 #include "drivers/postgresql/server_config.h"
 
-#include "drivers/postgresql/owner_files.h"
+#include "drivers/postgresql/untrusted_files.h"
 
 #include <QDir>
 #include <QFileInfo>

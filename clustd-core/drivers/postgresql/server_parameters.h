@@ -1,6 +1,6 @@
 #pragma once
 
-#include "drivers/postgresql/data_folder.h"
+#include "drivers/postgresql/data_directory.h"
 #include "drivers/postgresql/postgresql_settings.h"
 #include "drivers/postgresql/server_config.h"
 

@@ -1,7 +1,7 @@
 // Do single machines keep the rules J1 to J4? The simulator's membership family tests whole
 // clusters.
 
-#include "election/name_claims.h"
+#include "election/join_name_reservations.h"
 #include "election/recovery.h"
 #include "election/vote_tally.h"
 #include "support/election_by_hand.h"

@@ -1,6 +1,6 @@
 // Is the worst delay of the last days known, and nothing taken for one that was none?
 
-#include "node/delay_record.h"
+#include "node/heartbeat_delay_statistics.h"
 
 #include <QTest>
 

@@ -1,6 +1,6 @@
 // Does `leave` happen completely or not at all, and does only the last machine keep the service?
 
-#include "provisioning/cluster_end.h"
+#include "provisioning/cluster_dissolution.h"
 #include "unit/provisioning/scripted_host.h"
 
 #include <QCborArray>

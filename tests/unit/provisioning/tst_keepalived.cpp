@@ -1,6 +1,6 @@
 // Are keepalived's files understood, and does keepalived return only where that is safe and meant?
 
-#include "provisioning/keepalived_return.h"
+#include "provisioning/keepalived_restart_policy.h"
 #include "unit/provisioning/scripted_host.h"
 
 using namespace clustd;

@@ -1,6 +1,6 @@
 // Does `apply` bring a file to all machines or to none, and say so when it cannot tell?
 
-#include "provisioning/file_change.h"
+#include "provisioning/config_apply_session.h"
 #include "provisioning/membership.h"
 #include "provisioning/rollout.h"
 #include "runner/config_revision.h"

@@ -1,4 +1,4 @@
-#include "drivers/postgresql/copy_places.h"
+#include "drivers/postgresql/base_backup_directories.h"
 
 #include <QDir>
 #include <QFile>

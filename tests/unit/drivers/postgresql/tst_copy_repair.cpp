@@ -1,7 +1,7 @@
 // What becomes of a copy that is being mended when another machine becomes master?
 
-#include "drivers/postgresql/copy_memory.h"
-#include "drivers/postgresql/copy_repair.h"
+#include "drivers/postgresql/persistent_replication_state.h"
+#include "drivers/postgresql/replica_repair.h"
 
 #include <QDir>
 #include <QFile>

@@ -1,7 +1,7 @@
 // The files of a server that clustd reads and writes beside people and other programs.
 
-#include "drivers/postgresql/data_folder.h"
-#include "drivers/postgresql/saved_wal.h"
+#include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/rewind_wal_backup.h"
 
 #include <QDir>
 #include <QFile>

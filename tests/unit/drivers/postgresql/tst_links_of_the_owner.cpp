@@ -1,9 +1,9 @@
 // Root works in folders that belong to the database's user. Whatever links he lays there: does what
 // they lead to stay as it was?
 
-#include "drivers/postgresql/copy_places.h"
-#include "drivers/postgresql/data_folder.h"
-#include "drivers/postgresql/saved_wal.h"
+#include "drivers/postgresql/base_backup_directories.h"
+#include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/rewind_wal_backup.h"
 
 #include <QDir>
 #include <QFile>

@@ -1,12 +1,12 @@
 // What does clustd make of what a primary, a backup program and a pooler have set and say?
 
 #include "drivers/pgbouncer/pooler_config.h"
-#include "drivers/postgresql/backup_places.h"
-#include "drivers/postgresql/primary_settings.h"
-#include "drivers/postgresql/repair_trouble.h"
-#include "drivers/postgresql/replica_watch.h"
+#include "drivers/postgresql/primary_settings_sync.h"
+#include "drivers/postgresql/repair_problem.h"
+#include "drivers/postgresql/replica_lag_monitor.h"
 #include "drivers/postgresql/server_parameters.h"
 #include "drivers/postgresql/synchronous_standbys.h"
+#include "drivers/postgresql/wal_archive_directories.h"
 
 #include <QDir>
 #include <QFile>

@@ -1,8 +1,8 @@
 // Can the database's user make root hang on a file, or choose another user or directory?
 
-#include "drivers/postgresql/owner_files.h"
 #include "drivers/postgresql/postgresql_settings.h"
 #include "drivers/postgresql/server_config.h"
+#include "drivers/postgresql/untrusted_files.h"
 
 #include <QDir>
 #include <QTemporaryDir>

@@ -1,8 +1,8 @@
 // Does clustd notice a full disk and a lost slot, and keep autovacuum working on old versions?
 
 #include "config/config_loader.h"
-#include "drivers/postgresql/server_watch.h"
-#include "drivers/postgresql/slot_watch.h"
+#include "drivers/postgresql/server_health_monitor.h"
+#include "drivers/postgresql/third_party_slot_monitor.h"
 #include "unit/config/sample_config.h"
 
 #include <QTemporaryDir>

@@ -1,0 +1,496 @@
+#include "drivers/container/container_preflight.h"
+
+#include "drivers/container/compose_project.h"
+#include "drivers/container/docker.h"
+#include "drivers/container/original_restart_policies.h"
+#include "drivers/processes/program_fault.h"
+#include "drivers/processes/tool_run.h"
+#include "util/clock.h"
+
+#include <QDir>
+#include <QEventLoop>
+#include <QFileInfo>
+#include <QStandardPaths>
+
+#include <algorithm>
+#include <cerrno>
+#include <tuple>
+#include <utility>
+
+#include <unistd.h>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr Duration kComposeCommandTimeout = 20s;
+
+/// Runs an asynchronous request synchronously. Calls the given function with a callback, and runs
+/// an event loop until the callback receives the reply.
+template <typename Answer, typename Ask> Answer waitForReply(const Ask &ask)
+{
+    Answer answer;
+    QEventLoop loop;
+    ask([&](const Answer &given) {
+        answer = given;
+        loop.quit();
+    });
+    loop.exec();
+    return answer;
+}
+
+Result<QStringList> runAndWait(const ChildSpec &command, Duration timeout)
+{
+    ToolRun tool;
+    return waitForReply<Result<QStringList>>(
+        [&](const auto &then) { tool.start(command, u"docker"_s, timeout, then); });
+}
+
+bool isProgramInstalled(const QString &program)
+{
+    return !QStandardPaths::findExecutable(program).isEmpty();
+}
+
+/// Returns true only if the path certainly does not exist. Returns false if clustd is denied access
+/// to the path. Also returns false for the temporary directories, because clustd's systemd unit has
+/// private ones.
+bool isPathDefinitelyMissing(const QString &path)
+{
+    return !path.startsWith("/var/tmp/"_L1)
+        && !(path.startsWith("/tmp/"_L1) && qEnvironmentVariableIsSet("INVOCATION_ID"))
+        && ::access(QFile::encodeName(path).constData(), F_OK) != 0 && errno == ENOENT;
+}
+
+/// One preflight check of one container driver. Each step records its findings and returns whether
+/// the next step can run.
+class ContainerPreflight
+{
+public:
+    ContainerPreflight(const DriverConfig &driver, const ProcessScope &scope)
+        : m_driverName(driver.name)
+        , m_settings(driver.own.as<ContainerSettings>())
+        , m_docker(m_settings)
+        , m_restartPolicies(scope, driver.name)
+        , m_projectLock(m_settings, scope)
+        , m_clustdPort(scope.port)
+        , m_isReadOnly(scope.isReadOnly)
+    {
+        m_docker.setReplyTimeout(driver.timeouts.check);
+    }
+
+    QList<Finding> run()
+    {
+        if (!checkDockerEngine()
+            || (m_settings.isComposeProject() && !checkComposeAndProjectDirectory())
+            || !loadContainerList()
+            || !(m_settings.isComposeProject() ? loadComposeProject() : checkStandaloneContainer()))
+            return m_findings;
+        // Check the requirements only if no container is running. Running containers already have
+        // their ports and other resources, and must not be disturbed.
+        if (runningContainersOf(m_containers).isEmpty()
+            && (!m_settings.isComposeProject()
+                || (createMissingContainers() && areContainersUpToDate())))
+            checkHostRequirements();
+        if (std::none_of(m_findings.cbegin(), m_findings.cend(),
+                [](const Finding &one) { return one.health == Health::Fault; }))
+            m_findings.prepend(
+                {u"driver"_s, Health::Ok, m_driverName + u": Docker can start it"_s, {}});
+        return m_findings;
+    }
+
+private:
+    Finding &addFault(const QString &what, const QString &remedy)
+    {
+        m_findings += Finding{u"driver"_s, Health::Fault, m_driverName + u": "_s + what, remedy};
+        return m_findings.last();
+    }
+
+    bool recordDockerUnresponsive(const Error &error)
+    {
+        Finding &silent = addFault(u"Docker does not respond"_s, u"run 'systemctl start docker'"_s);
+        silent.isSilence = true;
+        silent.programOutput = error.text();
+        return false;
+    }
+
+    /// Returns the Compose command line as an operator would type it on this machine.
+    [[nodiscard]] QString composeCommandLine(const QString &command) const
+    {
+        const QStringList compose{hasComposePlugin() ? u"docker compose"_s : u"docker-compose"_s};
+        return (compose + m_settings.composeOptions + QStringList{command}).join(u' ');
+    }
+
+    /// Records that a Compose command failed. The fault text omits Compose's output, because
+    /// Compose quotes input that it cannot parse, such as a password that contains a $.
+    bool recordComposeFailure(
+        const QString &what, const QString &command, const Error &error, Instant since)
+    {
+        Finding &refused
+            = addFault(what, u"see what '%1' says there"_s.arg(composeCommandLine(command)));
+        refused.programOutput = error.text();
+        refused.isMissingFile = true;
+        refused.isSilence = clusterNow() - since >= kComposeCommandTimeout;
+        return false;
+    }
+
+    bool checkDockerEngine()
+    {
+        if (!isProgramInstalled(u"docker"_s)) {
+            addFault(u"Docker is not installed"_s,
+                u"install it, such as with apt-get install docker.io"_s);
+            return false;
+        }
+        const Result<QStringList> versionOutput = runAndWait(
+            dockerScriptCommand(u"docker --version; docker info --format '{{.SecurityOptions}} "
+                                u"{{.Swarm.LocalNodeState}}' "
+                                u"|| true"_s,
+                {}),
+            m_docker.replyTimeout());
+        if (!versionOutput)
+            return recordDockerUnresponsive(versionOutput.error());
+        // Some releases of `docker info` succeed even if no engine runs. The later call of
+        // Docker::listContainers() detects a missing engine.
+        const QString text = versionOutput->join(u'\n');
+        m_isInSwarm = text.contains(u"] active"_s);
+        if (text.contains(u"podman"_s, Qt::CaseInsensitive))
+            addFault(u"'docker' is Podman here"_s,
+                u"use 'type: systemd' with a Quadlet unit, see /usr/share/doc/clustd/drivers/container.md"_s);
+        else if (text.contains(u"name=rootless"_s))
+            addFault(u"Docker runs as an ordinary user here"_s,
+                u"clustd needs the system's (docker.service)"_s);
+        return m_findings.isEmpty();
+    }
+
+    bool checkComposeAndProjectDirectory()
+    {
+        const QFileInfo folderInfo(m_settings.projectDirectory);
+        if (!hasComposePlugin() && !isProgramInstalled(u"docker-compose"_s))
+            addFault(u"Compose is not installed for the user of clustd"_s,
+                u"install it, such as with apt-get install docker-compose"_s);
+        else if (!folderInfo.isDir() || !folderInfo.isReadable())
+            addFault(u"clustd cannot read the folder %1"_s.arg(m_settings.projectDirectory),
+                u"copy it to this machine; if it is there, add container.conf to clustd's unit "
+                u"(/usr/share/doc/clustd/SYSTEMD.md)"_s)
+                .isMissingFile
+                = true;
+        return m_findings.isEmpty();
+    }
+
+    bool loadContainerList()
+    {
+        // Errors are ignored here, because loadComposeProject() reports a broken Compose.
+        if (m_docker.needsComposeVersionQuery())
+            std::ignore = waitForReply<Result<void>>(
+                [this](const auto &then) { m_docker.queryComposeVersion(then); });
+        const auto found = waitForReply<Result<Containers>>(
+            [this](const auto &then) { m_docker.listContainers({}, then); });
+        if (!found)
+            return recordDockerUnresponsive(found.error());
+        m_containers = withoutOneOffContainers(*found);
+        return true;
+    }
+
+    bool checkStandaloneContainer()
+    {
+        if (m_containers.isEmpty() || m_containers.constFirst().isAutoRemoved)
+            addFault(u"there is no container %1 that can be started again"_s.arg(
+                         m_settings.containerName),
+                u"make it with 'docker create --name %1 ...', without --rm"_s.arg(
+                    m_settings.containerName));
+        return m_findings.isEmpty();
+    }
+
+    bool loadComposeProject()
+    {
+        const Instant since = clusterNow();
+        const Result<QStringList> config
+            = runAndWait(m_docker.projectComposeCommand({u"config"_s}), kComposeCommandTimeout);
+        if (!config)
+            return recordComposeFailure(u"Compose refuses %1"_s.arg(m_settings.projectDirectory),
+                u"config"_s, config.error(), since);
+        m_project = ComposeProject::parse(*config);
+        // Compose 1 also prints the services of inactive profiles, and does not mark them. With
+        // Compose 1, therefore, drop every service that has a profile.
+        m_wereProfileServicesOmitted = !hasComposeV2OrLater()
+            && m_project.services.removeIf([](const auto &one) { return one.belongsToProfile; })
+                > 0;
+        return true;
+    }
+
+    [[nodiscard]] bool hasContainerForService(const ComposeProject::Service &service) const
+    {
+        return std::any_of(m_containers.begin(), m_containers.end(),
+            [&service](const Container &one) { return one.composeService == service.name; });
+    }
+
+    /// Creates the project's missing containers.
+    bool createMissingContainers()
+    {
+        const QList<ComposeProject::Service> &services = m_project.services;
+        if (!m_containers.isEmpty()
+            && std::all_of(services.begin(), services.end(),
+                [this](const auto &one) { return hasContainerForService(one); }))
+            return true;
+        if (!checkNamedImagesExist())
+            return false;
+        const bool mayCreate
+            = !m_isReadOnly && !m_project.mayUseSharedStorage && m_projectLock.tryLock();
+        const Instant since = clusterNow();
+        Result<void> created;
+        if (mayCreate)
+            created = waitForReply<Result<void>>([this](const auto &then) {
+                m_docker.createMissingContainers(
+                    Docker::ImagePolicy::LocalOnly, kComposeCommandTimeout, then);
+            });
+        if ((!mayCreate || !created) && !(checkBuiltImagesExist() && checkExternalResourcesExist()))
+            return false;
+        if (!created)
+            return recordComposeFailure(
+                u"Compose cannot make the containers of %1"_s.arg(m_settings.projectDirectory),
+                u"up --no-start"_s, created.error(), since);
+        if (mayCreate && !loadContainerList())
+            return false;
+        if (m_containers.isEmpty() && services.isEmpty()
+            && (mayCreate || !m_wereProfileServicesOmitted))
+            addFault(u"the project in %1 has no service"_s.arg(m_settings.projectDirectory),
+                u"if they belong to profiles, name those in its .env: COMPOSE_PROFILES=..."_s);
+        return m_findings.isEmpty();
+    }
+
+    /// Checks whether the containers match the current Compose files. A container counts as
+    /// outdated only if its configuration hash differs and the files are newer than the container.
+    /// The hash alone is not enough, because it also depends on variables that were set in the
+    /// operator's shell.
+    bool areContainersUpToDate()
+    {
+        if (m_containers.isEmpty()
+            || !isComposeConfigNewerThanContainers(m_settings.projectDirectory, m_containers))
+            return true;
+        const Result<QStringList> wanted = runAndWait(
+            m_docker.projectComposeCommand({u"config"_s, u"--hash=*"_s}), kComposeCommandTimeout);
+        const QString format = u"{{index .Config.Labels \"com.docker.compose.service\"}} "
+                               u"{{index .Config.Labels \"com.docker.compose.config-hash\"}}"_s;
+        const QStringList inspect{u"container"_s, u"inspect"_s, u"--format"_s, format};
+        const QStringList present
+            = runAndWait(dockerCommand(inspect + idsOf(withoutOneOffContainers(m_containers))),
+                m_docker.replyTimeout())
+                  .value_or(QStringList());
+        QStringList outdated;
+        for (const QString &line : wanted.value_or(QStringList())) {
+            const QString service = line.section(u' ', 0, 0);
+            const auto isOutdated = [&](const QString &one) {
+                return one.section(u' ', 0, 0) == service && one != line;
+            };
+            if (std::ranges::any_of(present, isOutdated))
+                outdated += service;
+        }
+        if (!outdated.isEmpty())
+            addFault(u"the containers of %1 are older than the files in %2"_s.arg(
+                         outdated.join(u", "_s), m_settings.projectDirectory),
+                u"run '%1' there"_s.arg(composeCommandLine(u"up --no-start --force-recreate"_s)))
+                .isMissingFile
+                = true;
+        return outdated.isEmpty();
+    }
+
+    [[nodiscard]] bool dockerObjectExists(const QString &kind, const QString &name) const
+    {
+        return runAndWait(dockerCommand({kind, u"inspect"_s, u"--format"_s, u"there"_s, name}),
+            m_docker.replyTimeout())
+            .has_value();
+    }
+
+    [[nodiscard]] QString missingImageRemedy() const
+    {
+        return u"run '%1' in %2, or bring it with 'docker save'"_s.arg(
+            composeCommandLine(u"up --no-start"_s), m_settings.projectDirectory);
+    }
+
+    /// Checks that the images exist locally, because Compose 1 has no option to forbid pulling
+    /// them.
+    bool checkNamedImagesExist()
+    {
+        for (const ComposeProject::Service &one : std::as_const(m_project.services)) {
+            if (!one.image.isEmpty() && !dockerObjectExists(u"image"_s, one.image)) {
+                addFault(u"image %1 is missing"_s.arg(one.image), missingImageRemedy());
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /// Checks that the images that Compose builds exist locally. Compose names such an image
+    /// PROJECT_SERVICE or PROJECT-SERVICE.
+    bool checkBuiltImagesExist()
+    {
+        for (const ComposeProject::Service &one : std::as_const(m_project.services)) {
+            if (!one.hasBuildSection || !one.image.isEmpty() || hasContainerForService(one))
+                continue;
+            const Result<QStringList> ids = runAndWait(
+                dockerCommand({u"images"_s, u"-q"_s, u"*[_\\-]"_s + one.name.toLower()}),
+                m_docker.replyTimeout());
+            if (ids && ids->isEmpty()) {
+                addFault(
+                    u"the image of %1 has not been built"_s.arg(one.name), missingImageRemedy());
+                return false;
+            }
+        }
+        return true;
+    }
+
+    bool checkExternalResourcesExist()
+    {
+        for (const ComposeProject::ExternalResource &one :
+            std::as_const(m_project.externalResources)) {
+            if (!dockerObjectExists(one.kind, one.name))
+                recordMissingDockerObject(one.kind, one.name);
+        }
+        return m_findings.isEmpty();
+    }
+
+    void recordMissingDockerObject(const QString &kind, const QString &name)
+    {
+        // On a Docker Swarm node, mark a missing network as an uncertain fault. The network may
+        // exist in the swarm, because a node learns of it only when a container needs it.
+        addFault(u"%1 %2 is missing"_s.arg(kind, name),
+            u"make it as on the other machines: 'docker %1 create %2 ...'"_s.arg(kind, name))
+            .isUncertain
+            = m_isInSwarm && kind == u"network";
+    }
+
+    /// Returns the containers that the driver would start on becoming master. The selection matches
+    /// ContainerDriver::startRemainingContainers().
+    [[nodiscard]] Containers containersToStart() const
+    {
+        Containers declared = m_containers;
+        declared.removeIf([](const Container &one) { return !one.isDeclaredInComposeFiles; });
+        Containers selected = declared;
+        selected.removeIf([this](const Container &one) {
+            return !m_restartPolicies.wouldRestart(one)
+                && std::none_of(m_project.services.begin(), m_project.services.end(),
+                    [&one](const auto &service) { return service.name == one.composeService; });
+        });
+        return selected.isEmpty() ? declared : selected;
+    }
+
+    void checkHostRequirements()
+    {
+        const Containers containers = containersToStart();
+        const auto describe = [&] {
+            return waitForReply<Result<QList<ContainerRequirements>>>([&](const auto &then) {
+                m_docker.inspectRequirements(containers, m_docker.replyTimeout(), then);
+            });
+        };
+        Result<QList<ContainerRequirements>> all = describe();
+        const bool isAnyLost = all
+            && std::any_of(all->cbegin(), all->cend(),
+                [](const ContainerRequirements &one) { return !one.missingNetworks.isEmpty(); });
+        const bool isReconnecting = isAnyLost && !m_isReadOnly && m_projectLock.tryLock();
+        if (isReconnecting) {
+            QEventLoop loop;
+            m_docker.reconnectNetworks(
+                containers, kComposeCommandTimeout, [&loop] { loop.quit(); });
+            loop.exec();
+            all = describe();
+        }
+        if (!all) {
+            recordDockerUnresponsive(all.error());
+            return;
+        }
+        for (const ContainerRequirements &one : std::as_const(*all)) {
+            for (const ContainerRequirements::MissingNetwork &network : one.missingNetworks) {
+                if (isReconnecting && !network.isRecreated)
+                    recordMissingDockerObject(u"network"_s, network.name);
+            }
+            checkHostRequirements(one);
+        }
+    }
+
+    void checkHostRequirements(const ContainerRequirements &needs)
+    {
+        for (const ContainerRequirements::PublishedPort &port : needs.publishedPorts) {
+            if (port.protocol == u"tcp" && port.number == m_clustdPort)
+                addFault(u"port %1/tcp is that of clustd itself"_s.arg(port.number),
+                    u"publish another one, or change the port in cluster.machines"_s);
+            else if (port.isInUse())
+                addFault(u"port %1/%2 is already in use"_s.arg(port.number).arg(port.protocol),
+                    u"stop what 'ss -lp --%1 sport = %2' shows"_s.arg(port.protocol)
+                        .arg(port.number))
+                    .isResourceInUse
+                    = true;
+        }
+        for (const QString &file : needs.requiredHostPaths) {
+            if (isPathDefinitelyMissing(file))
+                addFault(u"%1 is missing"_s.arg(file), u"a container has it as a device or mount"_s)
+                    .isMissingFile
+                    = true;
+        }
+        for (const QString &folder : needs.autoCreatedMountSources) {
+            if (isPathDefinitelyMissing(folder))
+                addFault(u"%1 is missing, so Docker will mount an empty folder"_s.arg(folder),
+                    u"copy it to this machine"_s)
+                    .health
+                    = Health::Warning;
+        }
+        if (needs.needsNvidia && !isProgramInstalled(u"nvidia-container-runtime-hook"_s)
+            && !isProgramInstalled(u"nvidia-cdi-hook"_s))
+            addFault(u"Docker cannot give a container a GPU here"_s,
+                u"install nvidia-container-toolkit"_s);
+    }
+
+    const QString m_driverName;
+    const ContainerSettings m_settings;
+    Docker m_docker;
+    const OriginalRestartPolicies m_restartPolicies;
+    ComposeProjectLock m_projectLock;
+    const quint16 m_clustdPort;
+    const bool m_isReadOnly;
+    bool m_isInSwarm = false;
+    /// The Compose project. With Compose 1, it omits all services that have a profile.
+    ComposeProject m_project;
+    /// True if services with profiles were removed from m_project, because Compose 1 does not say
+    /// which profiles are active.
+    bool m_wereProfileServicesOmitted = false;
+    Containers m_containers;
+    QList<Finding> m_findings;
+};
+
+} // namespace
+
+QStringList detectComposeOptions(const QString &folder)
+{
+    ContainerSettings settings;
+    settings.projectDirectory = QDir::cleanPath(folder);
+    Docker docker(settings);
+    return waitForReply<QStringList>(
+        [&docker](const auto &then) { docker.findComposeOptionsFromLabels(then); });
+}
+
+QList<Finding> runContainerPreflight(const DriverConfig &driver, const ProcessScope &scope)
+{
+    QList<Finding> found;
+    // Several containers may produce the same finding; report it once.
+    for (const Finding &one : ContainerPreflight(driver, scope).run()) {
+        if (std::none_of(found.cbegin(), found.cend(),
+                [&one](const Finding &other) { return other.what == one.what; }))
+            found += one;
+    }
+    const auto &own = driver.own.as<ContainerSettings>();
+    QStringList files;
+    const QDir folder(own.projectDirectory);
+    for (const QString &name : own.isComposeProject()
+            ? folder.entryList({u"*compose*.y*ml"_s, u".env"_s}, QDir::Files | QDir::Hidden)
+            : QStringList())
+        files += folder.filePath(name);
+    for (const QString &option : own.composeOptions) {
+        if (const QFileInfo named(folder, option.section(u'=', -1)); named.isFile())
+            files += named.filePath();
+    }
+    files.removeDuplicates();
+    return found + changeableByOthers(u"driver"_s, driver.name, files);
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,39 @@
+#include "drivers/container/original_restart_policies.h"
+
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+OriginalRestartPolicies::OriginalRestartPolicies(const ProcessScope &scope, const QString &driver)
+    : m_file(scope, driver, u"containers"_s)
+{
+    for (const QString &line : QString::fromUtf8(m_file.readAll()).split(u'\n', Qt::SkipEmptyParts))
+        m_policyByContainerId[line.section(u' ', 0, 0)] = line.section(u' ', 1);
+}
+
+void OriginalRestartPolicies::record(const Containers &containers)
+{
+    QHash<QString, QString> fresh;
+    QByteArray text;
+    for (const Container &one : containers) {
+        // If Docker reports the policy "no", keep the stored policy, because clustd itself sets
+        // "no".
+        QString &policy = fresh[one.id];
+        policy = one.restartPolicy == u"no" ? m_policyByContainerId.value(one.id, u"no"_s)
+                                            : one.restartPolicy;
+        text += one.id.toUtf8() + ' ' + policy.toUtf8() + '\n';
+    }
+    if (std::exchange(m_policyByContainerId, fresh) != fresh)
+        m_file.write(text);
+}
+
+bool OriginalRestartPolicies::wouldRestart(const Container &container) const
+{
+    const QString policy = m_policyByContainerId.value(container.id, container.restartPolicy);
+    return policy == u"always" || policy == u"unless-stopped"
+        || (policy == u"on-failure" && container.exitCode != 0);
+}
+
+} // namespace clustd::drivers

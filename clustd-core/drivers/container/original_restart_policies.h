@@ -1,0 +1,30 @@
+#pragma once
+
+#include "drivers/container/container.h"
+#include "drivers/contract/driver_state_file.h"
+
+#include <QHash>
+
+namespace clustd::drivers {
+
+/// Stores each container's original `restart:` policy, because clustd sets the policy in Docker to
+/// "no". The policies are kept in a file and survive a reboot.
+class OriginalRestartPolicies
+{
+public:
+    OriginalRestartPolicies(const ProcessScope &scope, const QString &driver);
+
+    /// Stores the restart policies of the given containers and forgets all other containers. The
+    /// file is written to disk before this function returns.
+    void record(const Containers &containers);
+    /// Returns true if the container's original restart policy asks for a restart after its exit.
+    [[nodiscard]] bool wouldRestart(const Container &container) const;
+    [[nodiscard]] QStringList containerIds() const { return m_policyByContainerId.keys(); }
+
+private:
+    DriverStateFile m_file;
+    /// Each container's original restart policy, by container ID.
+    QHash<QString, QString> m_policyByContainerId;
+};
+
+} // namespace clustd::drivers

@@ -1,0 +1,71 @@
+#include "drivers/contract/driver_state_file.h"
+
+#include "util/descriptor.h"
+#include "util/log_categories.h"
+
+#include <QDir>
+#include <QFileInfo>
+#include <QSaveFile>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+DriverStateFile::DriverStateFile(
+    const ProcessScope &scope, const QString &driver, const QString &what)
+    : m_path(scope.place.isEmpty() ? QString() : u"%1/%2.%3"_s.arg(scope.place, driver, what))
+{
+}
+
+bool DriverStateFile::exists() const
+{
+    return QFile::exists(m_path);
+}
+
+QByteArray DriverStateFile::readAll() const
+{
+    QFile file(m_path);
+    return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
+}
+
+void DriverStateFile::write(const QByteArray &text) const
+{
+    if (m_path.isEmpty())
+        return;
+    QSaveFile file(m_path);
+    if (!file.open(QIODevice::WriteOnly) || file.write(text) != text.size() || !file.commit())
+        qCWarning(lcDrivers).noquote() << m_path + u": "_s + file.errorString();
+    // Sync the directory too, so that the file's name survives a crash.
+    const Descriptor folder(::open(QFile::encodeName(QFileInfo(m_path).path()).constData(),
+        O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (folder.isOpen())
+        ::fsync(folder.get());
+}
+
+void DriverStateFile::remove() const
+{
+    QFile::remove(m_path);
+}
+
+void DriverStateFile::renameAllForDriver(
+    const ProcessScope &scope, const QString &from, const QString &to)
+{
+    if (scope.place.isEmpty())
+        return;
+    // Skip clustd's own files in the state directory. Their base name may happen to equal the
+    // driver's name.
+    static const QStringList others{u"json"_s, u"jsonl"_s, u"foreign"_s};
+    QDir folder(scope.place);
+    for (const QString &name : folder.entryList({from + u".*"_s}, QDir::Files)) {
+        const QString what = name.mid(from.size() + 1);
+        if (what.contains(u'.') || others.contains(what))
+            continue;
+        folder.remove(to + u'.' + what);
+        folder.rename(name, to + u'.' + what);
+    }
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,399 @@
+#include "drivers/postgresql/base_backup_directories.h"
+
+#include "drivers/processes/scoped_file_system_user.h"
+
+#include <QDateTime>
+#include <QDir>
+#include <QFile>
+#include <QFileInfo>
+#include <QMap>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr auto kWalDirectoryName = "pg_wal"_L1;
+constexpr auto kTablespaceLinksPath = "/pg_tblspc"_L1;
+
+tl::unexpected<Error> pathError(const QString &path, const QString &why, const QString &remedy = {})
+{
+    return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(path, why), remedy);
+}
+
+QString currentErrnoMessage()
+{
+    return QString::fromLocal8Bit(std::strerror(errno));
+}
+
+/// Whether @p path is a mount point. This matters because rename() cannot move files between
+/// mounts, even if they are on the same disk.
+bool isMountPoint(const QString &path)
+{
+    return QStorageInfo(path).rootPath() == path;
+}
+
+dev_t deviceIdOfPath(const QString &path)
+{
+    struct stat info = {};
+    return ::stat(QFile::encodeName(path).constData(), &info) == 0 ? info.st_dev : 0;
+}
+
+/// Returns @p path if it exists, or else its nearest existing ancestor.
+QString nearestExistingPath(QString path)
+{
+    while (!QFileInfo::exists(path) && path.contains(u'/'))
+        path = QFileInfo(path).path();
+    return path;
+}
+
+/// The data directories of all servers running on this machine. A server's working directory is its
+/// data directory.
+QStringList runningServerDataDirectories()
+{
+    QStringList folders;
+    const QStringList processes = QDir(u"/proc"_s).entryList({u"[1-9]*"_s}, QDir::Dirs);
+    for (const QString &pid : processes) {
+        const QString folder = QFileInfo(u"/proc/%1/cwd"_s.arg(pid)).symLinkTarget();
+        if (!folders.contains(folder) && QFileInfo::exists(folder + u"/PG_VERSION"_s))
+            folders += folder;
+    }
+    return folders;
+}
+
+/// The system identifier of the database in @p dataFolder, which is the first field of pg_control.
+QByteArray readSystemIdentifier(const QString &dataFolder)
+{
+    QFile control(dataFolder + u"/global/pg_control"_s);
+    return control.open(QIODevice::ReadOnly) ? control.read(sizeof(quint64)) : QByteArray();
+}
+
+} // namespace
+
+QString BaseBackupDirectories::stagingSubdirectory(const QString &place)
+{
+    return place + u"/clustd-new"_s;
+}
+
+QString BaseBackupDirectories::trashSubdirectory(const QString &place)
+{
+    return place + u"/clustd-old"_s;
+}
+
+QStringList BaseBackupDirectories::readTablespacePaths(const QString &dataFolder)
+{
+    QStringList paths;
+    const QFileInfoList links
+        = QDir(dataFolder + kTablespaceLinksPath)
+              .entryInfoList(QDir::AllEntries | QDir::System | QDir::NoDotAndDotDot);
+    for (const QFileInfo &link : links) {
+        if (link.isSymLink())
+            paths += link.symLinkTarget();
+    }
+    return paths;
+}
+
+Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QString &dataFolder,
+    const std::optional<Account> &owner, const QStringList &previousTablespaces,
+    const PrimaryLayout &wanted)
+{
+    BaseBackupDirectories places;
+    places.m_versionDirectoryName = wanted.versionDirectoryName;
+    places.m_ownerAccount = owner;
+    if (!QFileInfo::exists(dataFolder)) {
+        const auto keeper = safeAccountToModifyDirectory(nearestExistingPath(dataFolder), owner);
+        if (const Result<void> made = places.createDirectory(dataFolder, keeper); !made)
+            return fail(made.error());
+    }
+    places.m_dataDirectory = QFileInfo(dataFolder).canonicalFilePath();
+    const QFileInfo wal(places.m_dataDirectory + u'/' + kWalDirectoryName);
+    if (wal.isDir() && (wal.isSymLink() || isMountPoint(wal.filePath())))
+        places.m_walDirectory = wal.canonicalFilePath();
+
+    places.m_oldTablespacePaths = readTablespacePaths(places.m_dataDirectory);
+    for (const QString &path : previousTablespaces) {
+        if (!places.m_oldTablespacePaths.contains(path) && QFileInfo::exists(path))
+            places.m_oldTablespacePaths += path;
+    }
+    for (const Tablespace &one : wanted.tablespaces) {
+        if (one.path.isEmpty())
+            places.m_primaryDataSizeBytes += one.sizeBytes;
+        else
+            places.m_primaryTablespaces += one;
+    }
+    for (const QString &other : runningServerDataDirectories()) {
+        if (other == places.m_dataDirectory)
+            continue;
+        for (const QString &path : readTablespacePaths(other)) {
+            if (places.m_oldTablespacePaths.contains(path))
+                return pathError(path, u"is used by the server in "_s + other);
+        }
+    }
+    const ScopedFileSystemUser rights(owner);
+    for (const Tablespace &one : std::as_const(places.m_primaryTablespaces)) {
+        const QStringList there = places.listDatabaseEntries(one.path);
+        if (!places.m_oldTablespacePaths.contains(one.path) && !there.isEmpty())
+            return pathError(one.path,
+                u"a tablespace of the master belongs here, but there is %1, which clustd does not "
+                u"know"_s.arg(there.first()),
+                u"move it away"_s);
+        if (QFileInfo::exists(one.path))
+            continue;
+        // Create the tablespace directory as the database's user and never as root, because its
+        // path comes from another machine (the primary).
+        if (const Result<void> made = places.createDirectory(one.path, owner); !made)
+            return pathError(one.path, u"a tablespace of the master belongs here"_s,
+                u"make the folder: install -d -m 700 -o %1 %2"_s.arg(
+                    owner ? owner->user : u"postgres"_s, one.path));
+    }
+    return places;
+}
+
+/// Lists the database's entries in @p place, without clustd's staging and trash directories. In a
+/// tablespace, only this PostgreSQL version's subdirectory belongs to the database.
+QStringList BaseBackupDirectories::listDatabaseEntries(const QString &place) const
+{
+    const bool isTablespace = place != m_dataDirectory && place != m_walDirectory;
+    QStringList names
+        = QDir(place).entryList(isTablespace ? QStringList{m_versionDirectoryName} : QStringList(),
+            QDir::AllEntries | QDir::Hidden | QDir::System | QDir::NoDotAndDotDot);
+    for (const QString &path :
+        {stagingSubdirectory(place), trashSubdirectory(place), place + u"/lost+found"_s})
+        names.removeAll(QFileInfo(path).fileName());
+    if (place == m_dataDirectory && !m_walDirectory.isEmpty())
+        names.removeAll(kWalDirectoryName);
+    return names;
+}
+
+QStringList BaseBackupDirectories::pgBasebackupOptions() const
+{
+    const auto escaped
+        = [](const QString &path) { return QString(path).replace(u"="_s, u"\\="_s); };
+    QStringList options;
+    if (!m_walDirectory.isEmpty())
+        options += u"--waldir="_s + stagingSubdirectory(m_walDirectory);
+    for (const Tablespace &one : m_primaryTablespaces)
+        options += u"--tablespace-mapping=%1=%2"_s.arg(
+            escaped(one.path), escaped(stagingSubdirectory(one.path)));
+    return options;
+}
+
+bool BaseBackupDirectories::backupFitsOnDisks(qint64 (QStorageInfo::*bytes)() const) const
+{
+    // Maps each disk device to one path on that device and to the bytes that the backup needs
+    // there.
+    QMap<dev_t, std::pair<QString, qint64>> needed;
+    const auto add = [&needed](const QString &path, qint64 size) {
+        auto &[where, sum] = needed[deviceIdOfPath(path)];
+        where = path;
+        sum += size;
+    };
+    add(m_dataDirectory, m_primaryDataSizeBytes);
+    for (const Tablespace &one : m_primaryTablespaces)
+        add(one.path, one.sizeBytes);
+    // Allow 10 % extra for data that is written during the base backup.
+    return std::all_of(needed.begin(), needed.end(), [bytes](const auto &disk) {
+        return (QStorageInfo(disk.first).*bytes)() > disk.second / 10 * 11;
+    });
+}
+
+bool BaseBackupDirectories::canPreserveOldData() const
+{
+    if (!m_walDirectory.isEmpty() || !m_oldTablespacePaths.isEmpty()
+        || isMountPoint(m_dataDirectory))
+        return false;
+    // Test for write access by creating a directory. access(2) is unsuitable, because it checks the
+    // real user id and not the account to which ScopedFileSystemUser switches.
+    const ScopedFileSystemUser rights(
+        safeAccountToModifyDirectory(dataDirectoryParent(), m_ownerAccount));
+    const QByteArray trial = QFile::encodeName(m_dataDirectory + u".clustd-trial"_s);
+    // Remove the test directory that a killed process may have left behind.
+    (void)::rmdir(trial.constData());
+    return ::mkdir(trial.constData(), 0700) == 0 && ::rmdir(trial.constData()) == 0;
+}
+
+QString BaseBackupDirectories::dataDirectoryParent() const
+{
+    return QFileInfo(m_dataDirectory).path();
+}
+
+Result<void> BaseBackupDirectories::createDirectory(
+    const QString &path, const std::optional<Account> &keeper) const
+{
+    const ScopedFileSystemUser rights(keeper);
+    if (!QDir().mkpath(path))
+        return pathError(path, u"cannot be created"_s);
+    (void)QFile::setPermissions(path, QFile::ReadOwner | QFile::WriteOwner | QFile::ExeOwner);
+    if (m_ownerAccount && !keeper
+        && ::lchown(QFile::encodeName(path).constData(), m_ownerAccount->uid, m_ownerAccount->gid)
+            != 0)
+        return pathError(path, currentErrnoMessage());
+    return {};
+}
+
+Result<void> BaseBackupDirectories::moveEntries(
+    const QString &from, const QString &to, const QStringList &names) const
+{
+    for (const QString &name : names) {
+        const QString path = from + u'/' + name;
+        if (::rename(QFile::encodeName(path).constData(),
+                QFile::encodeName(to + u'/' + name).constData())
+            != 0)
+            return pathError(path, u"cannot be moved to %1: %2"_s.arg(to, currentErrnoMessage()));
+    }
+    return {};
+}
+
+Result<void> BaseBackupDirectories::copyFiles(
+    const QString &from, const QString &to, const QStringList &names) const
+{
+    for (const QString &name : names) {
+        const QString path = to + u'/' + name;
+        if (!QFile::copy(from + u'/' + name, path))
+            return pathError(path, u"cannot be written"_s);
+    }
+    return {};
+}
+
+Result<void> BaseBackupDirectories::moveOldDataToTrash() const
+{
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    QStringList places = m_oldTablespacePaths;
+    places += m_dataDirectory;
+    if (!m_walDirectory.isEmpty())
+        places += m_walDirectory;
+    for (const QString &place : std::as_const(places)) {
+        const QStringList names = listDatabaseEntries(place);
+        if (names.isEmpty())
+            continue;
+        Result<void> done = createDirectory(trashSubdirectory(place), m_ownerAccount);
+        if (done)
+            done = moveEntries(place, trashSubdirectory(place), names);
+        if (!done)
+            return done;
+    }
+    return {};
+}
+
+/// The old data directory is moved with a single rename, so that a power failure cannot leave its
+/// files in two places.
+Result<QString> BaseBackupDirectories::preserveOldData() const
+{
+    const QFileInfo data(m_dataDirectory);
+    const std::optional<Account> keeper
+        = safeAccountToModifyDirectory(dataDirectoryParent(), m_ownerAccount);
+    const ScopedFileSystemUser rights(keeper);
+    if (listDatabaseEntries(m_dataDirectory).isEmpty())
+        return QString();
+    const QString kept = data.fileName() + u".replaced-"_s
+        + QDateTime::currentDateTimeUtc().toString(u"yyyyMMdd-HHmmss"_s);
+    const QString path = data.path() + u'/' + kept;
+    if (::rename(
+            QFile::encodeName(m_dataDirectory).constData(), QFile::encodeName(path).constData())
+        != 0)
+        return pathError(
+            m_dataDirectory, u"cannot be moved to %1: %2"_s.arg(path, currentErrnoMessage()));
+    Result<void> done = createDirectory(m_dataDirectory, keeper);
+    const ScopedFileSystemUser ownerRights(m_ownerAccount);
+    if (done && QFileInfo::exists(stagingSubdirectory(path)))
+        done = moveEntries(path, m_dataDirectory, {QFileInfo(stagingDirectory()).fileName()});
+    if (!done)
+        return fail(done.error());
+    return path;
+}
+
+Result<void> BaseBackupDirectories::installStagedBackup() const
+{
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    const QString made = stagingDirectory();
+    Result<void> done;
+    if (!m_walDirectory.isEmpty()) {
+        const QString link = made + u'/' + kWalDirectoryName;
+        const QString wal = QFileInfo(link).canonicalFilePath();
+        const QDir files(wal);
+        if (wal == stagingSubdirectory(m_walDirectory))
+            done = moveEntries(
+                wal, m_walDirectory, files.entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
+        else // A restored backup has its WAL inside the data directory.
+            done = copyFiles(wal, m_walDirectory, files.entryList(QDir::Files));
+        if (done && QFileInfo(link).isSymLink())
+            QFile::remove(link);
+    }
+    for (const Tablespace &one : m_primaryTablespaces) {
+        if (done && QFileInfo::exists(stagingSubdirectory(one.path)))
+            done = moveEntries(stagingSubdirectory(one.path), one.path,
+                QDir(stagingSubdirectory(one.path))
+                    .entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
+    }
+    const QDir links(made + kTablespaceLinksPath);
+    const QStringList spaces
+        = links.entryList(QDir::AllEntries | QDir::System | QDir::NoDotAndDotDot);
+    for (const QString &name : spaces) {
+        const QString link = links.filePath(name);
+        const QString target = QFileInfo(link).symLinkTarget();
+        const QString place = QFileInfo(target).path();
+        if (done && target == stagingSubdirectory(place)
+            && (!QFile::remove(link) || !QFile::link(place, link)))
+            done = pathError(link, u"cannot be made anew"_s);
+    }
+    if (!done)
+        return done;
+    QStringList names = QDir(made).entryList(
+        QDir::AllEntries | QDir::Hidden | QDir::System | QDir::NoDotAndDotDot);
+    // The backup may contain the primary's own staging and trash directories. Do not install them.
+    for (const QString &left : {stagingSubdirectory(made), trashSubdirectory(made)})
+        names.removeAll(QFileInfo(left).fileName());
+    if (!m_walDirectory.isEmpty())
+        names.removeAll(kWalDirectoryName);
+    // PG_VERSION is moved last, because clustd treats a directory that has it as a complete
+    // database.
+    names.removeAll(u"PG_VERSION"_s);
+    names += u"PG_VERSION"_s;
+    return moveEntries(made, m_dataDirectory, names);
+}
+
+QStringList BaseBackupDirectories::stagingAndTrashPaths() const
+{
+    QStringList places = m_oldTablespacePaths;
+    places += m_dataDirectory;
+    places += m_walDirectory.isEmpty() ? m_dataDirectory : m_walDirectory;
+    for (const Tablespace &one : m_primaryTablespaces)
+        places += one.path;
+    places.removeDuplicates();
+    QStringList found;
+    // Earlier releases staged base backups next to the data directory.
+    if (QFileInfo::exists(m_dataDirectory + u".clustd-new"_s))
+        found += m_dataDirectory + u".clustd-new"_s;
+    for (const QString &place : std::as_const(places)) {
+        for (const QString &path : {stagingSubdirectory(place), trashSubdirectory(place)}) {
+            if (QFileInfo::exists(path))
+                found += path;
+        }
+    }
+    return found;
+}
+
+QStringList BaseBackupDirectories::olderPreservedDataDirectories(const QString &newest) const
+{
+    QStringList found;
+    const QFileInfo data(m_dataDirectory);
+    const QFileInfoList kept
+        = data.dir().entryInfoList({data.fileName() + u".replaced-*"_s}, QDir::Dirs);
+    for (const QFileInfo &one : kept) {
+        if (one.filePath() != newest
+            && readSystemIdentifier(one.filePath()) == readSystemIdentifier(m_dataDirectory))
+            found += one.filePath();
+    }
+    return found;
+}
+
+} // namespace clustd::drivers

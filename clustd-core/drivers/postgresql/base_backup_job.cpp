@@ -1,0 +1,326 @@
+#include "drivers/postgresql/base_backup_job.h"
+
+#include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/persistent_replication_state.h"
+#include "drivers/postgresql/replication_queries.h"
+#include "drivers/processes/command_environment.h"
+#include "util/log_categories.h"
+
+#include <QFile>
+
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::chrono::milliseconds kBackupRetryDelay = 1s;
+constexpr std::chrono::milliseconds kProgressPollInterval = 2s;
+/// The time limit for a base backup. It is long enough for a large database on a slow network.
+constexpr Duration kBackupTimeout = 7 * 24h;
+
+} // namespace
+
+BaseBackupJob::BaseBackupJob(PostgresqlSettings settings, PersistentReplicationState &memory,
+    PsqlSession &master, ToolSpecFactory spec, const ProcessScope &scope, QString driver,
+    QObject *parent)
+    : QObject(parent)
+    , m_settings(std::move(settings))
+    , m_persistentState(memory)
+    , m_masterSession(master)
+    , m_makeToolSpec(std::move(spec))
+    , m_applicationName(u"clustd-copy-"_s + scope.node)
+    , m_driverName(std::move(driver))
+    , m_toolRunner(this)
+    , m_leftoverCleanupRunner(this)
+    , m_retryTimer(this)
+    , m_progressTimer(this)
+{
+    m_retryTimer.setSingleShot(true);
+    connect(&m_retryTimer, &QTimer::timeout, this, &BaseBackupJob::prepareDirectories);
+    connect(&m_progressTimer, &QTimer::timeout, this, &BaseBackupJob::pollProgress);
+    connect(&m_toolRunner, &ToolRun::outputCollected, this, [this](const QStringList &lines) {
+        for (const QString &line : lines)
+            qCInfo(lcOutput).noquote() << u"%1: %2"_s.arg(m_driverName, line);
+    });
+}
+
+void BaseBackupJob::start(const MasterEndpoint &source, LocalDataState existingData)
+{
+    m_masterEndpoint = source;
+    m_localDataState = existingData;
+    m_isRunning = true;
+    m_isCancelled = false;
+    m_hasMasterChecksumFailures = false;
+    // Count the previous backup as a failure if the replica never streamed WAL after it. For
+    // example, a restored backup may be too old to catch up with the master.
+    if (std::exchange(m_isAwaitingStreamingAfterBackup, false))
+        ++m_consecutiveFailures;
+    prepareDirectories();
+}
+
+void BaseBackupJob::cancel()
+{
+    m_isCancelled = true;
+    if (m_toolRunner.isRunning())
+        m_toolRunner.cancel();
+    else
+        finish(false);
+}
+
+void BaseBackupJob::finish(bool isBackupInstalled)
+{
+    m_retryTimer.stop();
+    m_progressTimer.stop();
+    setProgress({});
+    if (std::exchange(m_isRunning, false))
+        Q_EMIT ended(isBackupInstalled);
+}
+
+void BaseBackupJob::reportAndRetry(const RepairProblem &trouble)
+{
+    m_progressTimer.stop();
+    setProgress({});
+    Q_EMIT problemOccurred(trouble.remedy.isEmpty()
+            ? RepairProblem{trouble.description + u"; clustd tries again"_s}
+            : trouble);
+    m_retryTimer.start(kBackupRetryDelay);
+}
+
+void BaseBackupJob::retryAfterError(const Error &error)
+{
+    reportAndRetry({Error{error.code, error.where, error.what, {}}.text(), error.remedy});
+}
+
+void BaseBackupJob::prepareDirectories()
+{
+    m_isOldDataMovedAway = false;
+    if (DataDirectory(m_settings.dataDirectory, m_settings.ownerAccount).isServerRunning()) {
+        reportAndRetry({u"a server runs in "_s + m_settings.dataDirectory});
+        return;
+    }
+    m_masterSession.ask(queries::tablespaceLayout(), 30s,
+        [this](const Result<BaseBackupDirectories::PrimaryLayout> &wanted) {
+            if (!m_isRunning || m_isCancelled)
+                return;
+            if (!wanted) {
+                retryAfterError(wanted.error());
+                return;
+            }
+            const Result<BaseBackupDirectories> places
+                = BaseBackupDirectories::resolveAndCreate(m_settings.dataDirectory,
+                    m_settings.ownerAccount, m_persistentState.tablespacePaths(), *wanted);
+            if (!places) {
+                retryAfterError(places.error());
+                return;
+            }
+            m_directories = *places;
+            m_leftoverCleanupRunner.cancel();
+            removePaths(
+                m_directories->stagingAndTrashPaths(), [this] { freeDiskSpaceAndRunBackup(); });
+        });
+}
+
+/// Starts the base backup. The old data are deleted or moved aside first in two cases:
+/// - The disks have no room for both the old data and the backup.
+/// - The user's `copy` command restores tablespaces, which it writes directly to their final paths.
+void BaseBackupJob::freeDiskSpaceAndRunBackup()
+{
+    const bool hasRoom = m_directories->hasFreeSpaceForBackup();
+    const bool mustClearFirst
+        = !hasRoom || (shouldUseCustomCopyCommand() && m_directories->hasTablespaces());
+    if (m_localDataState == LocalDataState::UnrelatedDatabase
+        && !m_directories->canPreserveOldData()) {
+        reportAndRetry(
+            {u"%1 holds another database than the master, and cannot be moved aside"_s.arg(
+                 m_settings.dataDirectory),
+                u"save what you need of it, then run 'clustd rebuild' here"_s});
+    } else if (!m_directories->areDisksLargeEnough()) {
+        // The master's data would not fit even on empty disks. Do not delete the local data, which
+        // may be the only copy besides the master's.
+        reportDiskTooSmall();
+    } else if (!mustClearFirst) {
+        runBackup();
+    } else if (m_localDataState == LocalDataState::UnrelatedDatabase && !hasRoom) {
+        reportAndRetry(
+            {u"%1 holds another database than the master, and there is no room for both"_s.arg(
+                 m_settings.dataDirectory),
+                u"make room, or save what you need of it and run 'clustd rebuild' here"_s});
+    } else {
+        m_persistentState.setDataUnusable(true);
+        if (!trashOrPreserveOldData(hasRoom))
+            return;
+        removePaths(m_directories->stagingAndTrashPaths(), [this] {
+            if (m_directories->hasFreeSpaceForBackup())
+                runBackup();
+            else
+                reportDiskTooSmall();
+        });
+    }
+}
+
+void BaseBackupJob::reportDiskTooSmall()
+{
+    reportAndRetry(
+        {u"the master's data do not fit on the disk of %1"_s.arg(m_settings.dataDirectory),
+            u"make room"_s});
+}
+
+/// Whether the next attempt runs the user's `copy` command instead of pg_basebackup. A configured
+/// command is tried first. After failures, the two methods alternate.
+bool BaseBackupJob::shouldUseCustomCopyCommand() const
+{
+    return !m_settings.customCopyCommand.argv.isEmpty() && m_consecutiveFailures % 2 == 0;
+}
+
+void BaseBackupJob::runBackup()
+{
+    const QString fresh = m_directories->stagingDirectory();
+    const bool isCopyCommand = shouldUseCustomCopyCommand();
+    QStringList argv = m_settings.customCopyCommand.argv;
+    if (!isCopyCommand)
+        argv = QStringList{m_settings.binDirectory + u"/pg_basebackup"_s, u"-D"_s, fresh, u"-X"_s,
+                   u"stream"_s, u"-c"_s, u"fast"_s, u"-d"_s,
+                   m_masterEndpoint.conninfoWithKeepalives()
+                       + u" application_name='%1'"_s.arg(m_applicationName)}
+            + m_directories->pgBasebackupOptions();
+    if (!isCopyCommand && m_hasMasterChecksumFailures)
+        argv += u"--no-verify-checksums"_s;
+    m_backupStartedAt = clusterNow();
+    m_progressTimer.start(kProgressPollInterval);
+    setProgress(control::CopyRow());
+    runTool(
+        argv, isCopyCommand ? u"copy"_s : u"pg_basebackup"_s, [this] { installBackup(); },
+        {"CLUSTD_DATA_DIR=" + QFile::encodeName(fresh),
+            "CLUSTD_MASTER_HOST=" + m_masterEndpoint.host.toUtf8()},
+        !isCopyCommand);
+}
+
+/// Checks whether pg_basebackup failed because the master has pages with bad checksums. If so,
+/// later attempts skip checksum verification, because they would fail in the same way. Leftover
+/// files reveal this failure, because pg_basebackup deletes its output after every other failure.
+void BaseBackupJob::detectChecksumFailure()
+{
+    if (!QFile::exists(m_directories->stagingDirectory() + u"/global/pg_control"_s)
+        || std::exchange(m_hasMasterChecksumFailures, true))
+        return;
+    qCWarning(lcDrivers).noquote()
+        << u"%1: the master's data have damaged pages, named above -> copy them as they are"_s.arg(
+               m_driverName);
+}
+
+void BaseBackupJob::installBackup()
+{
+    m_persistentState.setDataUnusable(
+        true); // The data are unusable until the backup is fully installed.
+    if (!m_isOldDataMovedAway && !trashOrPreserveOldData(true))
+        return;
+    if (const Result<void> installed = m_directories->installStagedBackup(); !installed) {
+        retryAfterError(installed.error());
+        return;
+    }
+    m_persistentState.setDataUnusable(false);
+    m_isAwaitingStreamingAfterBackup = true;
+    removePaths(m_preservedOldDataPath.isEmpty()
+            ? QStringList()
+            : m_directories->olderPreservedDataDirectories(m_preservedOldDataPath),
+        [this] { finish(true); });
+}
+
+bool BaseBackupJob::trashOrPreserveOldData(bool hasRoom)
+{
+    m_preservedOldDataPath.clear();
+    Result<void> done;
+    if (hasRoom && m_localDataState != LocalDataState::MissingOrBehind
+        && m_directories->canPreserveOldData()) {
+        const Result<QString> kept = m_directories->preserveOldData();
+        if (kept)
+            m_preservedOldDataPath = *kept;
+        else
+            done = fail(kept.error());
+    } else {
+        done = m_directories->moveOldDataToTrash();
+    }
+    if (!done)
+        retryAfterError(done.error());
+    m_isOldDataMovedAway = done.has_value();
+    if (!m_preservedOldDataPath.isEmpty())
+        qCWarning(lcDrivers).noquote()
+            << u"%1: the former data are in %2; delete them when nobody needs them"_s.arg(
+                   m_driverName, m_preservedOldDataPath);
+    return m_isOldDataMovedAway;
+}
+
+void BaseBackupJob::recordReplicaStreaming()
+{
+    m_isAwaitingStreamingAfterBackup = false;
+    m_consecutiveFailures = 0;
+}
+
+void BaseBackupJob::startLeftoverCleanup()
+{
+    m_persistentState.setTablespacePaths(
+        BaseBackupDirectories::readTablespacePaths(m_settings.dataDirectory));
+    const Result<BaseBackupDirectories> places = BaseBackupDirectories::resolveAndCreate(
+        m_settings.dataDirectory, m_settings.ownerAccount, m_persistentState.tablespacePaths(), {});
+    const QStringList left = places ? places->stagingAndTrashPaths() : QStringList();
+    if (!left.isEmpty() && !m_leftoverCleanupRunner.isRunning())
+        m_leftoverCleanupRunner.start(
+            m_makeToolSpec(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + left), u"rm"_s, kBackupTimeout,
+            [](const auto &) {});
+}
+
+void BaseBackupJob::removePaths(const QStringList &paths, const std::function<void()> &then)
+{
+    if (paths.isEmpty())
+        then();
+    else
+        runTool(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + paths, u"rm"_s, then);
+}
+
+void BaseBackupJob::pollProgress()
+{
+    m_masterSession.ask(queries::backupProgress(m_applicationName), 5s,
+        [this](const Result<queries::BackupProgress> &backup) {
+            if (!backup || !backup->isRunning || !m_progressTimer.isActive())
+                return;
+            control::CopyRow progress{backup->streamedBytes, backup->totalBytes, {}};
+            const auto seconds = double((clusterNow() - m_backupStartedAt) / 1ms) / 1000;
+            if (progress.doneBytes > 0 && progress.totalBytes > progress.doneBytes)
+                progress.secondsLeft
+                    = qint64(seconds * double(progress.totalBytes - progress.doneBytes)
+                        / double(progress.doneBytes));
+            setProgress(progress);
+        });
+}
+
+void BaseBackupJob::setProgress(const std::optional<control::CopyRow> &progress)
+{
+    if (std::exchange(m_progress, progress) != progress)
+        Q_EMIT progressChanged();
+}
+
+void BaseBackupJob::runTool(const QStringList &argv, const QString &what,
+    const std::function<void()> &then, const QList<QByteArray> &environment, bool isPgBasebackup)
+{
+    ChildSpec spec = m_makeToolSpec(argv);
+    spec.environment = withEnvironment(spec.environment, environment);
+    m_toolRunner.start(spec, what, kBackupTimeout,
+        [this, what, then, isPgBasebackup](const Result<QStringList> &lines) {
+            if (m_isCancelled) {
+                finish(false);
+            } else if (lines) {
+                then();
+            } else {
+                if (isPgBasebackup)
+                    detectChecksumFailure();
+                ++m_consecutiveFailures;
+                reportAndRetry({u"%1: %2"_s.arg(what, lines.error().text())});
+            }
+        });
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,137 @@
+#pragma once
+
+#include "drivers/contract/replication.h"
+#include "drivers/postgresql/base_backup_directories.h"
+#include "drivers/postgresql/postgresql_settings.h"
+#include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/repair_problem.h"
+#include "drivers/processes/tool_run.h"
+#include "util/clock.h"
+
+#include <QObject>
+#include <QStringList>
+#include <QTimer>
+
+#include <functional>
+#include <optional>
+
+namespace clustd::drivers {
+
+class PersistentReplicationState;
+
+/// Takes a base backup of the master's database and installs it in place of the local data. If the
+/// disks have room for both, the old data stay usable until the backup is complete.
+///
+/// Thread: the driver chain's. Owner: ReplicaRepair.
+/// Errors: reported by problemOccurred(), and retried until cancel() is called.
+class BaseBackupJob : public QObject
+{
+    Q_OBJECT
+public:
+    /// Builds the process specification for running a PostgreSQL tool.
+    using ToolSpecFactory = std::function<ChildSpec(const QStringList &argv)>;
+
+    /// Describes the data that the base backup replaces.
+    enum class LocalDataState {
+        /// The local data are missing, or are an earlier state of the master's data. They are
+        /// deleted.
+        MissingOrBehind,
+        /// The local data contain writes that the master lacks. They are moved aside if possible.
+        Diverged,
+        /// The data directory holds an unrelated database with user data. The base backup is taken
+        /// only if that database can be moved aside and kept.
+        UnrelatedDatabase
+    };
+
+    /// @p master and @p memory must outlive this object.
+    /// @param master a session with the master's PostgreSQL server
+    BaseBackupJob(PostgresqlSettings settings, PersistentReplicationState &memory,
+        PsqlSession &master, ToolSpecFactory spec, const ProcessScope &scope, QString driver,
+        QObject *parent);
+
+    struct MasterEndpoint
+    {
+        QString host; ///< The master's host name or address.
+        /// The libpq connection string for the master, without a database name.
+        QString conninfo;
+
+        /// Returns the connection string with timeouts and TCP keepalives added. Without them, a
+        /// tool would wait for hours on a master that has lost power. The user's settings come
+        /// later in the string, so they override the added ones.
+        [[nodiscard]] QString conninfoWithKeepalives() const
+        {
+            return QStringLiteral("connect_timeout=10 keepalives_idle=10 keepalives_interval=5 "
+                                  "keepalives_count=4 tcp_user_timeout=30000 ")
+                + conninfo;
+        }
+    };
+    void start(const MasterEndpoint &source, LocalDataState existingData);
+    /// Sets the master from which base backups are taken. A running backup continues, and the next
+    /// attempt uses the new master.
+    void setMasterEndpoint(const MasterEndpoint &source) { m_masterEndpoint = source; }
+    [[nodiscard]] bool isRunning() const { return m_isRunning; }
+    /// Aborts the backup. ended(false) is emitted once the running tool has exited.
+    void cancel();
+    /// The progress of the running base backup; empty if no backup is running.
+    [[nodiscard]] const std::optional<control::CopyRow> &progress() const { return m_progress; }
+
+    /// Records that the replica is streaming, which proves that the last backup was usable.
+    void recordReplicaStreaming();
+
+    /// Deletes the remains of earlier backups and replaced data in the background.
+    void startLeftoverCleanup();
+    /// Aborts the background deletion that startLeftoverCleanup() started. The next call of
+    /// startLeftoverCleanup() deletes the remaining files.
+    void cancelLeftoverCleanup() { m_leftoverCleanupRunner.cancel(); }
+
+Q_SIGNALS:
+    void ended(bool isBackupInstalled);
+    void progressChanged();
+    void problemOccurred(const clustd::drivers::RepairProblem &trouble);
+
+private:
+    void prepareDirectories();
+    void freeDiskSpaceAndRunBackup();
+    void reportDiskTooSmall();
+    void runBackup();
+    void detectChecksumFailure();
+    void installBackup();
+    [[nodiscard]] bool trashOrPreserveOldData(bool hasRoom);
+    void removePaths(const QStringList &paths, const std::function<void()> &then);
+    void pollProgress();
+    void setProgress(const std::optional<control::CopyRow> &progress);
+    void runTool(const QStringList &argv, const QString &what, const std::function<void()> &then,
+        const QList<QByteArray> &environment = {}, bool isPgBasebackup = false);
+    void reportAndRetry(const RepairProblem &trouble);
+    void retryAfterError(const Error &error);
+    void finish(bool isBackupInstalled);
+    [[nodiscard]] bool shouldUseCustomCopyCommand() const;
+
+    const PostgresqlSettings m_settings;
+    PersistentReplicationState &m_persistentState;
+    PsqlSession &m_masterSession;
+    const ToolSpecFactory m_makeToolSpec;
+    /// The application_name by which this base backup is found in the master's statistics views.
+    const QString m_applicationName;
+    const QString m_driverName;
+    MasterEndpoint m_masterEndpoint;
+    LocalDataState m_localDataState = LocalDataState::MissingOrBehind;
+    std::optional<BaseBackupDirectories> m_directories;
+    bool m_isRunning = false;
+    bool m_isCancelled = false;
+    bool m_hasMasterChecksumFailures = false;
+    bool m_isOldDataMovedAway = false; ///< The old data have been deleted or moved aside.
+    QString m_preservedOldDataPath; ///< Where the old data were moved; empty if they were not kept.
+    /// True from the installation of a base backup until the replica streams WAL, which proves that
+    /// the backup was usable.
+    bool m_isAwaitingStreamingAfterBackup = false;
+    quint64 m_consecutiveFailures = 0;
+    ToolRun m_toolRunner;
+    ToolRun m_leftoverCleanupRunner;
+    QTimer m_retryTimer;
+    QTimer m_progressTimer;
+    Instant m_backupStartedAt{};
+    std::optional<control::CopyRow> m_progress;
+};
+
+} // namespace clustd::drivers

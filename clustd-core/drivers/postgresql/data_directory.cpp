@@ -1,0 +1,292 @@
+#include "drivers/postgresql/data_directory.h"
+
+#include "drivers/postgresql/untrusted_files.h"
+#include "drivers/processes/scoped_file_system_user.h"
+
+#include <QDir>
+#include <QFile>
+#include <QFileInfo>
+#include <QSaveFile>
+
+#include <csignal>
+
+#include <unistd.h>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr auto kHbaComment = "# clustd: the machines of this cluster replicate from each other";
+
+Result<void> fileError(const QString &path, const QString &why)
+{
+    return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(path, why));
+}
+
+} // namespace
+
+bool DataDirectory::hasData() const
+{
+    return QFileInfo::exists(m_path + u"/PG_VERSION"_s);
+}
+
+std::optional<DataDirectory::PostmasterInfo> DataDirectory::readPostmasterInfo() const
+{
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    QFile file(m_path + u"/postmaster.pid"_s);
+    if (!file.open(QIODevice::ReadOnly))
+        return std::nullopt;
+    const QList<QByteArray> lines = file.readAll().split('\n');
+    PostmasterInfo server;
+    server.pid = pid_t(lines.value(0).toLongLong());
+    server.port = lines.value(3).toUShort();
+    server.socketDirectory = QString::fromLocal8Bit(lines.value(4));
+    const QByteArray state = lines.value(7).trimmed();
+    server.isAcceptingConnections = state == "ready" || state == "standby";
+    return server.pid > 0 ? std::optional(server) : std::nullopt;
+}
+
+/// Identifies the server by the command line of the process that postmaster.pid names. The process
+/// id is not enough: a power failure leaves the file behind, and the id may have been reused. The
+/// process's working directory and environment are not checked, because reading them needs
+/// CAP_SYS_PTRACE.
+bool DataDirectory::isServerRunning() const
+{
+    const auto known = readPostmasterInfo();
+    if (!known)
+        return false;
+    QFile file(u"/proc/%1/cmdline"_s.arg(known->pid));
+    if (!file.open(QIODevice::ReadOnly)) // The process has exited, or /proc hides it.
+        return ::kill(known->pid, 0) == 0;
+    const QByteArrayList words = file.readAll().split('\0');
+    const QString program = QFileInfo(QString::fromLocal8Bit(words.first())).fileName();
+    if (program != u"postgres" && program != u"postmaster")
+        return false;
+    const qsizetype option = words.indexOf("-D");
+    const DataDirectory named(QString::fromLocal8Bit(words.value(option + 1)), std::nullopt);
+    return option < 0 || !named.hasData()
+        || QFileInfo(named.path()).canonicalFilePath() == QFileInfo(m_path).canonicalFilePath();
+}
+
+Result<void> DataDirectory::setStandbySignal(bool isStandby) const
+{
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    QFile file(standbySignalPath());
+    if (!isStandby) {
+        if (file.exists() && !file.remove())
+            return fileError(file.fileName(), file.errorString());
+        return {};
+    }
+    // Create standby.signal. If the file exists and belongs to another user, it cannot be opened
+    // and must be replaced.
+    if (!file.open(QIODevice::WriteOnly) && !(file.remove() && file.open(QIODevice::WriteOnly)))
+        return fileError(file.fileName(), file.errorString());
+    return removeRecoverySignal();
+}
+
+Result<void> DataDirectory::removeRecoverySignal() const
+{
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    QFile file(recoverySignalPath());
+    if (file.exists() && !file.remove())
+        return fileError(file.fileName(), file.errorString());
+    return {};
+}
+
+bool DataDirectory::hasStandbySignal() const
+{
+    return QFileInfo::exists(standbySignalPath());
+}
+
+bool DataDirectory::isPointInTimeRecoveryPending() const
+{
+    return QFileInfo::exists(recoverySignalPath()) && !hasStandbySignal();
+}
+
+/// Parses the line "START WAL LOCATION: 0/24000028 (file 000000010000000000000024)".
+QString DataDirectory::backupLabelStartWalFile() const
+{
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    QFile file(m_path + u"/backup_label"_s);
+    const QString first
+        = file.open(QIODevice::ReadOnly) ? QString::fromLatin1(file.readLine()) : QString();
+    return first.section(u"(file "_s, 1).section(u')', 0, 0);
+}
+
+quint64 DataDirectory::walSegmentSize() const
+{
+    const QFileInfoList files
+        = QDir(m_path + u"/pg_wal"_s).entryInfoList({u"0???????????????????????"_s}, QDir::Files);
+    return files.isEmpty() ? 0 : quint64(files.first().size());
+}
+
+int DataDirectory::majorVersion() const
+{
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    QFile file(m_path + u"/PG_VERSION"_s);
+    return file.open(QIODevice::ReadOnly) ? file.readAll().trimmed().toInt() : 0;
+}
+
+/// Reads the cluster state directly from pg_control. The state field follows the system identifier
+/// and two version numbers (see PostgreSQL's catalog/pg_control.h).
+bool DataDirectory::hasShutdownCheckpoint() const
+{
+    constexpr qint64 kStateOffset = 16;
+    constexpr qint32 kShutDown = 1;
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    QFile file(m_path + u"/global/pg_control"_s);
+    qint32 state = 0;
+    return file.open(QIODevice::ReadOnly) && file.seek(kStateOffset)
+        && file.read(reinterpret_cast<char *>(&state), sizeof state) == sizeof state
+        && state == kShutDown;
+}
+
+qsizetype DataDirectory::unarchivedWalFileCount() const
+{
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    return QDir(m_path + u"/pg_wal/archive_status"_s)
+        .entryList({u"*.ready"_s}, QDir::Files, QDir::NoSort)
+        .size();
+}
+
+QStringList DataDirectory::slotNames() const
+{
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    return QDir(m_path + u"/pg_replslot"_s).entryList(QDir::Dirs | QDir::NoDotAndDotDot);
+}
+
+QByteArray DataDirectory::autoConfText() const
+{
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    QFile file(m_path + u"/postgresql.auto.conf"_s);
+    return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
+}
+
+Result<void> DataDirectory::writeFileAtomically(const QString &path, const QByteArray &text) const
+{
+    QSaveFile file(path);
+    if (!file.open(QIODevice::WriteOnly))
+        return fileError(path, file.errorString());
+    (void)file.setPermissions(QFile::ReadOwner | QFile::WriteOwner);
+    file.write(text);
+    return file.commit() ? Result<void>() : fileError(path, file.errorString());
+}
+
+Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
+{
+    const QByteArray before = autoConfText();
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    const QString path = m_path + u"/postgresql.auto.conf"_s;
+    QByteArray lines;
+    for (const QByteArray &line : before.split('\n')) {
+        const QString name = QString::fromUtf8(line).section(u'=', 0, 0).trimmed();
+        if (!line.isEmpty() && !values.contains(name))
+            lines += line + '\n';
+    }
+    for (auto it = values.begin(); it != values.end(); ++it) {
+        if (!it.value().isNull())
+            lines += it.key().toUtf8() + " = '"
+                + QString(it.value())
+                      .replace(u"\\"_s, u"\\\\"_s)
+                      .replace(u"'"_s, u"''"_s)
+                      .replace(u"\n"_s, u"\\n"_s)
+                      .toUtf8()
+                + "'\n";
+    }
+    return lines == before ? Result<void>() : writeFileAtomically(path, lines);
+}
+
+Result<void> DataDirectory::writePasswordFile(const QByteArray &password) const
+{
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    const QByteArray text = "*:*:*:clustd:" + password + '\n';
+    QFile present(passwordFilePath());
+    const bool isUpToDate = present.open(QIODevice::ReadOnly) && present.readAll() == text;
+    return password.isEmpty() || isUpToDate ? Result<void>()
+                                            : writeFileAtomically(passwordFilePath(), text);
+}
+
+void DataDirectory::removeUnusedTimelineHistories(quint32 own) const
+{
+    const ScopedFileSystemUser rights(m_ownerAccount);
+    const QDir folder(m_path + u"/pg_wal"_s);
+    for (const QString &name : folder.entryList({u"????????.history"_s}, QDir::Files)) {
+        const QString timeline = name.left(8);
+        const bool hasWal
+            = !folder.entryList({timeline + u"????????????????"_s}, QDir::Files).isEmpty();
+        if (timeline.toUInt(nullptr, 16) > own && !hasWal)
+            QFile::remove(folder.filePath(name));
+    }
+}
+
+std::optional<Account> accountForEditingFile(
+    const QString &file, const QString &configFile, const std::optional<Account> &owner)
+{
+    const QFileInfo info(file);
+    const bool isBeside = !configFile.isEmpty() && info.path() == QFileInfo(configFile).path();
+    return isBeside && !info.isSymLink() ? safeAccountToModifyDirectory(info.path(), owner) : owner;
+}
+
+Result<bool> disableDebianAutoStart(const QString &startFile, const std::optional<Account> &keeper)
+{
+    const ScopedFileSystemUser rights(keeper);
+    QFile file(startFile);
+    // Debian treats a missing start.conf as 'auto'.
+    const QByteArray text = file.exists() ? readUntrustedFile(startFile).value_or("") : "auto\n";
+    if (!file.open(QIODevice::ReadWrite))
+        return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(startFile, file.errorString()));
+    QList<QByteArray> lines = text.split('\n');
+    bool isChanged = false;
+    for (QByteArray &line : lines) {
+        if (line.split('#').constFirst().trimmed() == "auto") {
+            line.replace(line.indexOf("auto"), 4, "manual");
+            isChanged = true;
+        }
+    }
+    // The new text is longer than the old one, so the file needs no truncation.
+    if (isChanged && (!file.seek(0) || file.write(lines.join('\n')) < 0 || !file.flush()))
+        return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(startFile, file.errorString()));
+    return isChanged;
+}
+
+QString requiredHbaRules(const QString &owner)
+{
+    return u"local all %1 peer\nhost replication,postgres clustd all scram-sha-256\n"_s.arg(owner);
+}
+
+Result<bool> addRequiredHbaRules(
+    const QString &hbaFile, const QString &owner, const std::optional<Account> &keeper)
+{
+    const ScopedFileSystemUser rights(keeper);
+    QFile file(hbaFile);
+    if (!file.open(QIODevice::ReadOnly))
+        return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(hbaFile, file.errorString()));
+    const QByteArray before = file.readAll();
+    file.close();
+    const QByteArray lines = requiredHbaRules(owner).toUtf8();
+    QByteArray rules; // PostgreSQL uses the first matching rule, so clustd's rules must come first.
+    for (const QByteArray &line : before.split('\n')) {
+        if (!line.trimmed().isEmpty() && !line.trimmed().startsWith('#'))
+            rules += line + '\n';
+    }
+    if (rules.startsWith(lines))
+        return false;
+    const QByteArray added = QByteArray(kHbaComment) + '\n' + lines + '\n';
+    // Replace the file atomically, so that a full disk cannot truncate the rules. Its owner, its
+    // mode and symbolic links to it are preserved.
+    const QFileInfo present(QFileInfo(hbaFile).canonicalFilePath());
+    QSaveFile whole(present.filePath());
+    const auto giveTo
+        = [&whole](uint user, uint group) { return ::fchown(whole.handle(), user, group) == 0; };
+    // Give the new file the owner of the old one. A failure to do so is an error only for root. An
+    // unprivileged account may lack the permission, and then remains the new file's owner.
+    if (!whole.open(QIODevice::WriteOnly)
+        || (!giveTo(present.ownerId(), present.groupId()) && !keeper)
+        || whole.write(added + before) != added.size() + before.size() || !whole.commit())
+        return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(hbaFile, whole.errorString()));
+    return true;
+}
+
+} // namespace clustd::drivers

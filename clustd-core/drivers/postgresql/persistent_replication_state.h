@@ -1,0 +1,101 @@
+#pragma once
+
+#include "drivers/contract/driver_state_file.h"
+#include "drivers/contract/replication.h"
+#include "drivers/postgresql/write_history.h"
+
+#include <optional>
+
+namespace clustd::drivers {
+
+/// Stores facts about this machine's data directory in clustd's state files: the replication role,
+/// the repair state and the write history. The write history records which master wrote which range
+/// of WAL.
+///
+/// The database also contains the write history, but on a replica that version may be out of date.
+/// A replica acknowledges commits when it receives them, and may replay them hours later. Its data
+/// position must include those commits (D2 of docs/RULES.md). The master's history is therefore
+/// stored here before the replica receives that master's WAL.
+///
+/// Thread: the driver chain's. Errors: handled as in DriverStateFile.
+class PersistentReplicationState
+{
+public:
+    PersistentReplicationState(const ProcessScope &scope, const QString &driver);
+
+    enum class Role {
+        /// No role is recorded. Either clustd has never run the database, or the release that ran
+        /// it did not record roles.
+        Unknown,
+        Primary,
+        Replica,
+        RepairedReplica ///< A repaired replica that still needs the master's WAL to start.
+    };
+    void recordRoleAndHistory(Role role, const QString &system, const WriteHistory &history);
+    [[nodiscard]] Role recordedRole() const { return m_recordedRole; }
+    /// Whether @p system is the system identifier of the database that clustd has run on this
+    /// machine. If no identifier is recorded, returns whether this machine has ever had data.
+    [[nodiscard]] bool isManagedDatabase(const QString &system) const
+    {
+        return m_recordedRole == Role::Unknown ? hasEverHadData() : system == m_systemId;
+    }
+    /// Returns the stored write history (which master wrote which range of WAL). The result is
+    /// empty if @p system differs from the recorded system identifier.
+    [[nodiscard]] WriteHistory writeHistoryForSystemId(const QString &system) const
+    {
+        return system == m_systemId ? m_writeHistory : WriteHistory();
+    }
+
+    /// The replica's WAL position before its repair began; empty if none is recorded. In elections,
+    /// the machine reports this position until the repaired replica has caught up (rule D5).
+    [[nodiscard]] const std::optional<DataCopy> &positionBeforeRepair() const
+    {
+        return m_positionBeforeRepair;
+    }
+    void recordPositionBeforeRepair(DataCopy copy);
+    void clearPositionBeforeRepair();
+    /// Caps positionBeforeRepair() at @p end, the master's WAL position. Lowering the position is
+    /// safe, because the master has every acknowledged commit.
+    void capPositionBeforeRepair(const DataCopy &end);
+
+    /// The WAL position at which the local data diverge from the history of the cluster's masters.
+    /// It is 0 if the data diverge at an unknown position, and empty if they do not diverge.
+    [[nodiscard]] std::optional<quint64> divergenceLsn() const { return m_divergenceLsn; }
+    void setDivergenceLsn(std::optional<quint64> from);
+
+    /// Whether the data must not be used, for example after an interrupted pg_rewind.
+    [[nodiscard]] bool isDataUnusable() const { return m_unusableDataMarker.exists(); }
+    void setDataUnusable(bool isBroken);
+
+    /// Whether `clustd join --replace-data` has requested that a base backup replace the local
+    /// data. The request is cleared when the data have been replaced, or when this machine becomes
+    /// the primary.
+    [[nodiscard]] bool isDataReplacementRequested() const
+    {
+        return m_replacementRequestMarker.exists();
+    }
+    void setDataReplacementRequested(bool isAsked);
+
+    /// The last known directories of the local tablespaces.
+    [[nodiscard]] QStringList tablespacePaths() const;
+    void setTablespacePaths(const QStringList &folders);
+
+    /// Whether this machine has had data, and so may have acknowledged commits.
+    [[nodiscard]] bool hasEverHadData() const { return m_hasEverHadDataMarker.exists(); }
+
+private:
+    const DriverStateFile m_roleAndHistoryFile;
+    const DriverStateFile m_positionBeforeRepairFile;
+    const DriverStateFile m_divergenceLsnFile;
+    const DriverStateFile m_unusableDataMarker;
+    const DriverStateFile m_hasEverHadDataMarker;
+    const DriverStateFile m_tablespacePathsFile;
+    const DriverStateFile m_replacementRequestMarker;
+    Role m_recordedRole = Role::Unknown;
+    QString m_systemId;
+    WriteHistory m_writeHistory;
+    std::optional<DataCopy> m_positionBeforeRepair;
+    std::optional<quint64> m_divergenceLsn;
+};
+
+} // namespace clustd::drivers

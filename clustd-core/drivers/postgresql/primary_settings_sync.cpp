@@ -1,0 +1,171 @@
+#include "drivers/postgresql/primary_settings_sync.h"
+
+#include "util/log_categories.h"
+
+#include <QRegularExpression>
+
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr qsizetype kHbaRulesInAlarmMax = 3;
+
+/// Returns the pg_hba.conf rules that are in @p settings but not in @p others. Each rule is quoted
+/// for use in a message.
+QStringList hbaRulesOnlyInFirst(const queries::FailoverRelevantSettings &settings,
+    const queries::FailoverRelevantSettings &others)
+{
+    QStringList rules;
+    for (const QString &rule : settings.hbaRules) {
+        if (!others.hbaRules.contains(rule))
+            rules += u'\'' + rule + u'\'';
+    }
+    rules.removeDuplicates();
+    return rules;
+}
+
+QString joinHbaRulesTruncated(const QStringList &rules)
+{
+    const QString named = rules.mid(0, kHbaRulesInAlarmMax).join(u", "_s);
+    return rules.size() <= kHbaRulesInAlarmMax
+        ? named
+        : u"%1 and %2 more"_s.arg(named).arg(rules.size() - kHbaRulesInAlarmMax);
+}
+
+} // namespace
+
+DataDirectory::AutoConfSettings autoConfChangesToApply(
+    const ServerConfig &before, const ServerConfig &now, const ServerConfig &own)
+{
+    static const QRegularExpression notReplicated(
+        u"^(clustd\\..*|primary_.*|recovery_.*|synchronous_standby_names|synchronized_standby_"
+        u"slots|"
+        u"sync_replication_slots|hot_standby.*|default_transaction_read_only|port|listen_addresses|"
+        u"cluster_name|unix_socket_.*|ssl|.*_file|data_directory)$"_s);
+    // The names of the settings in the driver's `parameters` key. They are not copied from the
+    // primary, because each machine applies them itself.
+    QStringList managedNames;
+    for (const ServerConfig *config : {&before, &now, &own})
+        managedNames += config->value(u"clustd.parameters"_s).split(u',');
+    DataDirectory::AutoConfSettings changes;
+    const auto valueIn = [](const ServerConfig &config, const QString &name) {
+        return config.contains(name) ? std::optional(config.value(name)) : std::nullopt;
+    };
+    for (const QString &name : before.settingNames() + now.settingNames()) {
+        const std::optional<QString> value = valueIn(now, name);
+        if (value == valueIn(before, name) || value == valueIn(own, name)
+            || notReplicated.match(name).hasMatch() || managedNames.contains(name))
+            continue;
+        changes[name] = !value ? QString() : value->isNull() ? u""_s : *value;
+    }
+    return changes;
+}
+
+PrimarySettingsSync::PrimarySettingsSync(PsqlSession &server, const DataDirectory &folder,
+    const ProcessScope &scope, QString driver, QObject *parent)
+    : QObject(parent)
+    , m_localSession(server)
+    , m_dataDirectory(folder)
+    , m_driverName(std::move(driver))
+    , m_primaryAutoConfSnapshot(scope, m_driverName, u"settings"_s)
+{
+}
+
+void PrimarySettingsSync::recordSettingsCopiedFrom(const QString &master)
+{
+    m_primaryAutoConfSnapshot.write(master.toUtf8() + '\n' + m_dataDirectory.autoConfText());
+}
+
+void PrimarySettingsSync::clearAlarm()
+{
+    reportDifferences({});
+}
+
+void PrimarySettingsSync::syncFromPrimary(const QString &master, PsqlSession &primary)
+{
+    primary.ask(queries::autoConfText(), 5s, [this, master](const Result<QByteArray> &file) {
+        if (file)
+            applyAutoConfChanges(master, *file);
+    });
+    using Compared = Result<queries::FailoverRelevantSettings>;
+    primary.ask(queries::failoverRelevantSettings(), 5s, [this](const Compared &theirs) {
+        if (!theirs)
+            return;
+        m_localSession.ask(
+            queries::failoverRelevantSettings(), 5s, [this, theirs](const Compared &own) {
+                if (own)
+                    compareWithPrimary(*theirs, *own);
+            });
+    });
+}
+
+/// Updates the local postgresql.auto.conf with the changes made on the primary since the last poll.
+/// The first poll after a change of master only records the new primary's file as a baseline.
+/// Settings that are already in that file are therefore not copied.
+void PrimarySettingsSync::applyAutoConfChanges(const QString &master, const QByteArray &file)
+{
+    const QByteArray head = master.toUtf8() + '\n';
+    const QByteArray seen = m_primaryAutoConfSnapshot.readAll();
+    if (seen == head + file)
+        return;
+    const DataDirectory::AutoConfSettings changes = seen.startsWith(head)
+        ? autoConfChangesToApply(ServerConfig::fromText(seen.mid(head.size())),
+            ServerConfig::fromText(file), ServerConfig::fromText(m_dataDirectory.autoConfText()))
+        : DataDirectory::AutoConfSettings();
+    if (!changes.isEmpty()) {
+        if (const Result<void> written = m_dataDirectory.updateAutoConf(changes); !written) {
+            qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(m_driverName, written.error().text());
+            return;
+        }
+        qCInfo(lcDrivers).noquote() << u"%1: ALTER SYSTEM on %2 has changed %3 -> here too"_s.arg(
+            m_driverName, master, changes.keys().join(u", "_s));
+        m_localSession.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
+    }
+    m_primaryAutoConfSnapshot.write(head + file);
+}
+
+void PrimarySettingsSync::compareWithPrimary(
+    const queries::FailoverRelevantSettings &theirs, const queries::FailoverRelevantSettings &own)
+{
+    // Reload the local server if its pg_hba.conf has changed, because no systemd unit is there to
+    // do so. The rules in `own` come from the file, and the server does not apply them until it
+    // reloads.
+    if (const QStringList rules = hbaRulesOnlyInFirst(own, {});
+        std::exchange(m_loadedHbaRules, rules) != rules)
+        m_localSession.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
+    QStringList texts;
+    if (const QStringList lacking = hbaRulesOnlyInFirst(theirs, own); !lacking.isEmpty())
+        texts += u"pg_hba.conf here lacks the primary's %1, so clients may be refused after a "
+                 u"failover. To fix: copy the lines here"_s.arg(joinHbaRulesTruncated(lacking));
+    static const QRegularExpression refusal(u" reject'$"_s);
+    if (const QStringList more = hbaRulesOnlyInFirst(own, theirs).filter(refusal); !more.isEmpty())
+        texts
+            += u"pg_hba.conf has %1 here and not on the primary. To fix: make the files identical"_s
+                   .arg(joinHbaRulesTruncated(more));
+    const QMap<QString, QString> &here = own.valuesByName;
+    const QMap<QString, QString> &there = theirs.valuesByName;
+    QStringList settings;
+    for (auto it = here.begin(); it != here.end(); ++it) {
+        if (there.value(it.key(), it.value()) != it.value())
+            settings += u"%1 is '%2' here and '%3' on the primary"_s.arg(
+                it.key(), it.value(), there.value(it.key()));
+    }
+    if (!settings.isEmpty())
+        texts += settings.join(u", "_s)
+            + u". To fix: make postgresql.conf identical on all machines, then run 'clustd "
+              u"reload' and 'SELECT pg_reload_conf()'"_s;
+    reportDifferences(texts.join(u"; "_s));
+}
+
+void PrimarySettingsSync::reportDifferences(const QString &what)
+{
+    if (std::exchange(m_reportedDifferences, what) != what)
+        Q_EMIT alarmed(u"differs-from-primary"_s, what);
+}
+
+} // namespace clustd::drivers

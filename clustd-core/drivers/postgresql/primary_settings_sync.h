@@ -1,0 +1,65 @@
+#pragma once
+
+#include "drivers/contract/driver_state_file.h"
+#include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/monitoring_queries.h"
+#include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/server_config.h"
+
+#include <QObject>
+
+namespace clustd::drivers {
+
+/// Returns the ALTER SYSTEM changes made on the primary that a replica must also apply. Settings
+/// that clustd manages, and settings specific to one machine or to replicas, are excluded.
+/// @param before the primary's previous postgresql.auto.conf
+/// @param now the primary's current postgresql.auto.conf
+/// @param own the replica's postgresql.auto.conf
+[[nodiscard]] DataDirectory::AutoConfSettings autoConfChangesToApply(
+    const ServerConfig &before, const ServerConfig &now, const ServerConfig &own);
+
+/// Keeps a replica's configuration ready for a failover. It copies ALTER SYSTEM changes from the
+/// primary. It raises an alarm for other differences that affect clients or archiving, especially
+/// in pg_hba.conf.
+///
+/// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
+/// next poll.
+class PrimarySettingsSync : public QObject
+{
+    Q_OBJECT
+public:
+    /// Both @p server and @p folder must outlive this object.
+    /// @param server a session with the local PostgreSQL server
+    PrimarySettingsSync(PsqlSession &server, const DataDirectory &folder, const ProcessScope &scope,
+        QString driver, QObject *parent);
+
+    /// Copies the primary's ALTER SYSTEM changes, and compares its other settings with the local
+    /// ones.
+    /// @param master the name of the primary's machine
+    /// @param primary a session with the primary
+    void syncFromPrimary(const QString &master, PsqlSession &primary);
+    /// Records that the local data and settings have just been copied from @p master.
+    void recordSettingsCopiedFrom(const QString &master);
+    void clearAlarm();
+
+Q_SIGNALS:
+    /// Raises or clears an alarm, like Driver::alarmed().
+    void alarmed(const QString &code, const QString &what);
+
+private:
+    void applyAutoConfChanges(const QString &master, const QByteArray &file);
+    void compareWithPrimary(const queries::FailoverRelevantSettings &theirs,
+        const queries::FailoverRelevantSettings &own);
+    void reportDifferences(const QString &what);
+
+    PsqlSession &m_localSession;
+    const DataDirectory &m_dataDirectory;
+    const QString m_driverName;
+    /// A state file with the master's name on the first line, followed by the master's
+    /// postgresql.auto.conf as it was last read.
+    const DriverStateFile m_primaryAutoConfSnapshot;
+    QStringList m_loadedHbaRules; ///< The rules in the local pg_hba.conf at the last reload.
+    QString m_reportedDifferences;
+};
+
+} // namespace clustd::drivers

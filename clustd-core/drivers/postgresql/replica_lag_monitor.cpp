@@ -1,0 +1,121 @@
+#include "drivers/postgresql/replica_lag_monitor.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// How long a replica may receive no WAL before an alarm is raised. This is longer than a replica
+/// needs to connect to a new master.
+constexpr Duration kNotStreamingAlarmDelay = 10s;
+constexpr Duration kReplayBlockedAlarmDelay = 10s;
+constexpr qint64 kMiB = 1 << 20;
+
+} // namespace
+
+ReplicaLagMonitor::ReplicaLagMonitor(
+    const ProcessScope &scope, const QString &driver, quint64 maxLag, QObject *parent)
+    : QObject(parent)
+    , m_maxLagExceededMarker(scope, driver, u"late"_s)
+    , m_localMachine(scope.node)
+    , m_maxLagBytes(qint64(maxLag))
+    , m_isMaxLagExceeded(m_maxLagExceededMarker.exists())
+{
+}
+
+void ReplicaLagMonitor::recordProgress(const WalProgress &progress)
+{
+    const qint64 reached = std::max(progress.receivedPosition, progress.replayedPosition);
+    const bool isAdvancing = std::exchange(m_localWalEnd, reached) != reached;
+    const bool isUpToDate = progress.isStreaming && reached >= m_topology.masterWritePosition;
+    updateStreamingAlarm(!progress.isReplica || isUpToDate || isAdvancing);
+    updateReplayAlarm(progress);
+    updateLag(progress);
+}
+
+void ReplicaLagMonitor::updateLag(const WalProgress &progress)
+{
+    // Use the highest known position as the end of the master's WAL. Ignore the position from the
+    // WAL receiver unless it is streaming, because a stalled receiver's value is out of date.
+    const qint64 end = std::max({progress.isStreaming ? progress.primaryWalEnd : 0,
+        m_topology.masterWritePosition, m_localWalEnd});
+    const auto wholeMiB = [](qint64 bytes) { return bytes / kMiB * kMiB; };
+    const auto lag = progress.isReplica ? std::optional(wholeMiB(end - progress.replayedPosition))
+                                        : std::nullopt;
+    const auto written
+        = progress.isReplica ? std::nullopt : std::optional(wholeMiB(progress.receivedPosition));
+    const bool isLate = progress.isReplica && end - m_localWalEnd > m_maxLagBytes;
+    const bool hasDelayChanged
+        = std::exchange(m_hasApplyDelay, progress.hasApplyDelay) != progress.hasApplyDelay;
+    if (lag == m_replayLagBytes && written == m_primaryWalPosition && isLate == m_isMaxLagExceeded
+        && !hasDelayChanged)
+        return;
+    // Store on disk whether the replica lags too far to be a candidate in elections (rule D6).
+    // After a restart the master may be gone, and the lag could not be measured again.
+    if (isLate && !m_isMaxLagExceeded)
+        m_maxLagExceededMarker.write();
+    else if (!isLate && m_isMaxLagExceeded)
+        m_maxLagExceededMarker.remove();
+    m_replayLagBytes = lag;
+    m_primaryWalPosition = written;
+    m_isMaxLagExceeded = isLate;
+    Q_EMIT lagChanged();
+}
+
+void ReplicaLagMonitor::clearLagAndAlarms()
+{
+    m_notStreamingReason.clear();
+    updateStreamingAlarm(true);
+    updateReplayAlarm({});
+    const bool wasKnown = m_replayLagBytes || m_primaryWalPosition;
+    m_replayLagBytes.reset();
+    m_primaryWalPosition.reset();
+    if (wasKnown)
+        Q_EMIT lagChanged();
+}
+
+/// Raises an alarm for a replica that receives no WAL, because it would otherwise appear healthy.
+void ReplicaLagMonitor::updateStreamingAlarm(bool isReceiving)
+{
+    const Instant now = clusterNow();
+    if (isReceiving || m_topology.master.isEmpty() || m_topology.master == m_localMachine)
+        m_lastReceiveProgressAt = now;
+    if (isReceiving)
+        m_notStreamingReason.clear();
+    const QString text = now - m_lastReceiveProgressAt < kNotStreamingAlarmDelay ? QString()
+        : m_hasApplyDelay
+        ? u"the replica here first replays what it has, with the delay that its settings ask for; until then it receives nothing from "_s
+            + m_topology.master
+        : m_notStreamingReason.isEmpty()
+        ? u"the replica here receives nothing from %1, whose server gives no reason. See that "
+          u"server's log"_s.arg(m_topology.master)
+        : u"the replica here receives nothing from %1: %2"_s.arg(
+            m_topology.master, m_notStreamingReason);
+    if (std::exchange(m_notStreamingAlarmText, text) != text)
+        Q_EMIT alarmed(u"replica-not-streaming"_s, text);
+}
+
+/// Raises an alarm for blocked replay. Received WAL is safe, but the replica cannot be promoted
+/// until it has replayed that WAL.
+void ReplicaLagMonitor::updateReplayAlarm(const WalProgress &progress)
+{
+    const Instant now = clusterNow();
+    const bool isHeld = !progress.replayBlockedReason.isEmpty()
+        && progress.replayedPosition < progress.receivedPosition;
+    if (!isHeld
+        || std::exchange(m_replayedPosition, progress.replayedPosition)
+            != progress.replayedPosition)
+        m_lastReplayProgressAt = now;
+    const QString text = now - m_lastReplayProgressAt < kReplayBlockedAlarmDelay
+        ? QString()
+        : progress.replayBlockedReason;
+    if (std::exchange(m_replayBlockedAlarmText, text) != text)
+        Q_EMIT alarmed(u"replay-held-up"_s, text);
+}
+
+} // namespace clustd::drivers

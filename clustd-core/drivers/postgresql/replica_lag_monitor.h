@@ -1,0 +1,90 @@
+#pragma once
+
+#include "drivers/contract/driver_state_file.h"
+#include "drivers/contract/replication.h"
+#include "util/clock.h"
+
+#include <QObject>
+
+#include <optional>
+
+namespace clustd::drivers {
+
+/// Tracks a replica's lag, and raises alarms if it stops streaming or its replay is blocked.
+///
+/// Thread: the driver chain's thread. Owner: the driver.
+class ReplicaLagMonitor : public QObject
+{
+    Q_OBJECT
+public:
+    /// @param maxLag the most WAL, in bytes, that a failover may lose (rule D6)
+    ReplicaLagMonitor(
+        const ProcessScope &scope, const QString &driver, quint64 maxLag, QObject *parent);
+
+    void setTopology(const Topology &topology) { m_topology = topology; }
+
+    /// The result of one poll of the server. Positions are in bytes of WAL.
+    struct WalProgress
+    {
+        bool isReplica = false;
+        bool isStreaming = false;
+        qint64 receivedPosition
+            = 0; ///< The end of the received WAL; on a primary, of the written WAL.
+        qint64 replayedPosition = 0;
+        /// The end of the master's WAL, as last reported over the replication connection; 0 if
+        /// unknown.
+        qint64 primaryWalEnd = 0;
+        QString replayBlockedReason; ///< Describes what blocks the replay; empty if nothing does.
+        bool hasApplyDelay = false; ///< Whether recovery_min_apply_delay is set.
+    };
+    void recordProgress(const WalProgress &progress);
+    /// Records whether the replica is receiving WAL. Pass false on a machine that has no data yet.
+    void updateStreamingAlarm(bool isReceiving);
+    /// Clears the lag and the alarms, because the server is down or is not a replica.
+    void clearLagAndAlarms();
+    /// Sets the reason why the replica receives no WAL; empty if it is unknown.
+    void setNotStreamingReason(const QString &reason) { m_notStreamingReason = reason; }
+
+    /// The replay lag in bytes; nothing if the server is not a replica or the lag is unknown.
+    [[nodiscard]] std::optional<qint64> replayLagBytes() const { return m_replayLagBytes; }
+    /// The WAL position that the server has written, if it is a primary.
+    [[nodiscard]] std::optional<qint64> primaryWalPosition() const { return m_primaryWalPosition; }
+    /// Whether the replica was last known to lag behind the master by more than the configured
+    /// max_lag. The value is kept when the master becomes unreachable.
+    [[nodiscard]] bool isMaxLagExceeded() const { return m_isMaxLagExceeded; }
+    /// Whether the replica is configured to delay its replay.
+    [[nodiscard]] bool hasApplyDelay() const { return m_hasApplyDelay; }
+    /// How long the replica has failed to receive WAL although it should be streaming.
+    [[nodiscard]] Duration timeSinceReceiveProgress() const
+    {
+        return clusterNow() - m_lastReceiveProgressAt;
+    }
+
+Q_SIGNALS:
+    void lagChanged();
+    /// Raises or clears an alarm, like Driver::alarmed().
+    void alarmed(const QString &code, const QString &what);
+
+private:
+    void updateLag(const WalProgress &progress);
+    void updateReplayAlarm(const WalProgress &progress);
+
+    const DriverStateFile m_maxLagExceededMarker;
+    const QString m_localMachine;
+    const qint64 m_maxLagBytes;
+    Topology m_topology;
+    std::optional<qint64> m_replayLagBytes;
+    std::optional<qint64> m_primaryWalPosition;
+    bool m_isMaxLagExceeded = false;
+    bool m_hasApplyDelay = false;
+    qint64 m_localWalEnd
+        = 0; ///< The greater of the received and replayed positions at the last poll.
+    qint64 m_replayedPosition = 0;
+    Instant m_lastReceiveProgressAt = clusterNow();
+    Instant m_lastReplayProgressAt = clusterNow();
+    QString m_notStreamingReason;
+    QString m_notStreamingAlarmText;
+    QString m_replayBlockedAlarmText;
+};
+
+} // namespace clustd::drivers

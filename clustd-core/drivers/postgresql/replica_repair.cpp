@@ -1,0 +1,237 @@
+#include "drivers/postgresql/replica_repair.h"
+
+#include "drivers/postgresql/control_data.h"
+#include "drivers/postgresql/persistent_replication_state.h"
+#include "drivers/postgresql/replication_queries.h"
+#include "drivers/postgresql/server_config.h"
+#include "drivers/postgresql/wal_end.h"
+#include "util/log_categories.h"
+
+#include <QFileInfo>
+#include <QRegularExpression>
+
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::chrono::milliseconds kCheckpointPollInterval = 50ms;
+constexpr std::chrono::milliseconds kRewindRetryDelay = 1s;
+constexpr Duration kRewindTimeout = 24h;
+/// The first PostgreSQL version in which pg_rewind has --config-file.
+constexpr int kRewindConfigFileVersionMin = 15;
+
+/// Parses a line such as "pg_rewind: servers diverged at WAL location 0/5000148 on timeline 3".
+std::optional<quint64> parseDivergenceLsn(const QStringList &output)
+{
+    static const QRegularExpression form(u"diverged at WAL location ([0-9A-F]+/[0-9A-F]+)"_s);
+    for (const QString &line : output) {
+        if (const QRegularExpressionMatch match = form.match(line); match.hasMatch())
+            return parseWalPosition(match.captured(1));
+    }
+    return std::nullopt;
+}
+
+} // namespace
+
+ReplicaRepair::ReplicaRepair(const PostgresqlSettings &settings, const DataDirectory &folder,
+    PersistentReplicationState &memory, PsqlSession &master,
+    const BaseBackupJob::ToolSpecFactory &spec, const ProcessScope &scope, const QString &driver,
+    QObject *parent)
+    : QObject(parent)
+    , m_settings(settings)
+    , m_dataDirectory(folder)
+    , m_persistentState(memory)
+    , m_masterSession(master)
+    , m_makeToolSpec(spec)
+    , m_driverName(driver)
+    , m_rewindRunner(this)
+    , m_retryTimer(this)
+    , m_baseBackup(settings, memory, master, spec, scope, driver, this)
+{
+    m_retryTimer.setSingleShot(true);
+    connect(&m_rewindRunner, &ToolRun::outputCollected, this, [this](const QStringList &lines) {
+        for (const QString &line : lines)
+            qCInfo(lcOutput).noquote() << u"%1: %2"_s.arg(m_driverName, line);
+    });
+    connect(&m_baseBackup, &BaseBackupJob::ended, this, &ReplicaRepair::finish);
+    connect(&m_baseBackup, &BaseBackupJob::progressChanged, this, &ReplicaRepair::progressChanged);
+    connect(&m_baseBackup, &BaseBackupJob::problemOccurred, this, &ReplicaRepair::problemOccurred);
+}
+
+void ReplicaRepair::enterRunningState(const MasterEndpoint &source)
+{
+    m_masterEndpoint = source;
+    m_isRunning = true;
+    m_isCancelled = false;
+}
+
+void ReplicaRepair::cancel()
+{
+    m_isCancelled = true;
+    if (m_baseBackup.isRunning())
+        m_baseBackup.cancel();
+    else if (m_rewindRunner.isRunning())
+        m_rewindRunner.cancel();
+    else
+        finish(false);
+}
+
+void ReplicaRepair::finish(bool isRepaired)
+{
+    m_retryTimer.stop();
+    if (std::exchange(m_isRunning, false))
+        Q_EMIT ended(isRepaired);
+}
+
+void ReplicaRepair::retryAfter(std::chrono::milliseconds after, const std::function<void()> &what)
+{
+    m_retryTimer.disconnect(this);
+    connect(&m_retryTimer, &QTimer::timeout, this, what);
+    m_retryTimer.start(after);
+}
+
+void ReplicaRepair::startRewind(const MasterEndpoint &source, quint64 divergence)
+{
+    enterRunningState(source);
+    awaitMasterCheckpoint(divergence);
+}
+
+void ReplicaRepair::startBaseBackup(
+    const MasterEndpoint &source, BaseBackupJob::LocalDataState existingData)
+{
+    enterRunningState(source);
+    m_baseBackup.start(source, existingData);
+}
+
+void ReplicaRepair::setMasterEndpoint(const MasterEndpoint &source)
+{
+    m_masterEndpoint = source;
+    m_baseBackup.setMasterEndpoint(source);
+    // Cancel a rewind that has not changed the data yet. The divergence point was computed against
+    // the previous master, and must be computed again.
+    if (!m_baseBackup.isRunning() && !m_persistentState.isDataUnusable())
+        cancel();
+}
+
+void ReplicaRepair::awaitMasterCheckpoint(quint64 divergence)
+{
+    m_masterSession.ask(
+        queries::isReadyAsRewindSource(), 5s, [this, divergence](const Result<bool> &isReady) {
+            if (!m_isRunning || m_isCancelled)
+                return;
+            if (isReady && *isReady)
+                dryRunRewind(divergence);
+            else
+                retryAfter(kCheckpointPollInterval,
+                    [this, divergence] { awaitMasterCheckpoint(divergence); });
+        });
+}
+
+/// Runs pg_rewind with --dry-run to check the divergence point that it finds. The real run follows
+/// only if that point is at or before @p divergence. The check is needed because two machines
+/// that are promoted independently can choose the same timeline number. pg_rewind then mistakes the
+/// two timelines for one, and does not rewind far enough.
+void ReplicaRepair::dryRunRewind(quint64 divergence)
+{
+    QStringList argv{m_settings.binDirectory + u"/pg_rewind"_s, u"-D"_s, m_dataDirectory.path(),
+        u"--source-server"_s, m_masterEndpoint.conninfoWithKeepalives() + u" dbname=postgres"_s};
+    if (!m_settings.externalConfigFile.isEmpty()
+        && m_dataDirectory.majorVersion() >= kRewindConfigFileVersionMin)
+        argv += u"--config-file="_s + m_settings.externalConfigFile;
+    // Remove standby.signal, because that file would prevent the crash recovery that pg_rewind
+    // runs.
+    (void)m_dataDirectory.setStandbySignal(false);
+    m_rewindRunner.start(m_makeToolSpec(argv + QStringList{u"--dry-run"_s}), u"pg_rewind"_s,
+        kRewindTimeout, [=, this](const Result<QStringList> &lines) {
+            const quint64 from = lines ? parseDivergenceLsn(*lines).value_or(0) : 0;
+            const QString reason = lines ? lines->value(lines->size() - 1) : lines.error().text();
+            if (m_isCancelled) {
+                finish(false);
+            } else if (from > 0 && from <= divergence) {
+                // After the rewind, the replica needs the master's WAL from this position on.
+                const quint64 size = m_dataDirectory.walSegmentSize();
+                const WalFile next{0, size > 0 ? from / size * size : 0, size};
+                const auto rewind = [=, this] { runRewind(argv, from); };
+                if (size == 0 || hasRestoreCommand())
+                    rewind();
+                else
+                    requireWalOnMaster(next.name().right(16), rewind);
+            } else if (!lines && reason.contains("connection to server"_L1)) {
+                // pg_rewind could not connect to the master. Retry the rewind, because a base
+                // backup may have to copy terabytes.
+                Q_EMIT problemOccurred({reason + u"; clustd tries again"_s});
+                retryAfter(kRewindRetryDelay, [this, divergence] { dryRunRewind(divergence); });
+            } else {
+                fallBackToBaseBackup(reason);
+            }
+        });
+}
+
+void ReplicaRepair::runRewind(const QStringList &argv, quint64 divergence)
+{
+    m_persistentState.setDataUnusable(true);
+    m_savedWal.emplace(m_dataDirectory.path(), m_settings.ownerAccount);
+    m_rewindRunner.start(m_makeToolSpec(argv), u"pg_rewind"_s, kRewindTimeout,
+        [this, divergence](const Result<QStringList> &lines) {
+            if (lines)
+                m_savedWal->restoreDeletedSegments(divergence, m_dataDirectory.walSegmentSize());
+            m_savedWal.reset();
+            if (m_isCancelled)
+                finish(false);
+            else if (lines)
+                checkWalForRecovery();
+            else
+                fallBackToBaseBackup(lines.error().text());
+        });
+}
+
+/// Checks that the first WAL file that the rewound server must replay is available, and takes a
+/// base backup if it is not. Replay starts at the last checkpoint before the divergence point.
+/// Without that file, the server would wait forever.
+void ReplicaRepair::checkWalForRecovery()
+{
+    const auto start = [this] {
+        m_persistentState.setDataUnusable(false);
+        finish(true);
+    };
+    const QString first = m_dataDirectory.backupLabelStartWalFile();
+    if (first.isEmpty() || hasRestoreCommand()
+        || QFileInfo::exists(m_dataDirectory.path() + u"/pg_wal/"_s + first))
+        start();
+    else
+        requireWalOnMaster(first, start);
+}
+
+bool ReplicaRepair::hasRestoreCommand() const
+{
+    return !ServerConfig(m_settings.postgresqlConfPath()).value(u"restore_command"_s).isEmpty();
+}
+
+void ReplicaRepair::requireWalOnMaster(const QString &nameEnd, const std::function<void()> &then)
+{
+    m_masterSession.ask(queries::hasWalFile(nameEnd), 5s, [=, this](const Result<bool> &hasWal) {
+        if (!m_isRunning || m_isCancelled)
+            return;
+        if (!hasWal)
+            retryAfter(kRewindRetryDelay, [=, this] { requireWalOnMaster(nameEnd, then); });
+        else if (*hasWal)
+            then();
+        else
+            fallBackToBaseBackup(u"nobody has the WAL any more that it would need"_s);
+    });
+}
+
+void ReplicaRepair::fallBackToBaseBackup(const QString &reason)
+{
+    qCWarning(lcDrivers).noquote()
+        << u"%1: pg_rewind cannot bring it back (%2) -> fetch the data anew"_s.arg(
+               m_driverName, reason);
+    m_baseBackup.start(m_masterEndpoint, BaseBackupJob::LocalDataState::Diverged);
+}
+
+} // namespace clustd::drivers

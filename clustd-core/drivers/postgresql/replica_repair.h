@@ -1,0 +1,84 @@
+#pragma once
+
+#include "drivers/postgresql/base_backup_job.h"
+#include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/rewind_wal_backup.h"
+
+namespace clustd::drivers {
+
+/// Repairs a replica whose server is down. pg_rewind discards the writes that only this machine
+/// has. If that is not enough, a base backup replaces the data.
+///
+/// Thread: the driver chain's. Owner: the driver.
+/// Errors: reported by problemOccurred(), and retried until cancel() is called.
+class ReplicaRepair : public QObject
+{
+    Q_OBJECT
+public:
+    /// @p master, @p folder and @p memory must outlive this object.
+    /// @param master a session with the master's PostgreSQL server
+    ReplicaRepair(const PostgresqlSettings &settings, const DataDirectory &folder,
+        PersistentReplicationState &memory, PsqlSession &master,
+        const BaseBackupJob::ToolSpecFactory &spec, const ProcessScope &scope,
+        const QString &driver, QObject *parent);
+
+    using MasterEndpoint = BaseBackupJob::MasterEndpoint;
+    /// Starts a repair with pg_rewind, and falls back to a base backup if the rewind fails.
+    /// @param divergence the WAL position from which the replica has writes that the master lacks
+    void startRewind(const MasterEndpoint &source, quint64 divergence);
+    void startBaseBackup(const MasterEndpoint &source, BaseBackupJob::LocalDataState existingData);
+    /// Switches a running repair to a new master. If pg_rewind has not changed the data yet, the
+    /// repair is cancelled instead.
+    void setMasterEndpoint(const MasterEndpoint &source);
+
+    [[nodiscard]] bool isRunning() const { return m_isRunning; }
+    /// Aborts the repair. ended(false) is emitted once the running tool has exited.
+    void cancel();
+    /// The progress of the running base backup; empty if no backup is running.
+    [[nodiscard]] const std::optional<control::CopyRow> &progress() const
+    {
+        return m_baseBackup.progress();
+    }
+    void recordReplicaStreaming() { m_baseBackup.recordReplicaStreaming(); }
+    void startLeftoverCleanup() { m_baseBackup.startLeftoverCleanup(); }
+    void cancelLeftoverCleanup() { m_baseBackup.cancelLeftoverCleanup(); }
+
+Q_SIGNALS:
+    /// Emitted when the repair has finished or was cancelled.
+    /// @param isRepaired true if the replica's data no longer diverge from the master's
+    void ended(bool isRepaired);
+    void progressChanged();
+    void problemOccurred(const clustd::drivers::RepairProblem &trouble);
+
+private:
+    void enterRunningState(const MasterEndpoint &source);
+    void awaitMasterCheckpoint(quint64 divergence);
+    void dryRunRewind(quint64 divergence);
+    void runRewind(const QStringList &argv, quint64 divergence);
+    void checkWalForRecovery();
+    [[nodiscard]] bool hasRestoreCommand() const;
+    /// Calls @p then if the master still has a given WAL file, and takes a base backup otherwise.
+    /// @param nameEnd the whole WAL file name, or its last 16 digits to accept any timeline
+    void requireWalOnMaster(const QString &nameEnd, const std::function<void()> &then);
+    void fallBackToBaseBackup(const QString &reason);
+    void retryAfter(std::chrono::milliseconds after, const std::function<void()> &what);
+    void finish(bool isRepaired);
+
+    const PostgresqlSettings m_settings;
+    const DataDirectory &m_dataDirectory;
+    PersistentReplicationState &m_persistentState;
+    PsqlSession &m_masterSession;
+    const BaseBackupJob::ToolSpecFactory m_makeToolSpec;
+    const QString m_driverName;
+    MasterEndpoint m_masterEndpoint;
+    /// Keeps pg_rewind from destroying WAL files that the replica needs. Set only while pg_rewind
+    /// runs.
+    std::optional<RewindWalBackup> m_savedWal;
+    bool m_isRunning = false;
+    bool m_isCancelled = false;
+    ToolRun m_rewindRunner;
+    QTimer m_retryTimer;
+    BaseBackupJob m_baseBackup;
+};
+
+} // namespace clustd::drivers

@@ -1,0 +1,308 @@
+#include "drivers/postgresql/server_health_monitor.h"
+
+#include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/disk_probe.h"
+#include "drivers/processes/scoped_file_system_user.h"
+
+#include <QFile>
+#include <QFileInfo>
+#include <QRegularExpression>
+#include <QStorageInfo>
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::chrono::milliseconds kServerPollInterval = 10s;
+constexpr int kFreeDiskPercentMin = 10; ///< Less free disk space than this raises an alarm.
+constexpr Duration kArchiveAlarmDelay = 10min;
+constexpr Duration kStandbyNamesRestoredAlarmDuration = 1min;
+constexpr Duration kReplicaRestartWaitMax = 1min;
+
+/// Drops the slots of replicas that have been away so long that they need a base backup anyway.
+constexpr auto kDropStaleSlotsSql
+    = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name LIKE "
+      "'clustd\\_%' AND NOT active AND pg_current_wal_lsn() - restart_lsn > pg_size_bytes("
+      "current_setting('wal_keep_size'));";
+/// The first PostgreSQL major version that records the collation version of each database.
+constexpr int kFirstVersionWithCollationTracking = 15;
+
+/// Returns a message that names the running and the installed PostgreSQL version. Versions have the
+/// form "15.18 (Debian 15.18-0+deb12u1)". The part in parentheses is shown only if the version
+/// numbers are equal.
+QString describeVersionChange(const QString &running, const QString &installed)
+{
+    const QString from = running.section(u' ', 0, 0);
+    const QString to = installed.section(u' ', 0, 0);
+    const bool isSame = from == to;
+    return u"PostgreSQL %1 runs, %2 is installed"_s.arg(
+        isSame ? running : from, isSame ? installed : to);
+}
+
+/// Whether the process @p server uses a shared library that has since been replaced on disk, for
+/// example by a package upgrade.
+bool usesReplacedLibrary(pid_t server)
+{
+    static const QRegularExpression form(u"\\.so[.\\d]* \\(deleted\\)\n"_s);
+    QFile maps(u"/proc/%1/maps"_s.arg(server));
+    return maps.open(QIODevice::ReadOnly)
+        && form.match(QString::fromUtf8(maps.readAll())).hasMatch();
+}
+
+} // namespace
+
+DiskSpace readDiskSpace(const QString &directory)
+{
+    const QStorageInfo disk(directory);
+    return {disk.rootPath(), disk.bytesAvailable(), disk.bytesTotal()};
+}
+
+ServerHealthMonitor::ServerHealthMonitor(PsqlSession &server,
+    std::function<ChildSpec()> versionCommand, const PostgresqlSettings &settings, QObject *parent,
+    std::function<DiskSpace(const QString &)> spaceOf)
+    : QObject(parent)
+    , m_localSession(server)
+    , m_versionCommand(std::move(versionCommand))
+    , m_readDiskSpace(std::move(spaceOf))
+    , m_dataDirectoryPath(settings.dataDirectory)
+    , m_serverAccount(settings.ownerAccount)
+    , m_versionProcess(this)
+    , m_pollTimer(this)
+    , m_diskSpaceTimer(this)
+{
+    connect(&m_diskSpaceTimer, &QTimer::timeout, this, &ServerHealthMonitor::checkDiskSpace);
+    m_diskSpaceTimer.start(kServerPollInterval);
+    connect(&m_pollTimer, &QTimer::timeout, this, &ServerHealthMonitor::poll);
+}
+
+void ServerHealthMonitor::startPolling(bool isPrimary)
+{
+    m_isPrimary = isPrimary;
+    m_archivingLastWorkedAt = clusterNow();
+    m_pendingRestartReasons.clear();
+    m_pollTimer.start(kServerPollInterval);
+    QTimer::singleShot(0, this, &ServerHealthMonitor::poll);
+}
+
+void ServerHealthMonitor::stopPolling()
+{
+    m_pollTimer.stop();
+    m_standbyNamesRestoredAt.reset();
+    QStringList codes = m_reportedAlarms.keys();
+    codes.removeAll(u"disk-nearly-full"_s);
+    for (const QString &code : std::as_const(codes))
+        reportAlarm(code, {});
+}
+
+void ServerHealthMonitor::recordStandbyNamesRestored()
+{
+    m_standbyNamesRestoredAt = clusterNow();
+    checkCommitSafety({});
+}
+
+void ServerHealthMonitor::reportAlarm(const QString &code, const QString &what)
+{
+    if (m_reportedAlarms.value(code) == what)
+        return;
+    if (what.isEmpty())
+        m_reportedAlarms.remove(code);
+    else
+        m_reportedAlarms[code] = what;
+    Q_EMIT alarmed(code, what);
+}
+
+void ServerHealthMonitor::poll()
+{
+    if (!m_pollTimer.isActive())
+        return;
+    checkDiskSpace();
+    checkCollations();
+    Q_EMIT pollStarted();
+    m_localSession.ask(queries::pendingRestartInfo(), 5s,
+        [this](const Result<queries::PendingRestartInfo> &pending) {
+            if (pending && m_pollTimer.isActive())
+                collectRestartReasons(*pending);
+        });
+    if (!m_isPrimary)
+        return;
+    m_localSession.ask(QString::fromLatin1(kDropStaleSlotsSql), 5s, [](const auto &) {});
+    m_localSession.ask(
+        queries::primaryHealth(), 5s, [this](const Result<queries::PrimaryHealth> &health) {
+            if (!health || !m_pollTimer.isActive())
+                return;
+            checkArchiving(health->failingArchiveCommand);
+            reportAlarm(u"data-damaged"_s,
+                health->checksumFailures == 0
+                    ? QString()
+                    : u"a page of the database has failed its checksum; the server's log names it. "
+                      u"To fix: switch over to a machine whose copy is older than the damage, then "
+                      u"run 'clustd rebuild' on the others"_s);
+            checkCommitSafety(*health);
+        });
+}
+
+void ServerHealthMonitor::checkCollations()
+{
+    if (DataDirectory(m_dataDirectoryPath, m_serverAccount).majorVersion()
+        < kFirstVersionWithCollationTracking)
+        return;
+    m_localSession.ask(
+        queries::databasesWithCollationMismatch(), 5s, [this](const Result<QStringList> &lines) {
+            // If the server itself rejects the query, a locale is missing on this machine. Other
+            // failures, such as a lost connection, are ignored.
+            const bool isRefused = !lines && lines.error().what.startsWith("ERROR:"_L1);
+            if (!m_pollTimer.isActive() || (!lines && !isRefused))
+                return;
+            const QString remedy = m_isPrimary
+                ? u"To fix: REINDEX each of them, then ALTER DATABASE ... REFRESH COLLATION VERSION"_s
+                : u"This machine is the last to take over. To fix: upgrade the others too; after "
+                  u"the switchover to one of them, REINDEX at once"_s;
+            reportAlarm(u"collation-differs"_s,
+                isRefused ? u"a collation that a database needs is not available on this machine "
+                            u"(%1). To "
+                            u"fix: install that locale"_s.arg(lines.error().what)
+                    : lines->isEmpty()
+                    ? QString()
+                    : u"this machine's collation version differs from that of the indexes of "
+                      u"database %1, so queries here may miss rows. %2"_s.arg(
+                          lines->join(u", "_s), remedy));
+        });
+}
+
+void ServerHealthMonitor::collectRestartReasons(const queries::PendingRestartInfo &pending)
+{
+    const QString running = pending.runningVersion;
+    m_mustPrimaryRestartFirst = pending.lowersHotStandbyParameter;
+    m_oldestReplicaConnectionAge = pending.oldestReplicaConnectionAge;
+    QStringList waiting;
+    if (!pending.changedSettingNames.isEmpty())
+        waiting += pending.changedSettingNames + u" would be changed by a restart"_s;
+    bool isReplaced = false;
+    if (const auto server
+        = DataDirectory(m_dataDirectoryPath, m_serverAccount).readPostmasterInfo()) {
+        // Switch to the database's user, because root cannot read another user's /proc/PID/exe
+        // without CAP_SYS_PTRACE.
+        const ScopedFileSystemUser rights(m_serverAccount);
+        isReplaced = QFileInfo(u"/proc/%1/exe"_s.arg(server->pid))
+                         .symLinkTarget()
+                         .endsWith(" (deleted)"_L1);
+        if (!isReplaced && usesReplacedLibrary(server->pid))
+            waiting += u"the server runs with libraries that were upgraded since"_s;
+    }
+    if (!isReplaced) {
+        checkPendingRestart(waiting);
+        return;
+    }
+    if (m_versionProcess.isRunning())
+        return;
+    m_versionProcess.start(m_versionCommand(), u"postgres"_s, 10s,
+        [this, running, waiting](const Result<QStringList> &output) {
+            // The output has the form "postgres (PostgreSQL) 15.20 (Debian 15.20-0+deb12u1)".
+            const QString installed = output ? output->value(0).section(u") "_s, 1) : QString();
+            // If postgres printed no version, its package is only partly installed. Wait for the
+            // next poll.
+            if (m_pollTimer.isActive() && !installed.isEmpty())
+                checkPendingRestart(
+                    waiting + QStringList{describeVersionChange(running, installed)});
+        });
+}
+
+/// Handles a pending restart: a replica asks to be restarted, and a primary raises an alarm. This
+/// happens only when two consecutive polls find the same reasons, because a package installation or
+/// a file edit may still be in progress.
+void ServerHealthMonitor::checkPendingRestart(const QStringList &waiting)
+{
+    const QString what = waiting.join(u", and "_s);
+    if (std::exchange(m_pendingRestartReasons, what) != what) {
+        m_restartPendingSince = clusterNow();
+        return;
+    }
+    if (!m_isPrimary) {
+        if (!what.isEmpty())
+            Q_EMIT replicaRestartRequested(what);
+        return;
+    }
+    const QString remedy = what.isEmpty() ? QString() : pendingRestartRemedy();
+    if (what.isEmpty() || !remedy.isEmpty())
+        reportAlarm(
+            u"pending-restart"_s, what.isEmpty() ? QString() : what + u". To fix: "_s + remedy);
+}
+
+/// Returns the advice for the operator when the primary needs a restart. The result is empty while
+/// the replicas may still be restarting, because a switchover helps only after they run with the
+/// new settings or version.
+QString ServerHealthMonitor::pendingRestartRemedy() const
+{
+    const Duration waited = clusterNow() - m_restartPendingSince;
+    const auto server = DataDirectory(m_dataDirectoryPath, m_serverAccount).readPostmasterInfo();
+    if (m_mustPrimaryRestartFirst && server)
+        return u"no replica can lower that before its primary: at a good moment, run 'kill -INT "
+               u"%1' "
+               u"here, and clustd starts the server again"_s.arg(server->pid);
+    if (m_oldestReplicaConnectionAge && *m_oldestReplicaConnectionAge < waited)
+        return u"run 'clustd switchover' at a good moment"_s;
+    if (waited < kReplicaRestartWaitMax)
+        return {};
+    return u"see that the other machines have the same (settings: by 'parameters' in clustd's "
+           u"configuration), then run 'clustd switchover'"_s;
+}
+
+void ServerHealthMonitor::checkDiskSpace()
+{
+    const QStringList folders = listStorageDirectories(m_dataDirectoryPath);
+    QStringList full;
+    for (const QString &folder : folders) {
+        const DiskSpace disk = m_readDiskSpace(folder);
+        const QString text
+            = u"%1 has %2 % free"_s.arg(disk.mountPoint)
+                  .arg(disk.availableBytes * 100 / std::max<qint64>(disk.totalBytes, 1));
+        if (disk.totalBytes > 0 && disk.availableBytes * 100 < disk.totalBytes * kFreeDiskPercentMin
+            && !full.contains(text))
+            full += text;
+    }
+    reportAlarm(u"disk-nearly-full"_s,
+        full.isEmpty() ? QString()
+                       : full.join(u", "_s)
+                + u". A database stops when its disk is full. To fix: free disk space"_s);
+}
+
+/// Raises an alarm if WAL archiving has been failing for kArchiveAlarmDelay.
+/// @param failing the archive command that fails; empty if archiving works
+void ServerHealthMonitor::checkArchiving(const QString &failing)
+{
+    const Instant now = clusterNow();
+    if (failing.isEmpty())
+        m_archivingLastWorkedAt = now;
+    reportAlarm(u"archive-fails"_s,
+        now - m_archivingLastWorkedAt >= kArchiveAlarmDelay
+            ? u"no WAL could be archived for 10 min, and all of it is kept until then. See the "
+              u"server's log; 'clustd doctor' names folders that clustd's unit does not let it "
+              u"write to: "_s
+                + failing
+            : QString());
+}
+
+void ServerHealthMonitor::checkCommitSafety(const queries::PrimaryHealth &health)
+{
+    QStringList trouble;
+    if (m_standbyNamesRestoredAt
+        && clusterNow() - *m_standbyNamesRestoredAt < kStandbyNamesRestoredAlarmDuration)
+        trouble += u"synchronous_standby_names was changed, so that commits did not wait for "
+                   u"replicas; clustd has set it again. Do not change this setting"_s;
+    for (const QString &scope : health.weakSynchronousCommitScopes)
+        trouble
+            += u"sessions of %1 do not wait for replicas, so that what they commit may be lost. "
+               u"To fix: reset synchronous_commit there"_s.arg(scope);
+    if (!health.weakSynchronousCommitFile.isEmpty())
+        trouble += u"synchronous_commit in %1 is not in force, as 'synchronous: true' needs more. "
+                   u"To fix: remove it there"_s.arg(health.weakSynchronousCommitFile);
+    reportAlarm(u"unsafe-commits"_s, m_isSynchronous ? trouble.join(u"; "_s) : QString());
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,45 @@
+#include "drivers/postgresql/standby_slots_updater.h"
+
+#include "drivers/postgresql/monitoring_queries.h"
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::chrono::milliseconds kStandbySlotsPollInterval = 500ms;
+
+} // namespace
+
+StandbySlotsUpdater::StandbySlotsUpdater(PsqlSession &server, QObject *parent)
+    : QObject(parent)
+    , m_localSession(server)
+    , m_pollTimer(this)
+{
+    connect(
+        &m_pollTimer, &QTimer::timeout, this, &StandbySlotsUpdater::updateSynchronizedStandbySlots);
+}
+
+void StandbySlotsUpdater::startPolling()
+{
+    m_pollTimer.start(kStandbySlotsPollInterval);
+}
+
+void StandbySlotsUpdater::updateSynchronizedStandbySlots()
+{
+    m_localSession.ask(queries::synchronizedStandbySlotsUpdate(), 5s,
+        [this](const Result<queries::SynchronizedStandbySlotsUpdate> &change) {
+            if (!change || !change->isNeeded || !m_pollTimer.isActive())
+                return;
+            const QString &names = change->slotNames;
+            m_localSession.ask(names.isEmpty()
+                    ? u"ALTER SYSTEM RESET synchronized_standby_slots; SELECT pg_reload_conf();"_s
+                    : u"ALTER SYSTEM SET synchronized_standby_slots = %1; SELECT pg_reload_conf();"_s
+                          .arg(names),
+                5s, [](const auto &) {});
+        });
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,61 @@
+#pragma once
+
+#include "drivers/contract/driver_state_file.h"
+#include "drivers/postgresql/monitoring_queries.h"
+#include "drivers/postgresql/psql_session.h"
+#include "util/clock.h"
+
+#include <QMap>
+#include <QObject>
+#include <QSet>
+
+namespace clustd::drivers {
+
+/// Watches the replication slots that other programs have created on the primary. PostgreSQL does
+/// not replicate these slots. Each replica therefore keeps a mirror of every physical slot, so that
+/// a backup program can resume after a failover. An alarm is raised if a slot is lost in a change
+/// of primary, or if an unused slot retains WAL.
+///
+/// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
+/// next poll.
+class ThirdPartySlotMonitor : public QObject
+{
+    Q_OBJECT
+public:
+    /// @param server a session with the local server
+    ThirdPartySlotMonitor(
+        PsqlSession &server, const ProcessScope &scope, const QString &driver, QObject *parent);
+
+    /// Reads the primary's slots, and updates the local mirrors and the alarms.
+    /// @param master the name of the primary's machine
+    /// @param primary a session with the primary; the local session if this machine is the primary
+    void syncFromPrimary(const QString &master, PsqlSession &primary);
+    /// Records the names of the local primary's replication slots when the server stops. This
+    /// catches slots that were created after the last poll.
+    void recordLocalPrimarySlots(const QStringList &names);
+    void clearAlarms();
+
+Q_SIGNALS:
+    /// Raises or clears an alarm, like Driver::alarmed().
+    void alarmed(const QString &code, const QString &what);
+
+private:
+    void handlePrimarySlots(
+        const QString &master, const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary);
+    void reportUnusedSlots(const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary);
+    void storePrimarySlotNames(const QString &master, const QSet<QString> &names);
+    void reportAlarm(const QString &code, const QString &what);
+
+    PsqlSession &m_localSession;
+    /// The state file that keeps the master's name and its replication slot names across restarts.
+    const DriverStateFile m_primarySlotNamesFile;
+    const QString m_localMachine;
+    QString m_masterAtLastPoll;
+    /// The names of other programs' replication slots on the master, as of the last poll.
+    QSet<QString> m_primarySlotNames;
+    QMap<QString, Instant> m_lostSinceBySlot; ///< When each lost slot was found missing.
+    /// The last reported text of each alarm, by alarm code.
+    QMap<QString, QString> m_reportedAlarms;
+};
+
+} // namespace clustd::drivers

@@ -1,0 +1,90 @@
+#include "drivers/postgresql/wal_archive_directories.h"
+
+#include "drivers/postgresql/untrusted_files.h"
+
+#include <QDir>
+#include <QRegularExpression>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+QString concatenateFiles(const QStringList &paths)
+{
+    QString text;
+    for (const QString &path : paths)
+        text += QString::fromUtf8(readUntrustedFile(path).value_or(QByteArray())) + u'\n';
+    return text;
+}
+
+QStringList allCaptures(const QString &text, const QString &pattern)
+{
+    QStringList found;
+    const QRegularExpression form(pattern, QRegularExpression::MultilineOption);
+    for (const QRegularExpressionMatch &match : form.globalMatch(text))
+        found += match.captured(1);
+    return found;
+}
+
+/// Returns pgBackRest's log, spool, lock and local repository directories. They are read from
+/// @p command and from pgBackRest's configuration files, which use the same option names.
+QStringList pgbackrestDirectories(const QString &command, const QString &root)
+{
+    QStringList files = allCaptures(command, u"--config[= ](/\\S+)"_s);
+    if (files.isEmpty())
+        files = {root + u"/etc/pgbackrest/pgbackrest.conf"_s, root + u"/etc/pgbackrest.conf"_s};
+    const QDir more(root + u"/etc/pgbackrest/conf.d"_s);
+    const QStringList names = more.entryList({u"*.conf"_s}, QDir::Files);
+    for (const QString &name : names)
+        files += more.filePath(name);
+    const QString options
+        = QString(command).replace(u" --"_s, u"\n"_s) + u'\n' + concatenateFiles(files);
+    const auto values = [&options](const QString &name) {
+        return allCaptures(options, u"^[ \\t]*%1[ \\t]*[= ][ \\t]*(\\S+)"_s.arg(name));
+    };
+    QStringList folders{values(u"log-path"_s).value(0, u"/var/log/pgbackrest"_s),
+        values(u"spool-path"_s).value(0, u"/var/spool/pgbackrest"_s)};
+    folders += values(u"lock-path"_s);
+    QStringList repositories = allCaptures(options, u"^[ \\t]*(repo\\d*)-path\\b"_s);
+    repositories += u"repo1"_s;
+    for (const QString &one : std::as_const(repositories)) {
+        const QString type = values(one + u"-type"_s).value(0, u"posix"_s);
+        if (values(one + u"-host"_s).isEmpty() && (type == u"posix" || type == u"cifs"))
+            folders += values(one + u"-path"_s).value(0, u"/var/lib/pgbackrest"_s);
+    }
+    return folders;
+}
+
+/// Returns the local directories in which WAL-G stores backups (WALG_FILE_PREFIX). That variable
+/// can be set in the command, in a configuration file, or in an envdir directory.
+QStringList walgDirectories(const QString &command, const QString &home, const QString &root)
+{
+    QStringList files = allCaptures(command, u"--config[= ](/\\S+)"_s);
+    if (files.isEmpty())
+        files = {root + home + u"/.walg.json"_s, root + home + u"/.walg.yaml"_s};
+    QStringList folders = allCaptures(command + u'\n' + concatenateFiles(files),
+        u"WALG_FILE_PREFIX\"?\\s*[=:]\\s*[\"']?(/[^\\s\"',]+)"_s);
+    const QStringList envdirs = allCaptures(command, u"envdir\\s+(/\\S+)"_s);
+    for (const QString &envdir : envdirs)
+        folders += concatenateFiles({envdir + u"/WALG_FILE_PREFIX"_s}).trimmed();
+    return folders;
+}
+
+} // namespace
+
+QStringList walArchiveDirectories(
+    const QString &archiveCommand, const QString &home, const QString &root)
+{
+    QStringList folders;
+    if (archiveCommand.contains("pgbackrest"_L1))
+        folders += pgbackrestDirectories(archiveCommand, root);
+    if (archiveCommand.contains("wal-g"_L1))
+        folders += walgDirectories(archiveCommand, home, root);
+    folders.removeAll(QString());
+    folders.removeDuplicates();
+    return folders;
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,51 @@
+#include "drivers/processes/scoped_file_system_user.h"
+
+#include "util/trusted_path.h"
+
+#include <QFile>
+
+#include <algorithm>
+
+#include <sys/fsuid.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+namespace clustd::drivers {
+
+ScopedFileSystemUser::ScopedFileSystemUser(const std::optional<Account> &user)
+{
+    if (!user)
+        return;
+    m_hasSwitchedUser = true;
+    m_previousGroups.groups.resize(std::size_t(std::max(0, ::getgroups(0, nullptr))));
+    if (::getgroups(int(m_previousGroups.groups.size()), m_previousGroups.groups.data()) < 0)
+        m_previousGroups.groups.clear();
+    // Save the process's dumpable flag, so that it can be restored below. Changing the file system
+    // UID clears the flag, and clustd could then not read its own entries in /proc.
+    static const int isDumpable = ::prctl(PR_GET_DUMPABLE);
+    // This call, setfsgid() and setfsuid() change the credentials of the current thread only.
+    (void)takeGroups(*user);
+    m_previousGid = gid_t(::setfsgid(user->gid));
+    m_previousUid = uid_t(::setfsuid(user->uid));
+    ::prctl(PR_SET_DUMPABLE, isDumpable);
+}
+
+ScopedFileSystemUser::~ScopedFileSystemUser()
+{
+    if (!m_hasSwitchedUser)
+        return;
+    const int isDumpable = ::prctl(PR_GET_DUMPABLE);
+    ::setfsuid(m_previousUid);
+    ::setfsgid(m_previousGid);
+    (void)takeGroups(m_previousGroups);
+    ::prctl(PR_SET_DUMPABLE, isDumpable);
+}
+
+std::optional<Account> safeAccountToModifyDirectory(
+    const QString &folder, const std::optional<Account> &owner)
+{
+    const bool isTrusted = owner && TrustedFolder::open(QFile::encodeName(folder).toStdString());
+    return isTrusted ? std::nullopt : owner;
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,56 @@
+#include "election/join_name_reservations.h"
+
+#include <algorithm>
+#include <cctype>
+
+namespace clustd::election {
+namespace {
+
+std::string lowerCaseMachineName(std::string name)
+{
+    std::ranges::transform(
+        name, name.begin(), [](unsigned char letter) { return char(std::tolower(letter)); });
+    return name;
+}
+
+} // namespace
+
+std::optional<std::string> JoinNameReservations::reserveOrGetConflictingHost(
+    const std::string &name, const std::string &address, Instant now)
+{
+    std::erase_if(
+        m_reservationsByName, [now](const auto &entry) { return entry.second.expiresAt <= now; });
+    NameReservation &held
+        = m_reservationsByName
+              .try_emplace(lowerCaseMachineName(name), NameReservation{address, now})
+              .first->second;
+    if (held.hostAddress != address)
+        return held.hostAddress;
+    held.expiresAt = now + kLifetime;
+    return std::nullopt;
+}
+
+void JoinNameReservations::recordRole(const std::string &name, MachineRole role)
+{
+    if (const auto held = m_reservationsByName.find(lowerCaseMachineName(name));
+        held != m_reservationsByName.end())
+        held->second.role = role;
+}
+
+void JoinNameReservations::release(const std::string &name)
+{
+    m_reservationsByName.erase(lowerCaseMachineName(name));
+}
+
+std::map<std::string, MachineRole> JoinNameReservations::rolesOfOtherJoiningHosts(
+    const std::string &name, Instant now) const
+{
+    std::map<std::string, MachineRole> roles;
+    for (const auto &[key, held] : m_reservationsByName) {
+        if (held.role && now < held.expiresAt && key != lowerCaseMachineName(name))
+            roles[key] = *held.role;
+    }
+    return roles;
+}
+
+} // namespace clustd::election

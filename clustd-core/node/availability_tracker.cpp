@@ -1,0 +1,328 @@
+#include "node/availability_tracker.h"
+
+#include "node/node_text.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::node {
+
+using namespace std::chrono_literals;
+using namespace Qt::Literals::StringLiterals;
+using election::Phase;
+
+namespace {
+
+/// A machine that misses this many heartbeats is treated as unreachable, as in the election.
+constexpr int kMissedHeartbeatsMax = 3;
+
+/// Converts an age in a peer's last status report to a time on this machine's clock.
+/// @param ms the age in milliseconds at the time of the report
+Instant reportedAgeToInstant(const HeardPeer &peer, std::int64_t ms)
+{
+    constexpr std::int64_t kAgoMsMax = 400LL * 24 * 3600 * 1000; // A larger value could overflow.
+    return peer.detailReceivedAt.value_or(peer.statusReceivedAt)
+        - std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, kAgoMsMax));
+}
+
+} // namespace
+
+AvailabilityTracker::AvailabilityTracker(const OwnMachine &self, const Peers &peers,
+    const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
+    MasterChangeTracker &change)
+    : m_self(self)
+    , m_peers(peers)
+    , m_election(election)
+    , m_policy(policy)
+    , m_roleChange(change)
+{
+}
+
+bool AvailabilityTracker::isOfQuorum() const
+{
+    return m_self.config.cluster.election == config::ElectionMode::Quorum;
+}
+
+election::Pace AvailabilityTracker::heartbeatTimingOf(const HeardPeer &peer) const
+{
+    return peer.status.pace.value_or(
+        election::Pace{m_self.config.timing.heartbeat, m_self.config.timing.promise});
+}
+
+void AvailabilityTracker::noteBeat(const NodeId &from, Term term, std::uint64_t seq)
+{
+    const HeardPeer *peer = m_peers.find(from);
+    if (peer == nullptr)
+        return;
+    const election::Timing &own = m_self.config.timing;
+    m_delayStatistics.recordHeartbeat(from, {term, seq, m_self.clock.now()},
+        m_tenurePhase == Phase::None ? heartbeatTimingOf(*peer)
+                                     : election::Pace{own.heartbeat, own.promise});
+}
+
+// ---- outage tracking
+
+bool AvailabilityTracker::look()
+{
+    const election::Situation situation = m_election.situation();
+    const bool hasPhaseChanged = std::exchange(m_tenurePhase, situation.phase) != situation.phase;
+    m_hasPassedHealthChecks = m_hasPassedHealthChecks && m_tenurePhase != Phase::None;
+    const HeardPeer *master = situation.master ? m_peers.find(*situation.master) : nullptr;
+    const bool isOtherActive = master != nullptr && master->status.state == "active";
+    // If another machine is the active master, discard any recorded downtime. The downtime is over,
+    // or this machine was merely unable to hear that master.
+    if (isOtherActive)
+        m_roleChange.recordOtherMasterActive();
+    updateOutageFromRoleChange();
+    if (m_tenurePhase != Phase::None) {
+        updateOutageAsMaster(m_tenurePhase);
+    } else if (master != nullptr) {
+        // Ignore a PeerDetail that the master sent while it was still a follower.
+        if (master->detail.masterSince.isValid())
+            adoptPeerOutage(*master, isOtherActive);
+    } else if (const std::optional<NodeId> other = peerThatHearsMaster()) {
+        const HeardPeer &peer = *m_peers.find(*other);
+        if (!peer.detail.outage)
+            m_roleChange.recordMasterActiveUntil(
+                NodeId{peer.detail.connectivity->reachableMaster.toStdString()},
+                reportedAgeToInstant(peer, peer.detail.connectivity->masterHeartbeatAgeMs));
+        adoptPeerOutage(peer, true);
+    }
+    const bool hasOutageChanged = std::exchange(m_reportedOutage, m_outage) != m_outage;
+    // With etcd, only the master reports a changed outage. Every status update goes to all
+    // machines, and they would ignore a follower's report.
+    const bool isWorthReporting = isOfQuorum() || m_tenurePhase != Phase::None;
+    return updateConnectivityReport()
+        || (isWorthReporting && (hasOutageChanged || hasPhaseChanged));
+}
+
+void AvailabilityTracker::beginOutage(Instant since)
+{
+    if (!m_outage)
+        m_outage
+            = {since, QDateTime::currentDateTimeUtc().addMSecs((since - m_self.clock.now()) / 1ms)};
+}
+
+void AvailabilityTracker::updateOutageFromRoleChange()
+{
+    const std::optional<MasterChangeTracker::Downtime> &gap = m_roleChange.currentDowntime();
+    if (!gap)
+        return;
+    beginOutage(gap->startedAt);
+    const bool hasFailed
+        = gap->tenureEnd.cause == election::toText(election::HandOverReason::Unhealthy);
+    if (hasFailed && std::exchange(m_lastHandledDowntimeStart, gap->startedAt) != gap->startedAt
+        && m_outage->failedMachine != text(gap->previousMaster)) {
+        m_outage->failedMachine = text(gap->previousMaster);
+        m_outage->failedDriver.clear();
+    }
+}
+
+void AvailabilityTracker::noteReport(const mastership::ServiceReport &report)
+{
+    if (std::holds_alternative<mastership::ServiceChecked>(report))
+        m_hasPassedHealthChecks = true;
+    const auto *failure = std::get_if<mastership::DriverFailed>(&report);
+    if (failure == nullptr || !failure->movesRole
+        || (m_tenurePhase != Phase::Starting && m_tenurePhase != Phase::Active))
+        return;
+    beginOutage(m_self.clock.now());
+    m_outage->failedMachine = m_self.id();
+    m_outage->failedDriver = text(failure->driver);
+}
+
+void AvailabilityTracker::updateOutageAsMaster(Phase phase)
+{
+    if (!m_outage)
+        return;
+    // If the service has just failed on another machine, the outage does not end until the service
+    // has passed its health checks on this machine.
+    const bool isTrusted = m_hasPassedHealthChecks || m_outage->failedMachine.isEmpty();
+    if (phase == Phase::Active && isTrusted && !m_policy.policy().service().isFailing()) {
+        m_outage.reset();
+        return;
+    }
+    // Treat the service as failing until it passes its health checks. If the master changes again
+    // before then, the downtime includes the time that this machine was active.
+    if (phase == Phase::Active && !isTrusted)
+        m_roleChange.noteService(true);
+    // If the failed driver is not known yet, take its name from the previous master's report. That
+    // report may arrive after this machine has become master.
+    const HeardPeer *previousMaster = m_outage->failedDriver.isEmpty()
+        ? m_peers.find(NodeId{m_outage->failedMachine.toStdString()})
+        : nullptr;
+    if (previousMaster != nullptr && previousMaster->detail.outage)
+        m_outage->failedDriver = previousMaster->detail.outage->driver;
+}
+
+void AvailabilityTracker::adoptPeerOutage(const HeardPeer &peer, bool isActive)
+{
+    // Two outages are treated as the same if their start times differ by at most this much. The
+    // tolerance allows for the network delay of a peer's report.
+    constexpr Duration kSameOutageTolerance = 500ms;
+    const std::optional<control::OutageRow> &reported = peer.detail.outage;
+    if (!reported) {
+        if (isActive)
+            m_outage.reset();
+        return;
+    }
+    const Instant since = reportedAgeToInstant(peer, reported->forMs);
+    const std::optional<Outage> own = m_outage;
+    if (own && std::chrono::abs(own->startedAt - since) > kSameOutageTolerance)
+        m_outage.reset();
+    beginOutage(since);
+    const bool knowsMore = own
+        && (reported->failedOn.isEmpty()
+                ? !isActive
+                : reported->failedOn == own->failedMachine && reported->driver.isEmpty());
+    m_outage->failedMachine = knowsMore ? own->failedMachine : reported->failedOn;
+    m_outage->failedDriver = knowsMore ? own->failedDriver : reported->driver;
+}
+
+std::optional<control::OutageRow> AvailabilityTracker::currentOutage() const
+{
+    if (!m_outage)
+        return std::nullopt;
+    return control::OutageRow{m_outage->startedAtWallClock.toString(Qt::ISODateWithMs),
+        (m_self.clock.now() - m_outage->startedAt) / 1ms, m_outage->failedMachine,
+        m_outage->failedDriver};
+}
+
+// ---- connectivity between the machines
+
+ConnectivityReport AvailabilityTracker::buildConnectivityReport(const election::View &view) const
+{
+    ConnectivityReport sight;
+    if (view.set) {
+        for (const election::Member &member : view.set->members()) {
+            const bool isHeard
+                = std::find(view.heardVoters.begin(), view.heardVoters.end(), member.id)
+                != view.heardVoters.end();
+            if (member.id != m_self.nodeId() && !(isHeard && m_peers.isUp(member.id)))
+                sight.unreachableVoters.append(text(member.id));
+        }
+    }
+    const HeardPeer *master = view.master ? m_peers.find(view.master->machine) : nullptr;
+    if (master == nullptr || !m_peers.isUp(view.master->machine))
+        return sight;
+    const Duration ago = m_self.clock.now() - master->heartbeatAt;
+    if (ago <= kMissedHeartbeatsMax * heartbeatTimingOf(*master).heartbeat) {
+        sight.reachableMaster = text(view.master->machine);
+        sight.masterHeartbeatAgeMs = ago / 1ms;
+    }
+    return sight;
+}
+
+bool AvailabilityTracker::updateConnectivityReport()
+{
+    const Instant now = m_self.clock.now();
+    if (!isOfQuorum() || now - m_connectivityUpdatedAt < m_self.config.timing.heartbeat / 2)
+        return false;
+    m_connectivityUpdatedAt = now;
+    const ConnectivityReport before
+        = std::exchange(m_reportedConnectivity, buildConnectivityReport(m_election.view()));
+    if (before.unreachableVoters != m_reportedConnectivity.unreachableVoters
+        || before.reachableMaster != m_reportedConnectivity.reachableMaster)
+        return true;
+    // Request a new status message as long as a peer cannot hear the master. The message tells that
+    // peer how recently the master was active.
+    const auto missesMaster = [this](const auto &entry) {
+        const std::optional<ConnectivityReport> &sight = entry.second.detail.connectivity;
+        return sight && sight->unreachableVoters.contains(m_reportedConnectivity.reachableMaster)
+            && m_peers.isUp(entry.first)
+            && !m_reportedConnectivity.unreachableVoters.contains(text(entry.first));
+    };
+    return !m_reportedConnectivity.reachableMaster.isEmpty()
+        && std::any_of(m_peers.all().begin(), m_peers.all().end(), missesMaster);
+}
+
+std::optional<NodeId> AvailabilityTracker::peerThatHearsMaster() const
+{
+    const election::Situation situation = m_election.situation();
+    if (!isOfQuorum() || situation.master || situation.phase != Phase::None)
+        return std::nullopt;
+    const Instant now = m_self.clock.now();
+    for (const auto &[id, peer] : m_peers.all()) {
+        const std::optional<ConnectivityReport> &sight = peer.detail.connectivity;
+        // Use only a recent report. While this machine cannot hear the master, a peer that can hear
+        // it repeats its report at every heartbeat interval; see updateConnectivityReport().
+        const bool isFresh = peer.detailReceivedAt
+            && now - *peer.detailReceivedAt
+                <= kMissedHeartbeatsMax * heartbeatTimingOf(peer).heartbeat;
+        if (!sight || !isFresh || !peer.status.master
+            || text(*peer.status.master) != sight->reachableMaster
+            || peer.status.term < situation.term || sight->reachableMaster == m_self.id())
+            continue;
+        // Use the peer's report about the master only if this machine has not recently heard that
+        // master itself.
+        const HeardPeer *master = m_peers.find(*peer.status.master);
+        if (master == nullptr
+            || now - master->statusReceivedAt
+                > kMissedHeartbeatsMax * heartbeatTimingOf(*master).heartbeat)
+            return id;
+    }
+    return std::nullopt;
+}
+
+std::optional<control::HearsayRow> AvailabilityTracker::hearsay() const
+{
+    const std::optional<NodeId> other = peerThatHearsMaster();
+    if (!other)
+        return std::nullopt;
+    return control::HearsayRow{
+        m_peers.find(*other)->detail.connectivity->reachableMaster, text(*other)};
+}
+
+Reach AvailabilityTracker::reach(const election::View &view) const
+{
+    Reach reach;
+    reach.quorumSize = int(view.set->majority());
+    for (const election::Member &member : view.set->members())
+        reach.voters.insert(text(member.id));
+
+    // Collect the voters that this machine does not hear, and those that each reachable peer does
+    // not hear.
+    const QStringList ownUnheard = buildConnectivityReport(view).unreachableVoters;
+    std::map<QString, QStringList> unheard{{m_self.id(), ownUnheard}};
+    QStringList heardIndirectly; // Machines that only the peers hear.
+    for (const auto &[id, peer] : m_peers.all()) {
+        if (!m_peers.isUp(id) || ownUnheard.contains(text(id)))
+            continue;
+        QStringList &missed = unheard[text(id)];
+        if (peer.detail.connectivity) {
+            missed = peer.detail.connectivity->unreachableVoters;
+            for (const QString &one : ownUnheard) {
+                if (!missed.contains(one) && !heardIndirectly.contains(one) && peer.status.set)
+                    heardIndirectly.append(one);
+            }
+            continue;
+        }
+        for (const control::LinkRow &link : peer.detail.links) {
+            if (link.state == u"down" || link.state == u"refused")
+                missed.append(link.to);
+        }
+    }
+    for (const auto &entry : unheard)
+        reach.liveMachines.append(entry.first);
+    reach.liveMachines += heardIndirectly;
+    for (const auto &[machine, missed] : unheard) {
+        for (const QString &other : missed)
+            reach.markLinkBroken(machine, other);
+    }
+    return reach;
+}
+
+void AvailabilityTracker::addObservationsToDetail(
+    PeerDetail &detail, const election::View &view) const
+{
+    detail.outage = currentOutage();
+    if (!isOfQuorum())
+        return;
+    detail.connectivity = buildConnectivityReport(view);
+    std::int64_t rttUs = 0;
+    for (const control::LinkRow &link : detail.links)
+        rttUs = std::max(rttUs, link.rttUs);
+    detail.delayStatistics = m_delayStatistics.toStatusRow(std::chrono::microseconds(rttUs));
+}
+
+} // namespace clustd::node

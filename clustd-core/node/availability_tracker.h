@@ -1,0 +1,88 @@
+#pragma once
+
+#include "mastership/policy_loop.h"
+#include "node/heartbeat_delay_statistics.h"
+#include "node/master_change_tracker.h"
+#include "node/peers.h"
+#include "node/reach.h"
+
+namespace clustd::node {
+
+/// Observes the cluster for the status display. The results do not affect elections or failover.
+///
+/// It tracks which machines hear each other, whether only other machines hear the master, and since
+/// when the service has been down. If reports of an outage disagree, the master's report takes
+/// precedence, followed by that of a machine that hears the master.
+///
+/// Thread: the cluster thread.
+class AvailabilityTracker
+{
+public:
+    /// All references must outlive this object.
+    AvailabilityTracker(const OwnMachine &self, const Peers &peers,
+        const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
+        MasterChangeTracker &change);
+
+    /// Updates the current outage and the list of machines that this machine hears. Returns true if
+    /// the peers should be sent a new status. Call it after each step of the election and after
+    /// noteReport().
+    [[nodiscard]] bool look();
+    /// Records a passed health check or a driver failure on this machine.
+    void noteReport(const mastership::ServiceReport &report);
+    /// Records the arrival of a heartbeat or an acknowledgement, for the delay statistics.
+    void noteBeat(const NodeId &from, Term term, std::uint64_t seq);
+    /// Records how long it took to store the election state.
+    void noteWrite(Duration took) { m_delayStatistics.recordDiskWriteDuration(took); }
+
+    /// Adds this machine's observations of connectivity, heartbeat delays and outages to the status
+    /// that it sends to its peers.
+    void addObservationsToDetail(PeerDetail &detail, const election::View &view) const;
+    [[nodiscard]] std::optional<control::OutageRow> currentOutage() const;
+    /// Returns the master if this machine cannot hear it but a peer can. Otherwise returns nothing.
+    [[nodiscard]] std::optional<control::HearsayRow> hearsay() const;
+    /// Returns the connectivity between the machines. Requires a quorum election with a voter set.
+    [[nodiscard]] Reach reach(const election::View &view) const;
+    /// Whether the machines elect the master by majority vote among themselves (the quorum election
+    /// mode).
+    [[nodiscard]] bool isOfQuorum() const;
+
+private:
+    struct Outage
+    {
+        Instant startedAt;
+        QDateTime startedAtWallClock;
+        QString failedMachine = {};
+        QString failedDriver = {};
+
+        friend bool operator==(const Outage &, const Outage &) = default;
+    };
+
+    void beginOutage(Instant since);
+    void updateOutageFromRoleChange();
+    void updateOutageAsMaster(election::Phase phase);
+    void adoptPeerOutage(const HeardPeer &peer, bool isActive);
+    [[nodiscard]] bool updateConnectivityReport();
+    [[nodiscard]] ConnectivityReport buildConnectivityReport(const election::View &view) const;
+    [[nodiscard]] election::Pace heartbeatTimingOf(const HeardPeer &peer) const;
+    /// If this machine cannot hear the master, returns a peer that can. Otherwise returns nothing.
+    [[nodiscard]] std::optional<NodeId> peerThatHearsMaster() const;
+
+    const OwnMachine &m_self;
+    const Peers &m_peers;
+    const mastership::ElectionLoop &m_election;
+    const mastership::PolicyLoop &m_policy;
+    MasterChangeTracker &m_roleChange;
+    HeartbeatDelayStatistics m_delayStatistics;
+    std::optional<Outage> m_outage;
+    std::optional<Outage> m_reportedOutage;
+    election::Phase m_tenurePhase = election::Phase::None;
+    /// True once the service has passed its health checks since this machine last became master.
+    bool m_hasPassedHealthChecks = false;
+    /// The start time of the last downtime whose cause was copied to m_outage. It prevents copying
+    /// the same cause twice.
+    Instant m_lastHandledDowntimeStart{};
+    ConnectivityReport m_reportedConnectivity;
+    Instant m_connectivityUpdatedAt{};
+};
+
+} // namespace clustd::node

@@ -1,0 +1,125 @@
+#include "node/config_reloader.h"
+
+#include "config/config_differences.h"
+
+#include <QCborArray>
+
+#include <utility>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+/// Limits how long a reload waits for the preflight check of the new drivers, because an external
+/// program that the check runs may hang.
+constexpr std::chrono::seconds kPreflightTimeout{3};
+
+} // namespace
+
+ConfigReloader::ConfigReloader(const OwnMachine &self, const DriverRollout &rollout,
+    mastership::Services &services, EventLog &events, Alarms &alarms, ReadConfigFunction reread,
+    ApplyConfigFunction apply)
+    : m_self(self)
+    , m_rollout(rollout)
+    , m_services(services)
+    , m_events(events)
+    , m_alarms(alarms)
+    , m_configReader(std::move(reread))
+    , m_applyConfig(std::move(apply))
+{
+    connect(&services, &mastership::Services::said, this, [this](const drivers::News &news) {
+        if (const auto *examined = drivers::newsOf<drivers::FreshExamined>(news))
+            handlePreflightResult(examined->missingPrerequisites);
+    });
+}
+
+void ConfigReloader::reload(bool isDryRun, ReloadResultHandler onFinished)
+{
+    if (!m_configReader)
+        return onFinished(
+            fail(ErrorCode::Refused, {}, u"this daemon has no configuration file to reload"_s));
+    m_pendingReloads.push_back({isDryRun, std::move(onFinished)});
+    if (m_pendingReloads.size() == 1)
+        readConfig();
+}
+
+void ConfigReloader::look()
+{
+    if (m_self.clock.now() >= m_preflightDeadline)
+        handlePreflightResult({});
+}
+
+void ConfigReloader::readConfig()
+{
+    m_configReader(m_pendingReloads.front().isDryRun,
+        [this](const Result<FreshConfig> &fresh) { handleConfigRead(fresh); });
+}
+
+void ConfigReloader::handleConfigRead(const Result<FreshConfig> &fresh)
+{
+    if (!fresh)
+        return finishReload(fail(fresh.error()));
+    if (!m_services.isActive() || m_self.advise || fresh->config.drivers == m_self.config.drivers)
+        return finishReload(acceptConfig(*fresh));
+    m_configUnderPreflight = *fresh;
+    m_preflightDeadline = m_self.clock.now() + kPreflightTimeout;
+    m_services.examineFresh(fresh->config.drivers);
+}
+
+/// Continues a reload after the preflight check of the new drivers.
+/// @param problems the problems that the check found; empty if it found none or timed out
+void ConfigReloader::handlePreflightResult(const QString &problems)
+{
+    const std::optional<FreshConfig> fresh = std::exchange(m_configUnderPreflight, std::nullopt);
+    if (!fresh)
+        return;
+    if (problems.isEmpty())
+        return finishReload(acceptConfig(*fresh));
+    finishReload(fail(ErrorCode::Refused, u"drivers"_s,
+        u"the new drivers cannot run on this machine, which is master, so nothing was changed: "_s
+            + problems));
+}
+
+void ConfigReloader::finishReload(const Result<QStringList> &result)
+{
+    if (!result && !m_pendingReloads.front().isDryRun)
+        m_events.record(EventKind::ConfigRefused, {{u"text"_s, result.error().text()}});
+    // Remove the request from the queue only after its callback has run. If the callback requests
+    // another reload, that reload is then queued instead of started recursively.
+    m_pendingReloads.front().onFinished(result);
+    m_pendingReloads.pop_front();
+    if (!m_pendingReloads.empty())
+        readConfig();
+}
+
+QStringList ConfigReloader::acceptConfig(const FreshConfig &fresh)
+{
+    QStringList lines;
+    bool needsRestart = false;
+    m_changedKeys.clear();
+    // Compare the new configuration with the last accepted one, including accepted drivers that
+    // have not taken effect yet.
+    config::Config accepted = m_self.config;
+    accepted.drivers = m_rollout.acceptedDrivers();
+    for (const config::Difference &difference : config::configDifferences(accepted, fresh.config)) {
+        lines << u"%1: %2%3"_s.arg(difference.key, difference.what,
+            difference.needsRestart ? u" (takes effect when the daemon is restarted)"_s
+                                    : QString());
+        m_changedKeys += difference.key;
+        needsRestart = needsRestart || difference.needsRestart;
+    }
+    if (m_pendingReloads.front().isDryRun)
+        return lines;
+    fresh.accept();
+    needsRestart = m_applyConfig(fresh.config, lines) || needsRestart;
+    m_alarms.set(false, u"config-invalid"_s, m_self.id(), {});
+    m_events.record(EventKind::ConfigReloaded, {{u"changes"_s, QCborArray::fromStringList(lines)}});
+    m_alarms.set(needsRestart, u"restart-required"_s, m_self.id(),
+        u"configuration keys were changed that take effect only after a restart: restart clustd on "
+        u"this machine; where several have to be restarted, one after the other, the master last"_s);
+    return lines;
+}
+
+} // namespace clustd::node

@@ -1,0 +1,83 @@
+#pragma once
+
+#include "mesh/mesh.h"
+#include "node/alarms.h"
+#include "node/event_log.h"
+#include "node/membership_approvals.h"
+#include "node/own_machine.h"
+#include "node/setup.h"
+#include "serving/control_backend.h"
+#include "serving/invitations.h"
+
+#include <QObject>
+#include <QSet>
+
+#include <functional>
+
+namespace clustd::node {
+
+/// Sends the configuration to machines that join the cluster. Also relays admissions, which are
+/// signed records that a machine has joined or left. See docs/PROTOCOL.md, Joining. Thread: the
+/// cluster thread.
+class JoinCoordinator
+{
+public:
+    /// All arguments except @p setup must outlive this object.
+    JoinCoordinator(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events,
+        MembershipApprovals &approvals, const Setup &setup);
+
+    /// Whether @p name identifies a valid join token.
+    [[nodiscard]] bool isInvited(const std::string &name) const;
+    void handleInviteRequest(
+        const serving::Invited &invited, const serving::Asker &asker, const serving::Reply &reply);
+    void handleJoinRequest(const QString &invitation, const serving::Joiner &joiner,
+        const control::ClusterStatus &cluster, const serving::Reply &reply);
+
+    /// Returns the admissions that this machine sends to its peers.
+    [[nodiscard]] const QStringList &admissions() const { return m_admissions; }
+    /// Replaces this machine's admissions. Returns true if the list has changed.
+    bool setAdmissions(const QStringList &lines, bool hasKey);
+    /// Forwards new admissions from a peer's status to the runner, which verifies them. The peer
+    /// need not be a member, because the runner rejects admissions without a valid signature.
+    void hear(const QCborMap &detail);
+    /// Updates the alarm `single-voter`. It warns that a cluster created by `clustd init` still has
+    /// only one voter, and therefore cannot fail over (rule S7).
+    void tell(const election::View &view, Alarms &alarms) const;
+
+private:
+    void acceptOrRefuseJoin(const QString &invitation, const serving::Joiner &joiner,
+        const control::ClusterStatus &cluster, const JoinConfig &handout,
+        const serving::Reply &reply);
+    /// Sends the configuration to the joining machine, unless another machine has used the same
+    /// join token in the meantime.
+    void sendConfig(const QString &invitation, const serving::Joiner &joiner, const QString &id,
+        const QCborMap &data, const serving::Reply &reply);
+    [[nodiscard]] bool isJoinTokenUsable(
+        const QString &invitation, const serving::Joiner &joiner) const;
+    [[nodiscard]] QString joinerAddress(const QString &invitation) const;
+    /// Returns the reason why the configuration cannot be sent to the joining host, or an empty
+    /// string if it can be sent.
+    [[nodiscard]] QString reasonConfigCannotBeSent(
+        const config::Loaded &loaded, bool mayBeUnlisted) const;
+    /// Tries to connect to each of the host's given ports, then sends the reply. The reply consists
+    /// of `data` and a field `closed`, which lists the ports that accepted no connection.
+    void probePortsAndReply(const QString &host, const QList<quint16> &ports, const QCborMap &data,
+        const serving::Reply &reply);
+
+    const OwnMachine &m_self;
+    const mesh::Mesh &m_mesh;
+    EventLog &m_events;
+    MembershipApprovals &m_approvals;
+    const decltype(Setup::handout) m_prepareJoinConfig;
+    const std::function<void(const QString &)> m_forwardAdmissionToRunner;
+    serving::Invitations m_joinTokens;
+    QStringList m_admissions;
+    QSet<QString> m_forwardedAdmissions;
+    /// The earliest time at which m_forwardedAdmissions may be cleared again after it has reached
+    /// its size limit.
+    Instant m_forwardedAdmissionsClearableAt = Instant::min();
+    bool m_hasJoinKey = false;
+    QObject m_portProbeParent; ///< The parent of the timers and sockets that probe ports.
+};
+
+} // namespace clustd::node

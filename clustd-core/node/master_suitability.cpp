@@ -1,0 +1,63 @@
+#include "node/master_suitability.h"
+
+#include "drivers/contract/driver_type.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::node {
+
+mastership::RoleSettings MasterSuitability::now() const
+{
+    const storage::Settings &stored = m_settings.current();
+    const QDateTime now = QDateTime::currentDateTimeUtc();
+    mastership::RoleSettings result{stored.maintenance.holds(now), priority(),
+        m_self.config.cluster.failback, stored.failures.isLate(now), stored.pause.holds(now)};
+    result.isDataDue = m_isDatabaseChangePending;
+    result.isDeparting = result.maintenance && stored.maintenance.isDeparture;
+    result.isRestartDue = m_isServerRestartPending;
+    result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter
+        && !m_self.config.drivers.empty() && m_services.drivers().empty();
+    const drivers::DriverConfig *driver = m_self.isWitness() ? nullptr : m_self.dataDriver();
+    if (driver == nullptr)
+        return result;
+    const auto data = driver->type->data(driver->own);
+    result.data
+        = election::DataRules{data->isSynchronous, data->maxLagBytes, dataLocationHash(*driver)};
+    const std::vector<control::DriverRow> drivers = m_services.drivers();
+    result.isDataLate = !m_isSynchronous && m_self.clock.now() >= m_dataLossAcceptedUntil
+        && std::any_of(drivers.begin(), drivers.end(),
+            [](const control::DriverRow &one) { return one.isLate; });
+    return result;
+}
+
+std::int64_t MasterSuitability::priority() const
+{
+    const std::vector<control::DriverRow> drivers = m_services.drivers();
+    const bool isDelayed = std::any_of(drivers.begin(), drivers.end(),
+        [](const control::DriverRow &one) { return one.isDelayed; });
+    return m_hasLowestPriority || isDelayed ? config::kPriorityLowest
+                                            : m_self.config.cluster.priority;
+}
+
+bool MasterSuitability::setLast(bool isLastChoice)
+{
+    return std::exchange(m_hasLowestPriority, isLastChoice) != isLastChoice;
+}
+
+bool MasterSuitability::setDataDue(bool isDue)
+{
+    return std::exchange(m_isDatabaseChangePending, isDue) != isDue;
+}
+
+bool MasterSuitability::setRestartDue(bool isDue)
+{
+    return std::exchange(m_isServerRestartPending, isDue) != isDue;
+}
+
+bool MasterSuitability::setSynchronous(bool isSynchronous)
+{
+    return std::exchange(m_isSynchronous, isSynchronous) != isSynchronous;
+}
+
+} // namespace clustd::node

@@ -1,0 +1,56 @@
+#pragma once
+
+#include "mastership/policy_events.h"
+#include "mastership/services.h"
+#include "node/own_machine.h"
+#include "node/persistent_settings.h"
+
+namespace clustd::node {
+
+/// Determines how suitable this machine is as master, from its configuration, operator requests,
+/// its past failures and the state of its data. Thread: the cluster thread.
+class MasterSuitability
+{
+public:
+    /// All references must outlive this object.
+    MasterSuitability(const OwnMachine &self, const PersistentSettings &settings,
+        const mastership::Services &services)
+        : m_self(self)
+        , m_settings(settings)
+        , m_services(services)
+    {
+    }
+
+    /// Returns the inputs that decide whether this machine should be master, such as its priority
+    /// and maintenance state. Pass them to the mastership policy whenever one of them may have
+    /// changed.
+    [[nodiscard]] mastership::RoleSettings now() const;
+    [[nodiscard]] std::int64_t priority() const;
+    /// Sets whether this machine has the lowest election priority instead of its configured
+    /// priority, as `cluster.avoid` requests. This and the following setters return true if the
+    /// value has changed.
+    bool setLast(bool isLastChoice);
+    /// Sets whether all machines have reloaded a configuration with a new database or data
+    /// directory, so that a new election is due (rule D9).
+    bool setDataDue(bool isDue);
+    /// Sets whether the database server is waiting for its turn in a rolling restart (rule J6).
+    bool setRestartDue(bool isDue);
+    /// Sets whether replication is synchronous. The value comes from the committed voter set, not
+    /// from the local configuration (rule J1).
+    bool setSynchronous(bool isSynchronous);
+    /// Allows this machine to be a candidate until the given time, even if its replica lags too far
+    /// behind. Call it when an operator has accepted the data loss (rule D6).
+    void acceptDataLossUntil(Instant until) { m_dataLossAcceptedUntil = until; }
+
+private:
+    const OwnMachine &m_self;
+    const PersistentSettings &m_settings;
+    const mastership::Services &m_services;
+    bool m_hasLowestPriority = false;
+    bool m_isDatabaseChangePending = false;
+    bool m_isServerRestartPending = false;
+    bool m_isSynchronous = false;
+    Instant m_dataLossAcceptedUntil = Instant::min();
+};
+
+} // namespace clustd::node

@@ -1,0 +1,90 @@
+#include "node/replication_topology_sender.h"
+
+#include "node/cluster_plan.h"
+#include "node/node_text.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::node {
+
+void ReplicationTopologySender::forget()
+{
+    m_sentTopology = {};
+    m_hasSeenConflictingDatabases = false;
+    m_services.tell(m_sentTopology);
+}
+
+bool ReplicationTopologySender::note(const election::Situation &situation)
+{
+    m_hasSeenConflictingDatabases = m_hasSeenConflictingDatabases || situation.hasRivals;
+    const bool hasTokenChanged
+        = situation.masterToken != Term{} && situation.masterToken != m_sentTopology.fencingToken;
+    return hasTokenChanged || situation.aloneSince != m_sentTopology.commitAloneReportSequence;
+}
+
+void ReplicationTopologySender::sendCommitRule(const election::Situation &situation)
+{
+    if (m_sentCommitRule == situation.commitRule || m_self.dataDriver() == nullptr)
+        return;
+    m_sentCommitRule = situation.commitRule;
+    drivers::CommitRule rule;
+    if (situation.commitRule) {
+        for (const NodeId &id : situation.commitRule->acknowledgingMachines)
+            rule.members += text(id);
+        rule.requiredAckCount = situation.commitRule->requiredAckCount;
+    }
+    m_services.tell(rule);
+}
+
+void ReplicationTopologySender::tell()
+{
+    // Return early if this machine runs no driver that replicates data, because building the
+    // topology is expensive.
+    if (m_self.isWitness() || m_self.dataDriver() == nullptr)
+        return;
+    const election::View view = m_election.view();
+    if (!view.master || !view.set)
+        return; // The drivers keep the last topology until there is a new master.
+    const NodeId &master = view.master->machine;
+    drivers::Topology topology;
+    topology.master = text(master);
+    if (master == m_self.nodeId())
+        topology.host = m_self.config.server.remoteAddress.host();
+    for (const mesh::PeerView &peer : m_mesh.peers()) {
+        if (peer.id == master)
+            topology.host = peer.uri.host();
+    }
+    const election::Situation situation = m_election.situation();
+    topology.fencingToken = situation.masterToken;
+    topology.commitAloneReportSequence = situation.aloneSince;
+    topology.isMasterDataChosenByOperator = m_hasSeenConflictingDatabases;
+    bool hasData = master == m_self.nodeId() || topology.fencingToken != Term{};
+    if (const HeardPeer *known = m_peers.find(master)) {
+        for (const control::DriverRow &driver : known->detail.drivers) {
+            topology.masterWritePosition
+                = std::max(topology.masterWritePosition, driver.writtenBytes.value_or(0));
+            hasData = hasData || driver.name == m_self.dataDriver()->name;
+        }
+        // Do not start to follow a master whose reload to a different database is still pending.
+        // That master was elected with the previous database (rule D9).
+        hasData = hasData
+            && !(known->detail.isNewDatabaseAwaitingElection && m_sentTopology.master.isEmpty());
+    }
+    if (!hasData)
+        return;
+    const election::WantedMembers members = wantedMachines(m_self, m_mesh.roster()).wanted;
+    if (!members)
+        return;
+    // List the machines that hold data according to their configured roles. The roles in the voter
+    // set are not used, because a machine that has lost its replica temporarily appears there as a
+    // witness (rule D4).
+    for (const election::Member &member : *members) {
+        if (!member.isWitness && view.set->contains(member.id))
+            topology.machines += text(member.id);
+    }
+    if (std::exchange(m_sentTopology, topology) != topology)
+        m_services.tell(topology);
+}
+
+} // namespace clustd::node

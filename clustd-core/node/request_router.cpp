@@ -1,0 +1,102 @@
+#include "node/request_router.h"
+
+#include "drivers/contract/driver_type.h"
+#include "node/node_text.h"
+
+#include <QCborArray>
+#include <QHash>
+
+#include <utility>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+using Collaborators = RequestRouter::Collaborators;
+
+void handleRebuildRequest(const Collaborators &parts, const std::optional<QString> &master,
+    const serving::Asker &asker, const serving::Reply &reply)
+{
+    const OwnMachine &self = parts.sources.self;
+    const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
+    if (driver == nullptr || !driver->type->data(driver->own)->canRebuildReplica)
+        return refuse(
+            reply, u"refused"_s, u"%1 keeps no data that clustd could fetch anew"_s.arg(self.id()));
+    if (master == self.id())
+        return refuse(reply, u"refused"_s,
+            u"%1 is master, and the others copy its data; run 'clustd switchover' first"_s.arg(
+                self.id()));
+    if (!master)
+        return refuse(reply, u"refused"_s, u"there is no master from which to fetch a copy now"_s);
+    parts.services.tell(drivers::RebuildReplica{});
+    reply(QCborMap{{u"id"_s, self.id()}, {u"from"_s, *master}, {u"by"_s, asker}});
+}
+
+void handleKeepServicesRunning(const Collaborators &parts,
+    const std::optional<QString> & /*master*/, const serving::Asker &asker,
+    const serving::Reply &reply)
+{
+    parts.membershipRequests.handleKeepServicesRunning(asker, reply);
+}
+
+/// Returns the handlers of the requests that a machine carries out locally, by request name
+/// (docs/PROTOCOL.md).
+const QHash<QString, decltype(&handleRebuildRequest)> &localRequestHandlers()
+{
+    static const QHash<QString, decltype(&handleRebuildRequest)> orders{
+        {u"rebuild"_s, &handleRebuildRequest}, {u"let_go"_s, &handleKeepServicesRunning}};
+    return orders;
+}
+
+} // namespace
+
+bool RequestRouter::takesOrder(const QString &name) const
+{
+    return localRequestHandlers().contains(name);
+}
+
+void RequestRouter::order(
+    const QString &name, const serving::Asker &asker, const serving::Reply &reply)
+{
+    localRequestHandlers().value(name)(m_collaborators, status().master, asker, reply);
+}
+
+void RequestRouter::reload(bool dryRun, const serving::Asker &asker, serving::Reply reply)
+{
+    m_collaborators.configReloader.reload(
+        dryRun, [this, dryRun, asker, reply = std::move(reply)](const Result<QStringList> &lines) {
+            if (!lines)
+                return refuse(reply, u"refused"_s, lines.error().text());
+            reply(QCborMap{{u"changes"_s, QCborArray::fromStringList(*lines)},
+                {u"keys"_s,
+                    QCborArray::fromStringList(m_collaborators.configReloader.changedKeys())},
+                {u"dry_run"_s, dryRun}, {u"by"_s, asker}});
+        });
+}
+
+void RequestRouter::testNotify(serving::Reply reply)
+{
+    const auto answer = [reply](const QList<notify::Delivery> &deliveries) {
+        QCborArray ways;
+        for (const notify::Delivery &delivery : deliveries) {
+            QCborMap way{{u"way"_s, delivery.way}, {u"ok"_s, delivery.why.isEmpty()},
+                {u"why"_s, delivery.why}};
+            control::addOutput(way, delivery.output);
+            ways.append(way);
+        }
+        reply(QCborMap{{u"ways"_s, ways}});
+    };
+    if (m_collaborators.notifications.test(status(), answer))
+        return;
+    const QString self = m_collaborators.sources.self.id();
+    if (m_collaborators.notifications.readiness() == notify::Readiness::None)
+        refuse(reply, u"refused"_s,
+            u"the configuration of %1 has no 'notify'; add it and run 'clustd reload'"_s.arg(self));
+    else
+        refuse(reply, u"busy"_s,
+            u"%1 is sending a notification; try again in half a minute"_s.arg(self));
+}
+
+} // namespace clustd::node

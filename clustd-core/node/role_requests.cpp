@@ -1,0 +1,273 @@
+#include "node/role_requests.h"
+
+#include "control/event_names.h"
+#include "node/node_text.h"
+
+#include <QCborArray>
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+using election::HandOverReason;
+using election::Phase;
+
+RoleRequests::RoleRequests(const Collaborators &parts)
+    : m_parts(parts)
+    , m_isInMaintenance(parts.settings.isInMaintenance())
+{
+    connect(&parts.peers, &Peers::changed, this, [this](const NodeId &machine) {
+        const HeardPeer *known = m_parts.peers.find(machine);
+        if (known != nullptr && known->status.state == "active")
+            m_pendingSwitchover.noteActive(text(machine), known->status.term);
+    });
+    connect(&parts.events.journal(), &storage::Journal::grown, this,
+        &RoleRequests::checkSuccessorFailure);
+}
+
+// ---- switchover
+
+void RoleRequests::handleSwitchover(const serving::SwitchoverRequest &request, serving::Reply reply)
+{
+    const election::View view = m_parts.election.view();
+    if (view.role == election::Role::Master)
+        return startSwitchoverAsMaster(request, std::move(reply), view.token);
+    const std::optional<NodeId> master = m_parts.peers.displayedMaster(view);
+    if (!master && request.acceptsLoss)
+        return campaignAcceptingDataLoss(request, std::move(reply));
+    if (!master)
+        return refuse(reply, u"no-master"_s, u"there is no master to hand over"_s);
+    wire::ResponseError error{u"not-master"_s, u"the master is %1"_s.arg(text(*master)), {}};
+    error.detail[u"master"_s] = text(*master);
+    reply(tl::unexpected(error));
+}
+
+void RoleRequests::startSwitchoverAsMaster(
+    const serving::SwitchoverRequest &request, serving::Reply reply, Term token)
+{
+    const QString self = m_parts.self.id();
+    if (m_pendingSwitchover.isUnderWay())
+        return refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
+    const std::optional<NodeId> to
+        = request.to.isEmpty() ? std::nullopt : std::optional(NodeId{request.to.toStdString()});
+    if (to && request.to != self && m_parts.peers.find(*to) == nullptr)
+        return refuse(
+            reply, u"not-found"_s, u"there is no machine '%1' in this cluster"_s.arg(request.to));
+    if (refuseIfUnreachable(to, reply))
+        return;
+    election::HandOverAsked asked{0, HandOverReason::Switchover, to};
+    asked.isTrial = request.dryRun;
+    if (request.dryRun) {
+        m_parts.policy.askHandOver(asked, [this, self, to, reply](const election::Answer &answer) {
+            if (answer.accepted)
+                reply(QCborMap{
+                    {u"from"_s, self}, {u"to"_s, text(*answer.successor)}, {u"dry_run"_s, true}});
+            else
+                refuse(reply, u"refused"_s, m_parts.explanations.noHandOver(answer.why, to));
+        });
+        return;
+    }
+    // Set no timeout if the client does not wait for completion. Such a client gets its reply when
+    // the switchover begins, however long the drivers take to prepare.
+    const Instant giveUpAt = request.waitMs > 0
+        ? m_parts.self.clock.now() + std::chrono::milliseconds(request.waitMs)
+        : Instant::max();
+    m_pendingSwitchover.begin(
+        {std::move(reply), self, request.to, giveUpAt, token, m_parts.events.journal().lastSeq()});
+    m_parts.policy.askHandOver(asked, [this, to, request](const election::Answer &answer) {
+        if (!answer.accepted)
+            return m_pendingSwitchover.fail(
+                u"refused"_s, m_parts.explanations.noHandOver(answer.why, to));
+        // Record the switchover request only once it has been accepted, but before the events that
+        // the switchover causes.
+        m_parts.masterChange.noteOrder(request.asker, request.reason);
+        m_parts.events.record(EventKind::SwitchoverRequested,
+            {{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason}});
+        if (request.waitMs <= 0)
+            m_pendingSwitchover.finishUnseen();
+    });
+}
+
+/// Refuses the switchover and returns true if the target machine or a majority of the voters is
+/// unreachable. The election's own check is not enough, because it treats a machine as reachable
+/// for a short time after its connection has closed. A switchover in that time could stop the
+/// service although no other machine can start it.
+bool RoleRequests::refuseIfUnreachable(
+    const std::optional<NodeId> &to, const serving::Reply &reply) const
+{
+    const auto isReachable = [this](const NodeId &machine) {
+        return machine == m_parts.self.nodeId() || m_parts.peers.isUp(machine);
+    };
+    const election::View view = m_parts.election.view();
+    const auto reachableVoters
+        = std::count_if(view.heardVoters.begin(), view.heardVoters.end(), isReachable);
+    if (to && !isReachable(*to)) {
+        refuse(reply, u"refused"_s, u"%1 is not reachable"_s.arg(text(*to)));
+        return true;
+    }
+    if (view.set && std::cmp_less(reachableVoters, view.set->majority())) {
+        refuse(reply, u"no-quorum"_s,
+            u"this machine reaches %1 of %2 voters, too few to elect another master"_s
+                .arg(reachableVoters)
+                .arg(view.set->size()));
+        return true;
+    }
+    return false;
+}
+
+/// Handles a switchover with `--accept-loss`. An operator needs it when the machine with the newest
+/// data is lost and the others are too far behind to be elected (rule D6).
+void RoleRequests::campaignAcceptingDataLoss(
+    const serving::SwitchoverRequest &request, serving::Reply reply)
+{
+    if (request.to != m_parts.self.id()) {
+        // Only the target machine can handle this request. The error `not-master` makes the control
+        // server forward the request to that machine.
+        wire::ResponseError error{u"not-master"_s, u"there is no master"_s, {}};
+        error.detail[u"master"_s] = request.to;
+        reply(tl::unexpected(error));
+        return;
+    }
+    if (request.dryRun) {
+        reply(QCborMap{{u"from"_s, QString()}, {u"to"_s, request.to}, {u"dry_run"_s, true}});
+        return;
+    }
+    if (m_pendingSwitchover.isUnderWay())
+        return refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
+    // How long the permission to campaign despite data loss lasts, in multiples of
+    // `failover_within`. It is long enough to hear from the voters again.
+    constexpr int kFailoverPeriods = 10;
+    const Instant now = m_parts.self.clock.now();
+    const Instant until = now + kFailoverPeriods * m_parts.self.config.timing.failoverWithin;
+    m_parts.suitability.acceptDataLossUntil(until);
+    m_parts.events.record(EventKind::SwitchoverRequested,
+        {{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason},
+            {u"accept_loss"_s, true}});
+    m_pendingSwitchover.begin({std::move(reply), {}, request.to,
+        now + std::chrono::milliseconds(request.waitMs), {}, m_parts.events.journal().lastSeq()});
+    m_parts.policy.tell(m_parts.suitability.now());
+    m_parts.election.feed(election::LossAccepted{until});
+    if (request.waitMs <= 0)
+        m_pendingSwitchover.finishUnseen();
+}
+
+void RoleRequests::note(const election::Situation &situation)
+{
+    if (std::exchange(m_phase, situation.phase) != situation.phase
+        && situation.phase == Phase::Active)
+        m_pendingSwitchover.noteActiveHere(situation.token, m_parts.self.clock.now());
+}
+
+/// Checks whether the service has failed on the new master during a switchover. The check reads the
+/// journal, because that is where this machine first learns of such a failure.
+void RoleRequests::checkSuccessorFailure()
+{
+    if (!m_pendingSwitchover.isUnderWay())
+        return;
+    const auto &entries = m_parts.events.journal().entries();
+    for (auto it = entries.rbegin(); it != entries.rend() && it->seq > m_pendingSwitchover.begun();
+         ++it) {
+        if (it->node != m_parts.self.id() && control::kindOf(*it) == EventKind::ServiceUnhealthy) {
+            m_pendingSwitchover.noteFailure(it->node,
+                it->detail[u"driver"_s].toString() + u": "_s + it->detail[u"why"_s].toString());
+            return;
+        }
+    }
+}
+
+// ---- maintenance
+
+void RoleRequests::handleMaintenance(
+    const serving::MaintenanceRequest &request, const serving::Reply &reply)
+{
+    const election::Situation situation = m_parts.election.situation();
+    const bool isSteppingDown
+        = situation.phase == Phase::Stopping || situation.phase == Phase::Fencing;
+    if (!request.on || situation.role != election::Role::Master || isSteppingDown)
+        return setMaintenance(request, reply);
+    if (refuseIfUnreachable(std::nullopt, reply))
+        return;
+    // Hand over first, so that the status never shows a master that is in maintenance.
+    m_parts.policy.askHandOver({0, HandOverReason::Maintenance, {}},
+        [this, request, reply](const election::Answer &answer) {
+            if (!answer.accepted)
+                return refuse(reply, u"refused"_s, m_parts.explanations.noHandOver(answer.why));
+            m_parts.masterChange.noteOrder(request.asker, request.reason);
+            setMaintenance(request, reply);
+        });
+}
+
+void RoleRequests::setMaintenance(
+    const serving::MaintenanceRequest &request, const serving::Reply &reply)
+{
+    const QDateTime until = request.on ? endOf(request.forMs) : QDateTime();
+    m_parts.settings.modifyAndSave([&](storage::Settings &settings) {
+        settings.maintenance = {request.on, until, request.reason, request.asker,
+            request.on && (request.isDeparture || settings.maintenance.isDeparture)};
+    });
+    m_isInMaintenance = request.on;
+    if (!request.on)
+        m_parts.failureHistory.clearFailures();
+    QCborMap detail{{u"by"_s, request.asker}, {u"reason"_s, request.reason}};
+    if (until.isValid())
+        detail[u"until"_s] = until.toString(Qt::ISODateWithMs);
+    m_parts.events.record(
+        request.on ? EventKind::MaintenanceOn : EventKind::MaintenanceOff, detail);
+    reply(QCborMap{{u"id"_s, m_parts.self.id()}, {u"on"_s, request.on}});
+}
+
+void RoleRequests::look()
+{
+    const bool isInMaintenance = m_parts.settings.isInMaintenance();
+    if (std::exchange(m_isInMaintenance, isInMaintenance) != isInMaintenance) {
+        if (!isInMaintenance)
+            m_parts.failureHistory.clearFailures();
+        m_parts.events.record(
+            isInMaintenance ? EventKind::MaintenanceOn : EventKind::MaintenanceOff,
+            {{u"reason"_s, u"time is over"_s}});
+    }
+    m_pendingSwitchover.giveUpIfDue(m_parts.self.clock.now());
+}
+
+// ---- recovery without machines that are permanently lost
+
+void RoleRequests::handleAdopt(
+    const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply)
+{
+    const QString self = m_parts.self.id();
+    const election::View view = m_parts.election.view();
+    if (!view.isRecovering)
+        return refuse(reply, u"refused"_s,
+            u"this machine has its state file and is not waiting for any machine; there is nothing "
+            u"to adopt"_s);
+    std::vector<NodeId> gone = view.waitingFor;
+    if (!ids.isEmpty()) {
+        gone.clear();
+        for (const QString &id : ids)
+            gone.push_back(NodeId{id.toStdString()});
+    }
+    QStringList awaited;
+    for (const NodeId &id : view.waitingFor)
+        awaited += text(id);
+    for (const NodeId &id : gone) {
+        if (!awaited.contains(text(id)))
+            return refuse(reply, u"not-found"_s,
+                u"%1 is not waiting for '%2', but for: %3"_s.arg(
+                    self, text(id), awaited.join(u", "_s)));
+    }
+    if (gone.empty())
+        return refuse(reply, u"refused"_s,
+            u"%1 is not waiting for any machine it has seen before"_s.arg(self));
+    QCborArray adopted;
+    for (const NodeId &id : gone)
+        adopted.append(text(id));
+    m_parts.events.record(EventKind::Alarm,
+        {{u"code"_s, u"adopted"_s}, {u"by"_s, asker}, {u"gone"_s, adopted},
+            {u"text"_s, u"an operator declared these machines gone for good"_s}});
+    m_parts.election.feed(election::Adopted{gone});
+    reply(QCborMap{{u"gone"_s, adopted}});
+}
+
+} // namespace clustd::node

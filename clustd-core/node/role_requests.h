@@ -1,0 +1,64 @@
+#pragma once
+
+#include "mastership/switchover_order.h"
+#include "node/event_log.h"
+#include "node/explanations.h"
+#include "node/master_change_tracker.h"
+#include "node/service_failure_tracker.h"
+
+namespace clustd::node {
+
+/// Carries out the operator requests that affect which machine is master: `switchover`,
+/// `maintenance` and `adopt`. It tracks each request until it is complete. Thread: the cluster
+/// thread.
+class RoleRequests : public QObject
+{
+    Q_OBJECT
+public:
+    struct Collaborators
+    {
+        const OwnMachine &self;
+        const Peers &peers;
+        const Explanations &explanations;
+        PersistentSettings &settings;
+        MasterSuitability &suitability;
+        ServiceFailureTracker &failureHistory;
+        MasterChangeTracker &masterChange;
+        EventLog &events;
+        mastership::ElectionLoop &election;
+        mastership::PolicyLoop &policy;
+    };
+    /// All references must outlive this object.
+    explicit RoleRequests(const Collaborators &parts);
+
+    void handleSwitchover(const serving::SwitchoverRequest &request, serving::Reply reply);
+    void handleMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
+    void handleAdopt(
+        const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply);
+
+    /// Detects that this machine has become the active master. Call it after each step of the
+    /// election.
+    void note(const election::Situation &situation);
+    /// Handles the expiry of maintenance and the timeout of a switchover. Call it about once a
+    /// second.
+    void look();
+
+private:
+    void startSwitchoverAsMaster(
+        const serving::SwitchoverRequest &request, serving::Reply reply, Term token);
+    [[nodiscard]] bool refuseIfUnreachable(
+        const std::optional<NodeId> &to, const serving::Reply &reply) const;
+    void campaignAcceptingDataLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
+    void setMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
+    void checkSuccessorFailure();
+
+    Collaborators m_parts;
+    mastership::SwitchoverOrder m_pendingSwitchover;
+    /// Whether this machine was in maintenance at the last check. It is used to detect changes.
+    bool m_isInMaintenance;
+    /// This machine's phase as master (such as starting or active) after the last step of the
+    /// election.
+    election::Phase m_phase = election::Phase::None;
+};
+
+} // namespace clustd::node

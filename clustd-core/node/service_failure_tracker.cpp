@@ -1,0 +1,70 @@
+#include "node/service_failure_tracker.h"
+
+#include "control/event_names.h"
+#include "node/node_text.h"
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+
+void ServiceFailureTracker::noteUnhealthy()
+{
+    m_settings.modifyAndSave([this](storage::Settings &settings) {
+        settings.failures.noteFailure(
+            QDateTime::currentDateTimeUtc(), m_roleHistory.timeAsMaster());
+    });
+}
+
+void ServiceFailureTracker::noteLoss(std::chrono::seconds served)
+{
+    m_settings.modifyAndSave([served](storage::Settings &settings) {
+        settings.failures.noteLoss(QDateTime::currentDateTimeUtc(), served);
+    });
+}
+
+void ServiceFailureTracker::recall(const storage::Journal &journal)
+{
+    const auto &entries = journal.entries();
+    for (auto it = entries.rbegin(); it != entries.rend(); ++it) {
+        if (it->node != m_self.id())
+            continue;
+        const EventKind kind = control::kindOf(*it);
+        const QDateTime time = QDateTime::fromString(it->time, Qt::ISODateWithMs);
+        // Ignore a Fencing event for which no failure was stored, so that the loop reaches the
+        // preceding Active event and stores the failure now. The failure can be missing if the
+        // guard died: the daemon then starts fencing, and may be killed before it stores the
+        // failure.
+        const QDateTime noted = m_settings.current().failures.until();
+        if (kind == EventKind::Fencing && !(noted.isValid() && noted >= time))
+            continue;
+        if (kind == EventKind::Active)
+            noteLoss(std::chrono::seconds(time.secsTo(QDateTime::currentDateTimeUtc())));
+        if (kind == EventKind::Active || kind == EventKind::Started || kind == EventKind::Stopping
+            || kind == EventKind::Inactive || kind == EventKind::Fencing)
+            return;
+    }
+}
+
+void ServiceFailureTracker::clearFailures()
+{
+    m_settings.modifyAndSave([](storage::Settings &settings) { settings.failures = {}; });
+}
+
+void ServiceFailureTracker::tell(const Peers &peers, const std::optional<NodeId> &master,
+    std::int64_t priority, Alarms &alarms) const
+{
+    const HeardPeer *known = master ? peers.find(*master) : nullptr;
+    const storage::FailureRecord &failures = m_settings.current().failures;
+    const bool isFailbackDelayed = m_self.config.cluster.failback && known != nullptr
+        && known->status.priority < priority && failures.isLate(QDateTime::currentDateTimeUtc());
+    QString what;
+    if (isFailbackDelayed)
+        what = u"the service has failed here %1, so it stays on %2 until %3 at least; once this "
+               u"machine is repaired, 'clustd maintenance off %4' lets it return"_s.arg(
+                   failures.count() == 1 ? u"lately"_s : u"%1 times"_s.arg(failures.count()),
+                   text(*master), failures.until().toUTC().toString(u"yyyy-MM-dd HH:mm:ss'Z'"_s),
+                   m_self.id());
+    alarms.set(isFailbackDelayed, u"failback-waits"_s, m_self.id(), what);
+}
+
+} // namespace clustd::node

@@ -1,0 +1,222 @@
+#include "provisioning/cluster_dissolution.h"
+
+#include "config/config_loader.h"
+#include "config/instance.h"
+#include "provisioning/deferred_signals.h"
+
+#include <QFileInfo>
+#include <QJsonArray>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+ClusterDissolution::ClusterDissolution(
+    config::Config config, DaemonAccess &daemon, SendRequestToHost ask, Departure::Options options)
+    : m_config(std::move(config))
+    , m_daemon(daemon)
+    , m_sendRequestToHost(std::move(ask))
+    , m_options(std::move(options))
+    , m_progressFile(m_config.file, Unfinished::Kind::LeaveAll)
+{
+    m_progressFile.setLine(m_options.retryCommandLine);
+}
+
+Result<void> ClusterDissolution::checkPreconditions()
+{
+    if (m_config.cluster.role == election::MachineRole::Witness
+        || m_config.cluster.election == config::ElectionMode::Etcd)
+        return fail(ErrorCode::Usage, u"--all"_s, u"is not for a witness, nor with etcd"_s,
+            u"run it on the machine that is to keep the service, or without --all on each"_s);
+    // Start with the hosts in the progress file of an interrupted `leave --all`. A host that had
+    // almost finished leaving is missing from the configuration, but must still finish.
+    m_remainingIdsByHost = m_progressFile.value(u"others"_s).toObject();
+    m_hostsInLeaveOrder = m_remainingIdsByHost.keys();
+    const bool isLastMachine = m_progressFile.exists()
+        ? m_hostsInLeaveOrder.isEmpty() && !m_daemon.isRunning()
+        : m_config.cluster.machines.empty();
+    if (isLastMachine)
+        return {};
+    const Result<control::ClusterStatus> status = m_daemon.status();
+    Result<void> checked = status ? findOtherMachines(*status) : fail(status.error());
+    if (checked)
+        checked = switchOverToThisMachine(true);
+    for (qsizetype i = 0; checked && i < m_hostsInLeaveOrder.size(); ++i) {
+        if (const auto answer
+            = m_sendRequestToHost(m_hostsInLeaveOrder[i], {{u"step"_s, u"check"_s}});
+            !answer)
+            checked = fail(ErrorCode::Refused,
+                m_remainingIdsByHost.value(m_hostsInLeaveOrder[i]).toString(), answer.error().what,
+                answer.error().remedy);
+    }
+    return checked || !m_progressFile.exists() ? checked
+                                               : fail(m_progressFile.failure(checked.error()));
+}
+
+Result<void> ClusterDissolution::findOtherMachines(const control::ClusterStatus &status)
+{
+    const QStringList gone = m_progressFile.value(u"gone"_s).toVariant().toStringList();
+    QStringList down;
+    for (const control::NodeRow &row : status.nodes) {
+        const QString host = QUrl(row.uri).host();
+        const QString name = row.id.isEmpty() ? host : row.id;
+        // Skip this machine and those that have already left. A read-only configuration file still
+        // lists the machines that have left.
+        if (row.id == status.self || gone.contains(host))
+            continue;
+        if (row.link != u"up") {
+            const bool isForced = m_options.force != Departure::ForceMode::None;
+            if (!isForced && !m_remainingIdsByHost.contains(host))
+                down += name;
+            if (isForced) {
+                m_remainingIdsByHost.remove(host);
+                m_hostsInLeaveOrder.removeAll(host);
+            }
+            continue;
+        }
+        m_remainingIdsByHost[host] = name;
+        m_hostsInLeaveOrder.removeAll(host);
+        // Witnesses leave first, while the machines with data still have a majority.
+        m_hostsInLeaveOrder.insert(row.role == u"witness" ? 0 : m_hostsInLeaveOrder.size(), host);
+    }
+    if (down.isEmpty())
+        return {};
+    return fail(ErrorCode::Refused, {}, u"%1 cannot be reached"_s.arg(down.join(u", "_s)),
+        u"start it, or if it is permanently lost, remove it from cluster.machines and run "
+        u"'clustd apply'; --force skips it"_s);
+}
+
+/// Switches over to this machine before the others leave, so that the service moves only once.
+Result<void> ClusterDissolution::switchOverToThisMachine(bool isDryRun)
+{
+    if (m_hostsInLeaveOrder.isEmpty())
+        return {};
+    const Result<control::ClusterStatus> status = m_daemon.status();
+    if (!status)
+        return fail(status.error());
+    if (status->master == status->self)
+        return {};
+    if (!isDryRun)
+        m_options.reportProgress(u"moving the service to this machine"_s);
+    const Result<QCborMap> moved = m_daemon.request(u"switchover"_s,
+        {{u"to"_s, status->self}, {u"dry_run"_s, isDryRun},
+            {u"wait_ms"_s, qint64(m_options.removalTimeout.count())}},
+        m_options.removalTimeout + 5s);
+    return moved ? Result<void>() : fail(moved.error());
+}
+
+Result<Departure::Outcome> ClusterDissolution::run()
+{
+    const DeferredSignals deferred;
+    bool hasChanged = m_progressFile.exists();
+    const auto failWith = [&](const Error &why) {
+        if (hasChanged || why.code == ErrorCode::Timeout)
+            return fail(m_progressFile.failure(why));
+        m_progressFile.remove();
+        return fail(why);
+    };
+    if (const Result<void> stored
+        = m_progressFile.addValuesAndSave({{u"others"_s, m_remainingIdsByHost}});
+        !stored)
+        return fail(stored.error());
+    if (const Result<void> moved = switchOverToThisMachine(false); !moved)
+        return failWith(moved.error());
+    QJsonArray gone = m_progressFile.value(u"gone"_s).toArray();
+    for (const QString &host : std::as_const(m_hostsInLeaveOrder)) {
+        const QString name = m_remainingIdsByHost.value(host).toString();
+        if (DeferredSignals::isInterrupted())
+            return failWith(
+                {ErrorCode::Timeout, {}, u"it was interrupted before %1 left"_s.arg(name), {}});
+        m_options.reportProgress(name + u" leaves"_s);
+        const Result<QJsonObject> left = m_sendRequestToHost(host,
+            {{u"step"_s, u"leave"_s}, {u"force"_s, m_options.force != Departure::ForceMode::None}});
+        hasChanged = hasChanged || left || left.error().code != ErrorCode::Refused;
+        if (!left)
+            return failWith({left.error().code, name, left.error().what, left.error().remedy});
+        for (const QString &note : left->value(u"notes"_s).toVariant().toStringList())
+            m_options.reportProgress(name + u": "_s + note);
+        m_remainingIdsByHost.remove(host);
+        gone += host;
+        if (const auto stored = m_progressFile.addValuesAndSave(
+                {{u"others"_s, m_remainingIdsByHost}, {u"gone"_s, gone}});
+            !stored)
+            return failWith(stored.error());
+    }
+    Result<Departure::Outcome> outcome = leaveAsLastMachine();
+    // Return a Timeout error unchanged, because it already tells the user which command to repeat.
+    return outcome || outcome.error().code == ErrorCode::Timeout ? outcome
+                                                                 : failWith(outcome.error());
+}
+
+Result<Departure::Outcome> ClusterDissolution::leaveAsLastMachine()
+{
+    // Let the master ignore unreachable machines. The machines that have just left look unreachable
+    // if a read-only configuration file still lists them.
+    Departure::Options options = m_options;
+    if (options.force == Departure::ForceMode::None
+        && !m_progressFile.value(u"gone"_s).toArray().isEmpty())
+        options.force = Departure::ForceMode::WithMasterApproval;
+    std::optional<Departure> departure;
+    Result<Departure::Plan> plan = Departure::Plan();
+    const auto isLast = [&] {
+        departure.emplace(
+            config::loadConfig(m_config.file).config.value_or(m_config), m_daemon, options);
+        plan = departure->createPlan();
+        return plan && plan->isLastMachine;
+    };
+    if (waitUnlessInterrupted(isLast, m_hostsInLeaveOrder.isEmpty() ? 0s : 10s))
+        return departure->run(*plan);
+    return fail(ErrorCode::Refused, {},
+        u"this machine is not known to be the last"_s
+            + (plan ? QString() : u": "_s + plan.error().what),
+        u"see 'clustd status'"_s);
+}
+
+RemoteLeaveHandler::RemoteLeaveHandler(QString file, DaemonAccess &daemon)
+    : m_configPath(std::move(file))
+    , m_daemon(daemon)
+{
+}
+
+Result<QJsonObject> RemoteLeaveHandler::handleRequest(const QJsonObject &question)
+{
+    if (!m_lock) {
+        Result<CommandLock> lock = CommandLock::acquire(m_configPath);
+        if (!lock)
+            return fail(lock.error());
+        m_lock.emplace(std::move(*lock));
+    }
+    QJsonObject answer{{u"ok"_s, true}};
+    if (!QFileInfo::exists(m_configPath) && !m_daemon.isRunning()) {
+        static_cast<void>(Departure::finishAfterConfigRenamed(m_configPath));
+        return answer;
+    }
+    const config::Loaded loaded = config::loadConfig(m_configPath);
+    if (!loaded.config)
+        return fail(ErrorCode::Refused, {}, loaded.faultText().section(u'\n', 0, 0));
+    if (question[u"step"_s].toString() != u"leave")
+        return answer;
+
+    QStringList notes;
+    const std::optional<config::Instance> instance = config::Instance::ofFile(m_configPath);
+    Departure departure(*loaded.config, m_daemon,
+        {.force = question[u"force"_s].toBool() ? Departure::ForceMode::WithMasterApproval
+                                                : Departure::ForceMode::None,
+            .retryCommandLine = instance ? u"clustd%1 leave"_s.arg(instance->option())
+                                         : u"clustd leave --config "_s + m_configPath,
+            .reportProgress = [&notes](const QString &note) { notes += note; }});
+    const Result<Departure::Plan> plan = departure.createPlan();
+    if (!plan)
+        return fail(plan.error());
+    if (plan->isLastMachine)
+        return fail(ErrorCode::Refused, {},
+            u"that machine considers itself the last member of the cluster"_s,
+            u"see 'clustd status' there"_s);
+    if (const Result<Departure::Outcome> outcome = departure.run(*plan); !outcome)
+        return fail(outcome.error());
+    answer[u"notes"_s] = QJsonArray::fromStringList(notes);
+    return answer;
+}
+
+} // namespace clustd::provisioning

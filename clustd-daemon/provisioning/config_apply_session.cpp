@@ -1,0 +1,222 @@
+#include "provisioning/config_apply_session.h"
+
+#include "config/config_differences.h"
+#include "provisioning/deferred_signals.h"
+#include "provisioning/invitations.h"
+#include "provisioning/membership.h"
+#include "runner/config_revision.h"
+#include "util/trusted_file.h"
+
+#include <QFile>
+#include <QJsonArray>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+ConfigApplySession::ConfigApplySession(
+    QString file, DaemonAccess &daemon, HostPreflightCheck checkLastResort)
+    : m_configFilePath(std::move(file))
+    , m_daemon(daemon)
+    , m_lastResortPreflightCheck(std::move(checkLastResort))
+{
+}
+
+Result<QJsonObject> ConfigApplySession::handleRequest(const QJsonObject &question)
+{
+    const QString step = question[u"step"_s].toString();
+    if (step == u"check") {
+        m_checkRequest = question;
+        return validateProposedConfig();
+    }
+    if (!m_proposedConfig.config || (step != u"put" && step != u"undo"))
+        return fail(ErrorCode::Usage, {}, u"this is no step of 'clustd apply'"_s);
+    const DeferredSignals deferred;
+    const Result<void> done = step == u"put"
+        ? installProposedConfig()
+        : rollBackConfig(QByteArray::fromBase64(question[u"previous"_s].toString().toLatin1()));
+    if (!done)
+        return fail(done.error());
+    return QJsonObject{{u"ok"_s, true}};
+}
+
+Result<QJsonObject> ConfigApplySession::validateProposedConfig()
+{
+    m_previousConfig = config::loadConfig(m_configFilePath);
+    if (m_previousConfig.yaml.isEmpty() || m_previousConfig.isOfOthers)
+        return fail(ErrorCode::Refused, {}, m_previousConfig.faultText().section(u'\n', 0, 0),
+            u"a new machine gets its file by 'clustd join'"_s);
+    if (!m_commandLock) {
+        Result<CommandLock> lock = CommandLock::acquire(m_configFilePath);
+        if (!lock)
+            return fail(lock.error());
+        m_commandLock.emplace(std::move(*lock));
+    }
+    m_proposedConfig = config::parseConfig(
+        QByteArray::fromBase64(m_checkRequest[u"config"_s].toString().toLatin1()),
+        m_configFilePath);
+    if (!m_proposedConfig.config)
+        return fail(ErrorCode::Config, {}, m_proposedConfig.faultText());
+    const config::Config &proposed = *m_proposedConfig.config;
+    const config::Config &previous = m_previousConfig.asFarAsRead;
+    if (m_previousConfig.config && proposed.cluster.id != previous.cluster.id)
+        return fail(ErrorCode::Refused, m_configFilePath,
+            u"would make this machine %1, and it is %2"_s.arg(
+                QString::fromStdString(proposed.cluster.id.value()),
+                QString::fromStdString(previous.cluster.id.value())),
+            u"remove cluster.id; to rename a machine, copy the file yourself"_s);
+    if (proposed.drivers != previous.drivers) {
+        for (const Finding &one : examineDrivers(proposed)) {
+            if (one.health == Health::Fault && !one.isUncertain && !one.isMissingFile
+                && !one.isResourceInUse)
+                return fail(ErrorCode::Refused, {}, one.what, one.remedy);
+        }
+    }
+    if (proposed.lastResort != previous.lastResort || proposed.watchdog != previous.watchdog) {
+        for (const Finding &one : m_lastResortPreflightCheck(proposed)) {
+            if (one.health == Health::Fault)
+                return fail(ErrorCode::Refused, {}, one.what, one.remedy);
+        }
+    }
+    QStringList lines;
+    QStringList keys;
+    for (const config::Difference &one : config::configDifferences(previous, proposed)) {
+        lines += u"%1: %2%3"_s.arg(one.key, one.what,
+            one.needsRestart ? u" (takes effect when the daemon is restarted)"_s : QString());
+        keys += one.key;
+    }
+    if (isEditedInPlace()) {
+        const Result<QCborMap> unread = reloadDaemon(true);
+        if (!unread)
+            return fail(unread.error());
+        lines = toStringListFromCbor(unread->value(u"changes"_s));
+        keys = changedKeysIn(*unread);
+    }
+    return QJsonObject{{u"ok"_s, true}, {u"changes"_s, QJsonArray::fromStringList(lines)},
+        {u"keys"_s, QJsonArray::fromStringList(keys)},
+        {u"previous"_s, QString::fromLatin1(m_previousConfig.yaml.toBase64())}};
+}
+
+/// Fails unless the file still contains @p yaml. A user may edit the file while `apply` waits, and
+/// clustd rewrites it when a machine joins.
+Result<void> ConfigApplySession::checkFileStillContains(const QByteArray &yaml) const
+{
+    if (config::loadConfig(m_configFilePath).yaml == yaml)
+        return {};
+    return fail(ErrorCode::Refused, {},
+        m_configFilePath + u" was changed while apply was running"_s, u"apply again"_s);
+}
+
+Result<void> ConfigApplySession::installProposedConfig()
+{
+    if (Result<void> unchanged = checkFileStillContains(m_previousConfig.yaml); !unchanged)
+        return unchanged;
+    Result<void> done;
+    if (!isEditedInPlace()) {
+        m_previousBackupContent = config::loadConfig(m_configFilePath + u".old"_s).yaml;
+        // Delete the old backup first. replaceTrustedFile() would preserve its mode, which may be
+        // world-readable.
+        QFile::remove(m_configFilePath + u".old"_s);
+        done = replaceTrustedFile(m_configFilePath + u".old"_s, m_previousConfig.yaml);
+        if (!hasSecretFile(m_proposedConfig.yaml))
+            QFile::setPermissions(
+                m_configFilePath, QFile::permissions(m_configFilePath) & ~QFile::ReadOther);
+        if (done)
+            done = replaceTrustedFile(m_configFilePath, m_proposedConfig.yaml);
+    }
+    if (done)
+        m_previousRevisionContent = runner::recordAppliedRevision(m_proposedConfig);
+    const Result<QCborMap> reloaded = done ? reloadDaemon(false) : fail(done.error());
+    m_isProposedConfigInstalled = reloaded.has_value();
+    if (m_isProposedConfigInstalled)
+        return {};
+    if (m_previousRevisionContent)
+        runner::restoreRevisionFile(m_proposedConfig, *m_previousRevisionContent);
+    // If the reload request got no reply, the daemon may still have loaded the new file.
+    Error why = reloaded.error();
+    const bool mayBeInForce = why.code == ErrorCode::Timeout || why.code == ErrorCode::Unreachable;
+    const bool isRestored = isEditedInPlace()
+        ? !mayBeInForce
+        : restoreConfigAndBackup() && (reloadDaemon(false) || !mayBeInForce);
+    why.code = isRestored ? ErrorCode::Refused : ErrorCode::Timeout;
+    return fail(std::move(why));
+}
+
+Result<void> ConfigApplySession::restoreConfigAndBackup() const
+{
+    const QString backup = m_configFilePath + u".old"_s;
+    if (config::loadConfig(m_configFilePath).yaml != m_previousConfig.yaml) {
+        if (Result<void> written = replaceTrustedFile(m_configFilePath, m_previousConfig.yaml);
+            !written)
+            return written;
+    }
+    if (!m_previousBackupContent.isEmpty())
+        return replaceTrustedFile(backup, m_previousBackupContent);
+    QFile::remove(backup);
+    return {};
+}
+
+Result<void> ConfigApplySession::rollBackConfig(const QByteArray &previous)
+{
+    m_isProposedConfigInstalled = false;
+    if (Result<void> unchanged = checkFileStillContains(m_proposedConfig.yaml); !unchanged)
+        return unchanged;
+    if (m_previousRevisionContent)
+        runner::restoreRevisionFile(m_proposedConfig, *m_previousRevisionContent);
+    const auto reloadAfter = [this](const Result<void> &written) {
+        const Result<QCborMap> reloaded = written ? reloadDaemon(false) : fail(written.error());
+        return reloaded ? Result<void>() : fail(reloaded.error());
+    };
+    if (!isEditedInPlace())
+        return reloadAfter(restoreConfigAndBackup());
+    const QByteArray record = m_previousRevisionContent.value_or(QByteArray());
+    if (!m_daemon.isRunning() || runner::revisionMatchesConfig(record, m_proposedConfig))
+        return {}; // installProposedConfig() had no effect on a running daemon, so there is nothing
+                   // to undo.
+    // Accept `previous` only if it matches this machine's revision file from before
+    // installProposedConfig(). The text comes from another machine, which must not choose the
+    // commands that root runs here.
+    const config::Loaded restored = config::parseConfig(previous, m_configFilePath);
+    if (!restored.config || restored.config->cluster.id != m_proposedConfig.config->cluster.id
+        || !runner::revisionMatchesConfig(record, restored))
+        return fail(ErrorCode::Refused, m_configFilePath,
+            u"was edited in place, and has no previous text"_s);
+    // The daemon can reload only from the configuration file. So save the user's edit as
+    // FILE.edited, write and reload the previous text, and then put the edit back.
+    const QString edit = m_configFilePath + u".edited"_s;
+    if (Result<void> saved = replaceTrustedFile(edit, m_proposedConfig.yaml); !saved)
+        return saved;
+    Result<void> reloaded = reloadAfter(replaceTrustedFile(m_configFilePath, previous));
+    if (Result<void> written = replaceTrustedFile(m_configFilePath, m_proposedConfig.yaml);
+        !written)
+        return written;
+    QFile::remove(edit);
+    return reloaded;
+}
+
+/// Reloads the daemon and returns the changes; a dry run only lists them. Returns no changes if no
+/// daemon runs, since it will read the file when it starts.
+Result<QCborMap> ConfigApplySession::reloadDaemon(bool isDryRun) const
+{
+    if (!m_daemon.isRunning())
+        return QCborMap();
+    return m_daemon.request(u"reload"_s, {{u"dry_run"_s, isDryRun}});
+}
+
+Result<void> ConfigApplySession::storeJoinKeyIfInstalled() const
+{
+    const config::Config &config = m_previousConfig.asFarAsRead;
+    const auto key = runner::JoinKey::fromText(m_checkRequest[u"key"_s].toString().toLatin1());
+    if (!m_isProposedConfigInstalled || !key)
+        return {};
+    // Store the sender's admissions as already applied, because the installed configuration
+    // includes those joins and departures.
+    const runner::Admissions own = runner::Admissions::readFrom(*key, config.stateDir);
+    const runner::Admissions all(
+        *key, own.signedTexts() + m_checkRequest[u"admissions"_s].toVariant().toStringList());
+    if (key == runner::JoinKey::readFrom(config.stateDir) && all.signedTexts() == own.signedTexts())
+        return {};
+    return storeJoinKey(config, *key, all);
+}
+
+} // namespace clustd::provisioning

@@ -1,0 +1,85 @@
+#include "provisioning/keepalived_restart_policy.h"
+
+#include "config/config_loader.h"
+#include "config/instance.h"
+#include "provisioning/membership.h"
+
+#include <algorithm>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr const char *kKeepalivedStateFileName = "keepalived.state";
+
+/// Returns whether clustd may have stopped keepalived on this host. The result is also true if the
+/// state file is missing, because earlier releases stopped keepalived without writing that file.
+bool mayHaveStoppedKeepalived(const config::Config &config)
+{
+    return runner::readStateFile(config.stateDir, kKeepalivedStateFileName) != "untouched";
+}
+
+} // namespace
+
+KeepalivedRestartPolicy KeepalivedRestartPolicy::loadForThisHost(const QString &file)
+{
+    std::vector<config::Config> others;
+    const std::optional<config::Instance> own = config::Instance::ofFile(file);
+    for (const config::Instance &one : config::Instance::all()) {
+        if (one != own)
+            others.push_back(config::loadConfig(one.file()).asFarAsRead);
+    }
+    return {std::move(others), kKeepalivedConfigDirectory};
+}
+
+KeepalivedRestartPolicy::KeepalivedRestartPolicy(
+    std::vector<config::Config> others, QString directory)
+    : m_otherInstanceConfigs(std::move(others))
+    , m_keepalivedConfigDirectory(std::move(directory))
+{
+}
+
+Result<void> KeepalivedRestartPolicy::recordWhetherStopped(
+    const config::Config &config, bool hasEnded) const
+{
+    // Also record keepalived as stopped if another clustd instance has stopped it. Only the first
+    // instance on a host stops keepalived, but whichever leaves last must restart it.
+    const bool isEnded = hasEnded
+        || std::any_of(m_otherInstanceConfigs.begin(), m_otherInstanceConfigs.end(),
+            [this](const auto &other) {
+                return !addressOfKeepalived(other, m_keepalivedConfigDirectory).isEmpty()
+                    && mayHaveStoppedKeepalived(other);
+            });
+    return writeStateFile(config, kKeepalivedStateFileName, isEnded ? "ended\n" : "untouched\n");
+}
+
+KeepalivedRestartPolicy::Decision KeepalivedRestartPolicy::decide(
+    const config::Config &config) const
+{
+    const QString address = addressOfKeepalived(config, m_keepalivedConfigDirectory);
+    if (address.isEmpty())
+        return {};
+    if (const QString other = findVirtualIpOfOtherInstance(); !other.isEmpty())
+        return {false,
+            u"keepalived is not started for %1, because it would also claim %2, which another "
+            u"instance of clustd drives"_s.arg(address, other)};
+    if (!mayHaveStoppedKeepalived(config))
+        return {false,
+            u"keepalived is not started, because clustd did not stop it here. To let it move %1 "
+            u"again, run 'systemctl enable --now keepalived' afterwards"_s.arg(address)};
+    return {true, u"keepalived is enabled and started here, and moves %1 again"_s.arg(address)};
+}
+
+QString KeepalivedRestartPolicy::findVirtualIpOfOtherInstance() const
+{
+    for (const config::Config &other : m_otherInstanceConfigs) {
+        if (QString address = addressOfKeepalived(other, m_keepalivedConfigDirectory);
+            !address.isEmpty())
+            return address;
+    }
+    return {};
+}
+
+} // namespace clustd::provisioning
