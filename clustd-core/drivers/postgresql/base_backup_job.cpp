@@ -102,7 +102,7 @@ void BaseBackupJob::prepareDirectories()
         reportAndRetry({u"a server runs in "_s + m_settings.dataDirectory});
         return;
     }
-    m_masterSession.ask(queries::tablespaceLayout(), 30s,
+    m_masterSession.runQuery(queries::tablespaceLayout(), 30s,
         [this](const Result<BaseBackupDirectories::PrimaryLayout> &wanted) {
             if (!m_isRunning || m_isCancelled)
                 return;
@@ -283,7 +283,7 @@ void BaseBackupJob::removePaths(const QStringList &paths, const std::function<vo
 
 void BaseBackupJob::pollProgress()
 {
-    m_masterSession.ask(queries::backupProgress(m_applicationName), 5s,
+    m_masterSession.runQuery(queries::backupProgress(m_applicationName), 5s,
         [this](const Result<queries::BackupProgress> &backup) {
             if (!backup || !backup->isRunning || !m_progressTimer.isActive())
                 return;

@@ -68,28 +68,30 @@ void DatabaseRoleMaintainer::createOrRestoreRole()
           u"pg_settings TO clustd; "_s.arg(storeWriteHistorySql(m_writeHistory),
               sqlLiteral(QString::fromLatin1(m_password)), kFunctionsGrantedToRole);
     const Query<QString> query = prependStatements(sql, queries::replicationRoleDigest());
-    m_localSession.ask(query, 1min, [this, password = m_password](const Result<QString> &digest) {
-        if (digest && password == m_password)
-            m_expectedRoleDigest = *digest;
-        else if (!digest && m_pollTimer.isActive())
-            qCWarning(lcDrivers).noquote()
-                << u"%1: replicas cannot be let in: %2"_s.arg(m_driverName, digest.error().text());
-    });
+    m_localSession.runQuery(
+        query, 1min, [this, password = m_password](const Result<QString> &digest) {
+            if (digest && password == m_password)
+                m_expectedRoleDigest = *digest;
+            else if (!digest && m_pollTimer.isActive())
+                qCWarning(lcDrivers).noquote() << u"%1: replicas cannot be let in: %2"_s.arg(
+                    m_driverName, digest.error().text());
+        });
 }
 
 void DatabaseRoleMaintainer::restoreRoleIfChanged()
 {
     if (!m_localSession.isIdle())
         return;
-    m_localSession.ask(queries::replicationRoleDigest(), 5s, [this](const Result<QString> &digest) {
-        if (!digest || !m_pollTimer.isActive() || *digest == m_expectedRoleDigest)
-            return;
-        if (!m_expectedRoleDigest.isEmpty())
-            qCWarning(lcDrivers).noquote()
-                << u"%1: somebody has changed the role clustd, by which replicas get in -> make it "
-                   u"again"_s.arg(m_driverName);
-        createOrRestoreRole();
-    });
+    m_localSession.runQuery(
+        queries::replicationRoleDigest(), 5s, [this](const Result<QString> &digest) {
+            if (!digest || !m_pollTimer.isActive() || *digest == m_expectedRoleDigest)
+                return;
+            if (!m_expectedRoleDigest.isEmpty())
+                qCWarning(lcDrivers).noquote() << u"%1: somebody has changed the role clustd, by "
+                                                  u"which replicas get in -> make it "
+                                                  u"again"_s.arg(m_driverName);
+            createOrRestoreRole();
+        });
 }
 
 } // namespace clustd::drivers

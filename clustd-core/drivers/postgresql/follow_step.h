@@ -49,7 +49,7 @@ enum class FollowStep {
 
 [[nodiscard]] constexpr FollowStep decideFollowStep(const FollowDecisionInputs &facts)
 {
-    using Contents = FollowDecisionInputs::DatabaseKind;
+    using DatabaseKind = FollowDecisionInputs::DatabaseKind;
     if (facts.isRebuildRequested)
         return FollowStep::CloneOnRequest;
     if (!facts.hasUsableData)
@@ -57,10 +57,11 @@ enum class FollowStep {
     if (!facts.isUnrelatedDatabase)
         return facts.isStartDeferredForMaster ? FollowStep::StartReplica
                                               : FollowStep::CompareWriteHistories;
-    if (facts.databaseKind == Contents::UnmanagedEmpty)
+    if (facts.databaseKind == DatabaseKind::UnmanagedEmpty)
         return FollowStep::CloneOverEmptyDatabase;
     // Only an operator may decide to replace an unrelated database that holds user data (D8).
-    if (facts.databaseKind == Contents::UnmanagedWithUserData && !facts.isMasterChosenByOperator)
+    if (facts.databaseKind == DatabaseKind::UnmanagedWithUserData
+        && !facts.isMasterChosenByOperator)
         return FollowStep::AwaitOperator;
     return FollowStep::CloneAndPreserveUnrelatedDatabase;
 }

@@ -388,7 +388,7 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
 void PostgresqlDriver::prepareStop(const std::function<void()> &then)
 {
     if (m_step == Step::Primary && !m_diskProbe.isDiskHung())
-        m_slowQuerySession.ask(u"CHECKPOINT;"_s, kPreStopCheckpointTimeout,
+        m_slowQuerySession.runQuery(u"CHECKPOINT;"_s, kPreStopCheckpointTimeout,
             [this, then](const auto &) { awaitReplicasAfterPromotion(then); });
     else
         then();
@@ -404,7 +404,7 @@ void PostgresqlDriver::awaitReplicasAfterPromotion(const Continuation &then)
         then();
         return;
     }
-    m_slowQuerySession.ask(queries::streamingStatus(), kReplicasConnectTimeout,
+    m_slowQuerySession.runQuery(queries::streamingStatus(), kReplicasConnectTimeout,
         [this, then](const Result<queries::StreamingStatus> &standbys) {
             QStringList missing = m_topology.machines;
             missing.removeAll(scope().node);

@@ -41,7 +41,7 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
         reportOutcomeAsync(done, Outcome::ok());
         return;
     }
-    m_localSession.ask(queries::replicationProgress(), config().timeouts.check,
+    m_localSession.runQuery(queries::replicationProgress(), config().timeouts.check,
         [this, isOfMaster = activation.isOfMaster(), done](
             const Result<queries::ReplicationProgress> &row) {
             if (!row) {
@@ -105,7 +105,8 @@ void PostgresqlDriver::restoreHbaRulesIfFileChanged()
         << u"%1: %2 lacked the lines for replicas -> added them again"_s.arg(
                config().name, settings().hbaFile);
     m_hbaModifiedAt = QFileInfo(settings().hbaFile).lastModified();
-    m_localSession.ask(u"SELECT pg_reload_conf();"_s, config().timeouts.check, [](const auto &) {});
+    m_localSession.runQuery(
+        u"SELECT pg_reload_conf();"_s, config().timeouts.check, [](const auto &) {});
 }
 
 /// Returns true if the disk probe's test write hangs and the WAL position @p written has stopped
@@ -134,7 +135,7 @@ void PostgresqlDriver::syncSlotsAndSettingsFromPrimary()
     m_thirdPartySlotMonitor.syncFromPrimary(m_topology.master, m_masterPollSession);
     m_primarySettingsSync.syncFromPrimary(m_topology.master, m_masterPollSession);
     // Close the session once the queries above have finished, to free a connection on the master.
-    m_masterPollSession.ask(QString(), 5s, [this](const auto &) {
+    m_masterPollSession.runQuery(QString(), 5s, [this](const auto &) {
         if (m_masterPollSession.isIdle())
             m_masterPollSession.close({});
     });

@@ -21,7 +21,7 @@ constexpr Duration kWalDumpTimeout = 10min;
 void PostgresqlDriver::queryRunningServerPosition(
     const std::function<void(const std::optional<LocalDataPosition> &)> &then)
 {
-    m_localSession.ask(queries::localWalState(), config().timeouts.check,
+    m_localSession.runQuery(queries::localWalState(), config().timeouts.check,
         [this, then](const Result<queries::LocalWalState> &row) {
             then(row ? positionFromQueryResult(*row) : std::nullopt);
         });

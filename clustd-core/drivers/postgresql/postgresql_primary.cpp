@@ -75,7 +75,7 @@ void PostgresqlDriver::promoteAtPosition(const LocalDataPosition &position)
         PersistentReplicationState::Role::Primary, m_controlData->systemIdentifier, history);
     // An earlier release may have left the replica configured for a restore.
     (void)m_dataDirectory.removeRecoverySignal();
-    m_localSession.ask(commitRuleUpdateSql() + u"SELECT pg_promote(false);"_s,
+    m_localSession.runQuery(commitRuleUpdateSql() + u"SELECT pg_promote(false);"_s,
         config().timeouts.check, unlessStepChanges([this](const Result<QStringList> &result) {
             if (result)
                 awaitPromotion(clusterNow() + config().timeouts.start);
@@ -101,8 +101,8 @@ void PostgresqlDriver::awaitPromotion(Instant until)
     const Instant now = clusterNow();
     const bool isGraceOver = now >= until - config().timeouts.start + kBlockingQueryGracePeriod;
     const QString end = isGraceOver ? terminateBlockingQueriesSql() + u';' : QString();
-    m_localSession.ask(prependStatements(end, queries::isInRecovery()), config().timeouts.check,
-        unlessStepChanges([this, until](const Result<bool> &isInRecovery) {
+    m_localSession.runQuery(prependStatements(end, queries::isInRecovery()),
+        config().timeouts.check, unlessStepChanges([this, until](const Result<bool> &isInRecovery) {
             const bool isPastDeadline = clusterNow() >= until;
             if (!isInRecovery)
                 failAndEnterDownStep(isInRecovery.error().text(), lastFatalLogLine());
@@ -122,7 +122,7 @@ void PostgresqlDriver::awaitPromotion(Instant until)
 /// wait as usual.
 void PostgresqlDriver::recordTenureInWriteHistory()
 {
-    m_localSession.ask(prependStatements(commitRuleUpdateSql(), queries::tenureStart()),
+    m_localSession.runQuery(prependStatements(commitRuleUpdateSql(), queries::tenureStart()),
         config().timeouts.check,
         unlessStepChanges([this](const Result<queries::TenureStart> &tenure) {
             if (!tenure) {
@@ -139,7 +139,7 @@ void PostgresqlDriver::recordTenureInWriteHistory()
                     = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
             if (history.lastEntryTerm() != token)
                 history.add({token, tenure->walPosition});
-            m_localSession.ask(DatabaseRoleMaintainer::storeWriteHistorySql(history),
+            m_localSession.runQuery(DatabaseRoleMaintainer::storeWriteHistorySql(history),
                 config().timeouts.check,
                 unlessStepChanges([this, history](const Result<QStringList> &written) {
                     if (!written) {
@@ -193,7 +193,7 @@ void PostgresqlDriver::enterPrimaryRole()
     m_databaseRoleMaintainer.startMaintaining(
         m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier));
     // A rewound replica cannot start until the new primary has run a checkpoint.
-    m_slowQuerySession.ask(u"CHECKPOINT;"_s, 1h,
+    m_slowQuerySession.runQuery(u"CHECKPOINT;"_s, 1h,
         unlessStepChanges([this](const auto &) { m_repair.startLeftoverCleanup(); }));
     m_onlineToolRunner.cancel();
     m_onlineToolRunner.start(
@@ -207,7 +207,7 @@ void PostgresqlDriver::enterPrimaryRole()
     // Update `synchronous_standby_names` if the commit rule has changed since the setting was last
     // written.
     if (const QString statements = commitRuleUpdateSql(); !statements.isEmpty())
-        m_localSession.ask(statements, config().timeouts.check, [](const auto &) {});
+        m_localSession.runQuery(statements, config().timeouts.check, [](const auto &) {});
     if (isNew)
         m_synchronousStandbys.startForNewTenure();
     else

@@ -72,7 +72,7 @@ void PostgresqlDriver::setCommitRule(const CommitRule &rule)
     if (hasSettingsThatWeakenSyncCommits())
         restartServer(u"replication is synchronous, and its settings would weaken that"_s);
     else if (const QString statements = commitRuleUpdateSql(); !statements.isEmpty())
-        m_localSession.ask(
+        m_localSession.runQuery(
             statements, config().timeouts.check, [this](const Result<QStringList> &result) {
                 if (!result)
                     m_appliedStandbyNames = kStandbyNamesUnknown;
@@ -148,7 +148,7 @@ void PostgresqlDriver::pollMaster()
         return;
     }
     m_pendingMasterQuery.forget();
-    m_masterSession.ask(queries::masterState(), 5s,
+    m_masterSession.runQuery(queries::masterState(), 5s,
         unlessStepChanges(m_pendingMasterQuery.whileOn(
             [this, isFollowing](const Result<queries::MasterState> &state) {
                 if (!state)
@@ -177,14 +177,15 @@ void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterState &maste
     m_masterSystemId = master.systemIdentifier;
     m_persistentState.capPositionBeforeRepair(
         {masterHistory.lastEntryTerm(), master.flushedPosition});
-    using Contents = FollowDecisionInputs::DatabaseKind;
-    const Contents surveyed = m_systemIdIfUserDataFound == 0 ? Contents::UnmanagedEmpty
-                                                             : Contents::UnmanagedWithUserData;
+    using DatabaseKind = FollowDecisionInputs::DatabaseKind;
+    const DatabaseKind surveyed = m_systemIdIfUserDataFound == 0
+        ? DatabaseKind::UnmanagedEmpty
+        : DatabaseKind::UnmanagedWithUserData;
     const FollowDecisionInputs facts{.isRebuildRequested
         = m_isRebuildRequested || m_persistentState.isDataReplacementRequested(),
         .hasUsableData = hasUsableData(),
         .isUnrelatedDatabase = m_controlData && m_controlData->systemIdentifier != m_masterSystemId,
-        .databaseKind = m_singleUserInspectionPosition ? surveyed : Contents::Managed,
+        .databaseKind = m_singleUserInspectionPosition ? surveyed : DatabaseKind::Managed,
         .isMasterChosenByOperator = m_topology.isMasterDataChosenByOperator,
         .isStartDeferredForMaster = m_step == Step::ShutDownAwaitingMaster};
     using ExistingData = BaseBackupJob::LocalDataState;
@@ -281,7 +282,7 @@ QString PostgresqlDriver::computeReplicationSlotName() const
 void PostgresqlDriver::prepareReplicationSlots()
 {
     const Query<QStringList> query = queries::createSlotAndListFailoverSlots(m_replicationSlotName);
-    m_masterSession.ask(
+    m_masterSession.runQuery(
         query, 5s, unlessStepChanges([this](const Result<QStringList> &failoverSlots) {
             if (!failoverSlots) {
                 m_replicaLagMonitor.setNotStreamingReason(failoverSlots.error().text());
@@ -308,7 +309,7 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
     const QString rule
         = names.isEmpty() ? QString() : SynchronousStandbys::setStandbyNamesSql(names);
     // The settings are reloaded at once, because commits may be waiting for this replica.
-    m_localSession.ask(extraSql
+    m_localSession.runQuery(extraSql
             + u"ALTER SYSTEM SET primary_slot_name = '%1'; ALTER SYSTEM SET primary_conninfo = %2; "
               u"SELECT pg_reload_conf(); "_s.arg(
                   m_replicationSlotName, sqlLiteral(replicationConninfo(scope().node)))
@@ -363,7 +364,7 @@ void PostgresqlDriver::diagnoseStalledStream()
                             * m_controlData->walSegmentSize,
                         m_controlData->walSegmentSize};
                     const Query<bool> query = queries::hasWalFile(next.name().right(16));
-                    m_masterSession.ask(
+                    m_masterSession.runQuery(
                         query, 5s, unlessStepChanges([this](const Result<bool> &hasWal) {
                             const bool isWaitingForArchive
                                 = !loadServerConfig().value(u"restore_command"_s).isEmpty()
@@ -383,8 +384,9 @@ void PostgresqlDriver::diagnoseStalledStream()
 /// Checks the replication settings of the local server, which an operator may have reset.
 void PostgresqlDriver::verifyReplicationSettings()
 {
-    m_localSession.ask(queries::hasSettingValues({{u"primary_slot_name"_s, m_replicationSlotName},
-                           {u"primary_conninfo"_s, replicationConninfo(scope().node)}}),
+    m_localSession.runQuery(
+        queries::hasSettingValues({{u"primary_slot_name"_s, m_replicationSlotName},
+            {u"primary_conninfo"_s, replicationConninfo(scope().node)}}),
         config().timeouts.check, unlessStepChanges([this](const Result<bool> &isConfigured) {
             // Configure replication again if the settings were changed. Also do so if the replica
             // uses a slot, which may have to be created again. The master drops the slot of a
@@ -426,7 +428,7 @@ void PostgresqlDriver::restartIfAllReplicasAreStreaming(const QString &why)
 {
     if (m_step != Step::Replica || isPaused() || m_topology.master.isEmpty())
         return;
-    m_masterSession.ask(queries::areAllReplicasStreaming(m_topology.machines), 5s,
+    m_masterSession.runQuery(queries::areAllReplicasStreaming(m_topology.machines), 5s,
         unlessStepChanges([this, why](const Result<bool> &areAllStreaming) {
             if (areAllStreaming && *areAllStreaming)
                 restartServer(why);

@@ -114,28 +114,29 @@ bool PostgresqlDriver::needsSingleUserInspection() const
 
 StartDecisionInputs PostgresqlDriver::collectStartDecisionInputs() const
 {
-    using Copy = StartDecisionInputs::DataState;
-    using Master = StartDecisionInputs::MasterLocation;
+    using DataState = StartDecisionInputs::DataState;
+    using MasterLocation = StartDecisionInputs::MasterLocation;
     const Term written = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier)
                              .lastEntryTerm();
     const bool isUntouched
         = !m_dataDirectory.hasStandbySignal() && !m_persistentState.positionBeforeRepair();
-    Copy copy = Copy::Replica;
+    DataState copy = DataState::Replica;
     if (m_dataDirectory.isPointInTimeRecoveryPending())
-        copy = Copy::RestoredBackup;
+        copy = DataState::RestoredBackup;
     else if (needsSingleUserInspection())
-        copy = Copy::NotInspected;
+        copy = DataState::NotInspected;
     else if (isUntouched
         && m_persistentState.recordedRole() == PersistentReplicationState::Role::Primary
         && written != Term{})
-        copy = written == m_activation.token ? Copy::PrimaryInCurrentTenure
-                                             : Copy::PrimaryInEarlierTenure;
+        copy = written == m_activation.token ? DataState::PrimaryInCurrentTenure
+                                             : DataState::PrimaryInEarlierTenure;
     else if (isUntouched && m_singleUserInspectionPosition)
-        copy = m_systemIdIfUserDataFound == 0 ? Copy::UnmanagedEmpty : Copy::UnmanagedWithUserData;
+        copy = m_systemIdIfUserDataFound == 0 ? DataState::UnmanagedEmpty
+                                              : DataState::UnmanagedWithUserData;
     const bool isElsewhere = !m_topology.master.isEmpty() && m_topology.master != scope().node;
-    const Master master = m_activation.isOfMaster() ? Master::ThisMachine
-        : isElsewhere                               ? Master::OtherMachine
-                                                    : Master::Unknown;
+    const MasterLocation master = m_activation.isOfMaster() ? MasterLocation::ThisMachine
+        : isElsewhere                                       ? MasterLocation::OtherMachine
+                                                            : MasterLocation::Unknown;
     return {copy, master, m_controlData->isShutDownAsPrimary(), m_wasServerLaunched, isPaused()};
 }
 
@@ -329,7 +330,8 @@ void PostgresqlDriver::onAdjusted()
         qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(config().name, written.error().text());
         return;
     }
-    m_localSession.ask(u"SELECT pg_reload_conf();"_s, config().timeouts.check, [](const auto &) {});
+    m_localSession.runQuery(
+        u"SELECT pg_reload_conf();"_s, config().timeouts.check, [](const auto &) {});
 }
 
 void PostgresqlDriver::complete(ChildSpec &spec, const char *action, Duration /*within*/) const
@@ -439,7 +441,8 @@ void PostgresqlDriver::compareSettingsWithPrimary(const std::function<void(bool 
                 then(false);
                 return;
             }
-            m_localSession.ask(queries::isAnySettingBelowMinimum(control->replicaSettingMinimums),
+            m_localSession.runQuery(
+                queries::isAnySettingBelowMinimum(control->replicaSettingMinimums),
                 config().timeouts.check, unlessStepChanges([then](const Result<bool> &isBelow) {
                     then(isBelow && *isBelow);
                 }));

@@ -88,15 +88,15 @@ void PrimarySettingsSync::clearAlarm()
 
 void PrimarySettingsSync::syncFromPrimary(const QString &master, PsqlSession &primary)
 {
-    primary.ask(queries::autoConfText(), 5s, [this, master](const Result<QByteArray> &file) {
+    primary.runQuery(queries::autoConfText(), 5s, [this, master](const Result<QByteArray> &file) {
         if (file)
             applyAutoConfChanges(master, *file);
     });
     using Compared = Result<queries::FailoverRelevantSettings>;
-    primary.ask(queries::failoverRelevantSettings(), 5s, [this](const Compared &theirs) {
+    primary.runQuery(queries::failoverRelevantSettings(), 5s, [this](const Compared &theirs) {
         if (!theirs)
             return;
-        m_localSession.ask(
+        m_localSession.runQuery(
             queries::failoverRelevantSettings(), 5s, [this, theirs](const Compared &own) {
                 if (own)
                     compareWithPrimary(*theirs, *own);
@@ -124,7 +124,7 @@ void PrimarySettingsSync::applyAutoConfChanges(const QString &master, const QByt
         }
         qCInfo(lcDrivers).noquote() << u"%1: ALTER SYSTEM on %2 has changed %3 -> here too"_s.arg(
             m_driverName, master, changes.keys().join(u", "_s));
-        m_localSession.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
+        m_localSession.runQuery(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     }
     m_primaryAutoConfSnapshot.write(head + file);
 }
@@ -137,7 +137,7 @@ void PrimarySettingsSync::compareWithPrimary(
     // reloads.
     if (const QStringList rules = hbaRulesOnlyInFirst(own, {});
         std::exchange(m_loadedHbaRules, rules) != rules)
-        m_localSession.ask(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
+        m_localSession.runQuery(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     QStringList texts;
     if (const QStringList lacking = hbaRulesOnlyInFirst(theirs, own); !lacking.isEmpty())
         texts += u"pg_hba.conf here lacks the primary's %1, so clients may be refused after a "

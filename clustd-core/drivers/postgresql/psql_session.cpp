@@ -95,7 +95,7 @@ Result<void> PsqlSession::open()
     return {};
 }
 
-void PsqlSession::ask(const QString &sql, Duration timeout, RowsCallback then)
+void PsqlSession::runQuery(const QString &sql, Duration timeout, RowsCallback then)
 {
     const QByteArray endMarker = "clustd-" + QByteArray::number(++m_queryCount);
     const bool isFirst = m_stdioSocket < 0;

@@ -52,13 +52,13 @@ public:
     void setPsqlCommand(const ChildSpec &spec);
     /// Runs @p sql asynchronously. The callback @p then is called once from the event loop, unless
     /// this object is destroyed first.
-    void ask(const QString &sql, Duration timeout, RowsCallback then);
+    void runQuery(const QString &sql, Duration timeout, RowsCallback then);
     /// Runs @p query and passes its parsed result to @p then as a Result<Value>. If the rows cannot
     /// be parsed, the result is a Malformed error.
     template <typename Value, typename Callback>
-    void ask(const Query<Value> &query, Duration timeout, const Callback &then)
+    void runQuery(const Query<Value> &query, Duration timeout, const Callback &then)
     {
-        ask(query.sql, timeout, [parse = query.parse, then](const Result<QStringList> &rows) {
+        runQuery(query.sql, timeout, [parse = query.parse, then](const Result<QStringList> &rows) {
             if (!rows)
                 then(Result<Value>(fail(rows.error())));
             else if (const std::optional<Value> value = parse(*rows))

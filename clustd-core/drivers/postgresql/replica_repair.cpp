@@ -120,7 +120,7 @@ void ReplicaRepair::setMasterEndpoint(const MasterEndpoint &source)
 
 void ReplicaRepair::awaitMasterCheckpoint(quint64 divergence)
 {
-    m_masterSession.ask(
+    m_masterSession.runQuery(
         queries::isReadyAsRewindSource(), 5s, [this, divergence](const Result<bool> &isReady) {
             if (!m_isRunning || m_isCancelled)
                 return;
@@ -214,16 +214,17 @@ bool ReplicaRepair::hasRestoreCommand() const
 
 void ReplicaRepair::requireWalOnMaster(const QString &nameEnd, const std::function<void()> &then)
 {
-    m_masterSession.ask(queries::hasWalFile(nameEnd), 5s, [=, this](const Result<bool> &hasWal) {
-        if (!m_isRunning || m_isCancelled)
-            return;
-        if (!hasWal)
-            retryAfter(kRewindRetryDelay, [=, this] { requireWalOnMaster(nameEnd, then); });
-        else if (*hasWal)
-            then();
-        else
-            fallBackToBaseBackup(u"nobody has the WAL any more that it would need"_s);
-    });
+    m_masterSession.runQuery(
+        queries::hasWalFile(nameEnd), 5s, [=, this](const Result<bool> &hasWal) {
+            if (!m_isRunning || m_isCancelled)
+                return;
+            if (!hasWal)
+                retryAfter(kRewindRetryDelay, [=, this] { requireWalOnMaster(nameEnd, then); });
+            else if (*hasWal)
+                then();
+            else
+                fallBackToBaseBackup(u"nobody has the WAL any more that it would need"_s);
+        });
 }
 
 void ReplicaRepair::fallBackToBaseBackup(const QString &reason)

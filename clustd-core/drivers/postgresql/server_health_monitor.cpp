@@ -124,15 +124,15 @@ void ServerHealthMonitor::poll()
     checkDiskSpace();
     checkCollations();
     Q_EMIT pollStarted();
-    m_localSession.ask(queries::pendingRestartInfo(), 5s,
+    m_localSession.runQuery(queries::pendingRestartInfo(), 5s,
         [this](const Result<queries::PendingRestartInfo> &pending) {
             if (pending && m_pollTimer.isActive())
                 collectRestartReasons(*pending);
         });
     if (!m_isPrimary)
         return;
-    m_localSession.ask(QString::fromLatin1(kDropStaleSlotsSql), 5s, [](const auto &) {});
-    m_localSession.ask(
+    m_localSession.runQuery(QString::fromLatin1(kDropStaleSlotsSql), 5s, [](const auto &) {});
+    m_localSession.runQuery(
         queries::primaryHealth(), 5s, [this](const Result<queries::PrimaryHealth> &health) {
             if (!health || !m_pollTimer.isActive())
                 return;
@@ -152,7 +152,7 @@ void ServerHealthMonitor::checkCollations()
     if (DataDirectory(m_dataDirectoryPath, m_serverAccount).majorVersion()
         < kFirstVersionWithCollationTracking)
         return;
-    m_localSession.ask(
+    m_localSession.runQuery(
         queries::databasesWithCollationMismatch(), 5s, [this](const Result<QStringList> &lines) {
             // If the server itself rejects the query, a locale is missing on this machine. Other
             // failures, such as a lost connection, are ignored.

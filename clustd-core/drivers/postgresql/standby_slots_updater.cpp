@@ -29,12 +29,12 @@ void StandbySlotsUpdater::startPolling()
 
 void StandbySlotsUpdater::updateSynchronizedStandbySlots()
 {
-    m_localSession.ask(queries::synchronizedStandbySlotsUpdate(), 5s,
+    m_localSession.runQuery(queries::synchronizedStandbySlotsUpdate(), 5s,
         [this](const Result<queries::SynchronizedStandbySlotsUpdate> &change) {
             if (!change || !change->isNeeded || !m_pollTimer.isActive())
                 return;
             const QString &names = change->slotNames;
-            m_localSession.ask(names.isEmpty()
+            m_localSession.runQuery(names.isEmpty()
                     ? u"ALTER SYSTEM RESET synchronized_standby_slots; SELECT pg_reload_conf();"_s
                     : u"ALTER SYSTEM SET synchronized_standby_slots = %1; SELECT pg_reload_conf();"_s
                           .arg(names),

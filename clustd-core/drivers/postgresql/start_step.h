@@ -42,14 +42,14 @@ enum class StartStep {
 /// master in the meantime. While that is uncertain, it stays shut down.
 [[nodiscard]] constexpr StartStep decideStartStep(const StartDecisionInputs &facts)
 {
-    using Copy = StartDecisionInputs::DataState;
+    using DataState = StartDecisionInputs::DataState;
     const bool isMaster = facts.masterLocation == StartDecisionInputs::MasterLocation::ThisMachine;
-    if (facts.dataState == Copy::NotInspected)
+    if (facts.dataState == DataState::NotInspected)
         return StartStep::InspectDatabase;
-    if (facts.dataState == Copy::RestoredBackup)
+    if (facts.dataState == DataState::RestoredBackup)
         return isMaster ? StartStep::RunPointInTimeRecovery : StartStep::StayShutDown;
-    const bool canResumeAsPrimary = facts.dataState == Copy::PrimaryInCurrentTenure
-        || (facts.dataState != Copy::Replica && facts.wasCleanlyShutDownAsPrimary);
+    const bool canResumeAsPrimary = facts.dataState == DataState::PrimaryInCurrentTenure
+        || (facts.dataState != DataState::Replica && facts.wasCleanlyShutDownAsPrimary);
     if (!canResumeAsPrimary)
         return StartStep::StartAsReplica;
     if (isMaster)
@@ -63,7 +63,7 @@ enum class StartStep {
     // may be no new master, and tools such as pg_upgrade need a primary's data directory.
     const bool mustWaitForMaster
         = facts.masterLocation == StartDecisionInputs::MasterLocation::Unknown
-        || facts.dataState == Copy::UnmanagedWithUserData;
+        || facts.dataState == DataState::UnmanagedWithUserData;
     return mustWaitForMaster && (!facts.hasServerRunSinceRunnerStart || facts.isClusterPaused)
         ? StartStep::StayShutDown
         : StartStep::StartAsReplica;

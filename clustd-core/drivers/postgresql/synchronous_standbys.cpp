@@ -119,7 +119,7 @@ void SynchronousStandbys::applyStandbyNames(bool doCommitsWait)
     m_areStandbyNamesLoaded = false;
     m_synchronousSinceWalPosition.reset();
     ++m_queryGeneration;
-    m_localSession.ask(setStandbyNamesSql(wantedStandbyNames()), kQueryTimeout,
+    m_localSession.runQuery(setStandbyNamesSql(wantedStandbyNames()), kQueryTimeout,
         [this, before, generation = m_queryGeneration](const Result<QStringList> &result) {
             if (generation != m_queryGeneration)
                 return;
@@ -139,7 +139,7 @@ void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
     m_synchronousSinceWalPosition.reset();
     const Query<bool> query
         = queries::hasSettingValues({{u"synchronous_standby_names"_s, wantedStandbyNames()}});
-    m_slowQuerySession.ask(
+    m_slowQuerySession.runQuery(
         query, kQueryTimeout, [this, generation, until](const Result<bool> &isApplied) {
             if (generation != m_queryGeneration)
                 return;
@@ -157,7 +157,7 @@ void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
             m_areStandbyNamesLoaded = m_wereStandbyNamesEverLoaded = true;
             if (!m_doCommitsWaitForReplicas || !m_commitRule.isSynchronous())
                 return;
-            m_slowQuerySession.ask(queries::checkpointAndReadPosition(), kCheckpointTimeout,
+            m_slowQuerySession.runQuery(queries::checkpointAndReadPosition(), kCheckpointTimeout,
                 [this, generation, until](const Result<quint64> &end) {
                     if (generation != m_queryGeneration)
                         return;
@@ -193,7 +193,7 @@ void SynchronousStandbys::restoreStandbyNames()
 
 void SynchronousStandbys::pollReplicas()
 {
-    m_localSession.ask(queries::streamingStatus(), kQueryTimeout,
+    m_localSession.runQuery(queries::streamingStatus(), kQueryTimeout,
         [this](const Result<queries::StreamingStatus> &standbys) {
             if (standbys && m_pollTimer.isActive())
                 handleReplicaStates(*standbys);

@@ -83,7 +83,7 @@ void ThirdPartySlotMonitor::clearAlarms()
 
 void ThirdPartySlotMonitor::syncFromPrimary(const QString &master, PsqlSession &primary)
 {
-    primary.ask(queries::thirdPartySlots(), 5s,
+    primary.runQuery(queries::thirdPartySlots(), 5s,
         [this, master, isLocalPrimary = &primary == &m_localSession](
             const Result<QList<queries::ReplicationSlot>> &rows) {
             if (rows)
@@ -126,8 +126,8 @@ void ThirdPartySlotMonitor::handlePrimarySlots(
                      missing.join(u", "_s), master);
     reportAlarm(u"slot-lost"_s, texts.join(u"; "_s));
     if (!sql.isEmpty())
-        m_localSession.ask(sql, 5s, [](const auto &) {});
-    m_localSession.ask(queries::inactiveThirdPartySlots(), 5s,
+        m_localSession.runQuery(sql, 5s, [](const auto &) {});
+    m_localSession.runQuery(queries::inactiveThirdPartySlots(), 5s,
         [this, isLocalPrimary](const Result<QList<queries::ReplicationSlot>> &unused) {
             if (unused)
                 reportUnusedSlots(*unused, isLocalPrimary);

@@ -31,7 +31,7 @@ private Q_SLOTS:
         session.setPsqlCommand(spec);
         QStringList answers;
         for (const QString &statement : {u"row f"_s, u"bad"_s, u"row t"_s}) {
-            session.ask(statement, std::chrono::minutes(1), [&answers](const auto &rows) {
+            session.runQuery(statement, std::chrono::minutes(1), [&answers](const auto &rows) {
                 answers += rows ? rows->join(u',') : rows.error().what;
             });
         }
@@ -40,7 +40,7 @@ private Q_SLOTS:
         // A typed query passes on errors, and does not take a malformed row for 'false'.
         answers.clear();
         for (const QString &statement : {u"row f"_s, u"bad"_s, u"row maybe"_s}) {
-            session.ask(booleanQuery(statement), std::chrono::minutes(1),
+            session.runQuery(booleanQuery(statement), std::chrono::minutes(1),
                 [&answers](const Result<bool> &value) {
                     if (value)
                         answers += *value ? u"true"_s : u"false"_s;

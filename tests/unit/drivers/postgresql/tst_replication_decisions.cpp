@@ -18,7 +18,7 @@ class TestReplicationDecisions : public QObject
 private Q_SLOTS:
     void dataDirectory_data()
     {
-        using Contents = FollowDecisionInputs::DatabaseKind;
+        using DatabaseKind = FollowDecisionInputs::DatabaseKind;
         QTest::addColumn<FollowDecisionInputs>("facts");
         QTest::addColumn<FollowStep>("step");
         const auto row = [](const char *name, const FollowDecisionInputs &facts, FollowStep step) {
@@ -27,7 +27,7 @@ private Q_SLOTS:
         row("running", {}, FollowStep::CompareWriteHistories);
         row("resting", {.isStartDeferredForMaster = true}, FollowStep::StartReplica);
         row("same database, in use",
-            {.databaseKind = Contents::UnmanagedWithUserData, .isStartDeferredForMaster = true},
+            {.databaseKind = DatabaseKind::UnmanagedWithUserData, .isStartDeferredForMaster = true},
             FollowStep::StartReplica);
         row("no data", {.hasUsableData = false}, FollowStep::CloneBecauseNoUsableData);
         row("unusable other database", {.hasUsableData = false, .isUnrelatedDatabase = true},
@@ -37,21 +37,21 @@ private Q_SLOTS:
         row("rebuild of a database in use",
             {.isRebuildRequested = true,
                 .isUnrelatedDatabase = true,
-                .databaseKind = Contents::UnmanagedWithUserData},
+                .databaseKind = DatabaseKind::UnmanagedWithUserData},
             FollowStep::CloneOnRequest);
         row("other database, managed", {.isUnrelatedDatabase = true},
             FollowStep::CloneAndPreserveUnrelatedDatabase);
         row("other database, empty",
-            {.isUnrelatedDatabase = true, .databaseKind = Contents::UnmanagedEmpty},
+            {.isUnrelatedDatabase = true, .databaseKind = DatabaseKind::UnmanagedEmpty},
             FollowStep::CloneOverEmptyDatabase);
         row("other database, in use",
             {.isUnrelatedDatabase = true,
-                .databaseKind = Contents::UnmanagedWithUserData,
+                .databaseKind = DatabaseKind::UnmanagedWithUserData,
                 .isStartDeferredForMaster = true},
             FollowStep::AwaitOperator);
         row("other database, in use, master chosen",
             {.isUnrelatedDatabase = true,
-                .databaseKind = Contents::UnmanagedWithUserData,
+                .databaseKind = DatabaseKind::UnmanagedWithUserData,
                 .isMasterChosenByOperator = true},
             FollowStep::CloneAndPreserveUnrelatedDatabase);
     }

@@ -16,25 +16,28 @@ private Q_SLOTS:
     /// served.
     void allStates_data()
     {
-        using Copy = StartDecisionInputs::DataState;
-        QTest::addColumn<Copy>("copy");
+        using DataState = StartDecisionInputs::DataState;
+        QTest::addColumn<DataState>("copy");
         QTest::addColumn<QByteArray>("steps");
-        QTest::newRow("unknown") << Copy::NotInspected << QByteArray("SSSS SSSS SSSS");
-        QTest::newRow("empty") << Copy::UnmanagedEmpty << QByteArray("RPRP RRRR R-RR");
-        QTest::newRow("used") << Copy::UnmanagedWithUserData << QByteArray("RPRP R-RR R-RR");
-        QTest::newRow("restored") << Copy::RestoredBackup << QByteArray("BBBB ---- ----");
-        QTest::newRow("replica") << Copy::Replica << QByteArray("RRRR RRRR RRRR");
-        QTest::newRow("primary") << Copy::PrimaryInEarlierTenure << QByteArray("RPRP RRRR R-RR");
-        QTest::newRow("resumed") << Copy::PrimaryInCurrentTenure << QByteArray("PPPP RRRR --RR");
+        QTest::newRow("unknown") << DataState::NotInspected << QByteArray("SSSS SSSS SSSS");
+        QTest::newRow("empty") << DataState::UnmanagedEmpty << QByteArray("RPRP RRRR R-RR");
+        QTest::newRow("used") << DataState::UnmanagedWithUserData << QByteArray("RPRP R-RR R-RR");
+        QTest::newRow("restored") << DataState::RestoredBackup << QByteArray("BBBB ---- ----");
+        QTest::newRow("replica") << DataState::Replica << QByteArray("RRRR RRRR RRRR");
+        QTest::newRow("primary") << DataState::PrimaryInEarlierTenure
+                                 << QByteArray("RPRP RRRR R-RR");
+        QTest::newRow("resumed") << DataState::PrimaryInCurrentTenure
+                                 << QByteArray("PPPP RRRR --RR");
     }
 
     void allStates()
     {
         QFETCH(StartDecisionInputs::DataState, copy);
         QFETCH(QByteArray, steps);
-        using Master = StartDecisionInputs::MasterLocation;
+        using MasterLocation = StartDecisionInputs::MasterLocation;
         QByteArray found;
-        for (const Master master : {Master::ThisMachine, Master::OtherMachine, Master::Unknown}) {
+        for (const MasterLocation master :
+            {MasterLocation::ThisMachine, MasterLocation::OtherMachine, MasterLocation::Unknown}) {
             for (const bool hasServerRun : {false, true}) {
                 for (const bool isShutDown : {false, true})
                     found
