@@ -176,9 +176,13 @@ Result<void> DataDirectory::writeFileAtomically(const QString &path, const QByte
 
 Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
 {
-    const QByteArray before = autoConfText();
     const ScopedFileSystemUser rights(m_ownerAccount);
     const QString path = m_path + u"/postgresql.auto.conf"_s;
+    // Replacing a file that cannot be read would discard the settings of ALTER SYSTEM.
+    QFile file(path);
+    if (file.exists() && !file.open(QIODevice::ReadOnly))
+        return fileError(path, file.errorString() + u"; let the database's user own this file"_s);
+    const QByteArray before = file.isOpen() ? file.readAll() : QByteArray();
     QByteArray lines;
     for (const QByteArray &line : before.split('\n')) {
         const QString name = QString::fromUtf8(line).section(u'=', 0, 0).trimmed();

@@ -92,6 +92,20 @@ private Q_SLOTS:
         QCOMPARE(QFileInfo(folder.standbySignalPath()).ownerId(), m_owner.uid);
     }
 
+    void anUnreadableAutoConfFileIsNotReplaced()
+    {
+        const QString name = u"home/data/postgresql.auto.conf"_s;
+        write(name, "work_mem = '8MB'\n");
+        QVERIFY(QFile::setPermissions(at(name), QFile::ReadOwner | QFile::WriteOwner));
+        const Result<void> updated
+            = DataDirectory(at(u"home/data"_s), m_owner).updateAutoConf({{u"port"_s, u"5433"_s}});
+        QFile file(at(name));
+        QVERIFY(file.open(QIODevice::ReadOnly));
+        QCOMPARE(file.readAll(), "work_mem = '8MB'\n"_ba);
+        QVERIFY(!updated);
+        QVERIFY(updated.error().text().contains(at(name)));
+    }
+
     void theShelterOfTheWal()
     {
         QVERIFY(QFile::link(at(u"roots"_s), at(u"home/data.clustd-wal"_s)));
