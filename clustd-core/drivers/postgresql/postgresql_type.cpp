@@ -17,6 +17,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <limits>
 
 #include <unistd.h>
 
@@ -47,8 +48,10 @@ std::optional<quint64> readByteSize(const yaml::Section &section, const QString 
         : unit == u"MB"                              ? 2
         : unit == u"GB"                              ? 3
                                                      : 4;
-    if (match.hasMatch())
-        return match.captured(1).toULongLong() << unsigned(10 * steps);
+    const quint64 count = match.captured(1).toULongLong();
+    const auto shift = unsigned(10 * steps);
+    if (match.hasMatch() && count <= quint64(std::numeric_limits<qint64>::max()) >> shift)
+        return count << shift;
     section.fault(key, u"'%1' is not a size"_s.arg(*text), u"write it as '16MB'"_s);
     return std::nullopt;
 }

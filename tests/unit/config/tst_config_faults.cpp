@@ -370,6 +370,8 @@ private Q_SLOTS:
             "'15/main'");
         row("a lag that is no size", database + "    cluster: 15/main\n    max_lag: a lot\n", 14,
             "drivers[0].max_lag", "'16MB'");
+        row("a lag that overflows", database + "    cluster: 15/main\n    max_lag: 16777216TB\n",
+            14, "drivers[0].max_lag", "'16MB'");
         row("a parameter of PostgreSQL that clustd needs",
             database + "    cluster: 15/main\n    parameters: {Synchronous_Standby_Names: ''}\n",
             14, "drivers[0].parameters.Synchronous_Standby_Names", "set by clustd");
