@@ -133,7 +133,7 @@ void ReplicatedDriver::readData(const DataRead &then)
                 return;
             // Report the last known position, and mark the replica as inconsistent. This machine
             // then uses the position when it votes, but does not become a candidate.
-            DataCopy last = m_lastReplicaState.value_or(DataCopy{});
+            DataCopy last = m_lastReplicaState.value_or(DataCopy{m_lastWriterTerm});
             last.isWhole = false;
             then(last);
         });

@@ -90,6 +90,9 @@ private Q_SLOTS:
         // Who cannot say it does not stand, and votes with what is known.
         machine.setOffset("many\n");
         QCOMPARE(machine.copy(), (DataCopy{Term{8}, 120, false}));
+        // After a restart only the stored term is known. It still outranks older data.
+        machine.begin();
+        QCOMPARE(machine.copy(), (DataCopy{Term{8}, 0, false}));
     }
 
     void whatWasNeverReadIsNotSaidToBeEmpty()
