@@ -44,6 +44,9 @@ services:
 """
 # An image of nothing but links: the programs are those of the host.
 IMAGE = "d=$(mktemp -d); for n in bin sbin lib lib64; do ln -s usr/$n $d/$n; done; tar -C $d -c . | docker import - tiny"
+# Seconds until a preflight check has a result: the pause of 10 s after a fault, two Compose commands that may take 20 s each, and
+# five Docker queries that may take 5 s each. An idle host needs 3 s for the commands, and a loaded one has needed 20 s.
+PREFLIGHT_MAX = 75
 GAP = 100e6  # ns without a stamp: another life
 
 
@@ -236,10 +239,10 @@ def cannot_be_started_elsewhere(_):
     other = next(host for host in hosts if host is not master)
     alarms = lambda: [alarm for alarm in status(master).get("alarms", []) if alarm["code"] == "cannot-serve"]
     good(other, "cd /srv/web && cp docker-compose.yml kept && echo 'services: [' >docker-compose.yml; systemctl restart clustd.service")
-    until("an alarm", alarms)
+    until("an alarm", alarms, PREFLIGHT_MAX)
     check(f"it does not name the folder: {alarms()}", "/srv/web" in alarms()[0]["text"])
     good(other, "cd /srv/web && mv kept docker-compose.yml")
-    until("the alarm ends", lambda: not alarms())
+    until("the alarm ends", lambda: not alarms(), PREFLIGHT_MAX)
 
 
 def is_cleaned_away(_):
@@ -247,7 +250,7 @@ def is_cleaned_away(_):
     master = await_master()
     other = next(host for host in hosts if host is not master)
     good(other, "docker container prune -f; systemctl restart clustd.service")
-    until("they are back", lambda: len(run(other, "docker ps -aq").stdout.split()) == 2)
+    until("they are back", lambda: len(run(other, "docker ps -aq").stdout.split()) == 2, PREFLIGHT_MAX)
     check("they run", running(other) == [])
 
 
