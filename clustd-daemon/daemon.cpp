@@ -17,14 +17,22 @@ namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
 
+namespace {
+
+constexpr std::chrono::milliseconds kStatusDelay{100};
+constexpr std::chrono::milliseconds kStatusRefreshInterval{5000};
+
+} // namespace
+
 Daemon::Daemon(Setup setup)
     : m_setup(std::move(setup))
     , m_runner(std::move(m_setup.runner))
     , m_config(m_runner, m_setup.config.file)
 {
     m_statusTimer.setSingleShot(true);
-    m_statusTimer.setInterval(100);
     connect(&m_statusTimer, &QTimer::timeout, this, [this] {
+        // Some changes are not signalled, such as an alarm of another machine.
+        m_statusTimer.start(kStatusRefreshInterval);
         if (const QString line = m_node->statusLine(); line != m_lastStatus) {
             m_lastStatus = line;
             tellManager(runner::TellManager::What::Status, line);
@@ -168,8 +176,8 @@ void Daemon::onWorked()
 
 void Daemon::onChanged()
 {
-    if (!m_statusTimer.isActive())
-        m_statusTimer.start();
+    if (!m_statusTimer.isActive() || m_statusTimer.intervalAsDuration() != kStatusDelay)
+        m_statusTimer.start(kStatusDelay);
 }
 
 void Daemon::onReload()

@@ -241,8 +241,10 @@ def cannot_be_started_elsewhere(_):
     good(other, "cd /srv/web && cp docker-compose.yml kept && echo 'services: [' >docker-compose.yml; systemctl restart clustd.service")
     until("an alarm", alarms, PREFLIGHT_MAX)
     check(f"it does not name the folder: {alarms()}", "/srv/web" in alarms()[0]["text"])
+    until("systemd shows the alarm", lambda: "alarms" in master.show("StatusText"))
     good(other, "cd /srv/web && mv kept docker-compose.yml")
     until("the alarm ends", lambda: not alarms(), PREFLIGHT_MAX)
+    until("systemd shows that it has ended", lambda: master.show("StatusText").endswith("can lose 1"))
 
 
 def is_cleaned_away(_):
