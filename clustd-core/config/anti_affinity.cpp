@@ -5,8 +5,8 @@
 
 namespace clustd::config {
 
-AntiAffinity::AntiAffinity(QString ownInstance, QMap<QString, AntiAffinitySettings> files)
-    : m_thisInstanceName(std::move(ownInstance))
+AntiAffinity::AntiAffinity(QString thisInstanceName, QMap<QString, AntiAffinitySettings> files)
+    : m_thisInstanceName(std::move(thisInstanceName))
     , m_settingsByInstance(std::move(files))
 {
 }

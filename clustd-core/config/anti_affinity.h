@@ -24,8 +24,8 @@ class AntiAffinity
 {
 public:
     /// @param files the settings by instance name. They must include every instance that
-    /// @p ownInstance avoids, directly or indirectly.
-    AntiAffinity(QString ownInstance, QMap<QString, AntiAffinitySettings> files);
+    /// @p thisInstanceName avoids, directly or indirectly.
+    AntiAffinity(QString thisInstanceName, QMap<QString, AntiAffinitySettings> files);
 
     /// The instances that this instance avoids. When this instance elects a master, a machine that
     /// is already master of an avoided instance ranks last.

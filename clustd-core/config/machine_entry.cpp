@@ -50,8 +50,8 @@ struct MachineEntryFields
 
     [[nodiscard]] bool hasAddress(const QUrl &other) const
     {
-        const QUrl own(uri);
-        return own.host() == other.host() && own.port() == other.port();
+        const QUrl entryUrl(uri);
+        return entryUrl.host() == other.host() && entryUrl.port() == other.port();
     }
 
     [[nodiscard]] QString toYaml() const
@@ -113,9 +113,9 @@ public:
         }
         if (index < m_entryStartLineIndexes.size())
             m_lines.remove(first, end - first);
-        const qsizetype place = index < m_entryStartLineIndexes.size() ? first : end;
+        const qsizetype insertIndex = index < m_entryStartLineIndexes.size() ? first : end;
         if (entry)
-            m_lines.insert(place, formatEntryLine(*entry, indent));
+            m_lines.insert(insertIndex, formatEntryLine(*entry, indent));
         return m_lines.join(u'\n').toUtf8();
     }
 
@@ -167,7 +167,7 @@ private:
 
 /// Returns the entries of `cluster.prefer` in the YAML text, and the line number of the key
 /// `prefer`.
-std::pair<std::vector<YamlNode>, int> parsePreferListAndLine(const QByteArray &yaml)
+std::pair<std::vector<YamlNode>, int> findPreferList(const QByteArray &yaml)
 {
     const yaml::YamlDocument document = yaml::parseYaml(yaml);
     const YamlNode *list = findYamlChild(findYamlChild(&document.root, u"cluster"), u"prefer");
@@ -182,7 +182,7 @@ QByteArray removeFromPreferList(const QByteArray &yaml, const MachineEntry &entr
 {
     static const QRegularExpression oneLine(
         u"^( *prefer:) *(?:\\[.*\\]|[^\\s\\[#]+)(\\s*(?:#.*)?)$"_s);
-    const auto [preferred, keyLine] = parsePreferListAndLine(yaml);
+    const auto [preferred, keyLine] = findPreferList(yaml);
     QStringList lines = QString::fromUtf8(yaml).split(u'\n');
     QStringList kept;
     for (auto one = preferred.rbegin(); one != preferred.rend(); ++one) {
@@ -201,8 +201,7 @@ QByteArray removeFromPreferList(const QByteArray &yaml, const MachineEntry &entr
         lines[keyLine - 1]
             = u"%1 [%2]%3"_s.arg(match.captured(1), kept.join(u", "_s), match.captured(2));
     const QByteArray changed = lines.join(u'\n').toUtf8();
-    const bool isEditCorrect
-        = parsePreferListAndLine(changed).first.size() == std::size_t(kept.size())
+    const bool isEditCorrect = findPreferList(changed).first.size() == std::size_t(kept.size())
         && MachineListEditor(changed).entries == MachineListEditor(yaml).entries;
     return isEditCorrect ? changed : yaml;
 }

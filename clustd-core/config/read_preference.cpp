@@ -24,7 +24,7 @@ QStringList readNameList(
     return names;
 }
 
-bool matchesMachine(const QString &name, const std::optional<NodeId> &id, const QUrl &uri)
+bool matchesIdOrHost(const QString &name, const std::optional<NodeId> &id, const QUrl &uri)
 {
     const QString known = id ? QString::fromStdString(id->value()) : QString();
     return (id && name.compare(known, Qt::CaseInsensitive) == 0)
@@ -37,7 +37,7 @@ std::int64_t priorityFromPreferList(
     const QStringList &preferred, const std::optional<NodeId> &id, const QUrl &uri)
 {
     const auto found = std::find_if(preferred.begin(), preferred.end(),
-        [&](const QString &name) { return matchesMachine(name, id, uri); });
+        [&](const QString &name) { return matchesIdOrHost(name, id, uri); });
     return kDefaultMachinePriority + (preferred.end() - found);
 }
 
@@ -62,9 +62,9 @@ void readPreferredMachines(const Section &cluster, Config &config, Reading &read
         && std::all_of(c.machines.begin(), c.machines.end(),
             [](const Machine &machine) { return machine.id.has_value(); });
     for (const QString &name : names) {
-        const bool isKnown = matchesMachine(name, self, config.server.remoteAddress)
+        const bool isKnown = matchesIdOrHost(name, self, config.server.remoteAddress)
             || std::any_of(c.machines.begin(), c.machines.end(), [&name](const Machine &machine) {
-                   return matchesMachine(name, machine.id, machine.uri);
+                   return matchesIdOrHost(name, machine.id, machine.uri);
                });
         if (isKnown || !self)
             continue;

@@ -85,12 +85,12 @@ QList<ResourceConflict> findResourceConflicts(const Loaded &loaded, const Config
               yaml::KeyReport(loaded.lines, findings).warn(key, what, remedy);
               claimed += {findings.warnings.first(), isHarmful};
           };
-    for (const ListeningPort &own : listeningPortsOf(config)) {
+    for (const ListeningPort &ourClaim : listeningPortsOf(config)) {
         for (const ListeningPort &theirClaim : listeningPortsOf(other)) {
-            if (!canBothListen(own.endpoint, theirClaim.endpoint))
-                claim(own.configKey,
-                    u"%1 belongs to %2 too"_s.arg(own.endpoint.port).arg(other.file),
-                    own.configKey == u"server.bind_port"
+            if (!canBothListen(ourClaim.endpoint, theirClaim.endpoint))
+                claim(ourClaim.configKey,
+                    u"%1 belongs to %2 too"_s.arg(ourClaim.endpoint.port).arg(other.file),
+                    ourClaim.configKey == u"server.bind_port"
                         ? u"use another port in cluster.machines, on all machines"_s
                         : u"use another port"_s,
                     false);
@@ -117,30 +117,33 @@ QList<ResourceConflict> findResourceConflicts(const Loaded &loaded, const Config
     const std::vector<DriverResource> theirs = driverResourcesOf(other);
     std::map<std::pair<const DriverConfig *, const DriverConfig *>, ExclusiveResource::Kind>
         reported;
-    for (const DriverResource &own : driverResourcesOf(config)) {
-        const bool isMachineAddress = own.resource.kind == ExclusiveResource::Kind::Address
-            && std::any_of(hosts.begin(), hosts.end(), [&own](const QString &host) {
-                   return drivers::ownedAddress(host, {}).isSame(own.resource);
+    for (const DriverResource &ourClaim : driverResourcesOf(config)) {
+        const bool isMachineAddress = ourClaim.resource.kind == ExclusiveResource::Kind::Address
+            && std::any_of(hosts.begin(), hosts.end(), [&ourClaim](const QString &host) {
+                   return drivers::ownedAddress(host, {}).isSame(ourClaim.resource);
                });
         if (isMachineAddress)
-            claim(own.configKey,
-                u"%1 is the own address of a machine in %2"_s.arg(own.resource.name, other.file),
+            claim(ourClaim.configKey,
+                u"%1 is the own address of a machine in %2"_s.arg(
+                    ourClaim.resource.name, other.file),
                 u"list only addresses that move with the service"_s, true);
-        const auto theirClaim = std::find_if(theirs.begin(), theirs.end(),
-            [&own](const DriverResource &one) { return one.resource.isSame(own.resource); });
+        const auto theirClaim
+            = std::find_if(theirs.begin(), theirs.end(), [&ourClaim](const DriverResource &one) {
+                  return one.resource.isSame(ourClaim.resource);
+              });
         // Report only the first kind of conflict for each pair of drivers, to avoid redundant
         // warnings. For example, two drivers that share a database also share its port and its
         // systemd unit.
         if (theirClaim != theirs.end()
-            && reported.try_emplace({own.driver, theirClaim->driver}, own.resource.kind)
+            && reported.try_emplace({ourClaim.driver, theirClaim->driver}, ourClaim.resource.kind)
                     .first->second
-                == own.resource.kind)
-            claim(own.configKey,
+                == ourClaim.resource.kind)
+            claim(ourClaim.configKey,
                 u"%1 belongs to %2 (%3) too, and two clustds undo each other's work"_s.arg(
-                    describeResource(own.resource), other.file, theirClaim->configKey),
+                    describeResource(ourClaim.resource), other.file, theirClaim->configKey),
                 u"remove it from one of the two; delete a file that is no longer used"_s,
-                own.resource.kind != ExclusiveResource::Kind::Port
-                    && (own.driver->runOn != RunOn::All
+                ourClaim.resource.kind != ExclusiveResource::Kind::Port
+                    && (ourClaim.driver->runOn != RunOn::All
                         || theirClaim->driver->runOn != RunOn::All));
     }
     return claimed;

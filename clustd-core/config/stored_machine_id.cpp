@@ -21,11 +21,11 @@ bool usesDefaultStateDirectory(const Config &config)
     return config.stateDir == QFileInfo(config.file).absoluteDir().filePath(usual);
 }
 
-/// The machine id and address stored in @p folder, or an empty list if there are none.
-QList<QByteArray> readStoredIdAndAddress(const QString &folder)
+/// The machine id and address stored in @p directory, or an empty list if there are none.
+QList<QByteArray> readStoredIdAndAddress(const QString &directory)
 {
     const auto text
-        = readTrustedFile(folder + u'/' + QLatin1StringView(kKeptName), kIdFileBytesMax);
+        = readTrustedFile(directory + u'/' + QLatin1StringView(kKeptName), kIdFileBytesMax);
     const QList<QByteArray> words = text.value_or(QByteArray()).trimmed().split(' ');
     return words.size() == 2 && isName(QString::fromUtf8(words[0])) ? words : QList<QByteArray>();
 }
@@ -45,9 +45,10 @@ QString keptName(const Config &config)
         return {};
     const QString present = QString::fromStdString(config.cluster.id.value());
     QStringList names;
-    for (const QString &folder : usesDefaultStateDirectory(config) ? defaultStateDirectories(config)
-                                                                   : QStringList{config.stateDir}) {
-        if (const QList<QByteArray> words = readStoredIdAndAddress(folder);
+    for (const QString &directory : usesDefaultStateDirectory(config)
+            ? defaultStateDirectories(config)
+            : QStringList{config.stateDir}) {
+        if (const QList<QByteArray> words = readStoredIdAndAddress(directory);
             words.value(1) == address)
             names += QString::fromUtf8(words[0]);
     }
@@ -56,17 +57,17 @@ QString keptName(const Config &config)
 
 QStringList defaultStateDirectories(const Config &config)
 {
-    const QDir folder = QFileInfo(config.file).absoluteDir();
+    const QDir directory = QFileInfo(config.file).absoluteDir();
     QStringList paths;
-    for (const QString &name : folder.entryList({u"state-*"_s}, QDir::Dirs, QDir::Name))
-        paths += folder.filePath(name);
+    for (const QString &name : directory.entryList({u"state-*"_s}, QDir::Dirs, QDir::Name))
+        paths += directory.filePath(name);
     return paths;
 }
 
-bool isThisMachinesStateDirectory(const Config &config, const QString &folder)
+bool isThisMachinesStateDirectory(const Config &config, const QString &directory)
 {
     const QByteArray address = config.server.remoteAddress.toEncoded();
-    return !address.isEmpty() && readStoredIdAndAddress(folder).value(1) == address;
+    return !address.isEmpty() && readStoredIdAndAddress(directory).value(1) == address;
 }
 
 } // namespace clustd::config

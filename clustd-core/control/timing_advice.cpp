@@ -17,13 +17,13 @@ constexpr std::int64_t kObservationSecondsMin = 300;
 /// Very short timeouts are advised only after a full day of observation. A machine that is quiet
 /// for hours may still stall for 100 ms in its busiest hour.
 constexpr std::int64_t kSecondsPerDay = 86'400;
-constexpr std::int64_t kFirstDayFailoverWithinMsMin = 500;
+constexpr std::int64_t kProvisionalAdviceMsMin = 500;
 /// `failover_within` must be at least this many times the longest measured heartbeat delay. The
 /// master tolerates a delay of (lease - fence - heartbeat), which is a quarter of `failover_within`
 /// (election/timing.h).
-constexpr std::int64_t kFailoverToHeartbeatDelayRatio = 4;
+constexpr std::int64_t kHeartbeatDelayMultiplier = 4;
 /// `failover_within` must be at least this many times the duration of a synchronous disk write.
-constexpr std::int64_t kFailoverToDiskWriteRatio = 30;
+constexpr std::int64_t kDiskWriteTimeMultiplier = 30;
 
 /// Returns the safety factor for delays that were measured over the given number of seconds. A
 /// shorter observation misses more of the rare delays, so it needs a larger factor.
@@ -72,12 +72,11 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
 
     const std::int64_t safetyFactor = safetyFactorForObservation(seconds);
     const auto toleratesDelays = [&](std::int64_t ms) {
-        return (seconds >= kSecondsPerDay || ms >= kFirstDayFailoverWithinMsMin)
-            && mostDelayed.delays->worstUs
-            <= ms * 1000 / (kFailoverToHeartbeatDelayRatio * safetyFactor)
-            && slowestWriter.delays->writeUs <= ms * 1000 / kFailoverToDiskWriteRatio;
+        return (seconds >= kSecondsPerDay || ms >= kProvisionalAdviceMsMin)
+            && mostDelayed.delays->worstUs <= ms * 1000 / (kHeartbeatDelayMultiplier * safetyFactor)
+            && slowestWriter.delays->writeUs <= ms * 1000 / kDiskWriteTimeMultiplier;
     };
-    const QString seen
+    const QString observation
         = u"in %1, heartbeats were at most %2 late (on %3), and storing a vote took %4 (on %5)"_s
               .arg(durationText(std::min<std::int64_t>(seconds, 86'400'000) * 1000),
                   formatMicroseconds(mostDelayed.delays->worstUs), mostDelayed.id,
@@ -85,9 +84,9 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
     const auto *const smallest = std::find_if(
         kFailoverWithinChoicesMs.begin(), kFailoverWithinChoicesMs.end(), toleratesDelays);
     if (smallest == kFailoverWithinChoicesMs.end() || *smallest >= status.failoverWithinMs)
-        return {{}, seen + u", which leaves no room for a smaller value"_s};
+        return {{}, observation + u", which leaves no room for a smaller value"_s};
     return {*smallest,
-        u"%1; it bears %2 times that delay%3"_s.arg(seen, QString::number(safetyFactor),
+        u"%1; it bears %2 times that delay%3"_s.arg(observation, QString::number(safetyFactor),
             seconds < kSecondsPerDay ? u" (ask again after a busy day)"_s : QString())};
 }
 

@@ -35,11 +35,11 @@ RunOn DriverList::placeOf(const DriverConfig &driver) const
     return m_isMaster ? RunOn::Master : RunOn::All;
 }
 
-std::vector<ManagedDriver *> DriverList::at(RunOn place) const
+std::vector<ManagedDriver *> DriverList::at(RunOn placement) const
 {
     std::vector<ManagedDriver *> result;
     for (const std::unique_ptr<ManagedDriver> &driver : m_drivers) {
-        if (placeOf(driver->config()) == place)
+        if (placeOf(driver->config()) == placement)
             result.push_back(driver.get());
     }
     return result;
@@ -70,35 +70,35 @@ bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &
 
 /// Returns the configured drivers of one `run_on` group. If a reload moves a driver to this group,
 /// the driver is omitted until change() has deleted it from its old group.
-std::vector<DriverConfig> DriverList::driversConfiguredFor(RunOn place) const
+std::vector<DriverConfig> DriverList::driversConfiguredFor(RunOn placement) const
 {
     std::vector<DriverConfig> result;
     for (const DriverConfig &driver : m_configuredDrivers) {
         const ManagedDriver *existing = find(driver.name);
-        if (placeOf(driver) == place
-            && (existing == nullptr || placeOf(existing->config()) == place))
+        if (placeOf(driver) == placement
+            && (existing == nullptr || placeOf(existing->config()) == placement))
             result.push_back(driver);
     }
     return result;
 }
 
-bool DriverList::isChangeDue(RunOn place) const
+bool DriverList::isChangeDue(RunOn placement) const
 {
-    const std::vector<ManagedDriver *> here = at(place);
-    const std::vector<DriverConfig> file = driversConfiguredFor(place);
-    return !std::equal(here.begin(), here.end(), file.begin(), file.end(),
+    const std::vector<ManagedDriver *> current = at(placement);
+    const std::vector<DriverConfig> file = driversConfiguredFor(placement);
+    return !std::equal(current.begin(), current.end(), file.begin(), file.end(),
         [](const ManagedDriver *driver, const DriverConfig &configured) {
             return driver->config() == configured;
         });
 }
 
-bool DriverList::change(RunOn place)
+bool DriverList::change(RunOn placement)
 {
     std::vector<DriverConfig> added;
     // One flag for each added driver. True means that the driver's service cannot be running,
     // because the driver that it replaces has just stopped that service.
     std::vector<bool> isKnownStopped;
-    for (const DriverConfig &configured : driversConfiguredFor(place)) {
+    for (const DriverConfig &configured : driversConfiguredFor(placement)) {
         ManagedDriver *existing = find(configured.name);
         if (existing != nullptr && !existing->isLeaving()) {
             existing->applyConfigWithoutRestart(configured);
@@ -108,8 +108,8 @@ bool DriverList::change(RunOn place)
         isKnownStopped.push_back(existing != nullptr && !existing->isServiceStateUnknown()
             && !configured.type->isAlsoStartedByOthers());
     }
-    const auto isRemoved = [this, place](const std::unique_ptr<ManagedDriver> &driver) {
-        return driver->isLeaving() && placeOf(driver->config()) == place;
+    const auto isRemoved = [this, placement](const std::unique_ptr<ManagedDriver> &driver) {
+        return driver->isLeaving() && placeOf(driver->config()) == placement;
     };
     for (const std::unique_ptr<ManagedDriver> &driver : m_drivers) {
         if (!isRemoved(driver))
@@ -124,11 +124,11 @@ bool DriverList::change(RunOn place)
         driver.markAddedByReload(isKnownStopped[i]);
         Q_EMIT this->added(&driver);
     }
-    sortByConfiguration();
+    sortInConfigOrder();
     return std::find(isKnownStopped.begin(), isKnownStopped.end(), false) != isKnownStopped.end();
 }
 
-void DriverList::sortByConfiguration()
+void DriverList::sortInConfigOrder()
 {
     const auto position = [this](const std::unique_ptr<ManagedDriver> &driver) {
         return std::find_if(m_configuredDrivers.begin(), m_configuredDrivers.end(),

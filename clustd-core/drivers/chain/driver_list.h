@@ -27,11 +27,11 @@ public:
     {
         return m_drivers;
     }
-    [[nodiscard]] std::vector<ManagedDriver *> at(RunOn place) const;
+    [[nodiscard]] std::vector<ManagedDriver *> at(RunOn placement) const;
     [[nodiscard]] RunOn placeOf(const DriverConfig &driver) const;
     [[nodiscard]] const ProcessScope &scope() const { return m_processScope; }
     /// Records whether this machine is master, which decides the group of the promotable drivers.
-    void moveRole(bool isHere) { m_isMaster = isHere; }
+    void moveRole(bool isMaster) { m_isMaster = isMaster; }
     [[nodiscard]] bool isRoleHere() const { return m_isMaster; }
 
     /// Stores a reloaded driver configuration. The drivers change only when change() is called for
@@ -39,12 +39,12 @@ public:
     bool setFile(std::vector<DriverConfig> drivers, const ProcessScope &scope);
     /// Returns true if the drivers of the given `run_on` group differ from the configuration from
     /// setFile(). The caller must then call change().
-    [[nodiscard]] bool isChangeDue(RunOn place) const;
+    [[nodiscard]] bool isChangeDue(RunOn placement) const;
     /// Applies the configuration from setFile() to one `run_on` group. Deletes the removed drivers,
     /// which must be inactive, and creates the added ones. Drivers that need no restart (see
     /// driver_changes.h) only get their new settings.
     /// Returns true if the service of an added driver may already be running.
-    bool change(RunOn place);
+    bool change(RunOn placement);
 
     /// Builds the fence plan. The plan covers the existing drivers, the drivers that a reload is
     /// about to add, and the running processes. See fencePlanOf().
@@ -54,10 +54,10 @@ Q_SIGNALS:
     void added(clustd::drivers::ManagedDriver *driver);
 
 private:
-    [[nodiscard]] std::vector<DriverConfig> driversConfiguredFor(RunOn place) const;
+    [[nodiscard]] std::vector<DriverConfig> driversConfiguredFor(RunOn placement) const;
     [[nodiscard]] ManagedDriver *find(const QString &name) const;
     ManagedDriver &add(std::unique_ptr<Driver> driver);
-    void sortByConfiguration();
+    void sortInConfigOrder();
 
     const Clock &m_clock;
     std::vector<DriverConfig> m_configuredDrivers;

@@ -60,24 +60,24 @@ QByteArray serializeRunRecord(const std::vector<DriverConfig> &drivers, const Pr
 
 void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessScope &scope)
 {
-    ProcessScope former = scope;
+    ProcessScope previous = scope;
     // If there is no drivers.json, assume that the previous run was an older release. Such releases
     // marked their processes without the secret ProcessScope::salt.
-    former.salt.clear();
+    previous.salt.clear();
     const auto text = readTrustedFile(
         scope.place + u'/' + QLatin1StringView(kRunRecordName), kRunRecordBytesMax);
     const QJsonObject record
-        = QJsonDocument::fromJson(text.value_or(serializeRunRecord(drivers, former))).object();
-    former.cluster = record[u"cluster"_s].toString();
-    former.node = record[u"machine"_s].toString();
-    former.place = record[u"state_dir"_s].toString();
-    former.salt = record[u"salt"_s].toString().toLatin1();
+        = QJsonDocument::fromJson(text.value_or(serializeRunRecord(drivers, previous))).object();
+    previous.cluster = record[u"cluster"_s].toString();
+    previous.node = record[u"machine"_s].toString();
+    previous.place = record[u"state_dir"_s].toString();
+    previous.salt = record[u"salt"_s].toString().toLatin1();
     const QJsonObject names = record[u"drivers"_s].toObject();
     for (const QString &name : names.keys()) {
         const bool isStillConfigured = std::any_of(drivers.begin(), drivers.end(),
             [&name](const DriverConfig &driver) { return driver.name == name; });
-        if (!isStillConfigured || former.mark(name) != scope.mark(name))
-            killLeftoverProcesses(former, name);
+        if (!isStillConfigured || previous.mark(name) != scope.mark(name))
+            killLeftoverProcesses(previous, name);
         for (const DriverConfig &driver : drivers) {
             const QString identity = driverResourceIdentity(driver);
             if (!isStillConfigured && !identity.isEmpty() && identity == names[name].toString())
@@ -87,12 +87,12 @@ void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessSc
 }
 
 void transferDriverStateFiles(
-    const DriverConfig &former, const DriverConfig &fresh, const ProcessScope &scope)
+    const DriverConfig &previous, const DriverConfig &added, const ProcessScope &scope)
 {
-    const QString identity = driverResourceIdentity(fresh);
-    if (former.name != fresh.name && !identity.isEmpty()
-        && identity == driverResourceIdentity(former))
-        DriverStateFile::renameAllForDriver(scope, former.name, fresh.name);
+    const QString identity = driverResourceIdentity(added);
+    if (previous.name != added.name && !identity.isEmpty()
+        && identity == driverResourceIdentity(previous))
+        DriverStateFile::renameAllForDriver(scope, previous.name, added.name);
 }
 
 } // namespace clustd::drivers

@@ -31,6 +31,6 @@ void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessSc
 /// Hands the state files (DriverStateFile) of a removed driver to an added driver. Does nothing
 /// unless both drivers manage the same resource, such as a database.
 void transferDriverStateFiles(
-    const DriverConfig &former, const DriverConfig &fresh, const ProcessScope &scope);
+    const DriverConfig &previous, const DriverConfig &added, const ProcessScope &scope);
 
 } // namespace clustd::drivers

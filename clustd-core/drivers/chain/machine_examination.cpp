@@ -18,10 +18,10 @@ namespace {
 constexpr Duration kPreflightIntervalMin = 10s;
 /// The interval between preflight checks is the duration of the last check times this factor. This
 /// limits the load, because checks may run costly scripts.
-constexpr int kPreflightIntervalToRunTimeRatio = 500;
+constexpr int kPreflightIntervalMultiplier = 500;
 constexpr Duration kPreflightIntervalMax = 60s;
 constexpr std::chrono::milliseconds kPreflightRecheckDelay = 3s;
-constexpr int kUnansweredChecksMax = 5;
+constexpr int kInconclusiveChecksMax = 5;
 
 } // namespace
 
@@ -53,7 +53,7 @@ MissingPrerequisites lackingFor(
 Duration nextPreflightDelay(bool hasFault, Duration took)
 {
     return hasFault ? kPreflightIntervalMin
-                    : std::clamp<Duration>(kPreflightIntervalToRunTimeRatio * took,
+                    : std::clamp<Duration>(kPreflightIntervalMultiplier * took,
                         kPreflightIntervalMin, kPreflightIntervalMax);
 }
 
@@ -95,8 +95,8 @@ void MachineExamination::setServing(bool isServing)
 
 void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
 {
-    std::vector<DriverConfig> fresh;
-    std::copy_if(drivers.begin(), drivers.end(), std::back_inserter(fresh),
+    std::vector<DriverConfig> newOrChanged;
+    std::copy_if(drivers.begin(), drivers.end(), std::back_inserter(newOrChanged),
         [this](const DriverConfig &driver) {
             return std::none_of(
                 m_drivers.begin(), m_drivers.end(), [&driver](const DriverConfig &old) {
@@ -107,14 +107,14 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
                         && (driver.type->hasProcesses() || old.own == driver.own);
                 });
         });
-    const bool isAnyLeaving = fresh.size() + m_drivers.size() > drivers.size();
-    checkOnWorker(
-        fresh, isAnyLeaving, false, [this, fresh, isAnyLeaving](const MissingPrerequisites &first) {
-            if (!first.isOnlyUnansweredQueries) {
+    const bool isAnyLeaving = newOrChanged.size() + m_drivers.size() > drivers.size();
+    checkOnWorker(newOrChanged, isAnyLeaving, false,
+        [this, newOrChanged, isAnyLeaving](const MissingPrerequisites &first) {
+            if (!first.isInconclusive) {
                 Q_EMIT freshExamined(first.what);
                 return;
             }
-            checkOnWorker(fresh, isAnyLeaving, false,
+            checkOnWorker(newOrChanged, isAnyLeaving, false,
                 [this](const MissingPrerequisites &second) { Q_EMIT freshExamined(second.what); });
         });
 }
@@ -135,22 +135,23 @@ void MachineExamination::startCheck()
         }));
 }
 
-void MachineExamination::handleResult(const MissingPrerequisites &lacks, Duration took)
+void MachineExamination::handleResult(const MissingPrerequisites &missing, Duration took)
 {
-    m_consecutiveUnansweredChecks
-        = lacks.isOnlyUnansweredQueries ? m_consecutiveUnansweredChecks + 1 : 0;
-    const bool isNewFault = !lacks.what.isEmpty() && m_reportedFaults == QString();
-    const bool isTolerated = lacks.isOnlyUnansweredQueries
-        && m_consecutiveUnansweredChecks < kUnansweredChecksMax && m_reportedFaults != lacks.what;
+    m_consecutiveInconclusiveChecks
+        = missing.isInconclusive ? m_consecutiveInconclusiveChecks + 1 : 0;
+    const bool isNewFault = !missing.what.isEmpty() && m_reportedFaults == QString();
+    const bool isTolerated = missing.isInconclusive
+        && m_consecutiveInconclusiveChecks < kInconclusiveChecksMax
+        && m_reportedFaults != missing.what;
     if (isTolerated || (isNewFault && !std::exchange(m_isFaultUnconfirmed, true))) {
         m_nextCheckTimer.start(kPreflightRecheckDelay);
         return;
     }
     m_isFaultUnconfirmed = false;
-    m_nextCheckTimer.start(timerSpan(nextPreflightDelay(!lacks.what.isEmpty(), took)));
-    if (m_reportedFaults != lacks.what) {
-        m_reportedFaults = lacks.what;
-        Q_EMIT examined(lacks.what);
+    m_nextCheckTimer.start(timerSpan(nextPreflightDelay(!missing.what.isEmpty(), took)));
+    if (m_reportedFaults != missing.what) {
+        m_reportedFaults = missing.what;
+        Q_EMIT examined(missing.what);
     }
 }
 
@@ -160,9 +161,9 @@ void MachineExamination::checkOnWorker(const std::vector<DriverConfig> &drivers,
     ProcessScope scope = m_processScope;
     scope.isReadOnly = !areDriversInUse;
     m_workerPool.start([this, drivers, scope, mayOthersStop, then = std::move(then)] {
-        const MissingPrerequisites lacks = lackingFor(drivers, scope, mayOthersStop);
+        const MissingPrerequisites missing = lackingFor(drivers, scope, mayOthersStop);
         QMetaObject::invokeMethod(
-            this, [then, lacks] { then(lacks); }, Qt::QueuedConnection);
+            this, [then, missing] { then(missing); }, Qt::QueuedConnection);
     });
 }
 

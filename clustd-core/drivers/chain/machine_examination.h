@@ -19,7 +19,7 @@ struct MissingPrerequisites
 {
     QString what; ///< The faults and their remedies; empty if none was found.
     /// True if the only faults are unanswered queries, for example to a busy systemd.
-    bool isOnlyUnansweredQueries = false;
+    bool isInconclusive = false;
 };
 /// Runs the drivers' preflight checks and returns the missing prerequisites. This may take seconds.
 /// The result omits:
@@ -63,12 +63,12 @@ public:
 Q_SIGNALS:
     /// Emitted after the first preflight check, and whenever the result changes. The argument
     /// describes what this machine is missing, and is empty if the check passed.
-    void examined(const QString &lacks);
-    void freshExamined(const QString &lacks);
+    void examined(const QString &missing);
+    void freshExamined(const QString &missing);
 
 private:
     void startCheck();
-    void handleResult(const MissingPrerequisites &lacks, Duration took);
+    void handleResult(const MissingPrerequisites &missing, Duration took);
     void checkOnWorker(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
         bool areDriversInUse, std::function<void(const MissingPrerequisites &)> then);
 
@@ -81,7 +81,7 @@ private:
     /// True if the last preflight check found a new fault, which a second check must confirm.
     bool m_isFaultUnconfirmed = false;
     /// The number of consecutive preflight checks that failed only because a query got no answer.
-    int m_consecutiveUnansweredChecks = 0;
+    int m_consecutiveInconclusiveChecks = 0;
     std::optional<QString> m_reportedFaults;
     QTimer m_nextCheckTimer;
     /// Runs the checks. It is the last member, so that its destructor waits for a running check

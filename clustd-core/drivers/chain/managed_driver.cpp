@@ -92,14 +92,14 @@ void ManagedDriver::createOrRemoveHealthCheck()
 
 // ---- Status and reports
 
-bool ManagedDriver::isPromotableOnMaster() const
+bool ManagedDriver::isStartAPromotion() const
 {
     return config().runOn == RunOn::Promotable && m_activation.isOfMaster();
 }
 
 control::DriverRow ManagedDriver::row() const
 {
-    const bool isUpPromoted = m_phase == Phase::Started && isPromotableOnMaster();
+    const bool isUpPromoted = m_phase == Phase::Started && isStartAPromotion();
     control::DriverRow row{name(), m_driver->typeName(),
         toText(isUpPromoted ? Phase::Promoted : m_phase), m_isHealthy, m_statusDetail,
         m_failureOutput};
@@ -158,10 +158,10 @@ void ManagedDriver::reportEvent(const QString &event, Action action, const QStri
     QString verb;
     switch (action) {
     case Action::Start:
-        verb = isPromotableOnMaster() ? u"promote"_s : u"start"_s;
+        verb = isStartAPromotion() ? u"promote"_s : u"start"_s;
         break;
     case Action::Stop:
-        verb = isPromotableOnMaster() && m_activation.isRoleEnding ? u"demote"_s : u"stop"_s;
+        verb = isStartAPromotion() && m_activation.isRoleEnding ? u"demote"_s : u"stop"_s;
         break;
     case Action::Fence:
         verb = u"fence"_s;
@@ -328,9 +328,9 @@ void ManagedDriver::prepareForDeletion()
         m_healthCheck->end();
 }
 
-void ManagedDriver::stopHealthChecks(bool isStopDue)
+void ManagedDriver::stopHealthChecks(bool isAboutToStop)
 {
-    if (isStopDue)
+    if (isAboutToStop)
         m_errorDuringCurrentStop.clear();
     if (m_healthCheck)
         m_healthCheck->end();

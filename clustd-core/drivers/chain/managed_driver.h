@@ -127,9 +127,9 @@ public:
     void clearStartFailure();
 
     /// Stops the periodic health checks.
-    /// @param isStopDue true if the driver is about to be stopped; this clears
+    /// @param isAboutToStop true if the driver is about to be stopped; this clears
     /// errorDuringCurrentStop()
-    void stopHealthChecks(bool isStopDue);
+    void stopHealthChecks(bool isAboutToStop);
 
     /// The driver's progress while its chain is stopping drivers. Only DriverChain sets it.
     Part part = Part::None;
@@ -162,7 +162,7 @@ private:
         const QString &output = {}, std::optional<Duration> took = {});
     /// Returns true if the driver is promotable and acts for the master, so that a start means
     /// promoting the running service.
-    [[nodiscard]] bool isPromotableOnMaster() const;
+    [[nodiscard]] bool isStartAPromotion() const;
 
     const Clock &m_clock;
     std::unique_ptr<Driver> m_driver;

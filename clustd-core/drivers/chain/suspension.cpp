@@ -20,7 +20,7 @@ constexpr std::chrono::milliseconds kFreezePollInterval = 1ms;
 /// How often to check that the service is still frozen. If another program thaws the service, it
 /// runs without a lease for at most this long.
 constexpr std::chrono::milliseconds kThawDetectionInterval = 5ms;
-constexpr int kPollsPerDriverSuspendCheck = 50;
+constexpr int kResuspendEveryNPolls = 50;
 
 QString whyDriverCannotSuspend(const DriverConfig &driver)
 {
@@ -64,11 +64,11 @@ Result<QList<QByteArray>> cgroupsToFreeze(const std::vector<ManagedDriver *> &dr
     for (const ManagedDriver *driver : drivers) {
         if (const QString why = whyDriverCannotSuspend(driver->config()); !why.isEmpty())
             return fail(ErrorCode::Config, {}, why);
-        const Result<QList<QByteArray>> own = driver->driver().cgroupsToFreeze();
-        if (!own)
+        const Result<QList<QByteArray>> driverCgroups = driver->driver().cgroupsToFreeze();
+        if (!driverCgroups)
             return fail(ErrorCode::System, {},
-                u"%1 cannot be suspended: %2"_s.arg(driver->name(), own.error().what));
-        all += *own;
+                u"%1 cannot be suspended: %2"_s.arg(driver->name(), driverCgroups.error().what));
+        all += *driverCgroups;
     }
     return all;
 }
@@ -126,7 +126,7 @@ Result<Suspension::End> Suspension::freezeAndWait(const std::vector<ManagedDrive
             return *end;
     }
     for (int polls = 0;; ++polls) {
-        if (polls % kPollsPerDriverSuspendCheck == 0) {
+        if (polls % kResuspendEveryNPolls == 0) {
             if (const Result<void> suspended = suspendDrivers(drivers); !suspended)
                 return fail(suspended.error());
         }

@@ -58,7 +58,7 @@ ComposeProject ComposeProject::parse(const QStringList &lines)
             name, keys.value(u"image"_s), keys.contains(u"build"_s), keys.contains(u"profiles"_s)};
         if (const QString mode = keys.value(u"network_mode"_s); mode.startsWith(u"service:"))
             project.services.last().networkModeServiceName = mode.section(u':', 1);
-        project.mayUseSharedStorage |= keys.contains(u"volume_driver"_s);
+        project.mightUseSharedStorage |= keys.contains(u"volume_driver"_s);
     }
     for (const QString &kind : {u"network"_s, u"volume"_s}) {
         const QMap<QString, ComposeEntryProperties> entries
@@ -67,7 +67,7 @@ ComposeProject ComposeProject::parse(const QStringList &lines)
             const bool isExternal = keys.value(u"external"_s, u"false"_s) != u"false";
             if (isExternal)
                 project.externalResources += ExternalResource{kind, keys.value(u"name"_s, name)};
-            project.mayUseSharedStorage |= kind == u"volume"
+            project.mightUseSharedStorage |= kind == u"volume"
                 && (isExternal || keys.contains(u"driver_opts"_s)
                     || keys.value(u"driver"_s, u"local"_s) != u"local");
         }
@@ -75,10 +75,10 @@ ComposeProject ComposeProject::parse(const QStringList &lines)
     return project;
 }
 
-ComposeProjectLock::ComposeProjectLock(const ContainerSettings &own, const ProcessScope &scope)
+ComposeProjectLock::ComposeProjectLock(const ContainerSettings &settings, const ProcessScope &scope)
 {
     const QByteArray hash = QCryptographicHash::hash(
-        (own.projectDirectory + own.containerName).toUtf8(), QCryptographicHash::Sha256);
+        (settings.projectDirectory + settings.containerName).toUtf8(), QCryptographicHash::Sha256);
     if (!scope.place.isEmpty())
         m_path = QFile::encodeName(scope.place) + "/compose-" + hash.toHex().left(16) + ".lock";
 }

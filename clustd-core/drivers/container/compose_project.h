@@ -36,7 +36,7 @@ struct ComposeProject
     /// True if one of the project's volumes may be a shared disk that the master is using. Creating
     /// a container on another machine is then unsafe, because Docker mounts the volumes at
     /// creation.
-    bool mayUseSharedStorage = false;
+    bool mightUseSharedStorage = false;
 
     /// Parses the configuration of a Compose project.
     /// @param lines the output of `docker compose config`, which may include warnings
@@ -48,7 +48,7 @@ struct ComposeProject
 class ComposeProjectLock
 {
 public:
-    ComposeProjectLock(const ContainerSettings &own, const ProcessScope &scope);
+    ComposeProjectLock(const ContainerSettings &settings, const ProcessScope &scope);
 
     /// Takes the lock without blocking. May be called again while the lock is held.
     /// @return false if another thread or process holds the lock

@@ -54,7 +54,7 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
     connect(&m_dockerEvents, &DockerEvents::containerStateChanged, this,
         &ContainerDriver::refreshContainers);
     connect(&m_dockerEvents, &DockerEvents::containerCreatedOrStarted, this,
-        [this] { m_hasContainerAppearedDuringStop = true; });
+        [this] { m_sawNewContainerDuringStop = true; });
     connect(&m_dockerEvents, &DockerEvents::disconnected, this, [this] {
         m_containerReplacementDeadline
             = {}; // Treat the exits as an engine failure, not a manual change.
@@ -70,7 +70,7 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
                 m_containerReplacementDeadline = clusterNow() + kContainerReplacementTimeout;
         });
     connect(
-        &m_systemdBus, &SystemdBus::ready, this, &ContainerDriver::orderDockerShutdownAfterClustd);
+        &m_systemdBus, &SystemdBus::ready, this, &ContainerDriver::ensureDockerStopsAfterClustd);
 }
 
 ContainerDriver::~ContainerDriver()
@@ -170,7 +170,7 @@ void ContainerDriver::start(const Activation &activation, Done done)
 
 /// Makes systemd stop Docker only after clustd at shutdown. After=docker.service in clustd's unit
 /// would do the same, but a Docker engine that hangs at boot would then keep clustd from starting.
-void ContainerDriver::orderDockerShutdownAfterClustd()
+void ContainerDriver::ensureDockerStopsAfterClustd()
 {
     findShutdownOrder(m_systemdBus, orderingSlice(u"%1-%2"_s.arg(scope().cluster, config().name)),
         {u"docker.service"_s}, [this](const QStringList &command) {
@@ -416,7 +416,7 @@ void ContainerDriver::pollContainerProcesses()
         if (m_isDockerStartInFlight || m_isStopAwaitingDocker || m_isRefreshingContainers
             || m_processes.isAnyAlive())
             return;
-        if (std::exchange(m_hasContainerAppearedDuringStop, false))
+        if (std::exchange(m_sawNewContainerDuringStop, false))
             stopNewlyStartedContainers();
         else
             finishStartOrStop(Outcome::ok());

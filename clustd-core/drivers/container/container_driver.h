@@ -117,7 +117,7 @@ private:
     [[nodiscard]] bool hasUnexpectedExit() const;
     void applyRestartPolicies();
     bool scheduleContainerRestart(const Container &container, const QString &what);
-    void restartWithStaleNamespaces(const Containers &stale);
+    void restartToRejoinNamespaces(const Containers &stale);
     void onContainersRestarted(const QStringList &ids);
     void reportServiceEnded(const QString &why);
     void stopUnauthorizedContainers(const Containers &running);
@@ -129,7 +129,7 @@ private:
     {
         return m_step == Step::AwaitingHealthCheck || m_step == Step::Up;
     }
-    void orderDockerShutdownAfterClustd();
+    void ensureDockerStopsAfterClustd();
     [[nodiscard]] ChildSpec healthCheckChildSpec() const;
     void abortHealthCheck();
 
@@ -178,7 +178,7 @@ private:
     bool m_isStopForced = false;
     /// True while the current stop waits for Docker to list or stop further containers.
     bool m_isStopAwaitingDocker = false;
-    bool m_hasContainerAppearedDuringStop
+    bool m_sawNewContainerDuringStop
         = false; ///< True if a container was created or started during the stop.
     /// True while the driver is stopping containers that someone started without clustd.
     bool m_isStoppingUnauthorized = false;

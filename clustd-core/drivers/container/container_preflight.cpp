@@ -166,11 +166,11 @@ private:
 
     bool checkComposeAndProjectDirectory()
     {
-        const QFileInfo folderInfo(m_settings.projectDirectory);
+        const QFileInfo directoryInfo(m_settings.projectDirectory);
         if (!hasComposePlugin() && !isProgramInstalled(u"docker-compose"_s))
             addFault(u"Compose is not installed for the user of clustd"_s,
                 u"install it, such as with apt-get install docker-compose"_s);
-        else if (!folderInfo.isDir() || !folderInfo.isReadable())
+        else if (!directoryInfo.isDir() || !directoryInfo.isReadable())
             addFault(u"clustd cannot read the folder %1"_s.arg(m_settings.projectDirectory),
                 u"copy it to this machine; if it is there, add container.conf to clustd's unit "
                 u"(/usr/share/doc/clustd/SYSTEMD.md)"_s)
@@ -237,7 +237,7 @@ private:
         if (!checkNamedImagesExist())
             return false;
         const bool mayCreate
-            = !m_isReadOnly && !m_project.mayUseSharedStorage && m_projectLock.tryLock();
+            = !m_isReadOnly && !m_project.mightUseSharedStorage && m_projectLock.tryLock();
         const Instant since = clusterNow();
         Result<void> created;
         if (mayCreate)
@@ -269,7 +269,7 @@ private:
         if (m_containers.isEmpty()
             || !isComposeConfigNewerThanContainers(m_settings.projectDirectory, m_containers))
             return true;
-        const Result<QStringList> wanted = runAndWait(
+        const Result<QStringList> expectedHashes = runAndWait(
             m_docker.projectComposeCommand({u"config"_s, u"--hash=*"_s}), kComposeCommandTimeout);
         const QString format = u"{{index .Config.Labels \"com.docker.compose.service\"}} "
                                u"{{index .Config.Labels \"com.docker.compose.config-hash\"}}"_s;
@@ -279,7 +279,7 @@ private:
                 m_docker.replyTimeout())
                   .value_or(QStringList());
         QStringList outdated;
-        for (const QString &line : wanted.value_or(QStringList())) {
+        for (const QString &line : expectedHashes.value_or(QStringList())) {
             const QString service = line.section(u' ', 0, 0);
             const auto isOutdated = [&](const QString &one) {
                 return one.section(u' ', 0, 0) == service && one != line;
@@ -409,9 +409,9 @@ private:
         }
     }
 
-    void checkHostRequirements(const ContainerRequirements &needs)
+    void checkHostRequirements(const ContainerRequirements &requirements)
     {
-        for (const ContainerRequirements::PublishedPort &port : needs.publishedPorts) {
+        for (const ContainerRequirements::PublishedPort &port : requirements.publishedPorts) {
             if (port.protocol == u"tcp" && port.number == m_clustdPort)
                 addFault(u"port %1/tcp is that of clustd itself"_s.arg(port.number),
                     u"publish another one, or change the port in cluster.machines"_s);
@@ -422,20 +422,20 @@ private:
                     .isResourceInUse
                     = true;
         }
-        for (const QString &file : needs.requiredHostPaths) {
+        for (const QString &file : requirements.requiredHostPaths) {
             if (isPathDefinitelyMissing(file))
                 addFault(u"%1 is missing"_s.arg(file), u"a container has it as a device or mount"_s)
                     .isMissingFile
                     = true;
         }
-        for (const QString &folder : needs.autoCreatedMountSources) {
-            if (isPathDefinitelyMissing(folder))
-                addFault(u"%1 is missing, so Docker will mount an empty folder"_s.arg(folder),
+        for (const QString &directory : requirements.autoCreatedMountSources) {
+            if (isPathDefinitelyMissing(directory))
+                addFault(u"%1 is missing, so Docker will mount an empty folder"_s.arg(directory),
                     u"copy it to this machine"_s)
                     .health
                     = Health::Warning;
         }
-        if (needs.needsNvidia && !isProgramInstalled(u"nvidia-container-runtime-hook"_s)
+        if (requirements.needsNvidia && !isProgramInstalled(u"nvidia-container-runtime-hook"_s)
             && !isProgramInstalled(u"nvidia-cdi-hook"_s))
             addFault(u"Docker cannot give a container a GPU here"_s,
                 u"install nvidia-container-toolkit"_s);
@@ -460,10 +460,10 @@ private:
 
 } // namespace
 
-QStringList detectComposeOptions(const QString &folder)
+QStringList detectComposeOptions(const QString &directory)
 {
     ContainerSettings settings;
-    settings.projectDirectory = QDir::cleanPath(folder);
+    settings.projectDirectory = QDir::cleanPath(directory);
     Docker docker(settings);
     return waitForReply<QStringList>(
         [&docker](const auto &then) { docker.findComposeOptionsFromLabels(then); });
@@ -478,15 +478,15 @@ QList<Finding> runContainerPreflight(const DriverConfig &driver, const ProcessSc
                 [&one](const Finding &other) { return other.what == one.what; }))
             found += one;
     }
-    const auto &own = driver.own.as<ContainerSettings>();
+    const auto &settings = driver.own.as<ContainerSettings>();
     QStringList files;
-    const QDir folder(own.projectDirectory);
-    for (const QString &name : own.isComposeProject()
-            ? folder.entryList({u"*compose*.y*ml"_s, u".env"_s}, QDir::Files | QDir::Hidden)
+    const QDir directory(settings.projectDirectory);
+    for (const QString &name : settings.isComposeProject()
+            ? directory.entryList({u"*compose*.y*ml"_s, u".env"_s}, QDir::Files | QDir::Hidden)
             : QStringList())
-        files += folder.filePath(name);
-    for (const QString &option : own.composeOptions) {
-        if (const QFileInfo named(folder, option.section(u'=', -1)); named.isFile())
+        files += directory.filePath(name);
+    for (const QString &option : settings.composeOptions) {
+        if (const QFileInfo named(directory, option.section(u'=', -1)); named.isFile())
             files += named.filePath();
     }
     files.removeDuplicates();

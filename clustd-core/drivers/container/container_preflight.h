@@ -16,6 +16,6 @@ namespace clustd::drivers {
 
 /// Returns the Compose command-line options that were used to start the project in a directory. The
 /// options are derived from the labels of the project's containers. The call blocks.
-[[nodiscard]] QStringList detectComposeOptions(const QString &folder);
+[[nodiscard]] QStringList detectComposeOptions(const QString &directory);
 
 } // namespace clustd::drivers

@@ -75,7 +75,7 @@ void ContainerDriver::beginStop(Duration killAfter, Duration killWithin, Done do
     m_wasSigkillSent = false;
     m_isStopForced = false;
     m_isStopAwaitingDocker = false;
-    m_hasContainerAppearedDuringStop = false;
+    m_sawNewContainerDuringStop = false;
     setActionTimeout(killAfter);
     m_processPollTimer.start(kStopPollInterval);
 }

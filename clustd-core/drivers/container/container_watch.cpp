@@ -115,7 +115,7 @@ void ContainerDriver::applyRestartPolicies()
     Containers stale = containersWithStaleNamespaces(m_containers);
     stale.removeIf([this](const Container &one) { return m_restartingIds.contains(one.id); });
     if (!stale.isEmpty() && !isPaused())
-        restartWithStaleNamespaces(stale);
+        restartToRejoinNamespaces(stale);
     if (!isAnyRunning && m_restartingIds.isEmpty())
         reportServiceEnded(ended.isEmpty() ? u"its containers are gone"_s
                                            : u"%1 ended"_s.arg(joinContainerNames(ended)));
@@ -166,7 +166,7 @@ bool ContainerDriver::scheduleContainerRestart(const Container &container, const
 
 /// Restarts containers that share the network of a restarted container. Until then, they remain in
 /// that container's old network namespace, which is disconnected.
-void ContainerDriver::restartWithStaleNamespaces(const Containers &stale)
+void ContainerDriver::restartToRejoinNamespaces(const Containers &stale)
 {
     Q_EMIT output(
         u"%1 shares the network of another container, which was started again -> restarted, too"_s
