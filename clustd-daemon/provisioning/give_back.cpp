@@ -13,8 +13,7 @@ bool handServicesBackToSystem(const config::Config &config, const ProgressCallba
     const drivers::HandBackContext context{.scope = config::scopeOf(config),
         .clientHost = virtualIps.empty() ? config.server.remoteAddress.host()
                                          : virtualIps.front().address.section(u'/', 0, 0),
-        .doesKeepalivedManageVirtualIps
-        = !addressOfKeepalived(config).isEmpty() && isKeepalivedOn()};
+        .areVipsManagedByKeepalived = !addressOfKeepalived(config).isEmpty() && isKeepalivedOn()};
     std::vector<Result<QString>> results;
     results.reserve(config.drivers.size());
     for (const drivers::DriverConfig &driver : config.drivers)

@@ -53,7 +53,7 @@ bool mayRunWebServer(const config::Config &config)
 {
     return config.cluster.role != election::MachineRole::Witness
         && std::any_of(config.drivers.begin(), config.drivers.end(),
-            [](const auto &driver) { return driver.type->provisioning().mayRunWebServer(); });
+            [](const auto &driver) { return driver.type->provisioning().canHostWebServer(); });
 }
 
 } // namespace

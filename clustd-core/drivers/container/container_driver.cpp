@@ -222,8 +222,7 @@ void ContainerDriver::prepareStart()
         m_alreadyRunningIds += idsOf(runningContainersOf(*found));
         const bool needsCreate = isProject && m_alreadyRunningIds.isEmpty()
             && (found->isEmpty()
-                || isComposeConfigNewerThanContainers(
-                    containerSettings().projectDirectory, *found));
+                || areComposeFilesNewerThan(containerSettings().projectDirectory, *found));
         if (needsCreate && !std::exchange(m_hasTriedCreatingContainers, true)) {
             createMissingContainers();
             return;
@@ -309,7 +308,7 @@ void ContainerDriver::startContainers()
     m_isDockerStartInFlight = true;
     const Duration left = m_startDeadline - clusterNow();
     if (containerSettings().isComposeProject() && !std::exchange(m_areServiceNetworksChecked, true)
-        && mayNeedNetworkModeRepair(containerSettings().projectDirectory)) {
+        && isNetworkModeCheckNeeded(containerSettings().projectDirectory)) {
         m_docker.repairServiceNetworkModes(withoutOneOffContainers(m_containers), left,
             m_pendingCallbacks.whileOn([this](const Result<bool> &changed) {
                 if (!changed)
@@ -343,7 +342,8 @@ void ContainerDriver::startRemainingContainers(const Result<void> &started, cons
         return one.isRunning() || !one.isDeclaredInComposeFiles || hasRunSinceDriverStart(one);
     });
     Containers others = left;
-    others.removeIf([this](const Container &one) { return !m_restartPolicies.wouldRestart(one); });
+    others.removeIf(
+        [this](const Container &one) { return !m_restartPolicies.wouldRestartAfterExit(one); });
     // If Compose started nothing because every service belongs to a profile, start all existing
     // containers.
     if (others.isEmpty() && std::none_of(found.begin(), found.end(), [this](const Container &one) {

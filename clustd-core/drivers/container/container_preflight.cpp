@@ -267,7 +267,7 @@ private:
     bool areContainersUpToDate()
     {
         if (m_containers.isEmpty()
-            || !isComposeConfigNewerThanContainers(m_settings.projectDirectory, m_containers))
+            || !areComposeFilesNewerThan(m_settings.projectDirectory, m_containers))
             return true;
         const Result<QStringList> expectedHashes = runAndWait(
             m_docker.projectComposeCommand({u"config"_s, u"--hash=*"_s}), kComposeCommandTimeout);
@@ -369,7 +369,7 @@ private:
         declared.removeIf([](const Container &one) { return !one.isDeclaredInComposeFiles; });
         Containers selected = declared;
         selected.removeIf([this](const Container &one) {
-            return !m_restartPolicies.wouldRestart(one)
+            return !m_restartPolicies.wouldRestartAfterExit(one)
                 && std::none_of(m_project.services.begin(), m_project.services.end(),
                     [&one](const auto &service) { return service.name == one.composeService; });
         });

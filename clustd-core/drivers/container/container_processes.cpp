@@ -16,9 +16,10 @@ void ContainerProcesses::trackInitProcess(const QString &id, pid_t pid, int stop
     const QByteArray group = controlGroupOf(pid);
     // Use the cgroup only if its path contains the container ID. If another process has reused the
     // PID, the cgroup belongs to that process and must not be killed.
-    const bool isOurs = group.contains(id.toLatin1());
+    const bool isContainerCgroup = group.contains(id.toLatin1());
     m_initProcesses += InitProcess{id, pid, process->startTicks,
-        isOurs ? controlGroupDirectory(QString::fromUtf8(group)) : QByteArray(), stopSignal};
+        isContainerCgroup ? controlGroupDirectory(QString::fromUtf8(group)) : QByteArray(),
+        stopSignal};
 }
 
 bool ContainerProcesses::setTrackedContainers(const Containers &containers)
@@ -31,7 +32,7 @@ bool ContainerProcesses::setTrackedContainers(const Containers &containers)
     return m_initProcesses != before;
 }
 
-void ContainerProcesses::findAndTrackInProc(const QStringList &ids)
+void ContainerProcesses::trackByScanningProc(const QStringList &ids)
 {
     m_initProcesses.clear();
     const Processes all = readAllProcesses();

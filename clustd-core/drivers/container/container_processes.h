@@ -20,7 +20,7 @@ public:
     /// @return true if the set of processes has changed
     bool setTrackedContainers(const Containers &containers);
     /// Searches /proc for the processes of the containers with the given IDs, and tracks them.
-    void findAndTrackInProc(const QStringList &ids);
+    void trackByScanningProc(const QStringList &ids);
 
     [[nodiscard]] bool isAnyAlive() const;
     [[nodiscard]] bool isContainerAlive(const QString &id) const;

@@ -47,13 +47,13 @@ public:
         return options.isEmpty() ? QString() : u"    options: [%1]\n"_s.arg(options.join(u", "_s));
     }
 
-    [[nodiscard]] bool runsServiceNamedByOption(
+    [[nodiscard]] bool runsRequestedService(
         const DriverConfig &driver, const QString &value) const override
     {
         return driver.own.as<ContainerSettings>().projectDirectory == QDir::cleanPath(value);
     }
 
-    [[nodiscard]] bool mayRunWebServer() const override { return true; }
+    [[nodiscard]] bool canHostWebServer() const override { return true; }
 
     [[nodiscard]] std::optional<SystemdDropIn> systemdDropIn() const override
     {

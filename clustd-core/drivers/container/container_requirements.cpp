@@ -90,26 +90,26 @@ QList<ContainerRequirements::PublishedPort> parsePortBindings(const QJsonObject 
     return ports;
 }
 
-void addDeviceAndMountRequirements(const QJsonValue &host, ContainerRequirements &needs)
+void addDeviceAndMountRequirements(const QJsonValue &host, ContainerRequirements &requirements)
 {
     const QJsonArray devices = host[u"Devices"].toArray();
     for (const QJsonValue one : devices)
-        needs.requiredHostPaths += one[u"PathOnHost"].toString();
+        requirements.requiredHostPaths += one[u"PathOnHost"].toString();
     const QJsonArray mounts = host[u"Mounts"].toArray();
     for (const QJsonValue one : mounts) {
         const bool isAutoCreated = one[u"BindOptions"][u"CreateMountpoint"].toBool();
         if (one[u"Type"].toString() == u"bind")
-            (isAutoCreated ? needs.autoCreatedMountSources : needs.requiredHostPaths)
+            (isAutoCreated ? requirements.autoCreatedMountSources : requirements.requiredHostPaths)
                 += one[u"Source"].toString();
     }
     const QJsonArray binds = host[u"Binds"].toArray();
     for (const QJsonValue one : binds) {
         if (one.toString().startsWith(u'/'))
-            needs.autoCreatedMountSources += one.toString().section(u':', 0, 0);
+            requirements.autoCreatedMountSources += one.toString().section(u':', 0, 0);
     }
     const QJsonArray requests = host[u"DeviceRequests"].toArray();
     for (const QJsonValue one : requests)
-        needs.needsNvidia |= one[u"Driver"].toString() == u"nvidia";
+        requirements.needsNvidia |= one[u"Driver"].toString() == u"nvidia";
 }
 
 } // namespace
@@ -148,14 +148,16 @@ QList<ContainerRequirements> ContainerRequirements::parseInspectOutput(const QSt
         const QJsonDocument one = QJsonDocument::fromJson(line.toUtf8());
         if (!one.isObject())
             continue;
-        ContainerRequirements needs;
-        needs.containerId = one[u"Id"].toString();
-        needs.composeService = one[u"Config"][u"Labels"][u"com.docker.compose.service"].toString();
-        needs.missingNetworks
+        ContainerRequirements requirements;
+        requirements.containerId = one[u"Id"].toString();
+        requirements.composeService
+            = one[u"Config"][u"Labels"][u"com.docker.compose.service"].toString();
+        requirements.missingNetworks
             = findMissingNetworks(one[u"NetworkSettings"][u"Networks"].toObject(), networks);
-        needs.publishedPorts = parsePortBindings(one[u"HostConfig"][u"PortBindings"].toObject());
-        addDeviceAndMountRequirements(one[u"HostConfig"], needs);
-        all += needs;
+        requirements.publishedPorts
+            = parsePortBindings(one[u"HostConfig"][u"PortBindings"].toObject());
+        addDeviceAndMountRequirements(one[u"HostConfig"], requirements);
+        all += requirements;
     }
     return all;
 }

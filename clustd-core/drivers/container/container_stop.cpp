@@ -108,7 +108,7 @@ void ContainerDriver::listAndStopRunningContainers()
         } else {
             // Docker did not answer, so find the running containers in /proc by their stored IDs.
             // Those IDs are sufficient, because no new container can start while Docker is down.
-            m_processes.findAndTrackInProc(m_restartPolicies.containerIds());
+            m_processes.trackByScanningProc(m_restartPolicies.containerIds());
             m_processes.sendStopSignal();
             m_isStopAwaitingDocker = false;
         }

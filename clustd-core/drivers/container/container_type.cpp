@@ -39,13 +39,13 @@ public:
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override
     {
-        ContainerSettings own;
-        if (const std::optional<QString> folder = section.text(u"compose"_s))
-            own.projectDirectory = checkedProjectDirectory(section, *folder);
-        own.composeOptions = readComposeOptions(section, reading);
+        ContainerSettings containerSettings;
+        if (const std::optional<QString> directory = section.text(u"compose"_s))
+            containerSettings.projectDirectory = parseProjectDirectory(section, *directory);
+        containerSettings.composeOptions = readComposeOptions(section, reading);
         if (const std::optional<QString> container = section.text(u"container"_s)) {
             static const QRegularExpression form(u"^[a-zA-Z0-9][a-zA-Z0-9_.-]*$"_s);
-            own.containerName = *container;
+            containerSettings.containerName = *container;
             if (!form.match(*container).hasMatch())
                 section.fault(u"container"_s, u"'%1' is no name of a container"_s.arg(*container),
                     u"'docker ps -a' shows them in its last column"_s);
@@ -56,9 +56,10 @@ public:
         else if (section.has(u"compose"_s) && section.has(u"container"_s))
             section.fault(u"container"_s, u"stands beside compose"_s,
                 u"make two drivers of them, or remove one line"_s);
-        own.check = readServiceCheck(section, reading);
-        own.isStopTimeoutConfigured = reading.lines.contains(section.path(u"timeouts.stop"_s));
-        return Settings(own);
+        containerSettings.check = readServiceCheck(section, reading);
+        containerSettings.isStopTimeoutConfigured
+            = reading.lines.contains(section.path(u"timeouts.stop"_s));
+        return Settings(containerSettings);
     }
 
     /// Returns the defaults for this driver type. The start timeout is long, because Compose may
@@ -72,10 +73,11 @@ public:
         return advice;
     }
 
-    [[nodiscard]] bool isSameService(const Settings &running, const Settings &fresh) const override
+    [[nodiscard]] bool isSameService(
+        const Settings &running, const Settings &reloaded) const override
     {
         const auto &before = running.as<ContainerSettings>();
-        const auto &after = fresh.as<ContainerSettings>();
+        const auto &after = reloaded.as<ContainerSettings>();
         return before.projectDirectory == after.projectDirectory
             && before.composeOptions == after.composeOptions
             && before.containerName == after.containerName;
@@ -83,19 +85,20 @@ public:
 
     [[nodiscard]] QList<ExclusiveResource> owned(const Settings &settings) const override
     {
-        const auto &own = settings.as<ContainerSettings>();
-        if (own.isComposeProject())
-            return {ownedPath(own.projectDirectory, u"compose"_s)};
-        return {
-            {ExclusiveResource::Kind::Unit, u"container "_s + own.containerName, u"container"_s}};
+        const auto &containerSettings = settings.as<ContainerSettings>();
+        if (containerSettings.isComposeProject())
+            return {ownedPath(containerSettings.projectDirectory, u"compose"_s)};
+        return {{ExclusiveResource::Kind::Unit, u"container "_s + containerSettings.containerName,
+            u"container"_s}};
     }
 
     [[nodiscard]] QString suspensionObstacle(const Settings & /*own*/) const override { return {}; }
 
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
-        const auto &own = driver.own.as<ContainerSettings>();
-        return own.isComposeProject() ? own.projectDirectory : own.containerName;
+        const auto &containerSettings = driver.own.as<ContainerSettings>();
+        return containerSettings.isComposeProject() ? containerSettings.projectDirectory
+                                                    : containerSettings.containerName;
     }
 
     [[nodiscard]] QList<Finding> examine(
@@ -142,7 +145,7 @@ private:
         return words;
     }
 
-    static QString checkedProjectDirectory(const yaml::Section &section, const QString &text)
+    static QString parseProjectDirectory(const yaml::Section &section, const QString &text)
     {
         const QFileInfo file(text);
         if (text.endsWith(u".yml"_s) || text.endsWith(u".yaml"_s) || file.isFile())

@@ -86,7 +86,7 @@ bool ContainerDriver::hasUnexpectedExit() const
 {
     const Containers ended = exitedContainers();
     return std::any_of(ended.begin(), ended.end(), [this](const Container &one) {
-        return one.exitCode != 0 || m_restartPolicies.wouldRestart(one);
+        return one.exitCode != 0 || m_restartPolicies.wouldRestartAfterExit(one);
     });
 }
 
@@ -104,7 +104,7 @@ void ContainerDriver::applyRestartPolicies()
     }
     for (const Container &one : ended) {
         const QString what = u"%1 ended with exit code %2"_s.arg(one.name).arg(one.exitCode);
-        if (m_restartPolicies.wouldRestart(one) && !isPaused()) {
+        if (m_restartPolicies.wouldRestartAfterExit(one) && !isPaused()) {
             if (!scheduleContainerRestart(one, what))
                 return;
         } else if (one.exitCode != 0) {

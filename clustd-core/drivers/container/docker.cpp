@@ -39,7 +39,7 @@ const QString kInspectFormat
 constexpr qsizetype kInspectFieldCount = 19;
 
 /// Returns the last line of a text that Go's `%q` has quoted.
-QString lastLineOfGoQuotedText(QString quoted)
+QString unquoteLastLine(QString quoted)
 {
     quoted = quoted.mid(1, quoted.size() - 2);
     quoted.replace("\\t"_L1, " "_L1).replace("\\r"_L1, ""_L1).replace("\\\""_L1, "\""_L1);
@@ -76,7 +76,7 @@ Container parseContainer(const QStringList &fields)
     one.exitCode = fields[3].toInt();
     one.startedAt = parseDockerTimestamp(fields[4]);
     one.healthStatus = fields[5];
-    one.healthCheckOutput = lastLineOfGoQuotedText(fields[6]);
+    one.healthCheckOutput = unquoteLastLine(fields[6]);
     one.restartPolicy = fields[7].isEmpty() ? u"no"_s : fields[7];
     one.isAutoRemoved = fields[8] == u"true";
     one.isOneOff = fields[9].compare(u"true", Qt::CaseInsensitive) == 0;
@@ -152,15 +152,15 @@ QStringList composeOptionsFromLabels(const Container &one)
 
 /// Returns true if the container was created from Compose files with non-default names, and those
 /// files still exist.
-bool usesNonDefaultComposeFiles(const Container &one, const QString &folder)
+bool usesNonDefaultComposeFiles(const Container &one, const QString &directory)
 {
     static const QRegularExpression usual(
         u"^(\\./)?((docker-)?compose(\\.override)?\\.ya?ml|\\.env)$"_s);
     const QStringList files = projectRelativePaths(one, one.composeFiles)
         + projectRelativePaths(one, one.composeEnvFiles);
-    return isSameDirectory(one.composeWorkingDirectory, folder) && files.filter(usual) != files
+    return isSameDirectory(one.composeWorkingDirectory, directory) && files.filter(usual) != files
         && std::all_of(files.begin(), files.end(),
-            [&folder](const QString &file) { return QDir(folder).exists(file); });
+            [&directory](const QString &file) { return QDir(directory).exists(file); });
 }
 
 } // namespace
@@ -194,7 +194,7 @@ void Docker::runCommand(
         });
 }
 
-void Docker::runWithoutOutput(ChildSpec spec, Duration timeout, const ResultCallback &then)
+void Docker::runDiscardingOutput(ChildSpec spec, Duration timeout, const ResultCallback &then)
 {
     runCommand(std::move(spec), timeout, [then](const Result<QStringList> &lines) {
         then(lines ? Result<void>() : fail(lines.error()));
@@ -213,13 +213,13 @@ bool Docker::belongsToDriver(const Container &one, const QStringList &known) con
 {
     return (one.isRunning() && known.contains(one.id))
         || (m_settings.isComposeProject() ? m_declaredContainerIds.contains(one.id)
-                    || hasUndeclaredService(one) || isPreStartHookContainer(one)
+                    || isUndeclaredProjectMember(one) || isPreStartHookContainer(one)
                                           : one.name == m_settings.containerName);
 }
 
 /// Returns true if the container belongs to the Compose project, but the default Compose files do
 /// not declare its service.
-bool Docker::hasUndeclaredService(const Container &one) const
+bool Docker::isUndeclaredProjectMember(const Container &one) const
 {
     return !m_composeProjectName.isEmpty() && one.composeProject == m_composeProjectName
         && !m_declaredContainerIds.contains(one.id)
@@ -254,16 +254,16 @@ void Docker::findComposeOptionsFromLabels(const std::function<void(const QString
 {
     runCommand(inspectAllContainersCommand(), m_replyTimeout,
         [this, then](const Result<QStringList> &lines) {
-            Containers here
+            Containers candidates
                 = withoutOneOffContainers(parseContainers(lines.value_or(QStringList())));
-            here.removeIf([this](const Container &one) {
+            candidates.removeIf([this](const Container &one) {
                 return !isSameDirectory(one.composeWorkingDirectory, m_settings.projectDirectory);
             });
-            if (const Containers running = runningContainersOf(here); !running.isEmpty())
-                here = running;
-            const bool hasAny = !here.isEmpty()
-                && usesNonDefaultComposeFiles(here.constLast(), m_settings.projectDirectory);
-            then(hasAny ? composeOptionsFromLabels(here.constLast()) : QStringList());
+            if (const Containers running = runningContainersOf(candidates); !running.isEmpty())
+                candidates = running;
+            const bool hasAny = !candidates.isEmpty()
+                && usesNonDefaultComposeFiles(candidates.constLast(), m_settings.projectDirectory);
+            then(hasAny ? composeOptionsFromLabels(candidates.constLast()) : QStringList());
         });
 }
 
@@ -277,10 +277,11 @@ void Docker::listContainers(const QStringList &known, const ListCallback &then)
             }
             const Containers all = parseContainers(*lines);
             const auto answer = [this, known, then, all] {
-                Containers ours = all;
-                ours.removeIf([&](const Container &one) { return !belongsToDriver(one, known); });
+                Containers managed = all;
+                managed.removeIf(
+                    [&](const Container &one) { return !belongsToDriver(one, known); });
                 m_composeOptionsFromLabels.clear();
-                for (Container &one : ours) {
+                for (Container &one : managed) {
                     one.isOneOff = one.isOneOff || isPreStartHookContainer(one);
                     one.isDeclaredInComposeFiles
                         = !m_settings.isComposeProject() || m_declaredContainerIds.contains(one.id);
@@ -292,7 +293,7 @@ void Docker::listContainers(const QStringList &known, const ListCallback &then)
                             ? composeOptionsFromLabels(one)
                             : QStringList();
                 }
-                then(ours);
+                then(managed);
             };
             const bool isAnyNew = std::any_of(all.begin(), all.end(), [this](const Container &one) {
                 return !one.composeProject.isEmpty() && !m_idsCheckedWithCompose.contains(one.id);
@@ -337,7 +338,7 @@ void Docker::queryDeclaredContainerIds(const Containers &all, const std::functio
 void Docker::queryIdsFromExtraComposeFiles(const Containers &all, const std::function<void()> &then)
 {
     const auto last = std::find_if(all.rbegin(), all.rend(),
-        [this](const Container &one) { return hasUndeclaredService(one); });
+        [this](const Container &one) { return isUndeclaredProjectMember(one); });
     if (last == all.rend()) {
         then();
         return;
@@ -362,7 +363,7 @@ void Docker::start(const Containers &containers, Duration timeout, const ResultC
 {
     // Prefer Compose for the start, because it waits until dependencies are healthy and skips the
     // services of inactive profiles.
-    runWithoutOutput(shouldUseCompose(containers)
+    runDiscardingOutput(shouldUseCompose(containers)
             ? projectComposeCommand({u"start"_s})
             : dockerCommand(QStringList(u"start"_s) + idsOf(containers)),
         timeout, then);
@@ -378,45 +379,49 @@ void Docker::startByServiceName(
         if (started)
             then(started);
         else // Compose fails for services that only additional Compose files declare.
-            runWithoutOutput(
+            runDiscardingOutput(
                 dockerCommand(QStringList(u"start"_s) + idsOf(containers)), timeout, then);
     };
-    runWithoutOutput(projectComposeCommand(QStringList(u"start"_s) + services), timeout, startThem);
+    runDiscardingOutput(
+        projectComposeCommand(QStringList(u"start"_s) + services), timeout, startThem);
 }
 
 void Docker::startExitedContainer(
     const Container &container, Duration timeout, const ResultCallback &then)
 {
-    runWithoutOutput(dockerCommand({u"start"_s, container.id}), timeout, then);
+    runDiscardingOutput(dockerCommand({u"start"_s, container.id}), timeout, then);
 }
 
 void Docker::restart(const Containers &containers, Duration timeout, const ResultCallback &then)
 {
-    runWithoutOutput(dockerCommand(QStringList(u"restart"_s) + idsOf(containers)), timeout, then);
+    runDiscardingOutput(
+        dockerCommand(QStringList(u"restart"_s) + idsOf(containers)), timeout, then);
 }
 
 void Docker::stop(const Containers &containers, Duration timeout, const ResultCallback &then)
 {
     const auto stopAll = [this, containers, timeout, then](const Result<void> &) {
-        runWithoutOutput(dockerCommand(QStringList(u"stop"_s) + idsOf(containers)), timeout, then);
+        runDiscardingOutput(
+            dockerCommand(QStringList(u"stop"_s) + idsOf(containers)), timeout, then);
     };
     // Compose stops the containers in dependency order. `docker stop` then stops any that Compose
     // skipped, or all of them if the Compose file is broken.
     if (shouldUseCompose(containers))
-        runWithoutOutput(projectComposeCommand({u"stop"_s}), timeout, stopAll);
+        runDiscardingOutput(projectComposeCommand({u"stop"_s}), timeout, stopAll);
     else
         stopAll({});
 }
 
 void Docker::disableRestartPolicy(const Containers &containers, const ResultCallback &then)
 {
-    runWithoutOutput(dockerCommand(QStringList{u"update"_s, u"--restart=no"_s} + idsOf(containers)),
+    runDiscardingOutput(
+        dockerCommand(QStringList{u"update"_s, u"--restart=no"_s} + idsOf(containers)),
         m_replyTimeout, then);
 }
 
-bool isComposeConfigNewerThanContainers(const QString &folder, const Containers &containers)
+bool areComposeFilesNewerThan(const QString &directory, const Containers &containers)
 {
-    const QFileInfoList files = QDir(folder).entryInfoList(
+    const QFileInfoList files = QDir(directory).entryInfoList(
         {u"compose*.y*ml"_s, u"docker-compose*.y*ml"_s, u".env"_s}, QDir::Files | QDir::Hidden);
     return std::any_of(files.begin(), files.end(), [&](const QFileInfo &file) {
         return file.fileTime(QFile::FileMetadataChangeTime)

@@ -103,7 +103,7 @@ Q_SIGNALS:
 private:
     void runCommand(ChildSpec spec, Duration timeout,
         const std::function<void(const Result<QStringList> &)> &then);
-    void runWithoutOutput(ChildSpec spec, Duration timeout, const ResultCallback &then);
+    void runDiscardingOutput(ChildSpec spec, Duration timeout, const ResultCallback &then);
     void runAllIgnoringErrors(
         const QList<ChildSpec> &commands, Duration timeout, const std::function<void()> &then);
     [[nodiscard]] ChildSpec containerCreationCommand(
@@ -111,7 +111,7 @@ private:
     void queryDeclaredContainerIds(const Containers &all, const std::function<void()> &then);
     void queryIdsFromExtraComposeFiles(const Containers &all, const std::function<void()> &then);
     [[nodiscard]] bool shouldUseCompose(const Containers &containers) const;
-    [[nodiscard]] bool hasUndeclaredService(const Container &one) const;
+    [[nodiscard]] bool isUndeclaredProjectMember(const Container &one) const;
     [[nodiscard]] bool isPreStartHookContainer(const Container &one) const;
     [[nodiscard]] bool belongsToDriver(const Container &one, const QStringList &known) const;
 
@@ -137,11 +137,10 @@ private:
 
 /// Returns true if Compose 1 is used and a YAML file in the directory has `network_mode: service:`.
 /// This quick test avoids a slow call of Docker::repairServiceNetworkModes() where none is needed.
-[[nodiscard]] bool mayNeedNetworkModeRepair(const QString &folder);
+[[nodiscard]] bool isNetworkModeCheckNeeded(const QString &directory);
 
 /// Returns true if the Compose files in the directory were modified after the newest of the given
 /// containers was created.
-[[nodiscard]] bool isComposeConfigNewerThanContainers(
-    const QString &folder, const Containers &containers);
+[[nodiscard]] bool areComposeFilesNewerThan(const QString &directory, const Containers &containers);
 
 } // namespace clustd::drivers

@@ -34,7 +34,7 @@ QString homeDirectory()
 /// Returns true if systemd manages the Docker engine and the engine has run since boot. If such an
 /// engine is inactive, an operator may have stopped it on purpose. An engine that has never run may
 /// just be waiting for socket activation.
-bool hasSystemdEngineRunSinceBoot(const QByteArray &host)
+bool hasEngineRunUnderSystemd(const QByteArray &host)
 {
     return (host == "unix:///var/run/docker.sock" || host == "unix:///run/docker.sock")
         && QFileInfo::exists(u"/run/systemd/system"_s) && QFileInfo::exists(u"/run/docker"_s);
@@ -46,7 +46,7 @@ ChildSpec localEngineCommand(const QStringList &argv)
     const QByteArray host
         = configuredHost.startsWith("unix:") ? configuredHost : "unix:///var/run/docker.sock";
     ChildSpec spec;
-    if (hasSystemdEngineRunSinceBoot(host))
+    if (hasEngineRunUnderSystemd(host))
         spec.argv = QStringList{u"/bin/sh"_s, u"-c"_s,
             u"case $(timeout 1 systemctl is-active docker.socket docker.service 2>&-) in\n"
             u"active?inactive | active?deactivating) echo docker.service was stopped; exit 1 ;;\n"
@@ -64,7 +64,7 @@ struct ComposeVersionCache
 {
     QMutex mutex;
     /// The path and change time of the `docker-compose` file whose version was recorded.
-    QString executableStamp;
+    QString executableFingerprint;
     std::optional<int> majorVersion;
 };
 
@@ -75,7 +75,7 @@ ComposeVersionCache &composeVersionCache()
 }
 
 /// Identifies the installed `docker-compose` by its path and the time of its last change.
-QString standaloneComposeStamp()
+QString standaloneComposeFingerprint()
 {
     const QFileInfo file(QStandardPaths::findExecutable(u"docker-compose"_s));
     return file.filePath() + u' '
@@ -84,10 +84,10 @@ QString standaloneComposeStamp()
 
 std::optional<int> standaloneComposeVersion()
 {
-    const QString program = standaloneComposeStamp();
+    const QString program = standaloneComposeFingerprint();
     ComposeVersionCache &version = composeVersionCache();
     const QMutexLocker lock(&version.mutex);
-    return version.executableStamp == program ? version.majorVersion : std::nullopt;
+    return version.executableFingerprint == program ? version.majorVersion : std::nullopt;
 }
 
 } // namespace
@@ -101,10 +101,10 @@ void recordComposeVersion(const QStringList &lines)
 {
     static const QRegularExpression form(uR"(^v?(\d+)\.\d)"_s, QRegularExpression::MultilineOption);
     const QRegularExpressionMatch match = form.match(lines.join(u'\n'));
-    const QString program = standaloneComposeStamp();
+    const QString program = standaloneComposeFingerprint();
     ComposeVersionCache &version = composeVersionCache();
     const QMutexLocker lock(&version.mutex);
-    version.executableStamp = program;
+    version.executableFingerprint = program;
     version.majorVersion = match.hasMatch() ? match.captured(1).toInt() : 1;
 }
 
@@ -133,26 +133,26 @@ ChildSpec dockerScriptCommand(const QString &script, const QStringList &argument
     return localEngineCommand(QStringList{u"/bin/sh"_s, u"-c"_s, script, u"sh"_s} + arguments);
 }
 
-ChildSpec composeCommand(const QString &folder, const QStringList &arguments)
+ChildSpec composeCommand(const QString &directory, const QStringList &arguments)
 {
     const QStringList compose = hasComposePlugin() ? QStringList{u"docker"_s, u"compose"_s}
                                                    : QStringList{u"docker-compose"_s};
     ChildSpec spec = localEngineCommand(compose + arguments);
-    spec.folder = QFile::encodeName(folder);
+    spec.folder = QFile::encodeName(directory);
     return spec;
 }
 
 /// Compose 1 lists the containers of all profiles by default. Compose 2 needs options that were
 /// added in 2.21, so the script falls back to a plain `ps` on older versions.
-ChildSpec composeContainerIdsCommand(const QString &folder, const QStringList &options)
+ChildSpec composeContainerIdsCommand(const QString &directory, const QStringList &options)
 {
     if (!hasComposeV2OrLater())
-        return composeCommand(folder, options + QStringList{u"ps"_s, u"-aq"_s});
+        return composeCommand(directory, options + QStringList{u"ps"_s, u"-aq"_s});
     const QString compose = hasComposePlugin() ? u"docker compose"_s : u"docker-compose"_s;
     ChildSpec spec = dockerScriptCommand(
         u"%1 \"$@\" --profile '*' ps -aq --orphans=false || %1 \"$@\" ps -aq"_s.arg(compose),
         options);
-    spec.folder = QFile::encodeName(folder);
+    spec.folder = QFile::encodeName(directory);
     return spec;
 }
 

@@ -12,11 +12,11 @@ namespace clustd::drivers {
 /// environment as dockerCommand().
 [[nodiscard]] ChildSpec dockerScriptCommand(const QString &script, const QStringList &arguments);
 /// Builds a command for the Compose plugin, or for `docker-compose` if there is no plugin.
-[[nodiscard]] ChildSpec composeCommand(const QString &folder, const QStringList &arguments);
+[[nodiscard]] ChildSpec composeCommand(const QString &directory, const QStringList &arguments);
 /// Builds a command that lists the container IDs of a Compose project. The list covers all
 /// profiles, but omits services that the Compose files do not declare.
 [[nodiscard]] ChildSpec composeContainerIdsCommand(
-    const QString &folder, const QStringList &options);
+    const QString &directory, const QStringList &options);
 /// Whether Compose 2 or later is installed as a Docker plugin.
 [[nodiscard]] bool hasComposePlugin();
 

@@ -27,7 +27,7 @@ void Docker::createMissingContainers(
 {
     // Check again which containers belong to the project, because its name may have changed.
     m_idsCheckedWithCompose.clear();
-    runWithoutOutput(containerCreationCommand(images, {}), timeout,
+    runDiscardingOutput(containerCreationCommand(images, {}), timeout,
         [this, timeout, then](const Result<void> &created) {
             if (created) {
                 then(created);
@@ -105,11 +105,11 @@ void Docker::repairServiceNetworkModes(const Containers &containers, Duration ti
                 return then(false);
             const QStringList recreate{
                 u"up"_s, u"--no-start"_s, u"--no-deps"_s, u"--no-build"_s, u"--force-recreate"_s};
-            runWithoutOutput(projectComposeCommand(QStringList{u"start"_s} + providers), timeout,
+            runDiscardingOutput(projectComposeCommand(QStringList{u"start"_s} + providers), timeout,
                 [=, this](const Result<void> &started) {
                     if (!started)
                         return then(fail(started.error()));
-                    runWithoutOutput(projectComposeCommand(recreate + misplaced), timeout,
+                    runDiscardingOutput(projectComposeCommand(recreate + misplaced), timeout,
                         [then](const Result<void> &created) {
                             then(created ? Result<bool>(true) : fail(created.error()));
                         });
@@ -117,12 +117,12 @@ void Docker::repairServiceNetworkModes(const Containers &containers, Duration ti
         });
 }
 
-bool mayNeedNetworkModeRepair(const QString &folder)
+bool isNetworkModeCheckNeeded(const QString &directory)
 {
     static const QRegularExpression mode(u"network_mode:\\s*[\"']?service:"_s);
     if (hasComposeV2OrLater())
         return false;
-    const QFileInfoList files = QDir(folder).entryInfoList({u"*.y*ml"_s}, QDir::Files);
+    const QFileInfoList files = QDir(directory).entryInfoList({u"*.y*ml"_s}, QDir::Files);
     return std::any_of(files.begin(), files.end(), [](const QFileInfo &info) {
         QFile file(info.filePath());
         return file.open(QIODevice::ReadOnly)
@@ -136,7 +136,7 @@ void Docker::runAllIgnoringErrors(
     if (commands.isEmpty())
         then();
     else
-        runWithoutOutput(
+        runDiscardingOutput(
             commands.first(), timeout, [this, commands, timeout, then](const Result<void> &) {
                 runAllIgnoringErrors(commands.mid(1), timeout, then);
             });

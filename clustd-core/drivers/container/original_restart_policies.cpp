@@ -15,21 +15,21 @@ OriginalRestartPolicies::OriginalRestartPolicies(const ProcessScope &scope, cons
 
 void OriginalRestartPolicies::record(const Containers &containers)
 {
-    QHash<QString, QString> fresh;
+    QHash<QString, QString> newPolicies;
     QByteArray text;
     for (const Container &one : containers) {
         // If Docker reports the policy "no", keep the stored policy, because clustd itself sets
         // "no".
-        QString &policy = fresh[one.id];
+        QString &policy = newPolicies[one.id];
         policy = one.restartPolicy == u"no" ? m_policyByContainerId.value(one.id, u"no"_s)
                                             : one.restartPolicy;
         text += one.id.toUtf8() + ' ' + policy.toUtf8() + '\n';
     }
-    if (std::exchange(m_policyByContainerId, fresh) != fresh)
+    if (std::exchange(m_policyByContainerId, newPolicies) != newPolicies)
         m_file.write(text);
 }
 
-bool OriginalRestartPolicies::wouldRestart(const Container &container) const
+bool OriginalRestartPolicies::wouldRestartAfterExit(const Container &container) const
 {
     const QString policy = m_policyByContainerId.value(container.id, container.restartPolicy);
     return policy == u"always" || policy == u"unless-stopped"

@@ -18,7 +18,7 @@ public:
     /// file is written to disk before this function returns.
     void record(const Containers &containers);
     /// Returns true if the container's original restart policy asks for a restart after its exit.
-    [[nodiscard]] bool wouldRestart(const Container &container) const;
+    [[nodiscard]] bool wouldRestartAfterExit(const Container &container) const;
     [[nodiscard]] QStringList containerIds() const { return m_policyByContainerId.keys(); }
 
 private:

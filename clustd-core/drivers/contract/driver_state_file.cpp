@@ -39,10 +39,10 @@ void DriverStateFile::write(const QByteArray &text) const
     if (!file.open(QIODevice::WriteOnly) || file.write(text) != text.size() || !file.commit())
         qCWarning(lcDrivers).noquote() << m_path + u": "_s + file.errorString();
     // Sync the directory too, so that the file's name survives a crash.
-    const Descriptor folder(::open(QFile::encodeName(QFileInfo(m_path).path()).constData(),
+    const Descriptor directory(::open(QFile::encodeName(QFileInfo(m_path).path()).constData(),
         O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (folder.isOpen())
-        ::fsync(folder.get());
+    if (directory.isOpen())
+        ::fsync(directory.get());
 }
 
 void DriverStateFile::remove() const
@@ -58,13 +58,13 @@ void DriverStateFile::renameAllForDriver(
     // Skip clustd's own files in the state directory. Their base name may happen to equal the
     // driver's name.
     static const QStringList others{u"json"_s, u"jsonl"_s, u"foreign"_s};
-    QDir folder(scope.place);
-    for (const QString &name : folder.entryList({from + u".*"_s}, QDir::Files)) {
+    QDir directory(scope.place);
+    for (const QString &name : directory.entryList({from + u".*"_s}, QDir::Files)) {
         const QString what = name.mid(from.size() + 1);
         if (what.contains(u'.') || others.contains(what))
             continue;
-        folder.remove(to + u'.' + what);
-        folder.rename(name, to + u'.' + what);
+        directory.remove(to + u'.' + what);
+        directory.rename(name, to + u'.' + what);
     }
 }
 

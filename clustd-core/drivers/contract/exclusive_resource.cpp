@@ -19,8 +19,8 @@ ExclusiveResource ownedAddress(const QString &address, const QString &key)
 
 ExclusiveResource ownedPath(const QString &path, const QString &key)
 {
-    const QString there = QFileInfo(path).canonicalFilePath();
-    return {Kind::Path, there.isEmpty() ? QDir::cleanPath(path) : there, key};
+    const QString canonicalPath = QFileInfo(path).canonicalFilePath();
+    return {Kind::Path, canonicalPath.isEmpty() ? QDir::cleanPath(path) : canonicalPath, key};
 }
 
 } // namespace clustd::drivers

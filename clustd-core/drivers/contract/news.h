@@ -68,12 +68,12 @@ inline constexpr bool
 
 /// Returns a pointer to the report if it has the type T, and otherwise null. Also looks inside a
 /// nested ServiceReport variant.
-template <typename T> [[nodiscard]] const T *newsOf(const News &news)
+template <typename T> [[nodiscard]] const T *newsOf(const News &message)
 {
     if constexpr (detail::kIsVariantAlternative<T, News>) {
-        return std::get_if<T>(&news);
+        return std::get_if<T>(&message);
     } else {
-        const auto *report = std::get_if<ServiceReport>(&news);
+        const auto *report = std::get_if<ServiceReport>(&message);
         return report ? std::get_if<T>(report) : nullptr;
     }
 }

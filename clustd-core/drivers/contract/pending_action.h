@@ -42,8 +42,8 @@ public:
     /// Wraps a callback, so that calling it does nothing once the current action has ended.
     template <typename Then> [[nodiscard]] auto whileOn(Then then) const
     {
-        return [then, life = lifetimeToken()](const auto &...values) {
-            if (!life.expired())
+        return [then, token = lifetimeToken()](const auto &...values) {
+            if (!token.expired())
                 then(values...);
         };
     }

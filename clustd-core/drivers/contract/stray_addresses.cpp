@@ -62,12 +62,12 @@ void StrayAddresses::end()
 
 void StrayAddresses::handleNetlinkMessages()
 {
-    bool isOurs = false;
+    bool isWatched = false;
     while (const std::optional<RouteReply> message = m_netlink->next()) {
         const std::optional<AddressEntry> entry = addressIn(*message);
-        isOurs = isOurs || (entry && findWatchedAddress(*entry) != nullptr);
+        isWatched = isWatched || (entry && findWatchedAddress(*entry) != nullptr);
     }
-    if (isOurs || m_netlink->error() == ENOBUFS)
+    if (isWatched || m_netlink->error() == ENOBUFS)
         checkAddresses();
 }
 

@@ -32,7 +32,7 @@ QString TypeProvisioning::detectDriverConfigYaml(const QString & /*value*/) cons
     return {};
 }
 
-bool TypeProvisioning::runsServiceNamedByOption(
+bool TypeProvisioning::runsRequestedService(
     const DriverConfig & /*driver*/, const QString & /*value*/) const
 {
     return false;
@@ -48,7 +48,7 @@ std::vector<InterfaceAddress> TypeProvisioning::virtualIps(const DriverConfig & 
     return {};
 }
 
-bool TypeProvisioning::mayRunWebServer() const
+bool TypeProvisioning::canHostWebServer() const
 {
     return false;
 }

@@ -56,7 +56,7 @@ struct HandBackContext
     ProcessScope scope;
     /// The address at which clients connect: the first virtual IP, or else this machine's own.
     QString clientHost;
-    bool doesKeepalivedManageVirtualIps = false;
+    bool areVipsManagedByKeepalived = false;
 };
 
 /// The hooks through which `init`, `join` and `leave` handle the drivers of one type. Every hook
@@ -87,7 +87,7 @@ public:
     [[nodiscard]] virtual QString detectDriverConfigYaml(const QString &value) const;
     /// Returns true if the driver already runs the service that the option's value names. Used by
     /// `clustd init --if-needed`.
-    [[nodiscard]] virtual bool runsServiceNamedByOption(
+    [[nodiscard]] virtual bool runsRequestedService(
         const DriverConfig &driver, const QString &value) const;
 
     // The next hooks describe what an already configured driver runs.
@@ -99,7 +99,7 @@ public:
         const DriverConfig &driver) const;
     /// Returns true if drivers of this type may run a web server. `clustd join` then compares the
     /// page that this machine serves with the page at the virtual IP.
-    [[nodiscard]] virtual bool mayRunWebServer() const;
+    [[nodiscard]] virtual bool canHostWebServer() const;
     /// Returns an object through which `clustd join` inspects and protects the driver's local data.
     /// Returns null if the driver does not replicate data.
     [[nodiscard]] virtual std::unique_ptr<LocalData> localData(

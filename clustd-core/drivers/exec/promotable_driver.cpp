@@ -17,7 +17,7 @@ constexpr int kOcfRunningPromoted = 8;
 
 PromotableDriver::PromotableDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : ExecDriver(std::move(config), std::move(scope), parent)
-    , m_possibleStates(fullStateRange())
+    , m_possibleStates(unknownStateRange())
 {
     connect(this, &Driver::inDoubt, this,
         [this] { m_possibleStates.lowest = PromotionState::Stopped; });
@@ -26,7 +26,7 @@ PromotableDriver::PromotableDriver(DriverConfig config, ProcessScope scope, QObj
     });
 }
 
-PromotionStateRange PromotableDriver::fullStateRange() const
+PromotionStateRange PromotableDriver::unknownStateRange() const
 {
     return {PromotionState::Stopped,
         isPromotable() ? PromotionState::Promoted : PromotionState::Started};
@@ -87,8 +87,8 @@ void PromotableDriver::beginRoleAction(Action action)
 {
     m_action = std::move(action);
     m_isActionAborted = false;
-    m_isActionWaiting = m_isCheckOrDemotionRunning;
-    if (m_isActionWaiting)
+    m_isActionQueued = m_isCheckOrDemotionRunning;
+    if (m_isActionQueued)
         ExecDriver::cutShort();
     else
         runNextStep();
@@ -191,11 +191,11 @@ void PromotableDriver::check(const Activation &activation, Done done)
                 done(Outcome::failed(u"check exited with code 0 (running, not promoted)"_s));
             else
                 done(outcome);
-            startWaitingAction();
+            startQueuedAction();
         });
 }
 
-void PromotableDriver::demoteWhileIdle(const Activation &activation, const Done &done)
+void PromotableDriver::demoteInBackground(const Activation &activation, const Done &done)
 {
     m_isCheckOrDemotionRunning = true;
     m_possibleStates = possibleStatesDuringStep(RoleStep::Demote, m_possibleStates);
@@ -206,15 +206,15 @@ void PromotableDriver::demoteWhileIdle(const Activation &activation, const Done 
                 m_possibleStates = possibleStatesAfterStep(RoleStep::Demote, m_possibleStates);
             m_isCheckOrDemotionRunning = false;
             done(outcome);
-            startWaitingAction();
+            startQueuedAction();
         });
 }
 
 /// Begins the start, stop or fence that was waiting for a check or demotion to end, if there is
 /// one.
-void PromotableDriver::startWaitingAction()
+void PromotableDriver::startQueuedAction()
 {
-    if (std::exchange(m_isActionWaiting, false))
+    if (std::exchange(m_isActionQueued, false))
         runNextStep();
 }
 
@@ -230,7 +230,7 @@ void PromotableDriver::updatePossibleStates(int monitorCode)
     else if (monitorCode == kOcfNotRunning)
         m_possibleStates = {PromotionState::Stopped, PromotionState::Stopped};
     else
-        m_possibleStates = fullStateRange();
+        m_possibleStates = unknownStateRange();
 }
 
 Command PromotableDriver::roleCommand(const QString &action) const

@@ -40,8 +40,8 @@ protected:
     [[nodiscard]] virtual Command roleCommand(const QString &action) const;
     /// Runs the `demote` command while no start or stop is in progress. The command is aborted if a
     /// start, stop or fence begins.
-    void demoteWhileIdle(const Activation &activation, const Done &done);
-    /// True while a check or demoteWhileIdle() is running.
+    void demoteInBackground(const Activation &activation, const Done &done);
+    /// True while a check or demoteInBackground() is running.
     [[nodiscard]] bool isCheckOrDemotionRunning() const { return m_isCheckOrDemotionRunning; }
     /// Returns true between the start of the service and its stop. Health checks run during that
     /// time.
@@ -63,9 +63,9 @@ private:
     void runStep(RoleStep step);
     void onStepEnded(RoleStep step, const Outcome &outcome);
     void finishRoleAction(const Outcome &outcome);
-    void startWaitingAction();
+    void startQueuedAction();
     void updatePossibleStates(int monitorCode);
-    [[nodiscard]] PromotionStateRange fullStateRange() const;
+    [[nodiscard]] PromotionStateRange unknownStateRange() const;
 
     /// The range of states (stopped, started, promoted) that the service may be in. Initially every
     /// state is possible, because a previous clustd process may have left the service in any of
@@ -76,7 +76,7 @@ private:
     /// True if the current start, stop or fence was aborted.
     bool m_isActionAborted = false;
     /// True if a start, stop or fence is waiting for a running check or demotion to end.
-    bool m_isActionWaiting = false;
+    bool m_isActionQueued = false;
     bool m_isCheckOrDemotionRunning = false;
     bool m_isStarted = false;
 };

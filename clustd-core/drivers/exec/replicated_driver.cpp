@@ -53,9 +53,9 @@ void ReplicatedDriver::fence(
     });
 }
 
-void ReplicatedDriver::take(const DriverOrder &order)
+void ReplicatedDriver::take(const DriverOrder &command)
 {
-    if (const auto *topology = std::get_if<Topology>(&order))
+    if (const auto *topology = std::get_if<Topology>(&command))
         setTopology(*topology);
 }
 
@@ -83,7 +83,7 @@ void ReplicatedDriver::followCurrentMaster()
         m_followRetryTimer.start(50ms);
         return;
     }
-    demoteWhileIdle(m_activation, [this, to = m_topology](const Outcome &outcome) {
+    demoteInBackground(m_activation, [this, to = m_topology](const Outcome &outcome) {
         if (outcome.isOk) {
             m_followedMasterHost = to.host;
             recordLastWriterTerm(to.fencingToken);

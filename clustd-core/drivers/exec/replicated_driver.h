@@ -21,7 +21,7 @@ public:
     void stop(const Activation &activation, Done done) override;
     void fence(
         const Activation &activation, Duration within, Duration killWithin, Done done) override;
-    void take(const DriverOrder &order) override;
+    void take(const DriverOrder &command) override;
     void setTopology(const Topology &topology);
     void readData(const DataRead &then) override;
 

@@ -83,7 +83,7 @@ void PgbouncerDriver::onPoolerSettingsRead(const QString &address, const QString
 {
     AdminConsole &console = m_adminConsoles[address];
     console.config = PoolerConfig(lines, address);
-    if (console.config.hasDefaultLoginRetry()) {
+    if (console.config.hasDefaultLoginRetryDelay()) {
         qCInfo(lcDrivers).noquote()
             << u"%1: the pooler at %2 would refuse clients for 15 s after a crash of the server -> "
                u"SET server_login_retry = 0.1"_s.arg(config().name, poolerHostAndPort(address));
@@ -91,10 +91,10 @@ void PgbouncerDriver::onPoolerSettingsRead(const QString &address, const QString
             u"psql"_s, kSettingsPollInterval, [](const auto &) {});
     }
     QStringList texts;
-    for (const auto &[place, otherConsole] : m_adminConsoles) {
+    for (const auto &[otherAddress, otherConsole] : m_adminConsoles) {
         if (const QStringList advice = otherConsole.config.recommendedChanges(); !advice.isEmpty())
-            texts
-                += u"the pooler at %1 %2"_s.arg(poolerHostAndPort(place), advice.join(u"; it "_s));
+            texts += u"the pooler at %1 %2"_s.arg(
+                poolerHostAndPort(otherAddress), advice.join(u"; it "_s));
     }
     setSettingsAlarm(texts.join(u"; "_s));
 }
@@ -117,7 +117,7 @@ void PgbouncerDriver::sendCommand(PauseSession &pooler, const QString &command)
     const ChildSpec spec = adminConsoleCommand(pooler.connectionString,
         pooler.database.isEmpty() ? command : u"%1 \"%2\""_s.arg(command, pooler.database));
     // Assume that the database is paused until PgBouncer has confirmed a RESUME.
-    pooler.mayBePaused = true;
+    pooler.isPossiblyPaused = true;
     // Replacing the ToolRun ends the previous psql process, if it is still running.
     pooler.psql = std::make_unique<ToolRun>();
     const bool isResume = command == u"RESUME"_s;
@@ -128,7 +128,7 @@ void PgbouncerDriver::sendCommand(PauseSession &pooler, const QString &command)
             // matches only PgBouncer's '*' entry and no client has used it yet.
             const bool isReached = answer || answer.error().text().contains(u"paused"_s)
                 || (isResume && answer.error().text().contains(u"no such database"_s));
-            pooler.mayBePaused = !isResume || !isReached;
+            pooler.isPossiblyPaused = !isResume || !isReached;
             pooler.lastCommandError = isReached ? QString() : answer.error().text();
             if (!isReached)
                 qCWarning(lcDrivers).noquote()
@@ -160,7 +160,7 @@ void PgbouncerDriver::finishActionIfAllReplied()
 void PgbouncerDriver::resumePausedDatabases()
 {
     for (const auto &pooler : m_pauseSessions) {
-        if (pooler->mayBePaused && !(pooler->psql && pooler->psql->isRunning()))
+        if (pooler->isPossiblyPaused && !(pooler->psql && pooler->psql->isRunning()))
             sendCommand(*pooler, u"RESUME"_s);
     }
 }
@@ -169,7 +169,7 @@ void PgbouncerDriver::start(const Activation & /*activation*/, Done done)
 {
     m_isStarted = true;
     m_isPendingActionACheck = false;
-    m_mustRepeatResume = true;
+    m_mustResumeAtNextCheck = true;
     for (const auto &pooler : m_pauseSessions)
         sendCommand(*pooler, u"RESUME"_s);
     m_settingsPollTimer.start(kSettingsPollInterval);
@@ -223,9 +223,9 @@ void PgbouncerDriver::check(const Activation & /*activation*/, Done done)
     m_pendingAction.begin(std::move(done));
     // Send RESUME once more after becoming master. A slow PgBouncer may have received the previous
     // master's PAUSE after this machine's first RESUME.
-    if (std::exchange(m_mustRepeatResume, false)) {
+    if (std::exchange(m_mustResumeAtNextCheck, false)) {
         for (const auto &pooler : m_pauseSessions)
-            pooler->mayBePaused = true;
+            pooler->isPossiblyPaused = true;
     }
     resumePausedDatabases();
     finishActionIfAllReplied();

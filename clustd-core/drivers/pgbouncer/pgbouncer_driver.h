@@ -66,7 +66,7 @@ private:
         QString database;
         std::unique_ptr<ToolRun> psql;
         /// True if the database may be paused, because PgBouncer has not confirmed a RESUME yet.
-        bool mayBePaused = false;
+        bool isPossiblyPaused = false;
         QString lastCommandError;
     };
     [[nodiscard]] const PgbouncerSettings &pgbouncerSettings() const
@@ -96,7 +96,7 @@ private:
     bool m_isPendingActionACheck = false;
     /// True if the next check must send RESUME again. This is the first check after becoming
     /// master.
-    bool m_mustRepeatResume = false;
+    bool m_mustResumeAtNextCheck = false;
 };
 
 /// Returns only the host and port of a connection string. The rest may contain a password.

@@ -38,7 +38,7 @@ public:
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override
     {
-        PgbouncerSettings own;
+        PgbouncerSettings settings;
         const std::vector<yaml::YamlNode> elements = section.list(u"poolers"_s);
         for (std::size_t i = 0; i < elements.size(); ++i) {
             const QString path = u"%1[%2]"_s.arg(section.path(u"poolers"_s)).arg(i);
@@ -49,7 +49,7 @@ public:
                     {elements[i].line, path, u"'%1' does not say how to connect"_s.arg(*text),
                         u"write it as host=10.0.0.5 port=6432 user=clustd"_s});
             else if (text)
-                own.connectionStrings += text->trimmed();
+                settings.connectionStrings += text->trimmed();
             static const QRegularExpression password(u"(^| )(ssl)?password *="_s);
             if (text && text->contains(password))
                 reading.findings.warn({elements[i].line, path,
@@ -59,20 +59,20 @@ public:
         if (elements.empty() && !section.isInDoubt(u"poolers"_s))
             section.fault(u"poolers"_s, u"is missing"_s,
                 u"list them as [host=10.0.0.5 port=6432 user=clustd]"_s);
-        own.databasesToPause = readDatabases(section, reading);
-        own.psqlAccount = readAccount(section);
-        if (!own.psqlAccount && ::geteuid() == 0) {
+        settings.databasesToPause = readDatabases(section, reading);
+        settings.psqlAccount = readAccount(section);
+        if (!settings.psqlAccount && ::geteuid() == 0) {
             const bool hasPasswords = qEnvironmentVariableIsSet("PGPASSFILE")
                 || QFileInfo::exists(QDir::homePath() + u"/.pgpass"_s);
             if (const Result<Account> usual = findAccount(u"postgres"_s, {}))
-                own.psqlAccount = *usual;
+                settings.psqlAccount = *usual;
             // If there is no user `postgres`, run psql as another unprivileged user. Stay root only
             // if psql must read root's password file.
             else if (!hasPasswords)
-                own.psqlAccount = helperAccount();
+                settings.psqlAccount = helperAccount();
         }
-        own.psqlPath = findNewestPsql();
-        return Settings(own);
+        settings.psqlPath = findNewestPsql();
+        return Settings(settings);
     }
 
     /// Returns the defaults for this driver type. A PgBouncer that is down must not cause a

@@ -29,7 +29,7 @@ bool PoolerConfig::sharesPortWithOtherProcesses() const
     return m_numericSettings.value(u"so_reuseport"_s) > 0 && !m_usesUnixSocket;
 }
 
-bool PoolerConfig::hasDefaultLoginRetry() const
+bool PoolerConfig::hasDefaultLoginRetryDelay() const
 {
     return qFuzzyCompare(
         m_numericSettings.value(u"server_login_retry"_s), kDefaultLoginRetrySeconds);
@@ -42,7 +42,7 @@ QStringList PoolerConfig::recommendedChanges() const
         texts += u"has several processes on one port (so_reuseport), so clustd cannot hold its "
                  u"clients. To fix: list each process in poolers, by its Unix socket or a port of "
                  u"its own"_s;
-    if (m_numericSettings.value(u"server_login_retry"_s) > 1 && !hasDefaultLoginRetry())
+    if (m_numericSettings.value(u"server_login_retry"_s) > 1 && !hasDefaultLoginRetryDelay())
         texts
             += u"refuses clients for %1 s after a crash of the server. To fix: set "
                u"server_login_retry = 0.1"_s.arg(m_numericSettings.value(u"server_login_retry"_s));

@@ -20,7 +20,7 @@ public:
     [[nodiscard]] bool sharesPortWithOtherProcesses() const;
     /// Returns true if server_login_retry has its default value. With the default, clients get
     /// errors for 15 s after the database has refused one connection.
-    [[nodiscard]] bool hasDefaultLoginRetry() const;
+    [[nodiscard]] bool hasDefaultLoginRetryDelay() const;
     /// The settings that the operator should change, each with its reason; empty if there are none.
     [[nodiscard]] QStringList recommendedChanges() const;
 

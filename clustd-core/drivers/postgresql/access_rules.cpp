@@ -48,20 +48,20 @@ QStringList portableHbaRules(const QString &text)
 MergedHbaRules mergeHbaRules(const QString &text, const QStringList &rules)
 {
     QStringList lines = splitIntoLogicalLines(text);
-    QStringList own(lines.size());
-    std::transform(lines.cbegin(), lines.cend(), own.begin(), normalizedHbaRule);
+    QStringList normalizedLines(lines.size());
+    std::transform(lines.cbegin(), lines.cend(), normalizedLines.begin(), normalizedHbaRule);
     // New rules are inserted before the file's first rule, or at the end if the file has no rules.
-    qsizetype place = 0;
-    while (place < own.size() - 1 && own[place].isEmpty())
-        ++place;
+    qsizetype insertAt = 0;
+    while (insertAt < normalizedLines.size() - 1 && normalizedLines[insertAt].isEmpty())
+        ++insertAt;
     QStringList added;
     for (const QString &rule : rules) {
-        if (const qsizetype found = own.indexOf(rule); found >= 0) {
-            place = std::max(place, found + 1);
+        if (const qsizetype found = normalizedLines.indexOf(rule); found >= 0) {
+            insertAt = std::max(insertAt, found + 1);
             continue;
         }
-        lines.insert(place, rule + u"  # copied by clustd join"_s);
-        own.insert(place++, rule);
+        lines.insert(insertAt, rule + u"  # copied by clustd join"_s);
+        normalizedLines.insert(insertAt++, rule);
         added += rule;
     }
     if (!added.isEmpty() && !lines.last().isEmpty())

@@ -39,7 +39,7 @@ public:
             value.startsWith(u'/') ? u"data_dir"_s : u"cluster"_s, yamlQuoted(value));
     }
 
-    [[nodiscard]] bool runsServiceNamedByOption(
+    [[nodiscard]] bool runsRequestedService(
         const DriverConfig &driver, const QString &value) const override
     {
         return LocalDatabase(driver).name() == QDir::cleanPath(value);

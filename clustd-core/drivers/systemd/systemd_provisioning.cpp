@@ -18,7 +18,7 @@ public:
         return configured == unit || configured == unit + u".service"_s;
     }
 
-    [[nodiscard]] bool mayRunWebServer() const override { return true; }
+    [[nodiscard]] bool canHostWebServer() const override { return true; }
 
     [[nodiscard]] Result<QString> handBackToSystem(
         const DriverConfig &driver, const HandBackContext &context) const override

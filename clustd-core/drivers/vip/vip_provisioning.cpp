@@ -119,12 +119,12 @@ public:
         const DriverConfig &driver, const HandBackContext &context) const override
     {
         for (const InterfaceAddress &vip : driver.own.as<VipSettings>().addresses) {
-            if (context.doesKeepalivedManageVirtualIps)
+            if (context.areVipsManagedByKeepalived)
                 removeVipIfDuplicate(vip);
             else if (const Result<void> added = addVipIfMissing(vip); !added)
                 return fail(added.error());
         }
-        return context.doesKeepalivedManageVirtualIps
+        return context.areVipsManagedByKeepalived
             ? u"is managed by keepalived again; on the BACKUP nodes, run 'systemctl enable "
               u"--now keepalived'"_s
             : u"stays until the next boot: add it to this machine's network configuration"_s;

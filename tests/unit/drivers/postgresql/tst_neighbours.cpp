@@ -117,7 +117,7 @@ private Q_SLOTS:
         const QStringList lines{u"so_reuseport|1|0|no"_s, u"server_login_retry|0.1|15|yes"_s,
             u"tcp_keepidle|1|0|yes"_s, u"tcp_user_timeout|1000|0|yes"_s};
         const PoolerConfig shared(lines, u"port=6432 host=10.0.0.5"_s);
-        QVERIFY(shared.sharesPortWithOtherProcesses() && !shared.hasDefaultLoginRetry());
+        QVERIFY(shared.sharesPortWithOtherProcesses() && !shared.hasDefaultLoginRetryDelay());
         QCOMPARE(shared.recommendedChanges().size(), 1);
         const PoolerConfig own(lines, u"host=/run/pgbouncer/2 port=6432"_s);
         QVERIFY(!own.sharesPortWithOtherProcesses() && own.recommendedChanges().isEmpty());
