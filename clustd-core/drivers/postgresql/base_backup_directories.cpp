@@ -60,40 +60,41 @@ QString nearestExistingPath(QString path)
 /// data directory.
 QStringList runningServerDataDirectories()
 {
-    QStringList folders;
+    QStringList directories;
     const QStringList processes = QDir(u"/proc"_s).entryList({u"[1-9]*"_s}, QDir::Dirs);
     for (const QString &pid : processes) {
-        const QString folder = QFileInfo(u"/proc/%1/cwd"_s.arg(pid)).symLinkTarget();
-        if (!folders.contains(folder) && QFileInfo::exists(folder + u"/PG_VERSION"_s))
-            folders += folder;
+        const QString directory = QFileInfo(u"/proc/%1/cwd"_s.arg(pid)).symLinkTarget();
+        if (!directories.contains(directory) && QFileInfo::exists(directory + u"/PG_VERSION"_s))
+            directories += directory;
     }
-    return folders;
+    return directories;
 }
 
-/// The system identifier of the database in @p dataFolder, which is the first field of pg_control.
-QByteArray readSystemIdentifier(const QString &dataFolder)
+/// The system identifier of the database in @p dataDirectory, which is the first field of
+/// pg_control.
+QByteArray readSystemIdentifier(const QString &dataDirectory)
 {
-    QFile control(dataFolder + u"/global/pg_control"_s);
+    QFile control(dataDirectory + u"/global/pg_control"_s);
     return control.open(QIODevice::ReadOnly) ? control.read(sizeof(quint64)) : QByteArray();
 }
 
 } // namespace
 
-QString BaseBackupDirectories::stagingSubdirectory(const QString &place)
+QString BaseBackupDirectories::stagingSubdirectory(const QString &directory)
 {
-    return place + u"/clustd-new"_s;
+    return directory + u"/clustd-new"_s;
 }
 
-QString BaseBackupDirectories::trashSubdirectory(const QString &place)
+QString BaseBackupDirectories::trashSubdirectory(const QString &directory)
 {
-    return place + u"/clustd-old"_s;
+    return directory + u"/clustd-old"_s;
 }
 
-QStringList BaseBackupDirectories::readTablespacePaths(const QString &dataFolder)
+QStringList BaseBackupDirectories::readTablespacePaths(const QString &dataDirectory)
 {
     QStringList paths;
     const QFileInfoList links
-        = QDir(dataFolder + kTablespaceLinksPath)
+        = QDir(dataDirectory + kTablespaceLinksPath)
               .entryInfoList(QDir::AllEntries | QDir::System | QDir::NoDotAndDotDot);
     for (const QFileInfo &link : links) {
         if (link.isSymLink())
@@ -102,74 +103,76 @@ QStringList BaseBackupDirectories::readTablespacePaths(const QString &dataFolder
     return paths;
 }
 
-Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QString &dataFolder,
+Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QString &dataDirectory,
     const std::optional<Account> &owner, const QStringList &previousTablespaces,
-    const PrimaryLayout &wanted)
+    const PrimaryLayout &layout)
 {
-    BaseBackupDirectories places;
-    places.m_versionDirectoryName = wanted.versionDirectoryName;
-    places.m_ownerAccount = owner;
-    if (!QFileInfo::exists(dataFolder)) {
-        const auto keeper = safeAccountToModifyDirectory(nearestExistingPath(dataFolder), owner);
-        if (const Result<void> made = places.createDirectory(dataFolder, keeper); !made)
+    BaseBackupDirectories directories;
+    directories.m_versionDirectoryName = layout.versionDirectoryName;
+    directories.m_ownerAccount = owner;
+    if (!QFileInfo::exists(dataDirectory)) {
+        const auto actingAccount
+            = safeAccountToModifyDirectory(nearestExistingPath(dataDirectory), owner);
+        if (const Result<void> made = directories.createDirectory(dataDirectory, actingAccount);
+            !made)
             return fail(made.error());
     }
-    places.m_dataDirectory = QFileInfo(dataFolder).canonicalFilePath();
-    const QFileInfo wal(places.m_dataDirectory + u'/' + kWalDirectoryName);
+    directories.m_dataDirectory = QFileInfo(dataDirectory).canonicalFilePath();
+    const QFileInfo wal(directories.m_dataDirectory + u'/' + kWalDirectoryName);
     if (wal.isDir() && (wal.isSymLink() || isMountPoint(wal.filePath())))
-        places.m_walDirectory = wal.canonicalFilePath();
+        directories.m_walDirectory = wal.canonicalFilePath();
 
-    places.m_oldTablespacePaths = readTablespacePaths(places.m_dataDirectory);
+    directories.m_oldTablespacePaths = readTablespacePaths(directories.m_dataDirectory);
     for (const QString &path : previousTablespaces) {
-        if (!places.m_oldTablespacePaths.contains(path) && QFileInfo::exists(path))
-            places.m_oldTablespacePaths += path;
+        if (!directories.m_oldTablespacePaths.contains(path) && QFileInfo::exists(path))
+            directories.m_oldTablespacePaths += path;
     }
-    for (const Tablespace &one : wanted.tablespaces) {
+    for (const Tablespace &one : layout.tablespaces) {
         if (one.path.isEmpty())
-            places.m_primaryDataSizeBytes += one.sizeBytes;
+            directories.m_primaryDataSizeBytes += one.sizeBytes;
         else
-            places.m_primaryTablespaces += one;
+            directories.m_primaryTablespaces += one;
     }
     for (const QString &other : runningServerDataDirectories()) {
-        if (other == places.m_dataDirectory)
+        if (other == directories.m_dataDirectory)
             continue;
         for (const QString &path : readTablespacePaths(other)) {
-            if (places.m_oldTablespacePaths.contains(path))
+            if (directories.m_oldTablespacePaths.contains(path))
                 return pathError(path, u"is used by the server in "_s + other);
         }
     }
-    const ScopedFileSystemUser rights(owner);
-    for (const Tablespace &one : std::as_const(places.m_primaryTablespaces)) {
-        const QStringList there = places.listDatabaseEntries(one.path);
-        if (!places.m_oldTablespacePaths.contains(one.path) && !there.isEmpty())
+    const ScopedFileSystemUser fsUser(owner);
+    for (const Tablespace &one : std::as_const(directories.m_primaryTablespaces)) {
+        const QStringList existingEntries = directories.listDatabaseEntries(one.path);
+        if (!directories.m_oldTablespacePaths.contains(one.path) && !existingEntries.isEmpty())
             return pathError(one.path,
                 u"a tablespace of the master belongs here, but there is %1, which clustd does not "
-                u"know"_s.arg(there.first()),
+                u"know"_s.arg(existingEntries.first()),
                 u"move it away"_s);
         if (QFileInfo::exists(one.path))
             continue;
         // Create the tablespace directory as the database's user and never as root, because its
         // path comes from another machine (the primary).
-        if (const Result<void> made = places.createDirectory(one.path, owner); !made)
+        if (const Result<void> made = directories.createDirectory(one.path, owner); !made)
             return pathError(one.path, u"a tablespace of the master belongs here"_s,
                 u"make the folder: install -d -m 700 -o %1 %2"_s.arg(
                     owner ? owner->user : u"postgres"_s, one.path));
     }
-    return places;
+    return directories;
 }
 
-/// Lists the database's entries in @p place, without clustd's staging and trash directories. In a
-/// tablespace, only this PostgreSQL version's subdirectory belongs to the database.
-QStringList BaseBackupDirectories::listDatabaseEntries(const QString &place) const
+/// Lists the database's entries in @p directory, without clustd's staging and trash directories. In
+/// a tablespace, only this PostgreSQL version's subdirectory belongs to the database.
+QStringList BaseBackupDirectories::listDatabaseEntries(const QString &directory) const
 {
-    const bool isTablespace = place != m_dataDirectory && place != m_walDirectory;
-    QStringList names
-        = QDir(place).entryList(isTablespace ? QStringList{m_versionDirectoryName} : QStringList(),
-            QDir::AllEntries | QDir::Hidden | QDir::System | QDir::NoDotAndDotDot);
-    for (const QString &path :
-        {stagingSubdirectory(place), trashSubdirectory(place), place + u"/lost+found"_s})
+    const bool isTablespace = directory != m_dataDirectory && directory != m_walDirectory;
+    QStringList names = QDir(directory).entryList(
+        isTablespace ? QStringList{m_versionDirectoryName} : QStringList(),
+        QDir::AllEntries | QDir::Hidden | QDir::System | QDir::NoDotAndDotDot);
+    for (const QString &path : {stagingSubdirectory(directory), trashSubdirectory(directory),
+             directory + u"/lost+found"_s})
         names.removeAll(QFileInfo(path).fileName());
-    if (place == m_dataDirectory && !m_walDirectory.isEmpty())
+    if (directory == m_dataDirectory && !m_walDirectory.isEmpty())
         names.removeAll(kWalDirectoryName);
     return names;
 }
@@ -213,7 +216,7 @@ bool BaseBackupDirectories::canPreserveOldData() const
         return false;
     // Test for write access by creating a directory. access(2) is unsuitable, because it checks the
     // real user id and not the account to which ScopedFileSystemUser switches.
-    const ScopedFileSystemUser rights(
+    const ScopedFileSystemUser fsUser(
         safeAccountToModifyDirectory(dataDirectoryParent(), m_ownerAccount));
     const QByteArray trial = QFile::encodeName(m_dataDirectory + u".clustd-trial"_s);
     // Remove the test directory that a killed process may have left behind.
@@ -227,13 +230,13 @@ QString BaseBackupDirectories::dataDirectoryParent() const
 }
 
 Result<void> BaseBackupDirectories::createDirectory(
-    const QString &path, const std::optional<Account> &keeper) const
+    const QString &path, const std::optional<Account> &actingAccount) const
 {
-    const ScopedFileSystemUser rights(keeper);
+    const ScopedFileSystemUser fsUser(actingAccount);
     if (!QDir().mkpath(path))
         return pathError(path, u"cannot be created"_s);
     (void)QFile::setPermissions(path, QFile::ReadOwner | QFile::WriteOwner | QFile::ExeOwner);
-    if (m_ownerAccount && !keeper
+    if (m_ownerAccount && !actingAccount
         && ::lchown(QFile::encodeName(path).constData(), m_ownerAccount->uid, m_ownerAccount->gid)
             != 0)
         return pathError(path, currentErrnoMessage());
@@ -266,18 +269,18 @@ Result<void> BaseBackupDirectories::copyFiles(
 
 Result<void> BaseBackupDirectories::moveOldDataToTrash() const
 {
-    const ScopedFileSystemUser rights(m_ownerAccount);
-    QStringList places = m_oldTablespacePaths;
-    places += m_dataDirectory;
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
+    QStringList directories = m_oldTablespacePaths;
+    directories += m_dataDirectory;
     if (!m_walDirectory.isEmpty())
-        places += m_walDirectory;
-    for (const QString &place : std::as_const(places)) {
-        const QStringList names = listDatabaseEntries(place);
+        directories += m_walDirectory;
+    for (const QString &directory : std::as_const(directories)) {
+        const QStringList names = listDatabaseEntries(directory);
         if (names.isEmpty())
             continue;
-        Result<void> done = createDirectory(trashSubdirectory(place), m_ownerAccount);
+        Result<void> done = createDirectory(trashSubdirectory(directory), m_ownerAccount);
         if (done)
-            done = moveEntries(place, trashSubdirectory(place), names);
+            done = moveEntries(directory, trashSubdirectory(directory), names);
         if (!done)
             return done;
     }
@@ -289,9 +292,9 @@ Result<void> BaseBackupDirectories::moveOldDataToTrash() const
 Result<QString> BaseBackupDirectories::preserveOldData() const
 {
     const QFileInfo data(m_dataDirectory);
-    const std::optional<Account> keeper
+    const std::optional<Account> actingAccount
         = safeAccountToModifyDirectory(dataDirectoryParent(), m_ownerAccount);
-    const ScopedFileSystemUser rights(keeper);
+    const ScopedFileSystemUser fsUser(actingAccount);
     if (listDatabaseEntries(m_dataDirectory).isEmpty())
         return QString();
     const QString kept = data.fileName() + u".replaced-"_s
@@ -302,8 +305,8 @@ Result<QString> BaseBackupDirectories::preserveOldData() const
         != 0)
         return pathError(
             m_dataDirectory, u"cannot be moved to %1: %2"_s.arg(path, currentErrnoMessage()));
-    Result<void> done = createDirectory(m_dataDirectory, keeper);
-    const ScopedFileSystemUser ownerRights(m_ownerAccount);
+    Result<void> done = createDirectory(m_dataDirectory, actingAccount);
+    const ScopedFileSystemUser ownerFsUser(m_ownerAccount);
     if (done && QFileInfo::exists(stagingSubdirectory(path)))
         done = moveEntries(path, m_dataDirectory, {QFileInfo(stagingDirectory()).fileName()});
     if (!done)
@@ -313,7 +316,7 @@ Result<QString> BaseBackupDirectories::preserveOldData() const
 
 Result<void> BaseBackupDirectories::installStagedBackup() const
 {
-    const ScopedFileSystemUser rights(m_ownerAccount);
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
     const QString made = stagingDirectory();
     Result<void> done;
     if (!m_walDirectory.isEmpty()) {
@@ -340,9 +343,9 @@ Result<void> BaseBackupDirectories::installStagedBackup() const
     for (const QString &name : spaces) {
         const QString link = links.filePath(name);
         const QString target = QFileInfo(link).symLinkTarget();
-        const QString place = QFileInfo(target).path();
-        if (done && target == stagingSubdirectory(place)
-            && (!QFile::remove(link) || !QFile::link(place, link)))
+        const QString directory = QFileInfo(target).path();
+        if (done && target == stagingSubdirectory(directory)
+            && (!QFile::remove(link) || !QFile::link(directory, link)))
             done = pathError(link, u"cannot be made anew"_s);
     }
     if (!done)
@@ -363,18 +366,18 @@ Result<void> BaseBackupDirectories::installStagedBackup() const
 
 QStringList BaseBackupDirectories::stagingAndTrashPaths() const
 {
-    QStringList places = m_oldTablespacePaths;
-    places += m_dataDirectory;
-    places += m_walDirectory.isEmpty() ? m_dataDirectory : m_walDirectory;
+    QStringList directories = m_oldTablespacePaths;
+    directories += m_dataDirectory;
+    directories += m_walDirectory.isEmpty() ? m_dataDirectory : m_walDirectory;
     for (const Tablespace &one : m_primaryTablespaces)
-        places += one.path;
-    places.removeDuplicates();
+        directories += one.path;
+    directories.removeDuplicates();
     QStringList found;
     // Earlier releases staged base backups next to the data directory.
     if (QFileInfo::exists(m_dataDirectory + u".clustd-new"_s))
         found += m_dataDirectory + u".clustd-new"_s;
-    for (const QString &place : std::as_const(places)) {
-        for (const QString &path : {stagingSubdirectory(place), trashSubdirectory(place)}) {
+    for (const QString &directory : std::as_const(directories)) {
+        for (const QString &path : {stagingSubdirectory(directory), trashSubdirectory(directory)}) {
             if (QFileInfo::exists(path))
                 found += path;
         }
@@ -382,7 +385,7 @@ QStringList BaseBackupDirectories::stagingAndTrashPaths() const
     return found;
 }
 
-QStringList BaseBackupDirectories::olderPreservedDataDirectories(const QString &newest) const
+QStringList BaseBackupDirectories::listOlderPreservedData(const QString &newest) const
 {
     QStringList found;
     const QFileInfo data(m_dataDirectory);

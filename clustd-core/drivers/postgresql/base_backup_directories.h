@@ -44,14 +44,14 @@ public:
     };
 
     /// Determines the local directories that a base backup will use, and creates missing ones.
-    /// @param dataFolder the data directory
+    /// @param dataDirectory the data directory
     /// @param previousTablespaces the tablespace paths that earlier data on this machine used
-    [[nodiscard]] static Result<BaseBackupDirectories> resolveAndCreate(const QString &dataFolder,
-        const std::optional<Account> &owner, const QStringList &previousTablespaces,
-        const PrimaryLayout &wanted);
+    [[nodiscard]] static Result<BaseBackupDirectories> resolveAndCreate(
+        const QString &dataDirectory, const std::optional<Account> &owner,
+        const QStringList &previousTablespaces, const PrimaryLayout &layout);
 
-    /// The tablespace paths of the database in @p dataFolder.
-    [[nodiscard]] static QStringList readTablespacePaths(const QString &dataFolder);
+    /// The tablespace paths of the database in @p dataDirectory.
+    [[nodiscard]] static QStringList readTablespacePaths(const QString &dataDirectory);
 
     /// The path at which the new data directory is staged. It does not exist yet.
     [[nodiscard]] QString stagingDirectory() const { return stagingSubdirectory(m_dataDirectory); }
@@ -83,13 +83,13 @@ public:
     [[nodiscard]] QStringList stagingAndTrashPaths() const;
     /// Lists the directories in which earlier repairs preserved old data of this same database. The
     /// directory @p newest is omitted.
-    [[nodiscard]] QStringList olderPreservedDataDirectories(const QString &newest) const;
+    [[nodiscard]] QStringList listOlderPreservedData(const QString &newest) const;
 
 private:
     BaseBackupDirectories() = default;
     [[nodiscard]] bool backupFitsOnDisks(qint64 (QStorageInfo::*bytes)() const) const;
-    [[nodiscard]] static QString stagingSubdirectory(const QString &place);
-    [[nodiscard]] static QString trashSubdirectory(const QString &place);
+    [[nodiscard]] static QString stagingSubdirectory(const QString &directory);
+    [[nodiscard]] static QString trashSubdirectory(const QString &directory);
     [[nodiscard]] Result<void> moveEntries(
         const QString &from, const QString &to, const QStringList &names) const;
     [[nodiscard]] Result<void> copyFiles(
@@ -97,11 +97,11 @@ private:
     /// The parent of the data directory.
     [[nodiscard]] QString dataDirectoryParent() const;
     /// Creates a directory that belongs to the database's user.
-    /// @param keeper the account with whose privileges the directory is created; std::nullopt means
-    /// root
+    /// @param actingAccount the account with whose privileges the directory is created;
+    /// std::nullopt means root
     [[nodiscard]] Result<void> createDirectory(
-        const QString &path, const std::optional<Account> &keeper) const;
-    [[nodiscard]] QStringList listDatabaseEntries(const QString &place) const;
+        const QString &path, const std::optional<Account> &actingAccount) const;
+    [[nodiscard]] QStringList listDatabaseEntries(const QString &directory) const;
 
     QString m_dataDirectory; ///< The canonical path, without symbolic links.
     QString m_walDirectory; ///< Empty if the WAL is inside the data directory.

@@ -24,12 +24,12 @@ constexpr Duration kBackupTimeout = 7 * 24h;
 
 } // namespace
 
-BaseBackupJob::BaseBackupJob(PostgresqlSettings settings, PersistentReplicationState &memory,
-    PsqlSession &master, ToolSpecFactory spec, const ProcessScope &scope, QString driver,
-    QObject *parent)
+BaseBackupJob::BaseBackupJob(PostgresqlSettings settings,
+    PersistentReplicationState &persistentState, PsqlSession &master, ToolSpecFactory spec,
+    const ProcessScope &scope, QString driver, QObject *parent)
     : QObject(parent)
     , m_settings(std::move(settings))
-    , m_persistentState(memory)
+    , m_persistentState(persistentState)
     , m_masterSession(master)
     , m_makeToolSpec(std::move(spec))
     , m_applicationName(u"clustd-copy-"_s + scope.node)
@@ -54,10 +54,10 @@ void BaseBackupJob::start(const MasterEndpoint &source, LocalDataState existingD
     m_localDataState = existingData;
     m_isRunning = true;
     m_isCancelled = false;
-    m_hasMasterChecksumFailures = false;
+    m_shouldSkipChecksums = false;
     // Count the previous backup as a failure if the replica never streamed WAL after it. For
     // example, a restored backup may be too old to catch up with the master.
-    if (std::exchange(m_isAwaitingStreamingAfterBackup, false))
+    if (std::exchange(m_isLastBackupUnverified, false))
         ++m_consecutiveFailures;
     prepareDirectories();
 }
@@ -80,44 +80,44 @@ void BaseBackupJob::finish(bool isBackupInstalled)
         Q_EMIT ended(isBackupInstalled);
 }
 
-void BaseBackupJob::reportAndRetry(const RepairProblem &trouble)
+void BaseBackupJob::reportProblemAndRetry(const RepairProblem &problem)
 {
     m_progressTimer.stop();
     setProgress({});
-    Q_EMIT problemOccurred(trouble.remedy.isEmpty()
-            ? RepairProblem{trouble.description + u"; clustd tries again"_s}
-            : trouble);
+    Q_EMIT problemOccurred(problem.remedy.isEmpty()
+            ? RepairProblem{problem.description + u"; clustd tries again"_s}
+            : problem);
     m_retryTimer.start(kBackupRetryDelay);
 }
 
 void BaseBackupJob::retryAfterError(const Error &error)
 {
-    reportAndRetry({Error{error.code, error.where, error.what, {}}.text(), error.remedy});
+    reportProblemAndRetry({Error{error.code, error.where, error.what, {}}.text(), error.remedy});
 }
 
 void BaseBackupJob::prepareDirectories()
 {
     m_isOldDataMovedAway = false;
     if (DataDirectory(m_settings.dataDirectory, m_settings.ownerAccount).isServerRunning()) {
-        reportAndRetry({u"a server runs in "_s + m_settings.dataDirectory});
+        reportProblemAndRetry({u"a server runs in "_s + m_settings.dataDirectory});
         return;
     }
     m_masterSession.runQuery(queries::tablespaceLayout(), 30s,
-        [this](const Result<BaseBackupDirectories::PrimaryLayout> &wanted) {
+        [this](const Result<BaseBackupDirectories::PrimaryLayout> &layout) {
             if (!m_isRunning || m_isCancelled)
                 return;
-            if (!wanted) {
-                retryAfterError(wanted.error());
+            if (!layout) {
+                retryAfterError(layout.error());
                 return;
             }
-            const Result<BaseBackupDirectories> places
+            const Result<BaseBackupDirectories> directories
                 = BaseBackupDirectories::resolveAndCreate(m_settings.dataDirectory,
-                    m_settings.ownerAccount, m_persistentState.tablespacePaths(), *wanted);
-            if (!places) {
-                retryAfterError(places.error());
+                    m_settings.ownerAccount, m_persistentState.tablespacePaths(), *layout);
+            if (!directories) {
+                retryAfterError(directories.error());
                 return;
             }
-            m_directories = *places;
+            m_directories = *directories;
             m_leftoverCleanupRunner.cancel();
             removePaths(
                 m_directories->stagingAndTrashPaths(), [this] { freeDiskSpaceAndRunBackup(); });
@@ -134,7 +134,7 @@ void BaseBackupJob::freeDiskSpaceAndRunBackup()
         = !hasRoom || (shouldUseCustomCopyCommand() && m_directories->hasTablespaces());
     if (m_localDataState == LocalDataState::UnrelatedDatabase
         && !m_directories->canPreserveOldData()) {
-        reportAndRetry(
+        reportProblemAndRetry(
             {u"%1 holds another database than the master, and cannot be moved aside"_s.arg(
                  m_settings.dataDirectory),
                 u"save what you need of it, then run 'clustd rebuild' here"_s});
@@ -145,7 +145,7 @@ void BaseBackupJob::freeDiskSpaceAndRunBackup()
     } else if (!mustClearFirst) {
         runBackup();
     } else if (m_localDataState == LocalDataState::UnrelatedDatabase && !hasRoom) {
-        reportAndRetry(
+        reportProblemAndRetry(
             {u"%1 holds another database than the master, and there is no room for both"_s.arg(
                  m_settings.dataDirectory),
                 u"make room, or save what you need of it and run 'clustd rebuild' here"_s});
@@ -164,7 +164,7 @@ void BaseBackupJob::freeDiskSpaceAndRunBackup()
 
 void BaseBackupJob::reportDiskTooSmall()
 {
-    reportAndRetry(
+    reportProblemAndRetry(
         {u"the master's data do not fit on the disk of %1"_s.arg(m_settings.dataDirectory),
             u"make room"_s});
 }
@@ -178,25 +178,25 @@ bool BaseBackupJob::shouldUseCustomCopyCommand() const
 
 void BaseBackupJob::runBackup()
 {
-    const QString fresh = m_directories->stagingDirectory();
-    const bool isCopyCommand = shouldUseCustomCopyCommand();
+    const QString stagingPath = m_directories->stagingDirectory();
+    const bool isCustomCommand = shouldUseCustomCopyCommand();
     QStringList argv = m_settings.customCopyCommand.argv;
-    if (!isCopyCommand)
-        argv = QStringList{m_settings.binDirectory + u"/pg_basebackup"_s, u"-D"_s, fresh, u"-X"_s,
-                   u"stream"_s, u"-c"_s, u"fast"_s, u"-d"_s,
+    if (!isCustomCommand)
+        argv = QStringList{m_settings.binDirectory + u"/pg_basebackup"_s, u"-D"_s, stagingPath,
+                   u"-X"_s, u"stream"_s, u"-c"_s, u"fast"_s, u"-d"_s,
                    m_masterEndpoint.conninfoWithKeepalives()
                        + u" application_name='%1'"_s.arg(m_applicationName)}
             + m_directories->pgBasebackupOptions();
-    if (!isCopyCommand && m_hasMasterChecksumFailures)
+    if (!isCustomCommand && m_shouldSkipChecksums)
         argv += u"--no-verify-checksums"_s;
     m_backupStartedAt = clusterNow();
     m_progressTimer.start(kProgressPollInterval);
     setProgress(control::CopyRow());
     runTool(
-        argv, isCopyCommand ? u"copy"_s : u"pg_basebackup"_s, [this] { installBackup(); },
-        {"CLUSTD_DATA_DIR=" + QFile::encodeName(fresh),
+        argv, isCustomCommand ? u"copy"_s : u"pg_basebackup"_s, [this] { installBackup(); },
+        {"CLUSTD_DATA_DIR=" + QFile::encodeName(stagingPath),
             "CLUSTD_MASTER_HOST=" + m_masterEndpoint.host.toUtf8()},
-        !isCopyCommand);
+        !isCustomCommand);
 }
 
 /// Checks whether pg_basebackup failed because the master has pages with bad checksums. If so,
@@ -205,7 +205,7 @@ void BaseBackupJob::runBackup()
 void BaseBackupJob::detectChecksumFailure()
 {
     if (!QFile::exists(m_directories->stagingDirectory() + u"/global/pg_control"_s)
-        || std::exchange(m_hasMasterChecksumFailures, true))
+        || std::exchange(m_shouldSkipChecksums, true))
         return;
     qCWarning(lcDrivers).noquote()
         << u"%1: the master's data have damaged pages, named above -> copy them as they are"_s.arg(
@@ -223,10 +223,10 @@ void BaseBackupJob::installBackup()
         return;
     }
     m_persistentState.setDataUnusable(false);
-    m_isAwaitingStreamingAfterBackup = true;
+    m_isLastBackupUnverified = true;
     removePaths(m_preservedOldDataPath.isEmpty()
             ? QStringList()
-            : m_directories->olderPreservedDataDirectories(m_preservedOldDataPath),
+            : m_directories->listOlderPreservedData(m_preservedOldDataPath),
         [this] { finish(true); });
 }
 
@@ -236,11 +236,11 @@ bool BaseBackupJob::trashOrPreserveOldData(bool hasRoom)
     Result<void> done;
     if (hasRoom && m_localDataState != LocalDataState::MissingOrBehind
         && m_directories->canPreserveOldData()) {
-        const Result<QString> kept = m_directories->preserveOldData();
-        if (kept)
-            m_preservedOldDataPath = *kept;
+        const Result<QString> preservedPath = m_directories->preserveOldData();
+        if (preservedPath)
+            m_preservedOldDataPath = *preservedPath;
         else
-            done = fail(kept.error());
+            done = fail(preservedPath.error());
     } else {
         done = m_directories->moveOldDataToTrash();
     }
@@ -256,7 +256,7 @@ bool BaseBackupJob::trashOrPreserveOldData(bool hasRoom)
 
 void BaseBackupJob::recordReplicaStreaming()
 {
-    m_isAwaitingStreamingAfterBackup = false;
+    m_isLastBackupUnverified = false;
     m_consecutiveFailures = 0;
 }
 
@@ -264,9 +264,9 @@ void BaseBackupJob::startLeftoverCleanup()
 {
     m_persistentState.setTablespacePaths(
         BaseBackupDirectories::readTablespacePaths(m_settings.dataDirectory));
-    const Result<BaseBackupDirectories> places = BaseBackupDirectories::resolveAndCreate(
+    const Result<BaseBackupDirectories> directories = BaseBackupDirectories::resolveAndCreate(
         m_settings.dataDirectory, m_settings.ownerAccount, m_persistentState.tablespacePaths(), {});
-    const QStringList left = places ? places->stagingAndTrashPaths() : QStringList();
+    const QStringList left = directories ? directories->stagingAndTrashPaths() : QStringList();
     if (!left.isEmpty() && !m_leftoverCleanupRunner.isRunning())
         m_leftoverCleanupRunner.start(
             m_makeToolSpec(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + left), u"rm"_s, kBackupTimeout,
@@ -318,7 +318,7 @@ void BaseBackupJob::runTool(const QStringList &argv, const QString &what,
                 if (isPgBasebackup)
                     detectChecksumFailure();
                 ++m_consecutiveFailures;
-                reportAndRetry({u"%1: %2"_s.arg(what, lines.error().text())});
+                reportProblemAndRetry({u"%1: %2"_s.arg(what, lines.error().text())});
             }
         });
 }

@@ -43,9 +43,9 @@ public:
         UnrelatedDatabase
     };
 
-    /// @p master and @p memory must outlive this object.
+    /// @p master and @p persistentState must outlive this object.
     /// @param master a session with the master's PostgreSQL server
-    BaseBackupJob(PostgresqlSettings settings, PersistentReplicationState &memory,
+    BaseBackupJob(PostgresqlSettings settings, PersistentReplicationState &persistentState,
         PsqlSession &master, ToolSpecFactory spec, const ProcessScope &scope, QString driver,
         QObject *parent);
 
@@ -87,7 +87,7 @@ public:
 Q_SIGNALS:
     void ended(bool isBackupInstalled);
     void progressChanged();
-    void problemOccurred(const clustd::drivers::RepairProblem &trouble);
+    void problemOccurred(const clustd::drivers::RepairProblem &problem);
 
 private:
     void prepareDirectories();
@@ -102,7 +102,7 @@ private:
     void setProgress(const std::optional<control::CopyRow> &progress);
     void runTool(const QStringList &argv, const QString &what, const std::function<void()> &then,
         const QList<QByteArray> &environment = {}, bool isPgBasebackup = false);
-    void reportAndRetry(const RepairProblem &trouble);
+    void reportProblemAndRetry(const RepairProblem &problem);
     void retryAfterError(const Error &error);
     void finish(bool isBackupInstalled);
     [[nodiscard]] bool shouldUseCustomCopyCommand() const;
@@ -119,12 +119,12 @@ private:
     std::optional<BaseBackupDirectories> m_directories;
     bool m_isRunning = false;
     bool m_isCancelled = false;
-    bool m_hasMasterChecksumFailures = false;
+    bool m_shouldSkipChecksums = false;
     bool m_isOldDataMovedAway = false; ///< The old data have been deleted or moved aside.
     QString m_preservedOldDataPath; ///< Where the old data were moved; empty if they were not kept.
     /// True from the installation of a base backup until the replica streams WAL, which proves that
     /// the backup was usable.
-    bool m_isAwaitingStreamingAfterBackup = false;
+    bool m_isLastBackupUnverified = false;
     quint64 m_consecutiveFailures = 0;
     ToolRun m_toolRunner;
     ToolRun m_leftoverCleanupRunner;

@@ -54,10 +54,10 @@ struct CommitWaitInputs
     bool isAnyReplicaNearlyCaughtUp = false;
     /// The sequence number of the driver's latest report to the election. Each report lists the
     /// up-to-date replicas.
-    quint64 latestReplicaReportSequence = 0;
+    quint64 latestReportNumber = 0;
     /// The election's approval to commit alone refers to one report. This is the number of that
     /// report; 0 if there is no approval.
-    quint64 commitAloneReportSequence = 0;
+    quint64 approvedReportNumber = 0;
 };
 
 enum class CommitWaitStep { NoChange, CommitWithoutReplicas, WaitForReplicas };
@@ -69,8 +69,8 @@ enum class CommitWaitStep { NoChange, CommitWithoutReplicas, WaitForReplicas };
                                                 : CommitWaitStep::NoChange;
     // An approval to commit alone is valid only if it refers to the latest report. A later report
     // may have made a replica eligible as master again, and that replica would miss the commits.
-    const bool isPermitted = facts.commitAloneReportSequence != 0
-        && facts.commitAloneReportSequence == facts.latestReplicaReportSequence;
+    const bool isPermitted
+        = facts.approvedReportNumber != 0 && facts.approvedReportNumber == facts.latestReportNumber;
     return isPermitted && !facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::CommitWithoutReplicas
                                                             : CommitWaitStep::NoChange;
 }

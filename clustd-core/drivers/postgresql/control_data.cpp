@@ -31,7 +31,7 @@ std::optional<ControlData> ControlData::fromLines(const QStringList &lines)
              {u"max_wal_senders"_s, u"max_wal_senders setting"_s},
              {u"max_prepared_transactions"_s, u"max_prepared_xacts setting"_s},
              {u"max_locks_per_transaction"_s, u"max_locks_per_xact setting"_s}})
-        data.replicaSettingMinimums[name] = fields[label].toInt();
+        data.minHotStandbySettings[name] = fields[label].toInt();
     const bool isComplete = !data.systemIdentifier.isEmpty() && !data.clusterState.isEmpty()
         && data.timeline > 0 && data.walSegmentSize > 0;
     return isComplete ? std::optional(data) : std::nullopt;

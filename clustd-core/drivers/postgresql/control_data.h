@@ -20,7 +20,7 @@ struct ControlData
     QString walLevel; ///< The wal_level with which the WAL was written.
     /// The lowest values of settings such as max_connections with which a replica can start, by
     /// setting name. They are the values that the primary had when it wrote the WAL.
-    QMap<QString, int> replicaSettingMinimums;
+    QMap<QString, int> minHotStandbySettings;
 
     /// Whether the server shut down cleanly as a primary, so that its WAL ends with a shutdown
     /// checkpoint.

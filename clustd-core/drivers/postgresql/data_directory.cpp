@@ -34,7 +34,7 @@ bool DataDirectory::hasData() const
 
 std::optional<DataDirectory::PostmasterInfo> DataDirectory::readPostmasterInfo() const
 {
-    const ScopedFileSystemUser rights(m_ownerAccount);
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
     QFile file(m_path + u"/postmaster.pid"_s);
     if (!file.open(QIODevice::ReadOnly))
         return std::nullopt;
@@ -72,7 +72,7 @@ bool DataDirectory::isServerRunning() const
 
 Result<void> DataDirectory::setStandbySignal(bool isStandby) const
 {
-    const ScopedFileSystemUser rights(m_ownerAccount);
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
     QFile file(standbySignalPath());
     if (!isStandby) {
         if (file.exists() && !file.remove())
@@ -88,7 +88,7 @@ Result<void> DataDirectory::setStandbySignal(bool isStandby) const
 
 Result<void> DataDirectory::removeRecoverySignal() const
 {
-    const ScopedFileSystemUser rights(m_ownerAccount);
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
     QFile file(recoverySignalPath());
     if (file.exists() && !file.remove())
         return fileError(file.fileName(), file.errorString());
@@ -106,9 +106,9 @@ bool DataDirectory::isPointInTimeRecoveryPending() const
 }
 
 /// Parses the line "START WAL LOCATION: 0/24000028 (file 000000010000000000000024)".
-QString DataDirectory::backupLabelStartWalFile() const
+QString DataDirectory::backupStartWalFile() const
 {
-    const ScopedFileSystemUser rights(m_ownerAccount);
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
     QFile file(m_path + u"/backup_label"_s);
     const QString first
         = file.open(QIODevice::ReadOnly) ? QString::fromLatin1(file.readLine()) : QString();
@@ -124,7 +124,7 @@ quint64 DataDirectory::walSegmentSize() const
 
 int DataDirectory::majorVersion() const
 {
-    const ScopedFileSystemUser rights(m_ownerAccount);
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
     QFile file(m_path + u"/PG_VERSION"_s);
     return file.open(QIODevice::ReadOnly) ? file.readAll().trimmed().toInt() : 0;
 }
@@ -135,7 +135,7 @@ bool DataDirectory::hasShutdownCheckpoint() const
 {
     constexpr qint64 kStateOffset = 16;
     constexpr qint32 kShutDown = 1;
-    const ScopedFileSystemUser rights(m_ownerAccount);
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
     QFile file(m_path + u"/global/pg_control"_s);
     qint32 state = 0;
     return file.open(QIODevice::ReadOnly) && file.seek(kStateOffset)
@@ -145,7 +145,7 @@ bool DataDirectory::hasShutdownCheckpoint() const
 
 qsizetype DataDirectory::unarchivedWalFileCount() const
 {
-    const ScopedFileSystemUser rights(m_ownerAccount);
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
     return QDir(m_path + u"/pg_wal/archive_status"_s)
         .entryList({u"*.ready"_s}, QDir::Files, QDir::NoSort)
         .size();
@@ -153,13 +153,13 @@ qsizetype DataDirectory::unarchivedWalFileCount() const
 
 QStringList DataDirectory::slotNames() const
 {
-    const ScopedFileSystemUser rights(m_ownerAccount);
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
     return QDir(m_path + u"/pg_replslot"_s).entryList(QDir::Dirs | QDir::NoDotAndDotDot);
 }
 
 QByteArray DataDirectory::autoConfText() const
 {
-    const ScopedFileSystemUser rights(m_ownerAccount);
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
     QFile file(m_path + u"/postgresql.auto.conf"_s);
     return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
 }
@@ -176,7 +176,7 @@ Result<void> DataDirectory::writeFileAtomically(const QString &path, const QByte
 
 Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
 {
-    const ScopedFileSystemUser rights(m_ownerAccount);
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
     const QString path = m_path + u"/postgresql.auto.conf"_s;
     // Replacing a file that cannot be read would discard the settings of ALTER SYSTEM.
     QFile file(path);
@@ -204,7 +204,7 @@ Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
 
 Result<void> DataDirectory::writePasswordFile(const QByteArray &password) const
 {
-    const ScopedFileSystemUser rights(m_ownerAccount);
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
     const QByteArray text = "*:*:*:clustd:" + password + '\n';
     QFile present(passwordFilePath());
     const bool isUpToDate = present.open(QIODevice::ReadOnly) && present.readAll() == text;
@@ -212,16 +212,16 @@ Result<void> DataDirectory::writePasswordFile(const QByteArray &password) const
                                             : writeFileAtomically(passwordFilePath(), text);
 }
 
-void DataDirectory::removeUnusedTimelineHistories(quint32 own) const
+void DataDirectory::removeUnusedTimelineHistories(quint32 currentTimeline) const
 {
-    const ScopedFileSystemUser rights(m_ownerAccount);
-    const QDir folder(m_path + u"/pg_wal"_s);
-    for (const QString &name : folder.entryList({u"????????.history"_s}, QDir::Files)) {
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
+    const QDir walDirectory(m_path + u"/pg_wal"_s);
+    for (const QString &name : walDirectory.entryList({u"????????.history"_s}, QDir::Files)) {
         const QString timeline = name.left(8);
         const bool hasWal
-            = !folder.entryList({timeline + u"????????????????"_s}, QDir::Files).isEmpty();
-        if (timeline.toUInt(nullptr, 16) > own && !hasWal)
-            QFile::remove(folder.filePath(name));
+            = !walDirectory.entryList({timeline + u"????????????????"_s}, QDir::Files).isEmpty();
+        if (timeline.toUInt(nullptr, 16) > currentTimeline && !hasWal)
+            QFile::remove(walDirectory.filePath(name));
     }
 }
 
@@ -233,9 +233,10 @@ std::optional<Account> accountForEditingFile(
     return isBeside && !info.isSymLink() ? safeAccountToModifyDirectory(info.path(), owner) : owner;
 }
 
-Result<bool> disableDebianAutoStart(const QString &startFile, const std::optional<Account> &keeper)
+Result<bool> disableDebianAutoStart(
+    const QString &startFile, const std::optional<Account> &actingAccount)
 {
-    const ScopedFileSystemUser rights(keeper);
+    const ScopedFileSystemUser fsUser(actingAccount);
     QFile file(startFile);
     // Debian treats a missing start.conf as 'auto'.
     const QByteArray text = file.exists() ? readUntrustedFile(startFile).value_or("") : "auto\n";
@@ -261,9 +262,9 @@ QString requiredHbaRules(const QString &owner)
 }
 
 Result<bool> addRequiredHbaRules(
-    const QString &hbaFile, const QString &owner, const std::optional<Account> &keeper)
+    const QString &hbaFile, const QString &owner, const std::optional<Account> &actingAccount)
 {
-    const ScopedFileSystemUser rights(keeper);
+    const ScopedFileSystemUser fsUser(actingAccount);
     QFile file(hbaFile);
     if (!file.open(QIODevice::ReadOnly))
         return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(hbaFile, file.errorString()));
@@ -281,15 +282,16 @@ Result<bool> addRequiredHbaRules(
     // Replace the file atomically, so that a full disk cannot truncate the rules. Its owner, its
     // mode and symbolic links to it are preserved.
     const QFileInfo present(QFileInfo(hbaFile).canonicalFilePath());
-    QSaveFile whole(present.filePath());
-    const auto giveTo
-        = [&whole](uint user, uint group) { return ::fchown(whole.handle(), user, group) == 0; };
+    QSaveFile newFile(present.filePath());
+    const auto giveTo = [&newFile](uint user, uint group) {
+        return ::fchown(newFile.handle(), user, group) == 0;
+    };
     // Give the new file the owner of the old one. A failure to do so is an error only for root. An
     // unprivileged account may lack the permission, and then remains the new file's owner.
-    if (!whole.open(QIODevice::WriteOnly)
-        || (!giveTo(present.ownerId(), present.groupId()) && !keeper)
-        || whole.write(added + before) != added.size() + before.size() || !whole.commit())
-        return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(hbaFile, whole.errorString()));
+    if (!newFile.open(QIODevice::WriteOnly)
+        || (!giveTo(present.ownerId(), present.groupId()) && !actingAccount)
+        || newFile.write(added + before) != added.size() + before.size() || !newFile.commit())
+        return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(hbaFile, newFile.errorString()));
     return true;
 }
 

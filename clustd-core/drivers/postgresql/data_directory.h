@@ -58,7 +58,7 @@ public:
     [[nodiscard]] Result<void> removeRecoverySignal() const;
     /// The name of the WAL file at which replay of a base backup starts, according to backup_label;
     /// empty if there is no such label.
-    [[nodiscard]] QString backupLabelStartWalFile() const;
+    [[nodiscard]] QString backupStartWalFile() const;
     /// The size of a WAL segment, taken from the first file in pg_wal; 0 if there is none.
     [[nodiscard]] quint64 walSegmentSize() const;
     /// The major version in PG_VERSION, such as 15; 0 if the file is missing.
@@ -87,10 +87,10 @@ public:
     }
     [[nodiscard]] Result<void> writePasswordFile(const QByteArray &password) const;
 
-    /// Removes the history files of timelines that are newer than timeline @p own and have no local
-    /// WAL. PostgreSQL refuses to start if such a timeline branched off before the end of the local
-    /// data.
-    void removeUnusedTimelineHistories(quint32 own) const;
+    /// Removes the history files of timelines that are newer than timeline @p currentTimeline and
+    /// have no local WAL. PostgreSQL refuses to start if such a timeline branched off before the
+    /// end of the local data.
+    void removeUnusedTimelineHistories(quint32 currentTimeline) const;
 
 private:
     /// Writes the file atomically, readable only by the owner of the data.
@@ -116,7 +116,7 @@ private:
 /// server.
 /// @return whether the file was changed
 [[nodiscard]] Result<bool> disableDebianAutoStart(
-    const QString &startFile, const std::optional<Account> &keeper);
+    const QString &startFile, const std::optional<Account> &actingAccount);
 
 /// The pg_hba.conf rules that admit clustd's local connections and the other machines' replicas.
 [[nodiscard]] QString requiredHbaRules(const QString &owner);
@@ -124,6 +124,6 @@ private:
 /// Adds clustd's rules at the top of pg_hba.conf, unless they are already there.
 /// @return whether the file was changed
 [[nodiscard]] Result<bool> addRequiredHbaRules(
-    const QString &hbaFile, const QString &owner, const std::optional<Account> &keeper);
+    const QString &hbaFile, const QString &owner, const std::optional<Account> &actingAccount);
 
 } // namespace clustd::drivers

@@ -24,12 +24,12 @@ namespace {
 constexpr std::chrono::milliseconds kDiskPollInterval = 500ms;
 constexpr Duration kDiskWriteInterval = 2s;
 
-/// Writes and flushes a temporary file in @p folder to test its disk. The file has no name
+/// Writes and flushes a temporary file in @p directory to test its disk. The file has no name
 /// (O_TMPFILE), so it never appears in a backup. O_TMPFILE also prevents the database's user from
 /// planting a symbolic link that makes root overwrite another file.
-void writeProbeFile(const QString &folder)
+void writeProbeFile(const QString &directory)
 {
-    const QByteArray path = QFile::encodeName(folder);
+    const QByteArray path = QFile::encodeName(directory);
     const int file = ::open(path.constData(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     if (file < 0) { // NFS lacks O_TMPFILE, but statvfs() at least contacts the NFS server.
         struct statvfs disk = {};
@@ -43,14 +43,14 @@ void writeProbeFile(const QString &folder)
 
 } // namespace
 
-QStringList listStorageDirectories(const QString &dataFolder)
+QStringList listStorageDirectories(const QString &dataDirectory)
 {
-    QStringList folders{dataFolder, dataFolder + u"/pg_wal"_s};
-    const QDir tablespaces(dataFolder + u"/pg_tblspc"_s);
+    QStringList directories{dataDirectory, dataDirectory + u"/pg_wal"_s};
+    const QDir tablespaces(dataDirectory + u"/pg_tblspc"_s);
     const QStringList names = tablespaces.entryList(QDir::Dirs | QDir::NoDotAndDotDot);
     for (const QString &name : names)
-        folders += tablespaces.filePath(name);
-    return folders;
+        directories += tablespaces.filePath(name);
+    return directories;
 }
 
 struct DiskProbe::TestWriteState
@@ -59,27 +59,27 @@ struct DiskProbe::TestWriteState
     std::mutex mutex;
     QString currentDirectory; ///< The directory that is being written to.
 
-    void run(const QString &dataFolder)
+    void run(const QString &dataDirectory)
     {
         sigset_t all;
         ::sigfillset(&all);
         ::pthread_sigmask(SIG_SETMASK, &all, nullptr);
-        const QStringList folders = listStorageDirectories(dataFolder);
-        for (const QString &one : folders) {
-            const QString place = QDir(one).canonicalPath();
+        const QStringList directories = listStorageDirectories(dataDirectory);
+        for (const QString &one : directories) {
+            const QString path = QDir(one).canonicalPath();
             {
                 const std::lock_guard lock(mutex);
-                currentDirectory = place;
+                currentDirectory = path;
             }
-            writeProbeFile(place);
+            writeProbeFile(path);
         }
         isFinished = true;
     }
 };
 
-DiskProbe::DiskProbe(QString dataFolder, QObject *parent)
+DiskProbe::DiskProbe(QString dataDirectory, QObject *parent)
     : QObject(parent)
-    , m_dataDirectoryPath(std::move(dataFolder))
+    , m_dataDirectoryPath(std::move(dataDirectory))
     , m_pollTimer(this)
 {
     connect(&m_pollTimer, &QTimer::timeout, this, &DiskProbe::poll);

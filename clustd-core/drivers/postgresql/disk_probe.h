@@ -11,7 +11,7 @@
 namespace clustd::drivers {
 
 /// The directories that hold a server's data, WAL and tablespaces. Each may be on a separate disk.
-[[nodiscard]] QStringList listStorageDirectories(const QString &dataFolder);
+[[nodiscard]] QStringList listStorageDirectories(const QString &dataDirectory);
 
 /// Detects hung disks under a database. A server whose disk hangs still answers from memory, so
 /// this class writes a block to each disk every two seconds, in a detached thread.
@@ -22,7 +22,7 @@ class DiskProbe : public QObject
 {
     Q_OBJECT
 public:
-    DiskProbe(QString dataFolder, QObject *parent);
+    DiskProbe(QString dataDirectory, QObject *parent);
 
     /// Starts the periodic test writes to the database's disks.
     /// @param hangTimeout a write that takes longer than this counts as hung

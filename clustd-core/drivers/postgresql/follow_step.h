@@ -30,7 +30,7 @@ struct FollowDecisionInputs
     /// An operator has decided that the master's database takes precedence over the local one.
     bool isMasterChosenByOperator = false;
     /// The driver has delayed the start of the local server until a master is known.
-    bool isStartDeferredForMaster = false;
+    bool isServerStartDeferred = false;
 };
 
 enum class FollowStep {
@@ -38,7 +38,7 @@ enum class FollowStep {
     CloneBecauseNoUsableData, ///< Take a base backup, because there are no usable data.
     CloneOverEmptyDatabase, ///< Replace a different database that holds no user data.
     /// Replace a different database with a base backup, but only if the old data can be set aside.
-    CloneAndPreserveUnrelatedDatabase,
+    CloneAndKeepOldData,
     AwaitOperator, ///< Leave the data untouched and raise an alarm.
     /// Start the server as a replica, because the write histories can only be compared while it
     /// runs.
@@ -55,15 +55,15 @@ enum class FollowStep {
     if (!facts.hasUsableData)
         return FollowStep::CloneBecauseNoUsableData;
     if (!facts.isUnrelatedDatabase)
-        return facts.isStartDeferredForMaster ? FollowStep::StartReplica
-                                              : FollowStep::CompareWriteHistories;
+        return facts.isServerStartDeferred ? FollowStep::StartReplica
+                                           : FollowStep::CompareWriteHistories;
     if (facts.databaseKind == DatabaseKind::UnmanagedEmpty)
         return FollowStep::CloneOverEmptyDatabase;
     // Only an operator may decide to replace an unrelated database that holds user data (D8).
     if (facts.databaseKind == DatabaseKind::UnmanagedWithUserData
         && !facts.isMasterChosenByOperator)
         return FollowStep::AwaitOperator;
-    return FollowStep::CloneAndPreserveUnrelatedDatabase;
+    return FollowStep::CloneAndKeepOldData;
 }
 
 /// The write histories of a running replica and of its master, which hold the same database.

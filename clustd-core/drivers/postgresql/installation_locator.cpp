@@ -10,30 +10,31 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-int InstallationLocator::detectMajorVersion(const QString &dataFolder) const
+int InstallationLocator::detectMajorVersion(const QString &dataDirectory) const
 {
     const QByteArray version
-        = readUntrustedFile(m_pathPrefix + dataFolder + u"/PG_VERSION"_s).value_or(QByteArray());
-    return version.isEmpty() ? dataFolder.section(u'/', -2, -2).toInt() : version.trimmed().toInt();
+        = readUntrustedFile(m_pathPrefix + dataDirectory + u"/PG_VERSION"_s).value_or(QByteArray());
+    return version.isEmpty() ? dataDirectory.section(u'/', -2, -2).toInt()
+                             : version.trimmed().toInt();
 }
 
 QMap<int, QString> InstallationLocator::binDirectoriesByVersion() const
 {
     QMap<int, QString> found;
-    const auto add = [this, &found](const QString &folder, const QString &before) {
+    const auto add = [this, &found](const QString &directory, const QString &before) {
         const QStringList names
-            = QDir(m_pathPrefix + folder).entryList({before + u"[0-9]*"_s}, QDir::Dirs);
+            = QDir(m_pathPrefix + directory).entryList({before + u"[0-9]*"_s}, QDir::Dirs);
         for (const QString &name : names)
-            found.insert(name.sliced(before.size()).toInt(), folder + u'/' + name + u"/bin"_s);
+            found.insert(name.sliced(before.size()).toInt(), directory + u'/' + name + u"/bin"_s);
     };
     add(u"/usr/lib/postgresql"_s, {});
     add(u"/usr"_s, u"pgsql-"_s);
     return found;
 }
 
-QString InstallationLocator::findBinDirectory(const QString &dataFolder) const
+QString InstallationLocator::findBinDirectory(const QString &dataDirectory) const
 {
-    const int version = detectMajorVersion(dataFolder);
+    const int version = detectMajorVersion(dataDirectory);
     const QMap<int, QString> all = binDirectoriesByVersion();
     if (all.contains(version))
         return all.value(version);
@@ -45,10 +46,10 @@ QString InstallationLocator::findBinDirectory(const QString &dataFolder) const
     return u"/usr/lib/postgresql/%1/bin"_s.arg(version);
 }
 
-QString InstallationLocator::redHatSystemdUnit(const QString &dataFolder)
+QString InstallationLocator::redHatSystemdUnit(const QString &dataDirectory)
 {
     static const QRegularExpression form(u"^/var/lib/pgsql/(?:(\\d+)/)?data$"_s);
-    const QRegularExpressionMatch match = form.match(dataFolder);
+    const QRegularExpressionMatch match = form.match(dataDirectory);
     if (!match.hasMatch())
         return {};
     const QString version = match.captured(1);

@@ -18,20 +18,20 @@ public:
     {
     }
 
-    /// Returns the directory with the PostgreSQL programs for the version of @p dataFolder. If
+    /// Returns the directory with the PostgreSQL programs for the version of @p dataDirectory. If
     /// there is no data yet, the version is taken from the path, as in /var/lib/pgsql/15/data. If
     /// the path has none, the newest installed version is used. If PostgreSQL is not installed, the
     /// result is the directory that Debian would use.
-    [[nodiscard]] QString findBinDirectory(const QString &dataFolder) const;
+    [[nodiscard]] QString findBinDirectory(const QString &dataDirectory) const;
 
-    /// The systemd unit with which Red Hat's packages start the server of @p dataFolder, such as
+    /// The systemd unit with which Red Hat's packages start the server of @p dataDirectory, such as
     /// "postgresql-15.service"; empty if there is none.
-    [[nodiscard]] static QString redHatSystemdUnit(const QString &dataFolder);
+    [[nodiscard]] static QString redHatSystemdUnit(const QString &dataDirectory);
     [[nodiscard]] bool isUnitEnabled(const QString &unit) const;
 
 private:
     /// The major version of the data directory; 0 if it is unknown.
-    [[nodiscard]] int detectMajorVersion(const QString &dataFolder) const;
+    [[nodiscard]] int detectMajorVersion(const QString &dataDirectory) const;
     /// The program directories by major version.
     [[nodiscard]] QMap<int, QString> binDirectoriesByVersion() const;
 

@@ -52,8 +52,8 @@ bool LocalDatabase::hasUserData() const
 
 Result<void> LocalDatabase::returnControlToSystemd() const
 {
-    const DataDirectory folder(m_settings.dataDirectory, m_settings.ownerAccount);
-    DataDirectory::AutoConfSettings own{{u"synchronous_standby_names"_s, {}},
+    const DataDirectory dataDirectory(m_settings.dataDirectory, m_settings.ownerAccount);
+    DataDirectory::AutoConfSettings autoConf{{u"synchronous_standby_names"_s, {}},
         {u"primary_conninfo"_s, {}}, {u"primary_slot_name"_s, {}}};
     // Write listen_addresses and port to postgresql.auto.conf, so that clients can still connect.
     // Until now, clustd passed these settings on the server's command line.
@@ -67,11 +67,11 @@ Result<void> LocalDatabase::returnControlToSystemd() const
     files.readAutoConf(m_settings.dataDirectory);
     for (auto it = effective.cbegin(); it != effective.cend(); ++it) {
         if (files.value(it.key()) != it.value())
-            own[it.key()] = it.value();
+            autoConf[it.key()] = it.value();
     }
-    Result<void> detached = folder.setStandbySignal(false);
+    Result<void> detached = dataDirectory.setStandbySignal(false);
     if (detached)
-        detached = folder.updateAutoConf(own);
+        detached = dataDirectory.updateAutoConf(autoConf);
     if (!detached)
         return detached;
     // Delete clustd's replication slots, which would otherwise retain WAL until the disk is full.
@@ -81,7 +81,8 @@ Result<void> LocalDatabase::returnControlToSystemd() const
             u"--regid=%1"_s.arg(m_settings.ownerAccount->gid), u"--clear-groups"_s}
         : QStringList();
     QList<QStringList> commands{asOwner
-        + QStringList{u"sh"_s, u"-c"_s, u"rm -rf \"$0\"/pg_replslot/clustd_*"_s, folder.path()}};
+        + QStringList{
+            u"sh"_s, u"-c"_s, u"rm -rf \"$0\"/pg_replslot/clustd_*"_s, dataDirectory.path()}};
     const bool isDebianCluster = !m_settings.externalConfigFile.isEmpty();
     const QString startFile = QFileInfo(m_settings.externalConfigFile).path() + u"/start.conf"_s;
     if (isDebianCluster && QFileInfo::exists(startFile))
@@ -95,7 +96,7 @@ Result<void> LocalDatabase::returnControlToSystemd() const
         if (const Result<QString> done = runProgram(command); !done)
             return fail(done.error());
     }
-    if (m_systemdUnit.isEmpty() && !folder.isServerRunning())
+    if (m_systemdUnit.isEmpty() && !dataDirectory.isServerRunning())
         return fail(ErrorCode::System, name(), u"no unit of the system starts it"_s,
             u"start it yourself; it is a primary"_s);
     return {};
@@ -143,7 +144,7 @@ std::optional<Account> LocalDatabase::hbaFileAccount() const
 
 std::optional<QString> LocalDatabase::readHbaFile() const
 {
-    const ScopedFileSystemUser rights(hbaFileAccount());
+    const ScopedFileSystemUser fsUser(hbaFileAccount());
     QFile file(m_settings.hbaFile);
     if (!QFileInfo(file).isFile() || !file.open(QIODevice::ReadOnly))
         return std::nullopt;
@@ -176,7 +177,7 @@ Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
         return {};
     const QByteArray text = mergeHbaRules(*before, rules).fileContent.toLatin1();
     const std::optional<Account> account = hbaFileAccount();
-    const ScopedFileSystemUser rights(account);
+    const ScopedFileSystemUser fsUser(account);
     const QFileInfo present(QFileInfo(m_settings.hbaFile).canonicalFilePath());
     QSaveFile file(present.filePath());
     // Give the new file the owner of the old one. A failure to do so is an error only for root. An

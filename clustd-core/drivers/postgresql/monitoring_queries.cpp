@@ -11,7 +11,7 @@ namespace {
 constexpr QStringView kSlotColumns = u"slot_name, slot_type, restart_lsn, wal_status";
 /// The SQL clause that selects other programs' permanent replication slots. It excludes names that
 /// begin with pg_, because PostgreSQL creates such slots during a base backup.
-constexpr QStringView kFromThirdPartySlotsSql
+constexpr QStringView kThirdPartySlotsFromClause
     = u"FROM pg_replication_slots s WHERE NOT temporary AND slot_name !~ '^(clustd|pg)_'";
 
 std::optional<QList<ReplicationSlot>> parseSlots(const QStringList &rows)
@@ -80,9 +80,9 @@ Query<PrimaryHealth> primaryHealth()
         result.failingArchiveCommand = rows.value(0);
         RowReader failures(rows.value(1));
         result.checksumFailures = failures.readInteger();
-        result.weakSynchronousCommitScopes = rows.mid(2);
+        result.scopesWithWeakSyncCommit = rows.mid(2);
         if (rows.size() > 2 && rows.constLast().startsWith(u'/'))
-            result.weakSynchronousCommitFile = result.weakSynchronousCommitScopes.takeLast();
+            result.fileWithWeakSyncCommit = result.scopesWithWeakSyncCommit.takeLast();
         return failures.valueIfFullyParsed(result);
     };
     return {sql, parse};
@@ -152,7 +152,7 @@ Query<FailoverRelevantSettings> failoverRelevantSettings()
 
 Query<QList<ReplicationSlot>> thirdPartySlots()
 {
-    return {u"SELECT %1 %2;"_s.arg(kSlotColumns, kFromThirdPartySlotsSql), parseSlots};
+    return {u"SELECT %1 %2;"_s.arg(kSlotColumns, kThirdPartySlotsFromClause), parseSlots};
 }
 
 /// The query skips slots with the flag `synced` only on a replica. On a primary the flag means
@@ -166,7 +166,7 @@ Query<QList<ReplicationSlot>> inactiveThirdPartySlots()
           u"'logical' AND pg_is_in_recovery() OR kept > "
           u"greatest(pg_size_bytes(current_setting('wal_keep_size')), "
           u"pg_size_bytes(current_setting('max_wal_size'))) ORDER BY slot_name;"_s.arg(
-              kSlotColumns, kFromThirdPartySlotsSql);
+              kSlotColumns, kThirdPartySlotsFromClause);
     return {sql, parseSlots};
 }
 

@@ -31,10 +31,10 @@ struct PrimaryHealth
     /// The scopes ("all roles" or "database NAME") in which synchronous_commit is set so that
     /// commits do not wait for a replica's disk. Values set for a single role or session are not
     /// listed.
-    QStringList weakSynchronousCommitScopes;
+    QStringList scopesWithWeakSyncCommit;
     /// The configuration file that sets synchronous_commit to a level weaker than `on`; empty if no
     /// file does.
-    QString weakSynchronousCommitFile;
+    QString fileWithWeakSyncCommit;
 };
 [[nodiscard]] Query<PrimaryHealth> primaryHealth();
 

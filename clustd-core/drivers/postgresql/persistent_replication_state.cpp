@@ -46,9 +46,9 @@ PersistentReplicationState::PersistentReplicationState(
         m_divergenceLsn = m_divergenceLsnFile.readAll().toULongLong();
 }
 
-void PersistentReplicationState::setDataReplacementRequested(bool isAsked)
+void PersistentReplicationState::setDataReplacementRequested(bool isRequested)
 {
-    if (isAsked)
+    if (isRequested)
         m_replacementRequestMarker.write();
     else
         m_replacementRequestMarker.remove();
@@ -72,14 +72,14 @@ void PersistentReplicationState::recordRoleAndHistory(
     }
 }
 
-void PersistentReplicationState::recordPositionBeforeRepair(DataCopy copy)
+void PersistentReplicationState::recordPositionBeforeRepair(DataCopy position)
 {
     if (m_positionBeforeRepair)
         return;
-    copy.isWhole = false;
-    m_positionBeforeRepair = copy;
+    position.isWhole = false;
+    m_positionBeforeRepair = position;
     m_positionBeforeRepairFile.write(
-        QByteArray::number(copy.token.value()) + ' ' + QByteArray::number(copy.offset));
+        QByteArray::number(position.token.value()) + ' ' + QByteArray::number(position.offset));
 }
 
 void PersistentReplicationState::capPositionBeforeRepair(const DataCopy &end)
@@ -121,10 +121,10 @@ QStringList PersistentReplicationState::tablespacePaths() const
     return QFile::decodeName(m_tablespacePathsFile.readAll()).split(u'\n', Qt::SkipEmptyParts);
 }
 
-void PersistentReplicationState::setTablespacePaths(const QStringList &folders)
+void PersistentReplicationState::setTablespacePaths(const QStringList &paths)
 {
-    if (folders != tablespacePaths())
-        m_tablespacePathsFile.write(QFile::encodeName(folders.join(u'\n')));
+    if (paths != tablespacePaths())
+        m_tablespacePathsFile.write(QFile::encodeName(paths.join(u'\n')));
 }
 
 } // namespace clustd::drivers

@@ -52,7 +52,7 @@ public:
     {
         return m_positionBeforeRepair;
     }
-    void recordPositionBeforeRepair(DataCopy copy);
+    void recordPositionBeforeRepair(DataCopy position);
     void clearPositionBeforeRepair();
     /// Caps positionBeforeRepair() at @p end, the master's WAL position. Lowering the position is
     /// safe, because the master has every acknowledged commit.
@@ -74,11 +74,11 @@ public:
     {
         return m_replacementRequestMarker.exists();
     }
-    void setDataReplacementRequested(bool isAsked);
+    void setDataReplacementRequested(bool isRequested);
 
     /// The last known directories of the local tablespaces.
     [[nodiscard]] QStringList tablespacePaths() const;
-    void setTablespacePaths(const QStringList &folders);
+    void setTablespacePaths(const QStringList &paths);
 
     /// Whether this machine has had data, and so may have acknowledged commits.
     [[nodiscard]] bool hasEverHadData() const { return m_hasEverHadDataMarker.exists(); }

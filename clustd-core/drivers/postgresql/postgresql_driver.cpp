@@ -25,8 +25,9 @@ constexpr Duration kPreStopCheckpointTimeout = 1h;
 constexpr Duration kReplicasConnectTimeout = 4s;
 constexpr std::chrono::milliseconds kReplicasConnectPollInterval = 50ms;
 constexpr Duration kHungDiskKillTimeout = 500ms;
-/// A starting server counts as idle if its CPU usage is at most 1/kIdleCpuShareDivisor of one CPU.
-constexpr quint64 kIdleCpuShareDivisor = 100;
+/// A starting server counts as idle if its CPU usage is at most 1/kIdleCpuThresholdDivisor of one
+/// CPU.
+constexpr quint64 kIdleCpuThresholdDivisor = 100;
 
 /// Returns the CPU time of @p server and its children, in clock ticks.
 quint64 readProcessTreeCpuTicks(pid_t server)
@@ -93,7 +94,7 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     m_masterPollTimer.setSingleShot(true);
     connect(&m_masterPollTimer, &QTimer::timeout, this, &PostgresqlDriver::pollMaster);
     connect(this, &Driver::ended, this, &PostgresqlDriver::onServerExited);
-    connect(this, &Driver::output, this, &PostgresqlDriver::recordStartOutput);
+    connect(this, &Driver::output, this, &PostgresqlDriver::recordStartupOutput);
     connect(&m_standbySignalWatcher, &QFileSystemWatcher::fileChanged, this, [this] {
         if (m_step == Step::Replica && !m_dataDirectory.hasStandbySignal())
             onUnexpectedPromotion();
@@ -111,15 +112,15 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     connect(&m_serverHealthMonitor, &ServerHealthMonitor::pollStarted, this,
         &PostgresqlDriver::syncSlotsAndSettingsFromPrimary);
     connect(&m_serverHealthMonitor, &ServerHealthMonitor::replicaRestartRequested, this,
-        &PostgresqlDriver::scheduleStaggeredReplicaRestart);
+        &PostgresqlDriver::scheduleStaggeredRestart);
     connect(&m_synchronousStandbys, &SynchronousStandbys::caughtUpReplicasReported, this,
-        [this](const CaughtUpReplicasReport &seen) {
-            CopiesReported report{seen.sequenceNumber, {}};
-            for (const QString &machine : seen.caughtUpMachines)
+        [this](const CaughtUpReplicasReport &replicas) {
+            CopiesReported report{replicas.sequenceNumber, {}};
+            for (const QString &machine : replicas.caughtUpMachines)
                 report.whole.push_back(machine.toStdString());
-            for (const QString &machine : seen.enforcedCommitRule.members)
+            for (const QString &machine : replicas.enforcedCommitRule.members)
                 report.ruleMembers.push_back(machine.toStdString());
-            report.ruleAcks = seen.enforcedCommitRule.requiredAckCount;
+            report.ruleAcks = replicas.enforcedCommitRule.requiredAckCount;
             Q_EMIT said(ServiceReport(report));
         });
     connect(&m_synchronousStandbys, &SynchronousStandbys::standbyNamesRestored,
@@ -138,13 +139,13 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
         &m_repair, &ReplicaRepair::problemOccurred, this, &PostgresqlDriver::reportRepairProblem);
 }
 
-void PostgresqlDriver::take(const DriverOrder &order)
+void PostgresqlDriver::take(const DriverOrder &command)
 {
-    if (const auto *topology = std::get_if<Topology>(&order))
+    if (const auto *topology = std::get_if<Topology>(&command))
         setTopology(*topology);
-    else if (const auto *rule = std::get_if<CommitRule>(&order))
+    else if (const auto *rule = std::get_if<CommitRule>(&command))
         setCommitRule(*rule);
-    else if (std::holds_alternative<RebuildReplica>(order))
+    else if (std::holds_alternative<RebuildReplica>(command))
         requestReplicaRebuild();
 }
 
@@ -176,9 +177,10 @@ QString PostgresqlDriver::serverUserName() const
 
 Result<bool> PostgresqlDriver::ensureRequiredHbaRules() const
 {
-    const PostgresqlSettings &own = settings();
-    return addRequiredHbaRules(own.hbaFile, serverUserName(),
-        accountForEditingFile(own.hbaFile, own.externalConfigFile, own.ownerAccount));
+    const PostgresqlSettings &pgSettings = settings();
+    return addRequiredHbaRules(pgSettings.hbaFile, serverUserName(),
+        accountForEditingFile(
+            pgSettings.hbaFile, pgSettings.externalConfigFile, pgSettings.ownerAccount));
 }
 
 /// Returns whether the starting server is making progress, judged by its CPU usage. The start does
@@ -195,7 +197,7 @@ bool PostgresqlDriver::isGettingOn()
     const quint64 perSecond = quint64(::sysconf(_SC_CLK_TCK));
     const auto seconds = quint64(config().timeouts.start / 1s);
     return cpuTicks - std::exchange(m_lastCpuTicks, cpuTicks)
-        > perSecond * seconds / kIdleCpuShareDivisor;
+        > perSecond * seconds / kIdleCpuThresholdDivisor;
 }
 
 // ---- Running one action at a time
@@ -211,7 +213,7 @@ void PostgresqlDriver::setStep(Step step)
     m_currentStepCallbacks.forget();
 }
 
-void PostgresqlDriver::scheduleWithinCurrentStep(
+void PostgresqlDriver::scheduleUnlessStepChanges(
     std::chrono::milliseconds after, const Continuation &next)
 {
     m_currentStepCallbacks.limit(after, next);
@@ -227,7 +229,7 @@ void PostgresqlDriver::queueAction(Done done, bool isStop, const Continuation &n
     m_queuedAction = QueuedAction{answer, next, isStop || m_repair.isRunning()};
     if (!isOperationOrRepairRunning())
         runQueuedAction();
-    else if (m_queuedAction->shouldAbortRunningOperation)
+    else if (m_queuedAction->preemptsRunningOperation)
         abortOperationOrRepair();
 }
 
@@ -235,9 +237,9 @@ void PostgresqlDriver::runQueuedAction()
 {
     if (!m_queuedAction || isOperationOrRepairRunning())
         return;
-    const QueuedAction order = *std::exchange(m_queuedAction, std::nullopt);
-    m_runningAction.begin(order.completionCallback);
-    order.run();
+    const QueuedAction command = *std::exchange(m_queuedAction, std::nullopt);
+    m_runningAction.begin(command.completionCallback);
+    command.run();
 }
 
 void PostgresqlDriver::abortOperationOrRepair()
@@ -260,7 +262,7 @@ void PostgresqlDriver::finishAction(const Outcome &outcome)
         Q_EMIT ended(outcome.why, outcome.output);
 }
 
-void PostgresqlDriver::failAndEnterDownStep(const QString &why, const QString &output)
+void PostgresqlDriver::failAction(const QString &why, const QString &output)
 {
     setStep(Step::Down);
     finishAction(Outcome::failed(why, output));
@@ -274,7 +276,7 @@ void PostgresqlDriver::cutShort()
     } else if (m_runningAction.isOn()) {
         if (isOperationOrRepairRunning())
             abortOperationOrRepair();
-        failAndEnterDownStep(u"was cut short"_s);
+        failAction(u"was cut short"_s);
     }
 }
 
@@ -287,13 +289,13 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
         m_wasStartEverRequested = true;
         const bool isOfMaster = activation.isOfMaster();
         if (m_diskProbe.isDiskHung() && (isOfMaster || m_step != Step::Replica)) {
-            failAndEnterDownStep(m_diskProbe.hangDescription());
+            failAction(m_diskProbe.hangDescription());
         } else if (const QString missing = settings().pathValidationError(); !missing.isEmpty()) {
             // Fail on a replica too. If pg_createcluster has not run yet, a base backup must not
             // fill the data directory.
-            failAndEnterDownStep(missing);
+            failAction(missing);
         } else if (!hasUsableData() && isOfMaster) {
-            failAndEnterDownStep(
+            failAction(
                 u"%1 holds no whole database: create one with initdb or pg_createcluster"_s.arg(
                     m_dataDirectory.path()));
         } else if (m_step == Step::Replica && isOfMaster) {
@@ -443,7 +445,7 @@ void PostgresqlDriver::stopUnmanagedServer(Instant until, const Continuation &th
 
 void PostgresqlDriver::awaitUnmanagedServerExit(Instant until, const Continuation &then)
 {
-    scheduleWithinCurrentStep(kServerProcessPollInterval, [this, until, then] {
+    scheduleUnlessStepChanges(kServerProcessPollInterval, [this, until, then] {
         if (isUnmanagedServerRunning() && clusterNow() < until)
             awaitUnmanagedServerExit(until, then);
         else

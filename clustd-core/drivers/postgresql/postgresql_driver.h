@@ -59,7 +59,7 @@ public:
     [[nodiscard]] bool hasCheck() const override { return true; }
     void check(const Activation &activation, Done done) override;
     void cutShort() override;
-    void take(const DriverOrder &order) override;
+    void take(const DriverOrder &command) override;
     void setTopology(const Topology &topology);
     void setCommitRule(const CommitRule &rule);
     void readData(const DataRead &then) override;
@@ -130,7 +130,7 @@ private:
         m_isOperationRunning = true;
         return [this, then = unlessStepChanges(then)](const auto &...results) {
             m_isOperationRunning = false;
-            if (!m_queuedAction || !m_queuedAction->shouldAbortRunningOperation)
+            if (!m_queuedAction || !m_queuedAction->preemptsRunningOperation)
                 then(results...);
             runQueuedAction();
         };
@@ -143,8 +143,8 @@ private:
     void runQueuedAction();
     void abortOperationOrRepair();
     void finishAction(const Outcome &outcome);
-    void failAndEnterDownStep(const QString &why, const QString &output = {});
-    void scheduleWithinCurrentStep(std::chrono::milliseconds after, const Continuation &next);
+    void failAction(const QString &why, const QString &output = {});
+    void scheduleUnlessStepChanges(std::chrono::milliseconds after, const Continuation &next);
     void onServerExited();
     void stopMonitorsAndCloseSessions();
     [[nodiscard]] Done beginStopOperation();
@@ -168,15 +168,15 @@ private:
     void detectManualPromotion();
     [[nodiscard]] bool needsSingleUserInspection() const;
     [[nodiscard]] StartDecisionInputs collectStartDecisionInputs() const;
-    void stayShutDownUntilMasterIsKnown();
+    void deferStartUntilMasterKnown();
     void launchServer(ServerStartMode as);
     [[nodiscard]] Result<void> writeConfigFilesForLaunch(ServerStartMode as);
     void onServerLaunched(ServerStartMode as);
-    [[nodiscard]] bool hasSettingsThatWeakenSyncCommits() const;
-    void restartIfSettingsBelowPrimary();
+    [[nodiscard]] bool hasWeakSyncCommitSettings() const;
+    void restartIfSettingsTooLow();
     void compareSettingsWithPrimary(const std::function<void(bool isTooSmall)> &then);
     [[nodiscard]] ServerConfig loadServerConfig() const;
-    void recordStartOutput(const QString &line);
+    void recordStartupOutput(const QString &line);
     [[nodiscard]] QStringList recentLogLines() const;
     [[nodiscard]] QString lastFatalLogLine() const;
     [[nodiscard]] bool isWaitingForRemovedWal() const;
@@ -192,7 +192,7 @@ private:
     /// already records the new value as applied.
     [[nodiscard]] QString commitRuleUpdateSql();
     void recordTenureInWriteHistory();
-    [[nodiscard]] bool restartIfSettingsWereRaised();
+    [[nodiscard]] bool restartToResetRaisedSettings();
     void enterPrimaryRole();
 
     // The replica: postgresql_replica.cpp
@@ -202,7 +202,7 @@ private:
     void switchToAlternateMasterPort();
     void recordMasterPort(quint16 port);
     void decideHowToFollowMaster(const queries::MasterState &master);
-    void followOrRepairByWriteHistory(const LocalDataPosition &local, const WriteHistory &master);
+    void followMasterOrRepair(const LocalDataPosition &local, const WriteHistory &master);
     void startFollowingMaster(const WriteHistory &master);
     void prepareReplicationSlots();
     void configureReplication(const QString &extraSql);
@@ -213,14 +213,14 @@ private:
     void stopAndRepair(const QString &what, const Continuation &repair);
     void takeBaseBackup(const QString &why, BaseBackupJob::LocalDataState existingData);
     void onRepairFinished(bool isRepaired);
-    void scheduleStaggeredReplicaRestart(const QString &why);
+    void scheduleStaggeredRestart(const QString &why);
     void restartIfAllReplicasAreStreaming(const QString &why);
     void restartServer(const QString &why);
     [[nodiscard]] QString masterConninfo() const;
     /// Returns the `primary_conninfo` with which this replica streams WAL from the master.
     /// @param name the application_name, which the primary looks up in `synchronous_standby_names`
     [[nodiscard]] QString replicationConninfo(const QString &name) const;
-    void reportRepairProblem(const RepairProblem &trouble);
+    void reportRepairProblem(const RepairProblem &problem);
 
     // The data position: postgresql_position.cpp
     /// Queries the running server for its WAL position and write history, and passes them to
@@ -233,7 +233,7 @@ private:
     void findWalEnd(const WalFile &file, const std::function<void(quint64)> &then);
     void readStoppedServerPosition(const DataRead &then);
     void readPositionFromWalOnDisk(const DataRead &then);
-    [[nodiscard]] DataCopy toElectionDataPosition(const LocalDataPosition &position) const;
+    [[nodiscard]] DataCopy toDataCopy(const LocalDataPosition &position) const;
     /// Whether the data directory contains a database that can be started. Returns false if the
     /// directory is empty or marked as broken, for example after an interrupted repair.
     [[nodiscard]] bool hasUsableData() const
@@ -262,7 +262,7 @@ private:
         Done completionCallback;
         Continuation run;
         /// True if the running operation must be aborted so that this action can run.
-        bool shouldAbortRunningOperation = false;
+        bool preemptsRunningOperation = false;
     };
     std::optional<QueuedAction> m_queuedAction; ///< Runs when the current operation has ended.
 
@@ -271,10 +271,10 @@ private:
     std::optional<ControlData> m_controlData;
     /// The write history and WAL position that the survey found; empty if no survey was needed. The
     /// survey inspects, in single-user mode, a database that clustd has never run.
-    std::optional<LocalDataPosition> m_singleUserInspectionPosition;
+    std::optional<LocalDataPosition> m_inspectedDataPosition;
     /// The database's system identifier if the survey found user data; otherwise 0. The election
     /// receives it as DataCopy::origin, and uses it to recognize unrelated databases.
-    quint64 m_systemIdIfUserDataFound = 0;
+    quint64 m_userDataSystemId = 0;
     /// The end of the WAL that was on disk before the server's last start.
     std::optional<quint64> m_walEndBeforeLaunch;
     /// The command-line options that the driver added at the server's last start.
@@ -289,14 +289,14 @@ private:
     bool m_needsMasterWalToStart = false;
     /// True if clustd raised settings such as max_connections to the primary's values when it
     /// started the replica.
-    bool m_areSettingsRaisedToMatchPrimary = false;
-    /// True while restartIfSettingsWereRaised() is restarting the newly promoted server.
+    bool m_hasRaisedSettings = false;
+    /// True while restartToResetRaisedSettings() is restarting the newly promoted server.
     bool m_isRestartingToResetSettings = false;
-    /// The election term in which restartIfSettingsWereRaised() last restarted the server. It
+    /// The election term in which restartToResetRaisedSettings() last restarted the server. It
     /// limits these restarts to one per term.
     Term m_termOfLastSettingsReset;
     /// The text of the alarm `settings-differ`; empty while the alarm is not raised.
-    QString m_settingsDifferAlarmText;
+    QString m_settingsMismatchMessage;
     Instant m_settingsComparedAt{};
     quint64 m_lastCpuTicks = 0; ///< The server's CPU time at the last progress check.
     /// Watches standby.signal, which the server deletes when it leaves recovery.
@@ -304,7 +304,7 @@ private:
     QDateTime m_hbaModifiedAt; ///< The modification time of pg_hba.conf at the last check.
     /// The value that clustd last gave to `synchronous_standby_names`.
     QString m_appliedStandbyNames;
-    QStringList m_startOutput; ///< The last lines that the starting server has printed.
+    QStringList m_startupOutput; ///< The last lines that the starting server has printed.
     /// The server has been launched since clustd's runner started.
     bool m_wasServerLaunched = false;
     /// True if the primary was restarted while this machine remained master.
@@ -318,7 +318,7 @@ private:
     ServerHealthMonitor m_serverHealthMonitor;
     DiskProbe m_diskProbe;
     qint64 m_lastFlushedWalPosition = 0; ///< The primary's WAL position at the last check.
-    Instant m_flushAdvancedAt{}; ///< When m_lastFlushedWalPosition last changed.
+    Instant m_walFlushAdvancedAt{}; ///< When m_lastFlushedWalPosition last changed.
     ShutdownStallMonitor m_shutdownStallMonitor;
 
     // Replication

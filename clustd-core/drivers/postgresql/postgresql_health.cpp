@@ -82,8 +82,8 @@ void PostgresqlDriver::onReplicationProgress(const queries::ReplicationProgress 
         m_replayUnblocker.startPolling(m_topology.host);
     if (!progress.isReplica)
         onUnexpectedPromotion();
-    else if (isPaused || m_areSettingsRaisedToMatchPrimary || !m_settingsDifferAlarmText.isEmpty())
-        restartIfSettingsBelowPrimary();
+    else if (isPaused || m_hasRaisedSettings || !m_settingsMismatchMessage.isEmpty())
+        restartIfSettingsTooLow();
 }
 
 /// Restores clustd's lines in pg_hba.conf, which a configuration management tool may have replaced.
@@ -115,8 +115,8 @@ bool PostgresqlDriver::areWritesStalled(qint64 written)
 {
     const Instant now = clusterNow();
     if (std::exchange(m_lastFlushedWalPosition, written) != written)
-        m_flushAdvancedAt = now;
-    return std::min(m_diskProbe.pendingWriteAge(), now - m_flushAdvancedAt)
+        m_walFlushAdvancedAt = now;
+    return std::min(m_diskProbe.pendingWriteAge(), now - m_walFlushAdvancedAt)
         >= 2 * config().timeouts.check;
 }
 

@@ -90,14 +90,13 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
         }));
 }
 
-DataCopy PostgresqlDriver::toElectionDataPosition(const LocalDataPosition &position) const
+DataCopy PostgresqlDriver::toDataCopy(const LocalDataPosition &position) const
 {
     // A database without user data reports offset 1. In the election it then ranks above a machine
     // with no database, and below every database with user data (D8).
-    const bool isEmpty
-        = position.writeHistory.lastEntryTerm() == Term{} && m_systemIdIfUserDataFound == 0;
+    const bool isEmpty = position.writeHistory.lastEntryTerm() == Term{} && m_userDataSystemId == 0;
     return {position.writeHistory.lastEntryTerm(), isEmpty ? 1 : position.walEndLsn, true,
-        m_systemIdIfUserDataFound};
+        m_userDataSystemId};
 }
 
 void PostgresqlDriver::readData(const DataRead &then)
@@ -113,7 +112,7 @@ void PostgresqlDriver::readData(const DataRead &then)
         unlessStepChanges([this, then](const std::optional<LocalDataPosition> &position) {
             if (!position)
                 return;
-            DataCopy copy = toElectionDataPosition(*position);
+            DataCopy copy = toDataCopy(*position);
             // On a hung disk, a replica cannot be promoted, so report it as unfit to become master.
             copy.isWhole = m_step == Step::Primary || !m_diskProbe.isDiskHung();
             copy.isReplicating = m_step == Step::Primary
@@ -141,7 +140,7 @@ void PostgresqlDriver::readStoppedServerPosition(const DataRead &then)
         = (m_step == Step::ShutDownAwaitingMaster || m_step == Step::Launching) && m_controlData;
     facts.isRestoredBackup = facts.isDataDirectoryUsable && facts.isWalReadable
         && m_dataDirectory.isPointInTimeRecoveryPending();
-    facts.isWriteHistoryAvailable = m_singleUserInspectionPosition
+    facts.isWriteHistoryAvailable = m_inspectedDataPosition
         || (m_controlData
             && m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier)
                     .lastEntryTerm()
@@ -154,7 +153,7 @@ void PostgresqlDriver::readStoppedServerPosition(const DataRead &then)
     case StoppedPositionChoice::NoData:
         return then({{}, 0, true, 0});
     case StoppedPositionChoice::LowestRanking:
-        return then({{}, 1, true, m_systemIdIfUserDataFound});
+        return then({{}, 1, true, m_userDataSystemId});
     case StoppedPositionChoice::EndOfWal:
         return readPositionFromWalOnDisk(then);
     }
@@ -167,10 +166,9 @@ void PostgresqlDriver::readPositionFromWalOnDisk(const DataRead &then)
         = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
     const auto report = [this, then, recorded, isResting](quint64 end) {
         m_walEndBeforeLaunch = end;
-        DataCopy copy = toElectionDataPosition(
-            {m_singleUserInspectionPosition ? m_singleUserInspectionPosition->writeHistory
-                                            : recorded.truncatedAt(end),
-                end});
+        DataCopy copy = toDataCopy({m_inspectedDataPosition ? m_inspectedDataPosition->writeHistory
+                                                            : recorded.truncatedAt(end),
+            end});
         // After clustd has restarted, add one byte to the position of a former primary that is
         // still shut down. It then wins the election over its replicas, which lack the contents of
         // unlogged tables. A primary that has just stepped down gets no extra byte.

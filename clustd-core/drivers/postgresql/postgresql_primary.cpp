@@ -49,7 +49,7 @@ void PostgresqlDriver::readPositionAndPromote()
             // Retry if there is no position yet. Right after a start, the driver is still searching
             // for the end of the WAL on disk.
             if (!position)
-                scheduleWithinCurrentStep(
+                scheduleUnlessStepChanges(
                     kPromotionPollInterval, [this] { readPositionAndPromote(); });
             else if (position->isReplayPaused)
                 compareSettingsWithPrimary([this, position](bool isTooSmall) {
@@ -80,8 +80,7 @@ void PostgresqlDriver::promoteAtPosition(const LocalDataPosition &position)
             if (result)
                 awaitPromotion(clusterNow() + config().timeouts.start);
             else
-                failAndEnterDownStep(
-                    u"cannot be promoted: "_s + result.error().text(), lastFatalLogLine());
+                failAction(u"cannot be promoted: "_s + result.error().text(), lastFatalLogLine());
         }));
 }
 
@@ -105,13 +104,13 @@ void PostgresqlDriver::awaitPromotion(Instant until)
         config().timeouts.check, unlessStepChanges([this, until](const Result<bool> &isInRecovery) {
             const bool isPastDeadline = clusterNow() >= until;
             if (!isInRecovery)
-                failAndEnterDownStep(isInRecovery.error().text(), lastFatalLogLine());
+                failAction(isInRecovery.error().text(), lastFatalLogLine());
             else if (!*isInRecovery)
                 recordTenureInWriteHistory();
             else if (isPastDeadline && !isGettingOn())
-                failAndEnterDownStep(u"is still a replica"_s);
+                failAction(u"is still a replica"_s);
             else
-                scheduleWithinCurrentStep(kPromotionPollInterval, [=, this] {
+                scheduleUnlessStepChanges(kPromotionPollInterval, [=, this] {
                     awaitPromotion(isPastDeadline ? clusterNow() + config().timeouts.start : until);
                 });
         }));
@@ -126,7 +125,7 @@ void PostgresqlDriver::recordTenureInWriteHistory()
         config().timeouts.check,
         unlessStepChanges([this](const Result<queries::TenureStart> &tenure) {
             if (!tenure) {
-                failAndEnterDownStep(tenure.error().text(), lastFatalLogLine());
+                failAction(tenure.error().text(), lastFatalLogLine());
                 return;
             }
             // All WAL is replayed, so the history in the tables is current.
@@ -143,7 +142,7 @@ void PostgresqlDriver::recordTenureInWriteHistory()
                 config().timeouts.check,
                 unlessStepChanges([this, history](const Result<QStringList> &written) {
                     if (!written) {
-                        failAndEnterDownStep(written.error().text(), lastFatalLogLine());
+                        failAction(written.error().text(), lastFatalLogLine());
                         return;
                     }
                     m_persistentState.recordRoleAndHistory(
@@ -151,7 +150,7 @@ void PostgresqlDriver::recordTenureInWriteHistory()
                         history);
                     m_persistentState.setDivergenceLsn({});
                     m_persistentState.clearPositionBeforeRepair();
-                    if (!restartIfSettingsWereRaised())
+                    if (!restartToResetRaisedSettings())
                         enterPrimaryRole();
                 }));
         }));
@@ -162,11 +161,11 @@ void PostgresqlDriver::recordTenureInWriteHistory()
 /// would inherit the raised values, and they could never be lowered. The server has no clients yet,
 /// so a restart is cheapest now.
 /// @return whether a restart has begun
-bool PostgresqlDriver::restartIfSettingsWereRaised()
+bool PostgresqlDriver::restartToResetRaisedSettings()
 {
     // Do not restart if max_prepared_transactions was raised. With a lower value, the server would
     // fail to start if its data hold more prepared transactions than that.
-    if (!m_areSettingsRaisedToMatchPrimary
+    if (!m_hasRaisedSettings
         || !m_serverCommandLineOptions.filter(u"max_prepared_transactions="_s).isEmpty()
         || std::exchange(m_termOfLastSettingsReset, m_activation.token) == m_activation.token)
         return false;
@@ -184,7 +183,7 @@ void PostgresqlDriver::enterPrimaryRole()
 {
     const bool isNew = !m_isPrimaryRestartedInSameTerm || m_isRestartingToResetSettings;
     m_isPrimaryRestartedInSameTerm = m_isRestartingToResetSettings = false;
-    if (!std::exchange(m_settingsDifferAlarmText, {}).isEmpty())
+    if (!std::exchange(m_settingsMismatchMessage, {}).isEmpty())
         Q_EMIT alarmed(u"settings-differ"_s, {});
     setStep(Step::Primary);
     m_followedMasterConninfo.clear();

@@ -69,7 +69,7 @@ void PostgresqlDriver::setCommitRule(const CommitRule &rule)
     m_serverHealthMonitor.setSynchronous(rule.isSynchronous());
     if (m_step != Step::Replica)
         return;
-    if (hasSettingsThatWeakenSyncCommits())
+    if (hasWeakSyncCommitSettings())
         restartServer(u"replication is synchronous, and its settings would weaken that"_s);
     else if (const QString statements = commitRuleUpdateSql(); !statements.isEmpty())
         m_localSession.runQuery(
@@ -178,16 +178,15 @@ void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterState &maste
     m_persistentState.capPositionBeforeRepair(
         {masterHistory.lastEntryTerm(), master.flushedPosition});
     using DatabaseKind = FollowDecisionInputs::DatabaseKind;
-    const DatabaseKind surveyed = m_systemIdIfUserDataFound == 0
-        ? DatabaseKind::UnmanagedEmpty
-        : DatabaseKind::UnmanagedWithUserData;
+    const DatabaseKind surveyed = m_userDataSystemId == 0 ? DatabaseKind::UnmanagedEmpty
+                                                          : DatabaseKind::UnmanagedWithUserData;
     const FollowDecisionInputs facts{.isRebuildRequested
         = m_isRebuildRequested || m_persistentState.isDataReplacementRequested(),
         .hasUsableData = hasUsableData(),
         .isUnrelatedDatabase = m_controlData && m_controlData->systemIdentifier != m_masterSystemId,
-        .databaseKind = m_singleUserInspectionPosition ? surveyed : DatabaseKind::Managed,
+        .databaseKind = m_inspectedDataPosition ? surveyed : DatabaseKind::Managed,
         .isMasterChosenByOperator = m_topology.isMasterDataChosenByOperator,
-        .isStartDeferredForMaster = m_step == Step::ShutDownAwaitingMaster};
+        .isServerStartDeferred = m_step == Step::ShutDownAwaitingMaster};
     using ExistingData = BaseBackupJob::LocalDataState;
     const QString otherDatabase = u"it holds another database than the master"_s;
     switch (decideFollowStep(facts)) {
@@ -197,7 +196,7 @@ void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterState &maste
         return takeBaseBackup(u"there are no data yet"_s, ExistingData::MissingOrBehind);
     case FollowStep::CloneOverEmptyDatabase:
         return takeBaseBackup(otherDatabase, ExistingData::Diverged);
-    case FollowStep::CloneAndPreserveUnrelatedDatabase:
+    case FollowStep::CloneAndKeepOldData:
         return takeBaseBackup(otherDatabase, ExistingData::UnrelatedDatabase);
     case FollowStep::AwaitOperator:
         return reportRepairProblem({u"%1 holds a database in use, and not that of %2"_s.arg(
@@ -210,14 +209,14 @@ void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterState &maste
         return queryRunningServerPosition(
             unlessStepChanges([this, masterHistory](const std::optional<LocalDataPosition> &own) {
                 if (own)
-                    followOrRepairByWriteHistory(*own, masterHistory);
+                    followMasterOrRepair(*own, masterHistory);
                 else
                     scheduleMasterPoll(kMasterPollRetryDelay);
             }));
     }
 }
 
-void PostgresqlDriver::followOrRepairByWriteHistory(
+void PostgresqlDriver::followMasterOrRepair(
     const LocalDataPosition &local, const WriteHistory &master)
 {
     const HistoryComparisonResult step = compareWriteHistories({.localHistory = local.writeHistory,
@@ -250,7 +249,7 @@ void PostgresqlDriver::startFollowingMaster(const WriteHistory &master)
 {
     m_persistentState.recordRoleAndHistory(
         PersistentReplicationState::Role::Replica, m_controlData->systemIdentifier, master);
-    m_singleUserInspectionPosition.reset();
+    m_inspectedDataPosition.reset();
     recordMasterPort(m_masterPort);
     if (const Result<void> written = m_dataDirectory.writePasswordFile(m_topology.password);
         !written) {
@@ -415,7 +414,7 @@ void PostgresqlDriver::onUnexpectedPromotion()
 
 /// Schedules a restart of the replica. The delay grows with this machine's index in the list of
 /// machines, so that the replicas do not all restart at the same moment.
-void PostgresqlDriver::scheduleStaggeredReplicaRestart(const QString &why)
+void PostgresqlDriver::scheduleStaggeredRestart(const QString &why)
 {
     const auto turn = std::max<qsizetype>(m_topology.machines.indexOf(scope().node), 0);
     QTimer::singleShot(turn * kMasterPollInterval, this,
@@ -477,7 +476,7 @@ void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &re
                 scheduleMasterPoll(kMasterPollRetryDelay);
                 return;
             }
-            m_persistentState.recordPositionBeforeRepair(toElectionDataPosition(*position));
+            m_persistentState.recordPositionBeforeRepair(toDataCopy(*position));
             stop();
         }));
 }
@@ -518,7 +517,7 @@ void PostgresqlDriver::onRepairFinished(bool isRepaired)
             m_masterSystemId, m_masterWriteHistory);
         m_persistentState.setDivergenceLsn({});
         m_primarySettingsSync.recordSettingsCopiedFrom(m_topology.master);
-        m_singleUserInspectionPosition.reset();
+        m_inspectedDataPosition.reset();
     }
     if (m_queuedAction)
         runQueuedAction();

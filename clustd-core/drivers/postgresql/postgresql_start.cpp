@@ -79,7 +79,7 @@ void PostgresqlDriver::prepareStart()
             if (control)
                 onControlDataRead(*control);
             else
-                failAndEnterDownStep(u"%1 cannot be read: %2"_s.arg(m_dataDirectory.path(),
+                failAction(u"%1 cannot be read: %2"_s.arg(m_dataDirectory.path(),
                     lines ? u"pg_controldata says nothing of use"_s : lines.error().text()));
         }));
 }
@@ -94,7 +94,7 @@ void PostgresqlDriver::onControlDataRead(const ControlData &control)
     case StartStep::InspectDatabase:
         return inspectInSingleUserMode(u"postgres"_s);
     case StartStep::StayShutDown:
-        return stayShutDownUntilMasterIsKnown();
+        return deferStartUntilMasterKnown();
     case StartStep::StartAsReplica:
         return launchServer(ServerStartMode::Replica);
     case StartStep::StartAsPrimary:
@@ -109,7 +109,7 @@ void PostgresqlDriver::onControlDataRead(const ControlData &control)
 bool PostgresqlDriver::needsSingleUserInspection() const
 {
     return !m_persistentState.isManagedDatabase(m_controlData->systemIdentifier)
-        && !m_singleUserInspectionPosition && !m_dataDirectory.hasStandbySignal();
+        && !m_inspectedDataPosition && !m_dataDirectory.hasStandbySignal();
 }
 
 StartDecisionInputs PostgresqlDriver::collectStartDecisionInputs() const
@@ -130,9 +130,9 @@ StartDecisionInputs PostgresqlDriver::collectStartDecisionInputs() const
         && written != Term{})
         copy = written == m_activation.token ? DataState::PrimaryInCurrentTenure
                                              : DataState::PrimaryInEarlierTenure;
-    else if (isUntouched && m_singleUserInspectionPosition)
-        copy = m_systemIdIfUserDataFound == 0 ? DataState::UnmanagedEmpty
-                                              : DataState::UnmanagedWithUserData;
+    else if (isUntouched && m_inspectedDataPosition)
+        copy = m_userDataSystemId == 0 ? DataState::UnmanagedEmpty
+                                       : DataState::UnmanagedWithUserData;
     const bool isElsewhere = !m_topology.master.isEmpty() && m_topology.master != scope().node;
     const MasterLocation master = m_activation.isOfMaster() ? MasterLocation::ThisMachine
         : isElsewhere                                       ? MasterLocation::OtherMachine
@@ -171,7 +171,7 @@ void PostgresqlDriver::inspectInSingleUserMode(const QString &database)
             else if (lines)
                 onDatabaseInspected(*lines);
             else
-                failAndEnterDownStep(lines.error().text());
+                failAction(lines.error().text());
         }),
         create + account + queries::inspectStoppedDatabase().sql.toUtf8());
 }
@@ -181,12 +181,12 @@ void PostgresqlDriver::onDatabaseInspected(const QStringList &lines)
     const std::optional<queries::DatabaseInspection> found
         = queries::inspectStoppedDatabase().parse(lines);
     if (!found) {
-        failAndEnterDownStep(
+        failAction(
             u"cannot be asked what its data are"_s, lines.isEmpty() ? QString() : lines.last());
         return;
     }
-    m_singleUserInspectionPosition = LocalDataPosition{found->writeHistory, 0};
-    m_systemIdIfUserDataFound = found->hasUserData || found->writeHistory.lastEntryTerm() != Term{}
+    m_inspectedDataPosition = LocalDataPosition{found->writeHistory, 0};
+    m_userDataSystemId = found->hasUserData || found->writeHistory.lastEntryTerm() != Term{}
         ? m_controlData->systemIdentifier.toULongLong()
         : 0;
     prepareStart(); // The survey has changed pg_control, so read it again.
@@ -218,7 +218,7 @@ void PostgresqlDriver::detectManualPromotion()
     m_persistentState.setDivergenceLsn(divergence);
 }
 
-void PostgresqlDriver::stayShutDownUntilMasterIsKnown()
+void PostgresqlDriver::deferStartUntilMasterKnown()
 {
     setStep(Step::ShutDownAwaitingMaster);
     finishAction(Outcome::ok());
@@ -226,7 +226,7 @@ void PostgresqlDriver::stayShutDownUntilMasterIsKnown()
     const bool wasManagedPrimary
         = m_persistentState.recordedRole() == PersistentReplicationState::Role::Primary;
     if (wasManagedPrimary && !m_dataDirectory.isPointInTimeRecoveryPending())
-        scheduleWithinCurrentStep(
+        scheduleUnlessStepChanges(
             kFormerPrimaryElectionTimeout, [this] { launchServer(ServerStartMode::Replica); });
 }
 
@@ -237,9 +237,9 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
     setStep(Step::Launching);
     m_wasServerLaunched = true;
     m_lastCpuTicks = 0;
-    m_startOutput.clear();
+    m_startupOutput.clear();
     if (const Result<void> written = writeConfigFilesForLaunch(as); !written) {
-        failAndEnterDownStep(written.error().text());
+        failAction(written.error().text());
         return;
     }
     // Use synchronous replication if the cluster's committed state requires it, even if this
@@ -252,7 +252,7 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
     // Allow ALTER SYSTEM, because the driver uses it to configure replication.
     if (m_dataDirectory.majorVersion() >= kAllowAlterSystemVersionMin)
         m_serverCommandLineOptions += {u"-c"_s, u"allow_alter_system=on"_s};
-    m_areSettingsRaisedToMatchPrimary = as == ServerStartMode::Replica
+    m_hasRaisedSettings = as == ServerStartMode::Replica
         && !describeSettingsBelowPrimary(loadServerConfig(), *m_controlData).isEmpty();
     m_replicationSlotName = computeReplicationSlotName();
     ExecDriver::start(m_activation, beginBlockingOperation([this, as](const Outcome &outcome) {
@@ -260,7 +260,7 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
         if (outcome.isOk)
             onServerLaunched(as);
         else
-            failAndEnterDownStep(outcome.why, fatalLine.isEmpty() ? outcome.output : fatalLine);
+            failAction(outcome.why, fatalLine.isEmpty() ? outcome.output : fatalLine);
     }));
 }
 
@@ -343,10 +343,10 @@ void PostgresqlDriver::complete(ChildSpec &spec, const char *action, Duration /*
 
 void PostgresqlDriver::onServerLaunched(ServerStartMode as)
 {
-    m_startOutput.clear();
+    m_startupOutput.clear();
     const auto server = m_dataDirectory.readPostmasterInfo();
     if (!server) {
-        failAndEnterDownStep(u"the server has ended"_s, lastFatalLogLine());
+        failAction(u"the server has ended"_s, lastFatalLogLine());
         return;
     }
     ChildSpec spec = makeToolChildSpec(psqlCommand(settings().binDirectory,
@@ -355,7 +355,7 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
     m_localSession.setPsqlCommand(spec);
     m_slowQuerySession.setPsqlCommand(spec);
     m_diskProbe.startProbing(config().timeouts.check);
-    if (hasSettingsThatWeakenSyncCommits()) {
+    if (hasWeakSyncCommitSettings()) {
         restartServer(u"replication became synchronous while it started"_s);
     } else if (as == ServerStartMode::Primary) {
         setStep(Step::Promoting);
@@ -376,7 +376,7 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
         m_serverHealthMonitor.startPolling(false);
         m_replicaLagMonitor.updateStreamingAlarm(
             true); // Start measuring the time without a WAL stream.
-        restartIfSettingsBelowPrimary();
+        restartIfSettingsTooLow();
         if (m_activation.isOfMaster()) {
             promote();
         } else {
@@ -390,7 +390,7 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
 /// Whether the server needs a restart to make synchronous replication safe. That is the case if it
 /// was started while replication was asynchronous, and its `synchronous_commit` is weaker than `on`
 /// or its `recovery_min_apply_delay` is set.
-bool PostgresqlDriver::hasSettingsThatWeakenSyncCommits() const
+bool PostgresqlDriver::hasWeakSyncCommitSettings() const
 {
     if (!m_commitRule.isSynchronous() || m_hasSyncCommitOverrides)
         return false;
@@ -403,7 +403,7 @@ bool PostgresqlDriver::hasSettingsThatWeakenSyncCommits() const
 
 /// Restarts the replica if settings such as max_connections are below the primary's. PostgreSQL
 /// pauses WAL replay in that case.
-void PostgresqlDriver::restartIfSettingsBelowPrimary()
+void PostgresqlDriver::restartIfSettingsTooLow()
 {
     const Instant now = clusterNow();
     if (m_onlineToolRunner.isRunning() || now - m_settingsComparedAt < kSettingsCompareInterval)
@@ -432,30 +432,30 @@ void PostgresqlDriver::compareSettingsWithPrimary(const std::function<void(bool 
                                                    : smaller.join(u", "_s)
                     + u" -> the replica runs with the larger value. To fix: set it here too, or "
                       u"the lower limit will apply after a failover to this machine"_s;
-            if (std::exchange(m_settingsDifferAlarmText, text) != text)
+            if (std::exchange(m_settingsMismatchMessage, text) != text)
                 Q_EMIT alarmed(u"settings-differ"_s, text);
             if (smaller.isEmpty()) {
-                if (m_areSettingsRaisedToMatchPrimary)
-                    scheduleStaggeredReplicaRestart(
+                if (m_hasRaisedSettings)
+                    scheduleStaggeredRestart(
                         u"it needs no larger settings than its own any more"_s);
                 then(false);
                 return;
             }
             m_localSession.runQuery(
-                queries::isAnySettingBelowMinimum(control->replicaSettingMinimums),
+                queries::isAnySettingBelowMinimum(control->minHotStandbySettings),
                 config().timeouts.check, unlessStepChanges([then](const Result<bool> &isBelow) {
                     then(isBelow && *isBelow);
                 }));
         }));
 }
 
-void PostgresqlDriver::recordStartOutput(const QString &line)
+void PostgresqlDriver::recordStartupOutput(const QString &line)
 {
     if (m_step != Step::Launching)
         return;
-    m_startOutput += line;
-    if (m_startOutput.size() > kStartOutputLinesMax)
-        m_startOutput.removeFirst();
+    m_startupOutput += line;
+    if (m_startupOutput.size() > kStartOutputLinesMax)
+        m_startupOutput.removeFirst();
 }
 
 /// Returns the end of the server's log file if it has one, and otherwise its captured output.
@@ -465,7 +465,7 @@ QStringList PostgresqlDriver::recentLogLines() const
     const ScopedFileSystemUser rights(settings().ownerAccount);
     QFile current(m_dataDirectory.path() + u"/current_logfiles"_s);
     if (!current.open(QIODevice::ReadOnly))
-        return m_startOutput;
+        return m_startupOutput;
     QString path = QString::fromUtf8(current.readLine()).section(u' ', 1).trimmed();
     if (!path.startsWith(u'/'))
         path.prepend(m_dataDirectory.path() + u'/');

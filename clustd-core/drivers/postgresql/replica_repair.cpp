@@ -199,7 +199,7 @@ void ReplicaRepair::checkWalForRecovery()
         m_persistentState.setDataUnusable(false);
         finish(true);
     };
-    const QString first = m_dataDirectory.backupLabelStartWalFile();
+    const QString first = m_dataDirectory.backupStartWalFile();
     if (first.isEmpty() || hasRestoreCommand()
         || QFileInfo::exists(m_dataDirectory.path() + u"/pg_wal/"_s + first))
         start();

@@ -295,13 +295,13 @@ void ServerHealthMonitor::checkCommitSafety(const queries::PrimaryHealth &health
         && clusterNow() - *m_standbyNamesRestoredAt < kStandbyNamesRestoredAlarmDuration)
         trouble += u"synchronous_standby_names was changed, so that commits did not wait for "
                    u"replicas; clustd has set it again. Do not change this setting"_s;
-    for (const QString &scope : health.weakSynchronousCommitScopes)
+    for (const QString &scope : health.scopesWithWeakSyncCommit)
         trouble
             += u"sessions of %1 do not wait for replicas, so that what they commit may be lost. "
                u"To fix: reset synchronous_commit there"_s.arg(scope);
-    if (!health.weakSynchronousCommitFile.isEmpty())
+    if (!health.fileWithWeakSyncCommit.isEmpty())
         trouble += u"synchronous_commit in %1 is not in force, as 'synchronous: true' needs more. "
-                   u"To fix: remove it there"_s.arg(health.weakSynchronousCommitFile);
+                   u"To fix: remove it there"_s.arg(health.fileWithWeakSyncCommit);
     reportAlarm(u"unsafe-commits"_s, m_isSynchronous ? trouble.join(u"; "_s) : QString());
 }
 

@@ -67,8 +67,8 @@ QStringList serverCommandLineOptions(ServerStartMode as, const PostgresqlSetting
              "recovery_target_time", "recovery_target_xid"})
         set(QString::fromLatin1(name), {});
     if (as == ServerStartMode::Replica) {
-        for (auto it = control.replicaSettingMinimums.begin();
-             it != control.replicaSettingMinimums.end(); ++it) {
+        for (auto it = control.minHotStandbySettings.begin();
+             it != control.minHotStandbySettings.end(); ++it) {
             if (effectiveSettingValue(config, it.key()) < it.value())
                 set(it.key(), QString::number(it.value()));
         }
@@ -79,8 +79,8 @@ QStringList serverCommandLineOptions(ServerStartMode as, const PostgresqlSetting
 QStringList describeSettingsBelowPrimary(const ServerConfig &config, const ControlData &control)
 {
     QStringList names;
-    for (auto it = control.replicaSettingMinimums.begin();
-         it != control.replicaSettingMinimums.end(); ++it) {
+    for (auto it = control.minHotStandbySettings.begin(); it != control.minHotStandbySettings.end();
+         ++it) {
         if (const int own = effectiveSettingValue(config, it.key()); own < it.value())
             names
                 += u"%1 is %2 here and %3 on the primary"_s.arg(it.key()).arg(own).arg(it.value());

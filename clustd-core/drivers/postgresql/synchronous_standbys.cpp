@@ -227,8 +227,8 @@ void SynchronousStandbys::handleReplicaStates(const queries::StreamingStatus &st
     const CommitWaitStep step
         = nextCommitWaitStep({.areCommitsSynchronous = m_doCommitsWaitForReplicas,
             .isAnyReplicaNearlyCaughtUp = replicas.isAnyNearlyCaughtUp,
-            .latestReplicaReportSequence = m_lastCaughtUpReport.sequenceNumber,
-            .commitAloneReportSequence = m_commitAloneReportSequence});
+            .latestReportNumber = m_lastCaughtUpReport.sequenceNumber,
+            .approvedReportNumber = m_commitAloneReportSequence});
     if (step == CommitWaitStep::NoChange)
         return;
     const bool isBack = step == CommitWaitStep::WaitForReplicas;

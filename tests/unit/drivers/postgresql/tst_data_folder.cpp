@@ -152,7 +152,7 @@ private Q_SLOTS:
             write(file(number), "sixteen bytes ..");
         write(u"rewound/backup_label"_s,
             "START WAL LOCATION: 0/28 (file 000000010000000000000002)\nCHECKPOINT LOCATION: 0/2\n");
-        QCOMPARE(folder.backupLabelStartWalFile(), u"000000010000000000000002"_s);
+        QCOMPARE(folder.backupStartWalFile(), u"000000010000000000000002"_s);
         QCOMPARE(folder.walSegmentSize(), quint64(16));
         {
             const RewindWalBackup shelter(folder.path(), {});

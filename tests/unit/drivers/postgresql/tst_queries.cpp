@@ -102,7 +102,7 @@ QString shown(const queries::PendingRestartInfo &row)
 QString shown(const queries::PrimaryHealth &row)
 {
     return joined(row.failingArchiveCommand, row.checksumFailures,
-        shown(row.weakSynchronousCommitScopes), row.weakSynchronousCommitFile);
+        shown(row.scopesWithWeakSyncCommit), row.fileWithWeakSyncCommit);
 }
 
 QString shown(const queries::FailoverRelevantSettings &row)

@@ -25,9 +25,9 @@ private Q_SLOTS:
             QTest::newRow(name) << facts << step;
         };
         row("running", {}, FollowStep::CompareWriteHistories);
-        row("resting", {.isStartDeferredForMaster = true}, FollowStep::StartReplica);
+        row("resting", {.isServerStartDeferred = true}, FollowStep::StartReplica);
         row("same database, in use",
-            {.databaseKind = DatabaseKind::UnmanagedWithUserData, .isStartDeferredForMaster = true},
+            {.databaseKind = DatabaseKind::UnmanagedWithUserData, .isServerStartDeferred = true},
             FollowStep::StartReplica);
         row("no data", {.hasUsableData = false}, FollowStep::CloneBecauseNoUsableData);
         row("unusable other database", {.hasUsableData = false, .isUnrelatedDatabase = true},
@@ -40,20 +40,20 @@ private Q_SLOTS:
                 .databaseKind = DatabaseKind::UnmanagedWithUserData},
             FollowStep::CloneOnRequest);
         row("other database, managed", {.isUnrelatedDatabase = true},
-            FollowStep::CloneAndPreserveUnrelatedDatabase);
+            FollowStep::CloneAndKeepOldData);
         row("other database, empty",
             {.isUnrelatedDatabase = true, .databaseKind = DatabaseKind::UnmanagedEmpty},
             FollowStep::CloneOverEmptyDatabase);
         row("other database, in use",
             {.isUnrelatedDatabase = true,
                 .databaseKind = DatabaseKind::UnmanagedWithUserData,
-                .isStartDeferredForMaster = true},
+                .isServerStartDeferred = true},
             FollowStep::AwaitOperator);
         row("other database, in use, master chosen",
             {.isUnrelatedDatabase = true,
                 .databaseKind = DatabaseKind::UnmanagedWithUserData,
                 .isMasterChosenByOperator = true},
-            FollowStep::CloneAndPreserveUnrelatedDatabase);
+            FollowStep::CloneAndKeepOldData);
     }
 
     void dataDirectory()

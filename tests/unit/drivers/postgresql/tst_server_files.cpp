@@ -46,7 +46,7 @@ class TestServerFiles : public QObject
     static ControlData control(int connections)
     {
         ControlData data;
-        data.replicaSettingMinimums[u"max_connections"_s] = connections;
+        data.minHotStandbySettings[u"max_connections"_s] = connections;
         return data;
     }
 
@@ -106,7 +106,7 @@ private Q_SLOTS:
         QVERIFY(data);
         QCOMPARE(data->systemIdentifier, u"7721968849635991634"_s);
         QCOMPARE(data->checkpointLsn, 0x101500830ULL);
-        QCOMPARE(data->replicaSettingMinimums.value(u"max_connections"_s), 200);
+        QCOMPARE(data->minHotStandbySettings.value(u"max_connections"_s), 200);
         QVERIFY(!data->lastRanAsPrimary());
         QVERIFY(!ControlData::fromLines({u"pg_controldata: could not open file"_s}));
     }
