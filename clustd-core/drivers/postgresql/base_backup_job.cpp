@@ -173,14 +173,14 @@ void BaseBackupJob::reportDiskTooSmall()
 /// command is tried first. After failures, the two methods alternate.
 bool BaseBackupJob::shouldUseCustomCopyCommand() const
 {
-    return !m_settings.customCopyCommand.argv.isEmpty() && m_consecutiveFailures % 2 == 0;
+    return !m_settings.customCloneCommand.argv.isEmpty() && m_consecutiveFailures % 2 == 0;
 }
 
 void BaseBackupJob::runBackup()
 {
     const QString stagingPath = m_directories->stagingDirectory();
     const bool isCustomCommand = shouldUseCustomCopyCommand();
-    QStringList argv = m_settings.customCopyCommand.argv;
+    QStringList argv = m_settings.customCloneCommand.argv;
     if (!isCustomCommand)
         argv = QStringList{m_settings.binDirectory + u"/pg_basebackup"_s, u"-D"_s, stagingPath,
                    u"-X"_s, u"stream"_s, u"-c"_s, u"fast"_s, u"-d"_s,

@@ -156,7 +156,7 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
     row.isLate = m_replicaLagMonitor.isMaxLagExceeded();
     row.isDelayed = m_replicaLagMonitor.hasApplyDelay()
         || (m_step == Step::Replica && m_serverHealthMonitor.hasCollationMismatch());
-    row.copy = m_repair.progress();
+    row.copy = m_repair.baseBackupProgress();
     if (m_step == Step::ShutDownAwaitingMaster && row.isUp() && row.detail.isEmpty()) {
         row.state = toText(Phase::Stopped);
         row.detail = m_topology.master.isEmpty()

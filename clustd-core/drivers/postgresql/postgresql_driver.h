@@ -68,7 +68,7 @@ public:
     void requestReplicaRebuild();
 
 protected:
-    [[nodiscard]] const ExecSettings &own() const override { return settings().serverProcess; }
+    [[nodiscard]] const ExecSettings &own() const override { return settings().serverExecSettings; }
     [[nodiscard]] std::chrono::milliseconds probeInterval() const override;
     [[nodiscard]] bool isProbed() const override { return true; }
     void checkStart(const Activation &activation, Done done) override;

@@ -65,8 +65,8 @@ void PostgresqlDriver::findWalEnd(const std::function<void(quint64)> &then)
 {
     if (m_onlineToolRunner.isRunning() || !m_controlData)
         return;
-    const QString folder = m_dataDirectory.path() + u"/pg_wal"_s;
-    if (const auto file = WalFile::findNewestInUse(folder, m_controlData->walSegmentSize))
+    const QString walDirectory = m_dataDirectory.path() + u"/pg_wal"_s;
+    if (const auto file = WalFile::findNewestInUse(walDirectory, m_controlData->walSegmentSize))
         findWalEnd(*file, then);
 }
 
@@ -102,9 +102,9 @@ DataCopy PostgresqlDriver::toDataCopy(const LocalDataPosition &position) const
 void PostgresqlDriver::readData(const DataRead &then)
 {
     if (m_step != Step::Replica && m_step != Step::Primary) {
-        readStoppedServerPosition([then](DataCopy copy) {
-            copy.isReplicating = false;
-            then(copy);
+        readStoppedServerPosition([then](DataCopy dataPosition) {
+            dataPosition.isReplicating = false;
+            then(dataPosition);
         });
         return;
     }
@@ -112,16 +112,17 @@ void PostgresqlDriver::readData(const DataRead &then)
         unlessStepChanges([this, then](const std::optional<LocalDataPosition> &position) {
             if (!position)
                 return;
-            DataCopy copy = toDataCopy(*position);
+            DataCopy dataPosition = toDataCopy(*position);
             // On a hung disk, a replica cannot be promoted, so report it as unfit to become master.
-            copy.isWhole = m_step == Step::Primary || !m_diskProbe.isDiskHung();
-            copy.isReplicating = m_step == Step::Primary
+            dataPosition.isWhole = m_step == Step::Primary || !m_diskProbe.isDiskHung();
+            dataPosition.isReplicating = m_step == Step::Primary
                 || (position->hasReceivedWalSinceStart
                     && m_followedMasterConninfo == masterConninfo()
                     && m_followedMasterTerm == m_topology.fencingToken);
-            const RunningPositionChoice vote = chooseRunningServerPosition({.currentPosition = copy,
-                .positionBeforeRepair = m_persistentState.positionBeforeRepair(),
-                .hasDiverged = m_persistentState.divergenceLsn().has_value()});
+            const RunningPositionChoice vote
+                = chooseRunningServerPosition({.currentPosition = dataPosition,
+                    .positionBeforeRepair = m_persistentState.positionBeforeRepair(),
+                    .hasDiverged = m_persistentState.divergenceLsn().has_value()});
             if (vote.isRepairComplete)
                 m_persistentState.clearPositionBeforeRepair();
             then(vote.positionToReport);
@@ -166,17 +167,18 @@ void PostgresqlDriver::readPositionFromWalOnDisk(const DataRead &then)
         = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
     const auto report = [this, then, recorded, isResting](quint64 end) {
         m_walEndBeforeLaunch = end;
-        DataCopy copy = toDataCopy({m_inspectedDataPosition ? m_inspectedDataPosition->writeHistory
-                                                            : recorded.truncatedAt(end),
-            end});
+        DataCopy dataPosition
+            = toDataCopy({m_inspectedDataPosition ? m_inspectedDataPosition->writeHistory
+                                                  : recorded.truncatedAt(end),
+                end});
         // After clustd has restarted, add one byte to the position of a former primary that is
         // still shut down. It then wins the election over its replicas, which lack the contents of
         // unlogged tables. A primary that has just stepped down gets no extra byte.
         // If the server is still starting, `isWhole` is false: the machine votes, but does not
         // campaign.
-        copy.offset += isResting && !m_wasServerLaunched && copy.offset > 1 ? 1 : 0;
-        copy.isWhole = isResting;
-        then(copy);
+        dataPosition.offset += isResting && !m_wasServerLaunched && dataPosition.offset > 1 ? 1 : 0;
+        dataPosition.isWhole = isResting;
+        then(dataPosition);
     };
     if (m_walEndBeforeLaunch)
         report(*m_walEndBeforeLaunch);

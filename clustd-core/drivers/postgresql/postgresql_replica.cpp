@@ -27,7 +27,7 @@ constexpr Duration kStreamSilenceMax = 2s;
 constexpr int kSlotSyncVersionMin = 17;
 /// How long a replica may wait for restore_command to deliver WAL that the master has removed.
 /// After that, it takes a base backup.
-constexpr Duration kArchiveRecoveryTimeout = 1min;
+constexpr Duration kRestoreCommandWaitMax = 1min;
 
 } // namespace
 
@@ -143,7 +143,7 @@ void PostgresqlDriver::pollMaster()
     }
     const bool isFollowing = m_step == Step::Replica && m_followedMasterConninfo == masterConninfo()
         && m_followedMasterTerm == m_topology.fencingToken && !m_isRebuildRequested;
-    if (isFollowing && m_replicaLagMonitor.timeSinceReceiveProgress() < kStreamSilenceMax) {
+    if (isFollowing && m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax) {
         scheduleMasterPoll(kMasterPollInterval);
         return;
     }
@@ -207,9 +207,9 @@ void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterState &maste
         return launchServer(ServerStartMode::Replica);
     case FollowStep::CompareWriteHistories:
         return queryRunningServerPosition(
-            unlessStepChanges([this, masterHistory](const std::optional<LocalDataPosition> &own) {
-                if (own)
-                    followMasterOrRepair(*own, masterHistory);
+            unlessStepChanges([this, masterHistory](const std::optional<LocalDataPosition> &local) {
+                if (local)
+                    followMasterOrRepair(*local, masterHistory);
                 else
                     scheduleMasterPoll(kMasterPollRetryDelay);
             }));
@@ -225,7 +225,7 @@ void PostgresqlDriver::followMasterOrRepair(
         .recordedDivergenceLsn = m_persistentState.divergenceLsn(),
         .isJustRepaired
         = m_persistentState.recordedRole() == PersistentReplicationState::Role::RepairedReplica,
-        .isStreaming = m_replicaLagMonitor.timeSinceReceiveProgress() < kStreamSilenceMax,
+        .isStreaming = m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax,
         .wasRewindAttempted = m_wasRewindAttempted});
     switch (step.action) {
     case HistoryComparisonResult::Action::Follow:
@@ -353,13 +353,13 @@ void PostgresqlDriver::diagnoseStalledStream()
                 return;
             }
             queryRunningServerPosition(
-                unlessStepChanges([this](const std::optional<LocalDataPosition> &own) {
-                    if (!own) {
+                unlessStepChanges([this](const std::optional<LocalDataPosition> &local) {
+                    if (!local) {
                         scheduleMasterPoll(kMasterPollRetryDelay);
                         return;
                     }
                     const WalFile next{0,
-                        own->walEndLsn / m_controlData->walSegmentSize
+                        local->walEndLsn / m_controlData->walSegmentSize
                             * m_controlData->walSegmentSize,
                         m_controlData->walSegmentSize};
                     const Query<bool> query = queries::hasWalFile(next.name().right(16));
@@ -367,8 +367,8 @@ void PostgresqlDriver::diagnoseStalledStream()
                         query, 5s, unlessStepChanges([this](const Result<bool> &hasWal) {
                             const bool isWaitingForArchive
                                 = !loadServerConfig().value(u"restore_command"_s).isEmpty()
-                                && m_replicaLagMonitor.timeSinceReceiveProgress()
-                                    < kArchiveRecoveryTimeout;
+                                && m_replicaLagMonitor.receiveStallDuration()
+                                    < kRestoreCommandWaitMax;
                             if (hasWal && !*hasWal && !isWaitingForArchive)
                                 takeBaseBackup(
                                     u"the master does not have the WAL that it needs next"_s,
@@ -384,7 +384,7 @@ void PostgresqlDriver::diagnoseStalledStream()
 void PostgresqlDriver::verifyReplicationSettings()
 {
     m_localSession.runQuery(
-        queries::hasSettingValues({{u"primary_slot_name"_s, m_replicationSlotName},
+        queries::doSettingsMatch({{u"primary_slot_name"_s, m_replicationSlotName},
             {u"primary_conninfo"_s, replicationConninfo(scope().node)}}),
         config().timeouts.check, unlessStepChanges([this](const Result<bool> &isConfigured) {
             // Configure replication again if the settings were changed. Also do so if the replica
@@ -516,7 +516,7 @@ void PostgresqlDriver::onRepairFinished(bool isRepaired)
         m_persistentState.recordRoleAndHistory(PersistentReplicationState::Role::RepairedReplica,
             m_masterSystemId, m_masterWriteHistory);
         m_persistentState.setDivergenceLsn({});
-        m_primarySettingsSync.recordSettingsCopiedFrom(m_topology.master);
+        m_primarySettingsSync.recordAutoConfBaseline(m_topology.master);
         m_inspectedDataPosition.reset();
     }
     if (m_queuedAction)
@@ -529,9 +529,9 @@ void PostgresqlDriver::onRepairFinished(bool isRepaired)
     }
 }
 
-void PostgresqlDriver::reportRepairProblem(const RepairProblem &trouble)
+void PostgresqlDriver::reportRepairProblem(const RepairProblem &problem)
 {
-    Q_EMIT alarmed(u"replica-not-whole"_s, trouble.alarmText());
+    Q_EMIT alarmed(u"replica-not-whole"_s, problem.alarmText());
 }
 
 } // namespace clustd::drivers

@@ -24,11 +24,12 @@ struct PostgresqlSettings
     /// Extra libpq options for connections to other machines, such as "sslmode=verify-full".
     QString extraConninfo;
     Environment serverParameters; ///< Server settings that override postgresql.conf.
-    Command customCopyCommand; ///< The command that copies the primary's data; empty means
-                               ///< pg_basebackup.
+    Command customCloneCommand; ///< The command that copies the primary's data; empty means
+                                ///< pg_basebackup.
     /// The system account that owns the data directory. If unset, clustd's own account is used.
     std::optional<Account> ownerAccount;
-    ExecSettings serverProcess; ///< The command, account and stop signal of the server process.
+    ExecSettings
+        serverExecSettings; ///< The command, account and stop signal of the server process.
 
     /// The path of postgresql.conf.
     [[nodiscard]] QString postgresqlConfPath() const
@@ -61,10 +62,10 @@ struct PostgresqlSettings
         if (!missingConfigFileError().isEmpty() || externalConfigFile.isEmpty() || !ownerAccount
             || uidControllingPath(externalConfigFile) == 0)
             return missingConfigFileError();
-        QFileInfo place(dataDirectory);
-        while (!place.exists() && !place.isRoot())
-            place.setFile(place.absolutePath());
-        if (place.ownerId() == ownerAccount->uid)
+        QFileInfo existingPath(dataDirectory);
+        while (!existingPath.exists() && !existingPath.isRoot())
+            existingPath.setFile(existingPath.absolutePath());
+        if (existingPath.ownerId() == ownerAccount->uid)
             return {};
         return QStringLiteral("%1 names the data directory %2, which does not belong to the owner "
                               "of that file; if it is right, run 'install -d -m 700 -o %3 %2'")

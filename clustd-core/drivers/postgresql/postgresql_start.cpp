@@ -28,7 +28,7 @@ constexpr std::chrono::milliseconds kFormerPrimaryElectionTimeout = 10s;
 constexpr Duration kSettingsCompareInterval = 10s;
 /// The first PostgreSQL version with the setting allow_alter_system.
 constexpr int kAllowAlterSystemVersionMin = 17;
-constexpr qsizetype kStartOutputLinesMax = 50;
+constexpr qsizetype kStartupOutputLinesMax = 50;
 
 /// Whether @p line reports a fatal error of the server. A client that is rejected during startup
 /// also causes a FATAL line, which is ignored.
@@ -120,24 +120,25 @@ StartDecisionInputs PostgresqlDriver::collectStartDecisionInputs() const
                              .lastEntryTerm();
     const bool isUntouched
         = !m_dataDirectory.hasStandbySignal() && !m_persistentState.positionBeforeRepair();
-    DataState copy = DataState::Replica;
+    DataState dataState = DataState::Replica;
     if (m_dataDirectory.isPointInTimeRecoveryPending())
-        copy = DataState::RestoredBackup;
+        dataState = DataState::RestoredBackup;
     else if (needsSingleUserInspection())
-        copy = DataState::NotInspected;
+        dataState = DataState::NotInspected;
     else if (isUntouched
         && m_persistentState.recordedRole() == PersistentReplicationState::Role::Primary
         && written != Term{})
-        copy = written == m_activation.token ? DataState::PrimaryInCurrentTenure
-                                             : DataState::PrimaryInEarlierTenure;
+        dataState = written == m_activation.token ? DataState::PrimaryInCurrentTenure
+                                                  : DataState::PrimaryInEarlierTenure;
     else if (isUntouched && m_inspectedDataPosition)
-        copy = m_userDataSystemId == 0 ? DataState::UnmanagedEmpty
-                                       : DataState::UnmanagedWithUserData;
+        dataState = m_userDataSystemId == 0 ? DataState::UnmanagedEmpty
+                                            : DataState::UnmanagedWithUserData;
     const bool isElsewhere = !m_topology.master.isEmpty() && m_topology.master != scope().node;
     const MasterLocation master = m_activation.isOfMaster() ? MasterLocation::ThisMachine
         : isElsewhere                                       ? MasterLocation::OtherMachine
                                                             : MasterLocation::Unknown;
-    return {copy, master, m_controlData->isShutDownAsPrimary(), m_wasServerLaunched, isPaused()};
+    return {
+        dataState, master, m_controlData->isShutDownAsPrimary(), m_wasServerLaunched, isPaused()};
 }
 
 /// Inspects a database that clustd has never run. It uses single-user mode, because a start as a
@@ -277,20 +278,21 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
             && m_topology.master != scope().node
         ? replicationConninfo(u"clustd-mending"_s)
         : QString();
-    DataDirectory::AutoConfSettings own = autoConfChangesForParameters(settings());
-    own[u"primary_conninfo"_s] = from;
-    own.insert(autoConfChangesToResetSlots(isReplica, loadServerConfig()));
+    DataDirectory::AutoConfSettings changes = autoConfChangesForParameters(settings());
+    changes[u"primary_conninfo"_s] = from;
+    changes.insert(autoConfChangesToResetSlots(isReplica, loadServerConfig()));
     const QString standbys = loadServerConfig().value(u"synchronous_standby_names"_s);
     if (m_commitRule.isSynchronous())
-        own[u"synchronous_standby_names"_s] = SynchronousStandbys::formatStandbyNames(m_commitRule);
+        changes[u"synchronous_standby_names"_s]
+            = SynchronousStandbys::formatStandbyNames(m_commitRule);
     else if (standbys.isEmpty() || SynchronousStandbys::isClustdStandbyNamesFormat(standbys))
-        own[u"synchronous_standby_names"_s] = QString();
-    m_appliedStandbyNames = own.value(u"synchronous_standby_names"_s);
+        changes[u"synchronous_standby_names"_s] = QString();
+    m_appliedStandbyNames = changes.value(u"synchronous_standby_names"_s);
     Result<void> done = as == ServerStartMode::PointInTimeRecovery
         ? Result<void>()
         : m_dataDirectory.setStandbySignal(isReplica);
     if (done)
-        done = m_dataDirectory.updateAutoConf(own);
+        done = m_dataDirectory.updateAutoConf(changes);
     if (done)
         done = m_dataDirectory.writePasswordFile(m_topology.password);
     if (done && isReplica)
@@ -454,7 +456,7 @@ void PostgresqlDriver::recordStartupOutput(const QString &line)
     if (m_step != Step::Launching)
         return;
     m_startupOutput += line;
-    if (m_startupOutput.size() > kStartOutputLinesMax)
+    if (m_startupOutput.size() > kStartupOutputLinesMax)
         m_startupOutput.removeFirst();
 }
 
@@ -462,7 +464,7 @@ void PostgresqlDriver::recordStartupOutput(const QString &line)
 QStringList PostgresqlDriver::recentLogLines() const
 {
     constexpr qint64 kLogTailBytes = 8192;
-    const ScopedFileSystemUser rights(settings().ownerAccount);
+    const ScopedFileSystemUser asOwner(settings().ownerAccount);
     QFile current(m_dataDirectory.path() + u"/current_logfiles"_s);
     if (!current.open(QIODevice::ReadOnly))
         return m_startupOutput;

@@ -71,12 +71,12 @@ QString readConnectionOptions(const yaml::Section &section)
 {
     QString text = section.text(u"connection"_s).value_or(QString()).trimmed();
     static const QRegularExpression form(u"^(\\w+ ?= ?('([^'\\\\]|\\\\.)*'|[^' ]+)( |$))*$"_s);
-    static const QRegularExpression ours(
+    static const QRegularExpression reservedOptions(
         u"(^| )(host|hostaddr|port|user|dbname|passfile|password|application_name|options) ?="_s);
     if (!form.match(text).hasMatch())
         section.fault(u"connection"_s, u"is not of the form 'name=value ...'"_s,
             u"write it as 'sslmode=verify-full sslrootcert=/etc/ssl/db-ca.pem'"_s);
-    else if (const auto match = ours.match(text); match.hasMatch())
+    else if (const auto match = reservedOptions.match(text); match.hasMatch())
         section.fault(u"connection"_s, match.captured(2) + u" is set by clustd"_s, u"remove it"_s);
     else
         return warnIfContainsPassword(section, text);
@@ -117,34 +117,35 @@ public:
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override
     {
-        PostgresqlSettings own;
-        readServerPaths(section, own);
-        resolveServerAccount(own);
-        const ServerConfig config = readServerConfig(own);
+        PostgresqlSettings pgSettings;
+        readServerPaths(section, pgSettings);
+        resolveServerAccount(pgSettings);
+        const ServerConfig config = readServerConfig(pgSettings);
         const QString hbaFile = config.value(u"hba_file"_s);
         // A Debian cluster that does not exist yet will have pg_hba.conf next to postgresql.conf.
-        const QDir folder(own.missingConfigFileError().isEmpty()
-                ? own.dataDirectory
-                : QFileInfo(own.externalConfigFile).path());
-        own.hbaFile = folder.absoluteFilePath(hbaFile.isEmpty() ? u"pg_hba.conf"_s : hbaFile);
-        own.port = quint16(section.integer(u"port"_s, 1, 65535)
-                               .value_or(config.intValue(u"port"_s, kDefaultServerPort)));
-        own.isSynchronous
+        const QDir directory(pgSettings.missingConfigFileError().isEmpty()
+                ? pgSettings.dataDirectory
+                : QFileInfo(pgSettings.externalConfigFile).path());
+        pgSettings.hbaFile
+            = directory.absoluteFilePath(hbaFile.isEmpty() ? u"pg_hba.conf"_s : hbaFile);
+        pgSettings.port = quint16(section.integer(u"port"_s, 1, 65535)
+                                      .value_or(config.intValue(u"port"_s, kDefaultServerPort)));
+        pgSettings.isSynchronous
             = section.choice<bool>(u"synchronous"_s, {{u"true"_s, true}, {u"false"_s, false}})
                   .value_or(false);
-        own.maxLagBytes = readByteSize(section, u"max_lag"_s).value_or(kDefaultMaxLagBytes);
+        pgSettings.maxLagBytes = readByteSize(section, u"max_lag"_s).value_or(kDefaultMaxLagBytes);
         const yaml::Section parameters = yaml::Section::ofAnyKeys(
             section.find(u"parameters"_s), section.path(u"parameters"_s), reading);
         const QStringList keys = parameters.keys();
         for (const QString &key : keys) {
-            own.serverParameters.emplace_back(key, parameters.text(key).value_or(QString()));
+            pgSettings.serverParameters.emplace_back(key, parameters.text(key).value_or(QString()));
             if (kReservedParameters.contains(key, Qt::CaseInsensitive))
                 parameters.fault(key, u"is set by clustd"_s, u"remove it"_s);
         }
-        own.extraConninfo = readConnectionOptions(section);
-        own.customCopyCommand = readCommand(section, u"copy"_s, reading);
-        own.serverProcess = buildExecSettings(own);
-        return Settings(own);
+        pgSettings.extraConninfo = readConnectionOptions(section);
+        pgSettings.customCloneCommand = readCommand(section, u"copy"_s, reading);
+        pgSettings.serverExecSettings = buildExecSettings(pgSettings);
+        return Settings(pgSettings);
     }
 
     /// The timeouts are long, because a large database needs time for crash recovery and for its
@@ -160,29 +161,30 @@ public:
 
     [[nodiscard]] QList<ExclusiveResource> owned(const Settings &settings) const override
     {
-        const auto &own = settings.as<PostgresqlSettings>();
-        const QString key = own.externalConfigFile.isEmpty() ? u"data_dir"_s : u"cluster"_s;
-        QList<ExclusiveResource> resources{ownedPath(own.dataDirectory, key),
-            {ExclusiveResource::Kind::Port, QString::number(own.port), u"port"_s}};
-        if (const QString unit = packagedSystemdUnit(own); !unit.isEmpty())
+        const auto &pgSettings = settings.as<PostgresqlSettings>();
+        const QString key = pgSettings.externalConfigFile.isEmpty() ? u"data_dir"_s : u"cluster"_s;
+        QList<ExclusiveResource> resources{ownedPath(pgSettings.dataDirectory, key),
+            {ExclusiveResource::Kind::Port, QString::number(pgSettings.port), u"port"_s}};
+        if (const QString unit = packagedSystemdUnit(pgSettings); !unit.isEmpty())
             resources += ExclusiveResource{ExclusiveResource::Kind::Unit, unit, key};
         return resources;
     }
 
     /// Compares two configurations while ignoring `parameters`. A change of `parameters` is applied
     /// to the running server, so the driver need not be replaced.
-    [[nodiscard]] bool isSameService(const Settings &running, const Settings &fresh) const override
+    [[nodiscard]] bool isSameService(
+        const Settings &running, const Settings &reloaded) const override
     {
         auto old = running.as<PostgresqlSettings>();
-        const auto &now = fresh.as<PostgresqlSettings>();
+        const auto &now = reloaded.as<PostgresqlSettings>();
         old.serverParameters = now.serverParameters;
         return old == now;
     }
 
     [[nodiscard]] bool isPromotable(const Settings & /*own*/) const override { return true; }
-    [[nodiscard]] std::optional<DataKept> data(const Settings &own) const override
+    [[nodiscard]] std::optional<DataKept> data(const Settings &pgSettings) const override
     {
-        const auto &settings = own.as<PostgresqlSettings>();
+        const auto &settings = pgSettings.as<PostgresqlSettings>();
         return DataKept{settings.isSynchronous, settings.maxLagBytes, true, true};
     }
 
@@ -196,23 +198,23 @@ public:
     [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope & /*scope*/) const override
     {
-        const auto &own = driver.own.as<PostgresqlSettings>();
+        const auto &pgSettings = driver.own.as<PostgresqlSettings>();
         const auto finding = [&](Health health, const QString &what, const QString &remedy = {}) {
             return Finding{u"driver"_s, health, driver.name + u": "_s + what, remedy};
         };
         for (const char *program : {"postgres", "psql", "pg_basebackup", "pg_rewind"}) {
-            const QString path = own.binDirectory + u'/' + QString::fromLatin1(program);
+            const QString path = pgSettings.binDirectory + u'/' + QString::fromLatin1(program);
             if (!QFileInfo(path).isExecutable())
                 return {finding(Health::Fault, path + u" is missing"_s,
                     u"install PostgreSQL, such as with apt-get install postgresql"_s)};
         }
-        if (const QString missing = own.pathValidationError(); !missing.isEmpty())
+        if (const QString missing = pgSettings.pathValidationError(); !missing.isEmpty())
             return {finding(
                 Health::Fault, missing.section(u"; "_s, 0, 0), missing.section(u"; "_s, 1))};
-        if (const QString why = readServerConfig(own).readError(); !why.isEmpty())
-            return {finding(
-                Health::Fault, why, u"correct the includes of "_s + own.postgresqlConfPath())};
-        if (const QString unit = packagedSystemdUnit(own);
+        if (const QString why = readServerConfig(pgSettings).readError(); !why.isEmpty())
+            return {finding(Health::Fault, why,
+                u"correct the includes of "_s + pgSettings.postgresqlConfPath())};
+        if (const QString unit = packagedSystemdUnit(pgSettings);
             !unit.isEmpty() && InstallationLocator().isUnitEnabled(unit)) {
             Finding enabled = finding(Health::Fault,
                 unit + u" is enabled: systemd starts the server at boot, whoever is master"_s,
@@ -220,7 +222,7 @@ public:
             enabled.enabledUnit = unit;
             return {enabled};
         }
-        for (const QString &path : pathsNeedingWriteAccess(own)) {
+        for (const QString &path : pathsNeedingWriteAccess(pgSettings)) {
             if (!QFileInfo::exists(path)
                 || ::access(QFile::encodeName(path).constData(), W_OK) == 0)
                 continue;
@@ -233,9 +235,10 @@ public:
                 u"under systemd, add postgresql.conf to the unit (/usr/share/doc/clustd/SYSTEMD.md)"_s)};
         }
         QList<Finding> found{
-            finding(Health::Ok, u"PostgreSQL is installed in "_s + own.binDirectory)};
-        const QStringList backups = walArchiveDirectories(readArchiveCommand(own),
-            own.ownerAccount ? QFile::decodeName(own.ownerAccount->home) : QDir::homePath());
+            finding(Health::Ok, u"PostgreSQL is installed in "_s + pgSettings.binDirectory)};
+        const QStringList backups = walArchiveDirectories(readArchiveCommand(pgSettings),
+            pgSettings.ownerAccount ? QFile::decodeName(pgSettings.ownerAccount->home)
+                                    : QDir::homePath());
         for (const QString &path : backups) {
             // An archive directory that is read-only is only a warning, because a primary that
             // cannot archive WAL is better than no primary.
@@ -274,58 +277,60 @@ private:
 
     /// Returns the systemd unit that would start this server without clustd; empty if none is
     /// known.
-    static QString packagedSystemdUnit(const PostgresqlSettings &own)
+    static QString packagedSystemdUnit(const PostgresqlSettings &pgSettings)
     {
         // The path has the form "/etc/postgresql/15/main/postgresql.conf".
-        return own.externalConfigFile.isEmpty()
-            ? InstallationLocator::redHatSystemdUnit(own.dataDirectory)
+        return pgSettings.externalConfigFile.isEmpty()
+            ? InstallationLocator::redHatSystemdUnit(pgSettings.dataDirectory)
             : u"postgresql@%1.service"_s.arg(
-                own.externalConfigFile.section(u'/', 3, 4).replace(u'/', u'-'));
+                pgSettings.externalConfigFile.section(u'/', 3, 4).replace(u'/', u'-'));
     }
 
-    static ServerConfig readServerConfig(const PostgresqlSettings &own)
+    static ServerConfig readServerConfig(const PostgresqlSettings &pgSettings)
     {
-        const ScopedFileSystemUser rights(own.ownerAccount);
-        ServerConfig config(own.postgresqlConfPath());
-        config.readAutoConf(own.dataDirectory);
+        const ScopedFileSystemUser asOwner(pgSettings.ownerAccount);
+        ServerConfig config(pgSettings.postgresqlConfPath());
+        config.readAutoConf(pgSettings.dataDirectory);
         return config;
     }
 
-    static QString readArchiveCommand(const PostgresqlSettings &own)
+    static QString readArchiveCommand(const PostgresqlSettings &pgSettings)
     {
-        ServerConfig config = readServerConfig(own);
-        for (const auto &[name, value] : own.serverParameters)
+        ServerConfig config = readServerConfig(pgSettings);
+        for (const auto &[name, value] : pgSettings.serverParameters)
             config.set(name, value);
         return config.value(u"archive_command"_s);
     }
 
     /// The paths that must be writable: the data directory, pg_hba.conf, the WAL directory, the
     /// tablespaces, and the directory that archive_command names.
-    static QStringList pathsNeedingWriteAccess(const PostgresqlSettings &own)
+    static QStringList pathsNeedingWriteAccess(const PostgresqlSettings &pgSettings)
     {
-        QStringList places{QFileInfo::exists(own.dataDirectory)
-                ? own.dataDirectory
-                : QFileInfo(own.dataDirectory).path(),
-            own.hbaFile, QFileInfo(own.dataDirectory + u"/pg_wal"_s).canonicalFilePath()};
-        const QFileInfoList spaces = QDir(own.dataDirectory + u"/pg_tblspc"_s)
+        QStringList paths{QFileInfo::exists(pgSettings.dataDirectory)
+                ? pgSettings.dataDirectory
+                : QFileInfo(pgSettings.dataDirectory).path(),
+            pgSettings.hbaFile,
+            QFileInfo(pgSettings.dataDirectory + u"/pg_wal"_s).canonicalFilePath()};
+        const QFileInfoList spaces = QDir(pgSettings.dataDirectory + u"/pg_tblspc"_s)
                                          .entryInfoList(QDir::Dirs | QDir::NoDotAndDotDot);
         for (const QFileInfo &space : spaces)
-            places += space.canonicalFilePath();
+            paths += space.canonicalFilePath();
         static const QRegularExpression path(u"(?:^|[\\s\"'=])(/[^\\s\"';|&]+)/%f"_s);
-        if (const auto match = path.match(readArchiveCommand(own)); match.hasMatch())
-            places += match.captured(1);
-        places.removeAll(QString());
-        return places;
+        if (const auto match = path.match(readArchiveCommand(pgSettings)); match.hasMatch())
+            paths += match.captured(1);
+        paths.removeAll(QString());
+        return paths;
     }
 
-    static void readServerPaths(const yaml::Section &section, PostgresqlSettings &own)
+    static void readServerPaths(const yaml::Section &section, PostgresqlSettings &pgSettings)
     {
         const std::optional<QString> cluster = section.text(u"cluster"_s);
-        if (const auto folder = section.filePath(u"data_dir"_s); folder && !cluster) {
-            own.dataDirectory = QDir::cleanPath(*folder);
-            own.binDirectory = section.filePath(u"bin_dir"_s).value_or(QString());
-            if (own.binDirectory.isEmpty())
-                own.binDirectory = InstallationLocator().findBinDirectory(own.dataDirectory);
+        if (const auto directory = section.filePath(u"data_dir"_s); directory && !cluster) {
+            pgSettings.dataDirectory = QDir::cleanPath(*directory);
+            pgSettings.binDirectory = section.filePath(u"bin_dir"_s).value_or(QString());
+            if (pgSettings.binDirectory.isEmpty())
+                pgSettings.binDirectory
+                    = InstallationLocator().findBinDirectory(pgSettings.dataDirectory);
             return;
         }
         static const QRegularExpression form(u"^(\\d{2})/([\\w.-]+)$"_s);
@@ -338,13 +343,13 @@ private:
                 u"write it as pg_lsclusters shows it: '15/main'; or give data_dir"_s);
             return;
         }
-        const QString folder = u"/%1/%2"_s.arg(match.captured(1), match.captured(2));
-        own.externalConfigFile = u"/etc/postgresql"_s + folder + u"/postgresql.conf"_s;
-        own.binDirectory = u"/usr/lib/postgresql/%1/bin"_s.arg(match.captured(1));
-        const ScopedFileSystemUser rights(
-            findNonRootAccount(uidControllingPath(own.externalConfigFile)));
-        const QString data = ServerConfig(own.externalConfigFile).value(u"data_directory"_s);
-        own.dataDirectory = data.isEmpty() ? u"/var/lib/postgresql"_s + folder : data;
+        const QString directory = u"/%1/%2"_s.arg(match.captured(1), match.captured(2));
+        pgSettings.externalConfigFile = u"/etc/postgresql"_s + directory + u"/postgresql.conf"_s;
+        pgSettings.binDirectory = u"/usr/lib/postgresql/%1/bin"_s.arg(match.captured(1));
+        const ScopedFileSystemUser asOwner(
+            findNonRootAccount(uidControllingPath(pgSettings.externalConfigFile)));
+        const QString data = ServerConfig(pgSettings.externalConfigFile).value(u"data_directory"_s);
+        pgSettings.dataDirectory = data.isEmpty() ? u"/var/lib/postgresql"_s + directory : data;
     }
 
     /// Returns the account with the user id @p uid. Returns std::nullopt for root, or if this
@@ -364,20 +369,21 @@ private:
     /// 2. The owner of the data directory.
     /// 3. The account `postgres`. It may not exist on a machine without PostgreSQL, such as a
     ///    witness.
-    static void resolveServerAccount(PostgresqlSettings &own)
+    static void resolveServerAccount(PostgresqlSettings &pgSettings)
     {
-        uid_t uid
-            = own.externalConfigFile.isEmpty() ? 0 : uidControllingPath(own.externalConfigFile);
+        uid_t uid = pgSettings.externalConfigFile.isEmpty()
+            ? 0
+            : uidControllingPath(pgSettings.externalConfigFile);
         if (uid == 0)
-            uid = uidControllingPath(own.dataDirectory);
-        own.ownerAccount = findNonRootAccount(uid);
+            uid = uidControllingPath(pgSettings.dataDirectory);
+        pgSettings.ownerAccount = findNonRootAccount(uid);
         if (uid != 0 || ::geteuid() != 0)
             return;
         if (const Result<Account> usual = findAccount(u"postgres"_s, {}))
-            own.ownerAccount = *usual;
+            pgSettings.ownerAccount = *usual;
     }
 
-    static ExecSettings buildExecSettings(const PostgresqlSettings &own)
+    static ExecSettings buildExecSettings(const PostgresqlSettings &pgSettings)
     {
         // Defaults that replication needs, unless `parameters` sets them. They are passed on the
         // command line, which overrides all of PostgreSQL's configuration files.
@@ -388,24 +394,25 @@ private:
         // Up to PostgreSQL 14, keep the statistics files in the data directory. Debian's
         // configuration puts them in a directory under /run that only pg_ctlcluster creates.
         constexpr int kFirstWithoutStatsFiles = 15;
-        if (!own.externalConfigFile.isEmpty()
-            && own.externalConfigFile.section(u'/', 3, 3).toInt() < kFirstWithoutStatsFiles)
+        if (!pgSettings.externalConfigFile.isEmpty()
+            && pgSettings.externalConfigFile.section(u'/', 3, 3).toInt() < kFirstWithoutStatsFiles)
             parameters.emplace_back(u"stats_temp_directory"_s, u"pg_stat_tmp"_s);
-        std::erase_if(parameters, [&own](const auto &usual) {
-            return std::any_of(
-                own.serverParameters.begin(), own.serverParameters.end(), [&](const auto &one) {
+        std::erase_if(parameters, [&pgSettings](const auto &usual) {
+            return std::any_of(pgSettings.serverParameters.begin(),
+                pgSettings.serverParameters.end(), [&](const auto &one) {
                     return one.first.compare(usual.first, Qt::CaseInsensitive) == 0;
                 });
         });
         parameters.emplace_back(u"lc_messages"_s, u"C"_s); // clustd parses the server's messages.
-        if (!own.externalConfigFile.isEmpty())
-            parameters.emplace_back(u"config_file"_s, own.externalConfigFile);
-        parameters.emplace_back(u"port"_s, QString::number(own.port));
+        if (!pgSettings.externalConfigFile.isEmpty())
+            parameters.emplace_back(u"config_file"_s, pgSettings.externalConfigFile);
+        parameters.emplace_back(u"port"_s, QString::number(pgSettings.port));
         ExecSettings server;
-        server.run.argv = {own.binDirectory + u"/postgres"_s, u"-D"_s, own.dataDirectory};
+        server.run.argv
+            = {pgSettings.binDirectory + u"/postgres"_s, u"-D"_s, pgSettings.dataDirectory};
         for (const auto &[name, value] : parameters)
             server.run.argv += {u"-c"_s, name + u'=' + value};
-        server.account = own.ownerAccount;
+        server.account = pgSettings.ownerAccount;
         // SIGINT requests a fast shutdown, which ends all sessions and sends the remaining WAL to
         // the replicas.
         server.stopSignal = SIGINT;

@@ -17,7 +17,7 @@ constexpr qsizetype kHbaRulesInAlarmMax = 3;
 
 /// Returns the pg_hba.conf rules that are in @p settings but not in @p others. Each rule is quoted
 /// for use in a message.
-QStringList hbaRulesOnlyInFirst(const queries::FailoverRelevantSettings &settings,
+QStringList quotedHbaRulesNotIn(const queries::FailoverRelevantSettings &settings,
     const queries::FailoverRelevantSettings &others)
 {
     QStringList rules;
@@ -40,7 +40,7 @@ QString joinHbaRulesTruncated(const QStringList &rules)
 } // namespace
 
 DataDirectory::AutoConfSettings autoConfChangesToApply(
-    const ServerConfig &before, const ServerConfig &now, const ServerConfig &own)
+    const ServerConfig &before, const ServerConfig &now, const ServerConfig &local)
 {
     static const QRegularExpression notReplicated(
         u"^(clustd\\..*|primary_.*|recovery_.*|synchronous_standby_names|synchronized_standby_"
@@ -50,7 +50,7 @@ DataDirectory::AutoConfSettings autoConfChangesToApply(
     // The names of the settings in the driver's `parameters` key. They are not copied from the
     // primary, because each machine applies them itself.
     QStringList managedNames;
-    for (const ServerConfig *config : {&before, &now, &own})
+    for (const ServerConfig *config : {&before, &now, &local})
         managedNames += config->value(u"clustd.parameters"_s).split(u',');
     DataDirectory::AutoConfSettings changes;
     const auto valueIn = [](const ServerConfig &config, const QString &name) {
@@ -58,7 +58,7 @@ DataDirectory::AutoConfSettings autoConfChangesToApply(
     };
     for (const QString &name : before.settingNames() + now.settingNames()) {
         const std::optional<QString> value = valueIn(now, name);
-        if (value == valueIn(before, name) || value == valueIn(own, name)
+        if (value == valueIn(before, name) || value == valueIn(local, name)
             || notReplicated.match(name).hasMatch() || managedNames.contains(name))
             continue;
         changes[name] = !value ? QString() : value->isNull() ? u""_s : *value;
@@ -66,24 +66,24 @@ DataDirectory::AutoConfSettings autoConfChangesToApply(
     return changes;
 }
 
-PrimarySettingsSync::PrimarySettingsSync(PsqlSession &server, const DataDirectory &folder,
+PrimarySettingsSync::PrimarySettingsSync(PsqlSession &server, const DataDirectory &dataDirectory,
     const ProcessScope &scope, QString driver, QObject *parent)
     : QObject(parent)
     , m_localSession(server)
-    , m_dataDirectory(folder)
+    , m_dataDirectory(dataDirectory)
     , m_driverName(std::move(driver))
     , m_primaryAutoConfSnapshot(scope, m_driverName, u"settings"_s)
 {
 }
 
-void PrimarySettingsSync::recordSettingsCopiedFrom(const QString &master)
+void PrimarySettingsSync::recordAutoConfBaseline(const QString &master)
 {
     m_primaryAutoConfSnapshot.write(master.toUtf8() + '\n' + m_dataDirectory.autoConfText());
 }
 
 void PrimarySettingsSync::clearAlarm()
 {
-    reportDifferences({});
+    updateDifferenceAlarm({});
 }
 
 void PrimarySettingsSync::syncFromPrimary(const QString &master, PsqlSession &primary)
@@ -93,13 +93,13 @@ void PrimarySettingsSync::syncFromPrimary(const QString &master, PsqlSession &pr
             applyAutoConfChanges(master, *file);
     });
     using Compared = Result<queries::FailoverRelevantSettings>;
-    primary.runQuery(queries::failoverRelevantSettings(), 5s, [this](const Compared &theirs) {
-        if (!theirs)
+    primary.runQuery(queries::failoverRelevantSettings(), 5s, [this](const Compared &onPrimary) {
+        if (!onPrimary)
             return;
         m_localSession.runQuery(
-            queries::failoverRelevantSettings(), 5s, [this, theirs](const Compared &own) {
-                if (own)
-                    compareWithPrimary(*theirs, *own);
+            queries::failoverRelevantSettings(), 5s, [this, onPrimary](const Compared &local) {
+                if (local)
+                    compareWithPrimary(*onPrimary, *local);
             });
     });
 }
@@ -110,11 +110,11 @@ void PrimarySettingsSync::syncFromPrimary(const QString &master, PsqlSession &pr
 void PrimarySettingsSync::applyAutoConfChanges(const QString &master, const QByteArray &file)
 {
     const QByteArray head = master.toUtf8() + '\n';
-    const QByteArray seen = m_primaryAutoConfSnapshot.readAll();
-    if (seen == head + file)
+    const QByteArray snapshot = m_primaryAutoConfSnapshot.readAll();
+    if (snapshot == head + file)
         return;
-    const DataDirectory::AutoConfSettings changes = seen.startsWith(head)
-        ? autoConfChangesToApply(ServerConfig::fromText(seen.mid(head.size())),
+    const DataDirectory::AutoConfSettings changes = snapshot.startsWith(head)
+        ? autoConfChangesToApply(ServerConfig::fromText(snapshot.mid(head.size())),
             ServerConfig::fromText(file), ServerConfig::fromText(m_dataDirectory.autoConfText()))
         : DataDirectory::AutoConfSettings();
     if (!changes.isEmpty()) {
@@ -129,42 +129,43 @@ void PrimarySettingsSync::applyAutoConfChanges(const QString &master, const QByt
     m_primaryAutoConfSnapshot.write(head + file);
 }
 
-void PrimarySettingsSync::compareWithPrimary(
-    const queries::FailoverRelevantSettings &theirs, const queries::FailoverRelevantSettings &own)
+void PrimarySettingsSync::compareWithPrimary(const queries::FailoverRelevantSettings &onPrimary,
+    const queries::FailoverRelevantSettings &local)
 {
     // Reload the local server if its pg_hba.conf has changed, because no systemd unit is there to
     // do so. The rules in `own` come from the file, and the server does not apply them until it
     // reloads.
-    if (const QStringList rules = hbaRulesOnlyInFirst(own, {});
+    if (const QStringList rules = quotedHbaRulesNotIn(local, {});
         std::exchange(m_loadedHbaRules, rules) != rules)
         m_localSession.runQuery(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     QStringList texts;
-    if (const QStringList lacking = hbaRulesOnlyInFirst(theirs, own); !lacking.isEmpty())
+    if (const QStringList lacking = quotedHbaRulesNotIn(onPrimary, local); !lacking.isEmpty())
         texts += u"pg_hba.conf here lacks the primary's %1, so clients may be refused after a "
                  u"failover. To fix: copy the lines here"_s.arg(joinHbaRulesTruncated(lacking));
     static const QRegularExpression refusal(u" reject'$"_s);
-    if (const QStringList more = hbaRulesOnlyInFirst(own, theirs).filter(refusal); !more.isEmpty())
+    if (const QStringList more = quotedHbaRulesNotIn(local, onPrimary).filter(refusal);
+        !more.isEmpty())
         texts
             += u"pg_hba.conf has %1 here and not on the primary. To fix: make the files identical"_s
                    .arg(joinHbaRulesTruncated(more));
-    const QMap<QString, QString> &here = own.valuesByName;
-    const QMap<QString, QString> &there = theirs.valuesByName;
+    const QMap<QString, QString> &localValues = local.valuesByName;
+    const QMap<QString, QString> &primaryValues = onPrimary.valuesByName;
     QStringList settings;
-    for (auto it = here.begin(); it != here.end(); ++it) {
-        if (there.value(it.key(), it.value()) != it.value())
+    for (auto it = localValues.begin(); it != localValues.end(); ++it) {
+        if (primaryValues.value(it.key(), it.value()) != it.value())
             settings += u"%1 is '%2' here and '%3' on the primary"_s.arg(
-                it.key(), it.value(), there.value(it.key()));
+                it.key(), it.value(), primaryValues.value(it.key()));
     }
     if (!settings.isEmpty())
         texts += settings.join(u", "_s)
             + u". To fix: make postgresql.conf identical on all machines, then run 'clustd "
               u"reload' and 'SELECT pg_reload_conf()'"_s;
-    reportDifferences(texts.join(u"; "_s));
+    updateDifferenceAlarm(texts.join(u"; "_s));
 }
 
-void PrimarySettingsSync::reportDifferences(const QString &what)
+void PrimarySettingsSync::updateDifferenceAlarm(const QString &what)
 {
-    if (std::exchange(m_reportedDifferences, what) != what)
+    if (std::exchange(m_differenceAlarmText, what) != what)
         Q_EMIT alarmed(u"differs-from-primary"_s, what);
 }
 

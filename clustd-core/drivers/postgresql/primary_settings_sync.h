@@ -14,9 +14,9 @@ namespace clustd::drivers {
 /// that clustd manages, and settings specific to one machine or to replicas, are excluded.
 /// @param before the primary's previous postgresql.auto.conf
 /// @param now the primary's current postgresql.auto.conf
-/// @param own the replica's postgresql.auto.conf
+/// @param local the replica's postgresql.auto.conf
 [[nodiscard]] DataDirectory::AutoConfSettings autoConfChangesToApply(
-    const ServerConfig &before, const ServerConfig &now, const ServerConfig &own);
+    const ServerConfig &before, const ServerConfig &now, const ServerConfig &local);
 
 /// Keeps a replica's configuration ready for a failover. It copies ALTER SYSTEM changes from the
 /// primary. It raises an alarm for other differences that affect clients or archiving, especially
@@ -28,10 +28,10 @@ class PrimarySettingsSync : public QObject
 {
     Q_OBJECT
 public:
-    /// Both @p server and @p folder must outlive this object.
+    /// Both @p server and @p dataDirectory must outlive this object.
     /// @param server a session with the local PostgreSQL server
-    PrimarySettingsSync(PsqlSession &server, const DataDirectory &folder, const ProcessScope &scope,
-        QString driver, QObject *parent);
+    PrimarySettingsSync(PsqlSession &server, const DataDirectory &dataDirectory,
+        const ProcessScope &scope, QString driver, QObject *parent);
 
     /// Copies the primary's ALTER SYSTEM changes, and compares its other settings with the local
     /// ones.
@@ -39,7 +39,7 @@ public:
     /// @param primary a session with the primary
     void syncFromPrimary(const QString &master, PsqlSession &primary);
     /// Records that the local data and settings have just been copied from @p master.
-    void recordSettingsCopiedFrom(const QString &master);
+    void recordAutoConfBaseline(const QString &master);
     void clearAlarm();
 
 Q_SIGNALS:
@@ -48,9 +48,9 @@ Q_SIGNALS:
 
 private:
     void applyAutoConfChanges(const QString &master, const QByteArray &file);
-    void compareWithPrimary(const queries::FailoverRelevantSettings &theirs,
-        const queries::FailoverRelevantSettings &own);
-    void reportDifferences(const QString &what);
+    void compareWithPrimary(const queries::FailoverRelevantSettings &onPrimary,
+        const queries::FailoverRelevantSettings &local);
+    void updateDifferenceAlarm(const QString &what);
 
     PsqlSession &m_localSession;
     const DataDirectory &m_dataDirectory;
@@ -59,7 +59,7 @@ private:
     /// postgresql.auto.conf as it was last read.
     const DriverStateFile m_primaryAutoConfSnapshot;
     QStringList m_loadedHbaRules; ///< The rules in the local pg_hba.conf at the last reload.
-    QString m_reportedDifferences;
+    QString m_differenceAlarmText;
 };
 
 } // namespace clustd::drivers

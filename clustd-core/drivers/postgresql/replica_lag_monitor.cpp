@@ -44,11 +44,13 @@ void ReplicaLagMonitor::updateLag(const WalProgress &progress)
     // WAL receiver unless it is streaming, because a stalled receiver's value is out of date.
     const qint64 end = std::max({progress.isStreaming ? progress.primaryWalEnd : 0,
         m_topology.masterWritePosition, m_localWalEnd});
-    const auto wholeMiB = [](qint64 bytes) { return bytes / kMiB * kMiB; };
-    const auto lag = progress.isReplica ? std::optional(wholeMiB(end - progress.replayedPosition))
-                                        : std::nullopt;
-    const auto written
-        = progress.isReplica ? std::nullopt : std::optional(wholeMiB(progress.receivedPosition));
+    const auto roundDownToMiB = [](qint64 bytes) { return bytes / kMiB * kMiB; };
+    const auto lag = progress.isReplica
+        ? std::optional(roundDownToMiB(end - progress.replayedPosition))
+        : std::nullopt;
+    const auto written = progress.isReplica
+        ? std::nullopt
+        : std::optional(roundDownToMiB(progress.receivedPosition));
     const bool isLate = progress.isReplica && end - m_localWalEnd > m_maxLagBytes;
     const bool hasDelayChanged
         = std::exchange(m_hasApplyDelay, progress.hasApplyDelay) != progress.hasApplyDelay;

@@ -55,7 +55,7 @@ public:
     /// Whether the replica is configured to delay its replay.
     [[nodiscard]] bool hasApplyDelay() const { return m_hasApplyDelay; }
     /// How long the replica has failed to receive WAL although it should be streaming.
-    [[nodiscard]] Duration timeSinceReceiveProgress() const
+    [[nodiscard]] Duration receiveStallDuration() const
     {
         return clusterNow() - m_lastReceiveProgressAt;
     }

@@ -38,20 +38,20 @@ std::optional<quint64> parseDivergenceLsn(const QStringList &output)
 
 } // namespace
 
-ReplicaRepair::ReplicaRepair(const PostgresqlSettings &settings, const DataDirectory &folder,
-    PersistentReplicationState &memory, PsqlSession &master,
+ReplicaRepair::ReplicaRepair(const PostgresqlSettings &settings, const DataDirectory &dataDirectory,
+    PersistentReplicationState &persistentState, PsqlSession &master,
     const BaseBackupJob::ToolSpecFactory &spec, const ProcessScope &scope, const QString &driver,
     QObject *parent)
     : QObject(parent)
     , m_settings(settings)
-    , m_dataDirectory(folder)
-    , m_persistentState(memory)
+    , m_dataDirectory(dataDirectory)
+    , m_persistentState(persistentState)
     , m_masterSession(master)
     , m_makeToolSpec(spec)
     , m_driverName(driver)
     , m_rewindRunner(this)
     , m_retryTimer(this)
-    , m_baseBackup(settings, memory, master, spec, scope, driver, this)
+    , m_baseBackup(settings, persistentState, master, spec, scope, driver, this)
 {
     m_retryTimer.setSingleShot(true);
     connect(&m_rewindRunner, &ToolRun::outputCollected, this, [this](const QStringList &lines) {
@@ -160,7 +160,7 @@ void ReplicaRepair::dryRunRewind(quint64 divergence)
                 if (size == 0 || hasRestoreCommand())
                     rewind();
                 else
-                    requireWalOnMaster(next.name().right(16), rewind);
+                    requireWalOrTakeBaseBackup(next.name().right(16), rewind);
             } else if (!lines && reason.contains("connection to server"_L1)) {
                 // pg_rewind could not connect to the master. Retry the rewind, because a base
                 // backup may have to copy terabytes.
@@ -175,12 +175,12 @@ void ReplicaRepair::dryRunRewind(quint64 divergence)
 void ReplicaRepair::runRewind(const QStringList &argv, quint64 divergence)
 {
     m_persistentState.setDataUnusable(true);
-    m_savedWal.emplace(m_dataDirectory.path(), m_settings.ownerAccount);
+    m_walBackup.emplace(m_dataDirectory.path(), m_settings.ownerAccount);
     m_rewindRunner.start(m_makeToolSpec(argv), u"pg_rewind"_s, kRewindTimeout,
         [this, divergence](const Result<QStringList> &lines) {
             if (lines)
-                m_savedWal->restoreDeletedSegments(divergence, m_dataDirectory.walSegmentSize());
-            m_savedWal.reset();
+                m_walBackup->restoreDeletedSegments(divergence, m_dataDirectory.walSegmentSize());
+            m_walBackup.reset();
             if (m_isCancelled)
                 finish(false);
             else if (lines)
@@ -204,7 +204,7 @@ void ReplicaRepair::checkWalForRecovery()
         || QFileInfo::exists(m_dataDirectory.path() + u"/pg_wal/"_s + first))
         start();
     else
-        requireWalOnMaster(first, start);
+        requireWalOrTakeBaseBackup(first, start);
 }
 
 bool ReplicaRepair::hasRestoreCommand() const
@@ -212,14 +212,16 @@ bool ReplicaRepair::hasRestoreCommand() const
     return !ServerConfig(m_settings.postgresqlConfPath()).value(u"restore_command"_s).isEmpty();
 }
 
-void ReplicaRepair::requireWalOnMaster(const QString &nameEnd, const std::function<void()> &then)
+void ReplicaRepair::requireWalOrTakeBaseBackup(
+    const QString &nameEnd, const std::function<void()> &then)
 {
     m_masterSession.runQuery(
         queries::hasWalFile(nameEnd), 5s, [=, this](const Result<bool> &hasWal) {
             if (!m_isRunning || m_isCancelled)
                 return;
             if (!hasWal)
-                retryAfter(kRewindRetryDelay, [=, this] { requireWalOnMaster(nameEnd, then); });
+                retryAfter(
+                    kRewindRetryDelay, [=, this] { requireWalOrTakeBaseBackup(nameEnd, then); });
             else if (*hasWal)
                 then();
             else

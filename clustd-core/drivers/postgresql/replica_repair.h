@@ -15,10 +15,10 @@ class ReplicaRepair : public QObject
 {
     Q_OBJECT
 public:
-    /// @p master, @p folder and @p memory must outlive this object.
+    /// @p master, @p dataDirectory and @p persistentState must outlive this object.
     /// @param master a session with the master's PostgreSQL server
-    ReplicaRepair(const PostgresqlSettings &settings, const DataDirectory &folder,
-        PersistentReplicationState &memory, PsqlSession &master,
+    ReplicaRepair(const PostgresqlSettings &settings, const DataDirectory &dataDirectory,
+        PersistentReplicationState &persistentState, PsqlSession &master,
         const BaseBackupJob::ToolSpecFactory &spec, const ProcessScope &scope,
         const QString &driver, QObject *parent);
 
@@ -35,7 +35,7 @@ public:
     /// Aborts the repair. ended(false) is emitted once the running tool has exited.
     void cancel();
     /// The progress of the running base backup; empty if no backup is running.
-    [[nodiscard]] const std::optional<control::CopyRow> &progress() const
+    [[nodiscard]] const std::optional<control::CopyRow> &baseBackupProgress() const
     {
         return m_baseBackup.progress();
     }
@@ -48,7 +48,7 @@ Q_SIGNALS:
     /// @param isRepaired true if the replica's data no longer diverge from the master's
     void ended(bool isRepaired);
     void progressChanged();
-    void problemOccurred(const clustd::drivers::RepairProblem &trouble);
+    void problemOccurred(const clustd::drivers::RepairProblem &problem);
 
 private:
     void enterRunningState(const MasterEndpoint &source);
@@ -59,7 +59,7 @@ private:
     [[nodiscard]] bool hasRestoreCommand() const;
     /// Calls @p then if the master still has a given WAL file, and takes a base backup otherwise.
     /// @param nameEnd the whole WAL file name, or its last 16 digits to accept any timeline
-    void requireWalOnMaster(const QString &nameEnd, const std::function<void()> &then);
+    void requireWalOrTakeBaseBackup(const QString &nameEnd, const std::function<void()> &then);
     void fallBackToBaseBackup(const QString &reason);
     void retryAfter(std::chrono::milliseconds after, const std::function<void()> &what);
     void finish(bool isRepaired);
@@ -73,7 +73,7 @@ private:
     MasterEndpoint m_masterEndpoint;
     /// Keeps pg_rewind from destroying WAL files that the replica needs. Set only while pg_rewind
     /// runs.
-    std::optional<RewindWalBackup> m_savedWal;
+    std::optional<RewindWalBackup> m_walBackup;
     bool m_isRunning = false;
     bool m_isCancelled = false;
     ToolRun m_rewindRunner;

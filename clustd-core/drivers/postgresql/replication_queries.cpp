@@ -220,7 +220,7 @@ Query<bool> hasWalFile(const QString &nameEnd)
         u"'^[0-9A-F]{24}$' AND right(f, length(%1)) = %1);"_s.arg(sqlLiteral(nameEnd)));
 }
 
-Query<bool> hasSettingValues(const QMap<QString, QString> &values)
+Query<bool> doSettingsMatch(const QMap<QString, QString> &values)
 {
     QStringList conditions;
     for (auto it = values.begin(); it != values.end(); ++it)
@@ -250,12 +250,12 @@ Query<bool> areAllReplicasStreaming(const QStringList &machines)
 
 Query<bool> unblockReplay(const QString &host)
 {
-    const QString isCutOff
+    const QString notStreamingSql
         = u"NOT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE %1 AND sender_host = %2)"_s.arg(
             kIsStreamingSql, sqlLiteral(host));
     return prependStatements(
         u"%1 AND %2; SELECT CASE WHEN pg_is_wal_replay_paused() THEN pg_wal_replay_resume() END "
-        u"WHERE pg_is_in_recovery() AND %2; "_s.arg(terminateBlockingQueriesSql(), isCutOff),
+        u"WHERE pg_is_in_recovery() AND %2; "_s.arg(terminateBlockingQueriesSql(), notStreamingSql),
         booleanQuery(u"SELECT %1;"_s.arg(kIsReplayBlockedSql)));
 }
 

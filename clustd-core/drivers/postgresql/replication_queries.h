@@ -112,7 +112,7 @@ struct BackupProgress
 /// Whether the server's pg_wal directory contains a given WAL file.
 /// @param nameEnd a whole WAL file name, or its last 16 digits to accept any timeline
 [[nodiscard]] Query<bool> hasWalFile(const QString &nameEnd);
-[[nodiscard]] Query<bool> hasSettingValues(const QMap<QString, QString> &values);
+[[nodiscard]] Query<bool> doSettingsMatch(const QMap<QString, QString> &values);
 [[nodiscard]] Query<bool> isAnySettingBelowMinimum(const QMap<QString, int> &minimums);
 /// Whether every replica is streaming from the primary.
 /// @param machines the names of the replicas' machines and of the primary's machine

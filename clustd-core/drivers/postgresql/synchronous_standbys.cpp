@@ -138,7 +138,7 @@ void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
     const quint64 generation = ++m_queryGeneration;
     m_synchronousSinceWalPosition.reset();
     const Query<bool> query
-        = queries::hasSettingValues({{u"synchronous_standby_names"_s, wantedStandbyNames()}});
+        = queries::doSettingsMatch({{u"synchronous_standby_names"_s, wantedStandbyNames()}});
     m_slowQuerySession.runQuery(
         query, kQueryTimeout, [this, generation, until](const Result<bool> &isApplied) {
             if (generation != m_queryGeneration)

@@ -105,7 +105,8 @@ private Q_SLOTS:
         QVERIFY(loaded.config);
         const auto &settings = loaded.config->drivers.front().own.as<PostgresqlSettings>();
         QCOMPARE(
-            settings.serverProcess.run.argv.contains(u"stats_temp_directory=pg_stat_tmp"_s), isSet);
+            settings.serverExecSettings.run.argv.contains(u"stats_temp_directory=pg_stat_tmp"_s),
+            isSet);
     }
 };
 
