@@ -9,12 +9,12 @@ void Barriers::requestPollingUntil(Instant until)
     m_pollingRequestedUntil = std::max(m_pollingRequestedUntil, until);
 }
 
-void Barriers::add(const DataPosition &position, Instant askedAt)
+void Barriers::add(const DataPosition &position, Instant requestedAt)
 {
-    m_positionSamples.push_back({position, askedAt});
+    m_positionSamples.push_back({position, requestedAt});
 }
 
-void Barriers::dropRequestedBefore(Instant time)
+void Barriers::dropSamplesRequestedBefore(Instant time)
 {
     std::erase_if(m_positionSamples,
         [time](const PrimaryPositionSample &reading) { return reading.requestedAt < time; });

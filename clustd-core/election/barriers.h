@@ -22,9 +22,9 @@ public:
     [[nodiscard]] bool areRequested(Instant now) const { return now < m_pollingRequestedUntil; }
 
     /// Records a position of the primary.
-    /// @param askedAt the time at which the read was requested
-    void add(const DataPosition &position, Instant askedAt);
-    void dropRequestedBefore(Instant time);
+    /// @param requestedAt the time at which the read was requested
+    void add(const DataPosition &position, Instant requestedAt);
+    void dropSamplesRequestedBefore(Instant time);
 
     /// Returns the oldest barrier whose read was requested at or after @p time, if there is one.
     [[nodiscard]] std::optional<DataPosition> firstPositionRequestedSince(Instant time) const;

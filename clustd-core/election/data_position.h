@@ -32,7 +32,7 @@ struct DataRules
     bool isSynchronous = false;
     /// With asynchronous replication, the maximum replication lag at which a candidate can still be
     /// elected (D6). The unit is that of DataPosition::offset.
-    std::uint64_t electableLagMax = 0;
+    std::uint64_t candidateLagMax = 0;
     /// Identifies which data the service uses, as a hash of the driver type and the data directory.
     /// If a reload changes the hash, a new election is required (D9).
     std::uint64_t dataLocationHash = 0;

@@ -46,18 +46,18 @@ void ElectionEngine::applyReservation(Peer &peer)
         peer.isEligible = false;
 }
 
-Approval ElectionEngine::decide(const ApprovalAsked &asked)
+Approval ElectionEngine::decide(const ApprovalAsked &request)
 {
     if (isSuspended())
         return {Verdict::Pending, "the master has suspended the service until a majority answers"};
     const bool isSteady = isLeading() && m_mandate->phase != Phase::Stopping;
-    if (!isSteady || (m_machine.maintenance && asked.machine != m_self.machine))
+    if (!isSteady || (m_machine.maintenance && request.machine != m_self.machine))
         return {Verdict::Pending, "the master is handing over"};
-    if (const auto &reservation = m_mandate->reservation;
-        reservation && m_now < reservation->until && reservation->approved.machine != asked.machine)
+    if (const auto &reservation = m_mandate->reservation; reservation && m_now < reservation->until
+        && reservation->approved.machine != request.machine)
         return {Verdict::Pending,
             "a command for " + reservation->approved.machine.value() + " is in progress"};
-    if (asked.machine == m_self.machine && !isDeparting(asked.machine)) {
+    if (request.machine == m_self.machine && !isDeparting(request.machine)) {
         // The command is for the master itself, which will need a successor. Wait two heartbeat
         // intervals after the last approval for another machine. Until then, a delayed status
         // message could wrongly show that machine as an eligible successor.
@@ -69,8 +69,8 @@ Approval ElectionEngine::decide(const ApprovalAsked &asked)
         if (std::string why = handOverRefusal(handOver); !why.empty())
             return {Verdict::Refused, std::move(why)};
     }
-    return asked.command == Command::Leave ? decideDeparture(asked.machine)
-                                           : Approval{Verdict::Approved, {}};
+    return request.command == Command::Leave ? decideDeparture(request.machine)
+                                             : Approval{Verdict::Approved, {}};
 }
 
 /// Decides whether a machine may leave the cluster. If the machine is already leaving, the result

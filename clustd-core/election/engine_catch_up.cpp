@@ -115,7 +115,7 @@ void ElectionEngine::endSynchronous()
 
 void ElectionEngine::readBarrier()
 {
-    m_mandate->barriers.dropRequestedBefore(
+    m_mandate->barriers.dropSamplesRequestedBefore(
         m_now - kBarrierAgeMaxInFailoverTimes * m_timing.failoverWithin);
     if (m_machine.data && m_mandate->barriers.areRequested(m_now))
         m_effects.isDataWanted = true;

@@ -119,7 +119,7 @@ bool ElectionEngine::mayLack(const DataPosition &behind, const DataPosition &new
 {
     const bool hasFloor = behind >= m_set->policy().floor || mutated(Mutation::NoFloor);
     return !isSynchronous() && hasFloor && behind.token == newest.token
-        && newest.offset - behind.offset <= m_machine.data->electableLagMax;
+        && newest.offset - behind.offset <= m_machine.data->candidateLagMax;
 }
 
 /// Whether the data at this position contain no write from any master of this cluster (D8). Before

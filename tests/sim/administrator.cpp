@@ -212,7 +212,7 @@ void Administrator::putBackOldFile(std::size_t host, std::size_t forgotten, bool
             [&](const auto &entry) { return entry.first == m_cluster.machine(forgotten).id(); });
     machine.setFile(std::move(file));
     if (!keepsSynchronous && machine.keepsData())
-        machine.setDataRules(election::DataRules{false, m_rules->electableLagMax});
+        machine.setDataRules(election::DataRules{false, m_rules->candidateLagMax});
 }
 
 election::SharedVoterSet Administrator::newestSet() const

@@ -149,7 +149,7 @@ void PostgresqlDriver::readStoppedServerPosition(const DataRead &then)
     switch (chooseStoppedServerPosition(facts)) {
     case StoppedPositionChoice::Unknown:
         return;
-    case StoppedPositionChoice::BeforeRepair:
+    case StoppedPositionChoice::SavedBeforeRepair:
         return then(*m_persistentState.positionBeforeRepair());
     case StoppedPositionChoice::NoData:
         return then({{}, 0, true, 0});

@@ -60,7 +60,7 @@ struct PostgresqlSettings
     [[nodiscard]] QString pathValidationError() const
     {
         if (!missingConfigFileError().isEmpty() || externalConfigFile.isEmpty() || !ownerAccount
-            || uidControllingPath(externalConfigFile) == 0)
+            || untrustedLinkOrFileOwner(externalConfigFile) == 0)
             return missingConfigFileError();
         QFileInfo existingPath(dataDirectory);
         while (!existingPath.exists() && !existingPath.isRoot())

@@ -285,7 +285,7 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
     if (m_commitRule.isSynchronous())
         changes[u"synchronous_standby_names"_s]
             = SynchronousStandbys::formatStandbyNames(m_commitRule);
-    else if (standbys.isEmpty() || SynchronousStandbys::isClustdStandbyNamesFormat(standbys))
+    else if (standbys.isEmpty() || SynchronousStandbys::isFormattedByClustd(standbys))
         changes[u"synchronous_standby_names"_s] = QString();
     m_appliedStandbyNames = changes.value(u"synchronous_standby_names"_s);
     Result<void> done = as == ServerStartMode::PointInTimeRecovery

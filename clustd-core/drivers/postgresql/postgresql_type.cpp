@@ -347,7 +347,7 @@ private:
         pgSettings.externalConfigFile = u"/etc/postgresql"_s + directory + u"/postgresql.conf"_s;
         pgSettings.binDirectory = u"/usr/lib/postgresql/%1/bin"_s.arg(match.captured(1));
         const ScopedFileSystemUser asOwner(
-            findNonRootAccount(uidControllingPath(pgSettings.externalConfigFile)));
+            findNonRootAccount(untrustedLinkOrFileOwner(pgSettings.externalConfigFile)));
         const QString data = ServerConfig(pgSettings.externalConfigFile).value(u"data_directory"_s);
         pgSettings.dataDirectory = data.isEmpty() ? u"/var/lib/postgresql"_s + directory : data;
     }
@@ -373,9 +373,9 @@ private:
     {
         uid_t uid = pgSettings.externalConfigFile.isEmpty()
             ? 0
-            : uidControllingPath(pgSettings.externalConfigFile);
+            : untrustedLinkOrFileOwner(pgSettings.externalConfigFile);
         if (uid == 0)
-            uid = uidControllingPath(pgSettings.dataDirectory);
+            uid = untrustedLinkOrFileOwner(pgSettings.dataDirectory);
         pgSettings.ownerAccount = findNonRootAccount(uid);
         if (uid != 0 || ::geteuid() != 0)
             return;

@@ -15,25 +15,25 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-RewindWalBackup::RewindWalBackup(const QString &dataFolder, std::optional<Account> owner)
+RewindWalBackup::RewindWalBackup(const QString &dataDirectory, std::optional<Account> owner)
     : m_serverAccount(std::move(owner))
-    , m_walDirectory(QFileInfo(dataFolder + u"/pg_wal"_s).canonicalFilePath())
+    , m_walDirectory(QFileInfo(dataDirectory + u"/pg_wal"_s).canonicalFilePath())
 {
     if (m_walDirectory.isEmpty())
         return;
-    const QString data = QFileInfo(dataFolder).canonicalFilePath();
+    const QString data = QFileInfo(dataDirectory).canonicalFilePath();
     m_hardLinkDirectory
         = (m_walDirectory.startsWith(data + u'/') ? data : m_walDirectory) + u".clustd-wal"_s;
     m_hardLinkDirectoryCreator
         = safeAccountToModifyDirectory(QFileInfo(m_hardLinkDirectory).path(), m_serverAccount);
-    if (const ScopedFileSystemUser rights(m_hardLinkDirectoryCreator);
+    if (const ScopedFileSystemUser fileSystemUser(m_hardLinkDirectoryCreator);
         !QDir().mkpath(m_hardLinkDirectory)
         || (m_serverAccount && !m_hardLinkDirectoryCreator
             && ::lchown(QFile::encodeName(m_hardLinkDirectory).constData(), m_serverAccount->uid,
                    m_serverAccount->gid)
                 != 0))
         return;
-    const ScopedFileSystemUser rights(m_serverAccount);
+    const ScopedFileSystemUser fileSystemUser(m_serverAccount);
     for (const QString &name : QDir(m_walDirectory).entryList(QDir::Files)) {
         if (WalFile::startLsnFromName(name, 1))
             (void)::link(QFile::encodeName(m_walDirectory + u'/' + name).constData(),
@@ -45,12 +45,12 @@ RewindWalBackup::~RewindWalBackup()
 {
     if (m_hardLinkDirectory.isEmpty())
         return;
-    if (const ScopedFileSystemUser rights(m_serverAccount);
+    if (const ScopedFileSystemUser fileSystemUser(m_serverAccount);
         QDir(m_hardLinkDirectory).removeRecursively())
         return;
     // The removal failed, presumably because the database's user may not write to the parent
     // directory. Remove the emptied directory with the account that created it.
-    const ScopedFileSystemUser rights(m_hardLinkDirectoryCreator);
+    const ScopedFileSystemUser fileSystemUser(m_hardLinkDirectoryCreator);
     ::rmdir(QFile::encodeName(m_hardLinkDirectory).constData());
 }
 
@@ -58,7 +58,7 @@ void RewindWalBackup::restoreDeletedSegments(quint64 divergencePoint, quint64 fi
 {
     if (m_hardLinkDirectory.isEmpty())
         return;
-    const ScopedFileSystemUser rights(m_serverAccount);
+    const ScopedFileSystemUser fileSystemUser(m_serverAccount);
     for (const QString &name : QDir(m_hardLinkDirectory).entryList(QDir::Files)) {
         const auto begin = WalFile::startLsnFromName(name, fileSize);
         if (begin && *begin + fileSize <= divergencePoint

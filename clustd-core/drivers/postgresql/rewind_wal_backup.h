@@ -16,8 +16,8 @@ namespace clustd::drivers {
 class RewindWalBackup
 {
 public:
-    /// @param dataFolder the data directory, whose server must be stopped
-    RewindWalBackup(const QString &dataFolder, std::optional<Account> owner);
+    /// @param dataDirectory the data directory, whose server must be stopped
+    RewindWalBackup(const QString &dataDirectory, std::optional<Account> owner);
     ~RewindWalBackup();
     Q_DISABLE_COPY_MOVE(RewindWalBackup)
 

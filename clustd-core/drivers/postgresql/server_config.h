@@ -20,9 +20,9 @@ public:
     [[nodiscard]] static ServerConfig fromText(const QByteArray &text);
 
     /// Also reads postgresql.auto.conf, which ALTER SYSTEM writes in the data directory.
-    void readAutoConf(const QString &dataFolder)
+    void readAutoConf(const QString &dataDirectory)
     {
-        readFile(dataFolder + QStringLiteral("/postgresql.auto.conf"), 0);
+        readFile(dataDirectory + QStringLiteral("/postgresql.auto.conf"), 0);
     }
 
     /// An error message if reading stopped because a file was too large or not a regular file, or

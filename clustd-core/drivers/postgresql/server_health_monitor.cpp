@@ -22,7 +22,7 @@ namespace {
 constexpr std::chrono::milliseconds kServerPollInterval = 10s;
 constexpr int kFreeDiskPercentMin = 10; ///< Less free disk space than this raises an alarm.
 constexpr Duration kArchiveAlarmDelay = 10min;
-constexpr Duration kStandbyNamesRestoredAlarmDuration = 1min;
+constexpr Duration kUnsafeCommitsAlarmDuration = 1min;
 constexpr Duration kReplicaRestartWaitMax = 1min;
 
 /// Drops the slots of replicas that have been away so long that they need a base backup anyway.
@@ -103,7 +103,7 @@ void ServerHealthMonitor::stopPolling()
 void ServerHealthMonitor::recordStandbyNamesRestored()
 {
     m_standbyNamesRestoredAt = clusterNow();
-    checkCommitSafety({});
+    checkSynchronousCommit({});
 }
 
 void ServerHealthMonitor::reportAlarm(const QString &code, const QString &what)
@@ -143,7 +143,7 @@ void ServerHealthMonitor::poll()
                     : u"a page of the database has failed its checksum; the server's log names it. "
                       u"To fix: switch over to a machine whose copy is older than the damage, then "
                       u"run 'clustd rebuild' on the others"_s);
-            checkCommitSafety(*health);
+            checkSynchronousCommit(*health);
         });
 }
 
@@ -178,7 +178,7 @@ void ServerHealthMonitor::checkCollations()
 void ServerHealthMonitor::collectRestartReasons(const queries::PendingRestartInfo &pending)
 {
     const QString running = pending.runningVersion;
-    m_mustPrimaryRestartFirst = pending.lowersHotStandbyParameter;
+    m_mustRestartBeforeReplicas = pending.lowersHotStandbyParameter;
     m_oldestReplicaConnectionAge = pending.oldestReplicaConnectionAge;
     QStringList waiting;
     if (!pending.changedSettingNames.isEmpty())
@@ -188,7 +188,7 @@ void ServerHealthMonitor::collectRestartReasons(const queries::PendingRestartInf
         = DataDirectory(m_dataDirectoryPath, m_serverAccount).readPostmasterInfo()) {
         // Switch to the database's user, because root cannot read another user's /proc/PID/exe
         // without CAP_SYS_PTRACE.
-        const ScopedFileSystemUser rights(m_serverAccount);
+        const ScopedFileSystemUser fileSystemUser(m_serverAccount);
         isReplaced = QFileInfo(u"/proc/%1/exe"_s.arg(server->pid))
                          .symLinkTarget()
                          .endsWith(" (deleted)"_L1);
@@ -241,7 +241,7 @@ QString ServerHealthMonitor::pendingRestartRemedy() const
 {
     const Duration waited = clusterNow() - m_restartPendingSince;
     const auto server = DataDirectory(m_dataDirectoryPath, m_serverAccount).readPostmasterInfo();
-    if (m_mustPrimaryRestartFirst && server)
+    if (m_mustRestartBeforeReplicas && server)
         return u"no replica can lower that before its primary: at a good moment, run 'kill -INT "
                u"%1' "
                u"here, and clustd starts the server again"_s.arg(server->pid);
@@ -255,10 +255,10 @@ QString ServerHealthMonitor::pendingRestartRemedy() const
 
 void ServerHealthMonitor::checkDiskSpace()
 {
-    const QStringList folders = listStorageDirectories(m_dataDirectoryPath);
+    const QStringList directories = listStorageDirectories(m_dataDirectoryPath);
     QStringList full;
-    for (const QString &folder : folders) {
-        const DiskSpace disk = m_readDiskSpace(folder);
+    for (const QString &directory : directories) {
+        const DiskSpace disk = m_readDiskSpace(directory);
         const QString text
             = u"%1 has %2 % free"_s.arg(disk.mountPoint)
                   .arg(disk.availableBytes * 100 / std::max<qint64>(disk.totalBytes, 1));
@@ -288,21 +288,21 @@ void ServerHealthMonitor::checkArchiving(const QString &failing)
             : QString());
 }
 
-void ServerHealthMonitor::checkCommitSafety(const queries::PrimaryHealth &health)
+void ServerHealthMonitor::checkSynchronousCommit(const queries::PrimaryHealth &health)
 {
-    QStringList trouble;
+    QStringList problems;
     if (m_standbyNamesRestoredAt
-        && clusterNow() - *m_standbyNamesRestoredAt < kStandbyNamesRestoredAlarmDuration)
-        trouble += u"synchronous_standby_names was changed, so that commits did not wait for "
-                   u"replicas; clustd has set it again. Do not change this setting"_s;
+        && clusterNow() - *m_standbyNamesRestoredAt < kUnsafeCommitsAlarmDuration)
+        problems += u"synchronous_standby_names was changed, so that commits did not wait for "
+                    u"replicas; clustd has set it again. Do not change this setting"_s;
     for (const QString &scope : health.scopesWithWeakSyncCommit)
-        trouble
+        problems
             += u"sessions of %1 do not wait for replicas, so that what they commit may be lost. "
                u"To fix: reset synchronous_commit there"_s.arg(scope);
     if (!health.fileWithWeakSyncCommit.isEmpty())
-        trouble += u"synchronous_commit in %1 is not in force, as 'synchronous: true' needs more. "
-                   u"To fix: remove it there"_s.arg(health.fileWithWeakSyncCommit);
-    reportAlarm(u"unsafe-commits"_s, m_isSynchronous ? trouble.join(u"; "_s) : QString());
+        problems += u"synchronous_commit in %1 is not in force, as 'synchronous: true' needs more. "
+                    u"To fix: remove it there"_s.arg(health.fileWithWeakSyncCommit);
+    reportAlarm(u"unsafe-commits"_s, m_isSynchronous ? problems.join(u"; "_s) : QString());
 }
 
 } // namespace clustd::drivers

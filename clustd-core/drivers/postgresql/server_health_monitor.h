@@ -66,7 +66,7 @@ private:
     void checkCollations();
     [[nodiscard]] QString pendingRestartRemedy() const;
     void checkArchiving(const QString &failing);
-    void checkCommitSafety(const queries::PrimaryHealth &health);
+    void checkSynchronousCommit(const queries::PrimaryHealth &health);
     void reportAlarm(const QString &code, const QString &what);
 
     PsqlSession &m_localSession;
@@ -82,7 +82,7 @@ private:
     Instant m_restartPendingSince{};
     /// True if a pending restart would lower a setting such as max_connections. The primary must
     /// lower such a setting before its replicas can.
-    bool m_mustPrimaryRestartFirst = false;
+    bool m_mustRestartBeforeReplicas = false;
     std::optional<Duration>
         m_oldestReplicaConnectionAge; ///< How long the oldest replica has been connected.
     QMap<QString, QString> m_reportedAlarms; ///< The text of each raised alarm, by alarm code.

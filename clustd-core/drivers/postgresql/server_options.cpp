@@ -81,9 +81,10 @@ QStringList describeSettingsBelowPrimary(const ServerConfig &config, const Contr
     QStringList names;
     for (auto it = control.minHotStandbySettings.begin(); it != control.minHotStandbySettings.end();
          ++it) {
-        if (const int own = effectiveSettingValue(config, it.key()); own < it.value())
-            names
-                += u"%1 is %2 here and %3 on the primary"_s.arg(it.key()).arg(own).arg(it.value());
+        if (const int localValue = effectiveSettingValue(config, it.key()); localValue < it.value())
+            names += u"%1 is %2 here and %3 on the primary"_s.arg(it.key())
+                         .arg(localValue)
+                         .arg(it.value());
     }
     return names;
 }

@@ -15,7 +15,7 @@ namespace {
 
 /// The name of a custom PostgreSQL setting whose value lists the settings that clustd manages. It
 /// is stored in postgresql.auto.conf, so every base backup includes the list.
-constexpr auto kManagedNamesSetting = "clustd.parameters"_L1;
+constexpr auto kManagedParametersSetting = "clustd.parameters"_L1;
 constexpr auto kWalKeepSizeSetting = "wal_keep_size"_L1;
 constexpr auto kSlotWalKeepSizeSetting = "max_slot_wal_keep_size"_L1;
 /// The lowest default that clustd chooses for wal_keep_size and max_slot_wal_keep_size.
@@ -24,18 +24,18 @@ constexpr qint64 kWalKeepMegabytesMin = 512;
 /// Returns the default for wal_keep_size, in proportion to the disk size. A replica that has missed
 /// less WAL than this can catch up without a base backup. Unlike a replication slot, a fixed size
 /// cannot fill the disk if a replica never returns.
-QString defaultWalKeepSize(const QString &dataFolder)
+QString defaultWalKeepSize(const QString &dataDirectory)
 {
-    const QStorageInfo disk(dataFolder + u"/pg_wal"_s);
+    const QStorageInfo disk(dataDirectory + u"/pg_wal"_s);
     const qint64 share = std::min(disk.bytesTotal() / 10, disk.bytesAvailable() / 2) >> 20;
     return u"%1MB"_s.arg(std::max(share / 64 * 64, kWalKeepMegabytesMin));
 }
 
 /// Returns the default for max_slot_wal_keep_size: half of the disk space available to WAL.
 /// PostgreSQL then invalidates an unused slot before the disk fills.
-QString defaultSlotWalKeepSize(const QString &dataFolder)
+QString defaultSlotWalKeepSize(const QString &dataDirectory)
 {
-    const QDir wal(dataFolder + u"/pg_wal"_s);
+    const QDir wal(dataDirectory + u"/pg_wal"_s);
     qint64 room = QStorageInfo(wal).bytesAvailable();
     const QFileInfoList files = wal.entryInfoList(QDir::Files, QDir::NoSort);
     for (const QFileInfo &file : files)
@@ -52,11 +52,12 @@ DataDirectory::AutoConfSettings autoConfChangesForParameters(const PostgresqlSet
     for (const auto &[name, value] : settings.serverParameters)
         present[name.toLower()] = value.isNull() ? u""_s : value;
     const ServerConfig userConfig(settings.postgresqlConfPath());
-    const ServerConfig own(settings.dataDirectory + u"/postgresql.auto.conf"_s);
-    const QStringList before = own.value(kManagedNamesSetting).split(u',', Qt::SkipEmptyParts);
+    const ServerConfig autoConf(settings.dataDirectory + u"/postgresql.auto.conf"_s);
+    const QStringList before
+        = autoConf.value(kManagedParametersSetting).split(u',', Qt::SkipEmptyParts);
     const auto needsDefault = [&](const QString &name) {
         return !present.contains(name) && !userConfig.contains(name)
-            && (!own.contains(name) || before.contains(name));
+            && (!autoConf.contains(name) || before.contains(name));
     };
     if (needsDefault(kWalKeepSizeSetting))
         present[kWalKeepSizeSetting] = defaultWalKeepSize(settings.dataDirectory);
@@ -70,7 +71,7 @@ DataDirectory::AutoConfSettings autoConfChangesForParameters(const PostgresqlSet
         lines[it.key()] = it.value();
         names += it.key();
     }
-    lines[kManagedNamesSetting] = names.join(u',');
+    lines[kManagedParametersSetting] = names.join(u',');
     return lines;
 }
 

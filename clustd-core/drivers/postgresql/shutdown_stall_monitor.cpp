@@ -38,9 +38,9 @@ QString readWalSenderUser(pid_t pid)
 } // namespace
 
 ShutdownStallMonitor::ShutdownStallMonitor(
-    const DataDirectory &folder, const DiskProbe &disk, QString driver, QObject *parent)
+    const DataDirectory &dataDirectory, const DiskProbe &disk, QString driver, QObject *parent)
     : QObject(parent)
-    , m_dataDirectory(folder)
+    , m_dataDirectory(dataDirectory)
     , m_diskProbe(disk)
     , m_driverName(std::move(driver))
     , m_pollTimer(this)

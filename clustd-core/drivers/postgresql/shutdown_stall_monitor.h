@@ -18,9 +18,9 @@ class ShutdownStallMonitor : public QObject
 {
     Q_OBJECT
 public:
-    /// Both @p folder and @p disk must outlive this object.
+    /// Both @p dataDirectory and @p disk must outlive this object.
     ShutdownStallMonitor(
-        const DataDirectory &folder, const DiskProbe &disk, QString driver, QObject *parent);
+        const DataDirectory &dataDirectory, const DiskProbe &disk, QString driver, QObject *parent);
 
     /// Starts monitoring a shutdown.
     /// @param server the process id of the server, which has just been signalled to shut down

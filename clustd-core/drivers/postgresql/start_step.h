@@ -24,7 +24,7 @@ struct StartDecisionInputs
     DataState dataState = DataState::NotInspected;
     MasterLocation masterLocation = MasterLocation::Unknown;
     bool wasCleanlyShutDownAsPrimary = false; ///< The server was shut down cleanly as a primary.
-    bool hasServerRunSinceRunnerStart
+    bool wasServerStartedByThisRunner
         = false; ///< The server has been launched since clustd's runner started.
     bool isClusterPaused = false; ///< The cluster is paused.
 };
@@ -64,7 +64,7 @@ enum class StartStep {
     const bool mustWaitForMaster
         = facts.masterLocation == StartDecisionInputs::MasterLocation::Unknown
         || facts.dataState == DataState::UnmanagedWithUserData;
-    return mustWaitForMaster && (!facts.hasServerRunSinceRunnerStart || facts.isClusterPaused)
+    return mustWaitForMaster && (!facts.wasServerStartedByThisRunner || facts.isClusterPaused)
         ? StartStep::StayShutDown
         : StartStep::StartAsReplica;
 }

@@ -47,7 +47,7 @@ QString SynchronousStandbys::formatStandbyNames(const CommitRule &rule)
         : QString();
 }
 
-bool SynchronousStandbys::isClustdStandbyNamesFormat(const QString &value)
+bool SynchronousStandbys::isFormattedByClustd(const QString &value)
 {
     static const QRegularExpression form(u"^ANY \\d+ \\((\"[^\"]+\"(, )?)+\\)$"_s);
     return form.match(value).hasMatch();
@@ -117,7 +117,7 @@ void SynchronousStandbys::applyStandbyNames(bool doCommitsWait)
 {
     const bool before = std::exchange(m_doCommitsWaitForReplicas, doCommitsWait);
     m_areStandbyNamesLoaded = false;
-    m_synchronousSinceWalPosition.reset();
+    m_synchronousCommitStartLsn.reset();
     ++m_queryGeneration;
     m_localSession.runQuery(setStandbyNamesSql(wantedStandbyNames()), kQueryTimeout,
         [this, before, generation = m_queryGeneration](const Result<QStringList> &result) {
@@ -136,7 +136,7 @@ void SynchronousStandbys::applyStandbyNames(bool doCommitsWait)
 void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
 {
     const quint64 generation = ++m_queryGeneration;
-    m_synchronousSinceWalPosition.reset();
+    m_synchronousCommitStartLsn.reset();
     const Query<bool> query
         = queries::doSettingsMatch({{u"synchronous_standby_names"_s, wantedStandbyNames()}});
     m_slowQuerySession.runQuery(
@@ -162,7 +162,7 @@ void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
                     if (generation != m_queryGeneration)
                         return;
                     if (end)
-                        m_synchronousSinceWalPosition = *end;
+                        m_synchronousCommitStartLsn = *end;
                     else
                         // Retry the checkpoint. Until one succeeds, no replica is reported as
                         // having all commits.
@@ -215,9 +215,9 @@ void SynchronousStandbys::handleReplicaStates(const queries::StreamingStatus &st
         return;
     }
     const ReplicaSummary replicas
-        = summarizeReplicas(standbys, m_commitRule.members, m_synchronousSinceWalPosition);
+        = summarizeReplicas(standbys, m_commitRule.members, m_synchronousCommitStartLsn);
     updateCommitsBlockedAlarm(replicas.isAnyNearlyCaughtUp);
-    const CommitRule obeyed = m_synchronousSinceWalPosition ? m_commitRule : CommitRule();
+    const CommitRule obeyed = m_synchronousCommitStartLsn ? m_commitRule : CommitRule();
     if (replicas.caughtUpMachines != m_lastCaughtUpReport.caughtUpMachines
         || obeyed != m_lastCaughtUpReport.enforcedCommitRule) {
         m_lastCaughtUpReport

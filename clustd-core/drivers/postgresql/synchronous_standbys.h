@@ -29,7 +29,7 @@ public:
     [[nodiscard]] static QString formatStandbyNames(const CommitRule &rule);
     /// Whether a value of `synchronous_standby_names` has the format that clustd writes. A server
     /// may still have such a value after synchronous replication has been turned off.
-    [[nodiscard]] static bool isClustdStandbyNamesFormat(const QString &value);
+    [[nodiscard]] static bool isFormattedByClustd(const QString &value);
     /// Returns the SQL that sets `synchronous_standby_names` to @p names and reloads.
     [[nodiscard]] static QString setStandbyNamesSql(const QString &names);
 
@@ -49,7 +49,7 @@ public:
     void stop();
 
 Q_SIGNALS:
-    void caughtUpReplicasReported(const clustd::drivers::CaughtUpReplicasReport &seen);
+    void caughtUpReplicasReported(const clustd::drivers::CaughtUpReplicasReport &report);
     /// Emitted with true when no replica has been nearly up to date for several seconds, so that
     /// commits are blocked. Emitted with false when commits can proceed again.
     void commitsBlockedChanged(bool isDelayed);
@@ -89,7 +89,7 @@ private:
     quint64 m_queryGeneration = 0; ///< Incremented to discard the results of earlier queries.
     /// The WAL position after which every commit has waited for replicas. A replica that has
     /// reached this position has every acknowledged commit.
-    std::optional<quint64> m_synchronousSinceWalPosition;
+    std::optional<quint64> m_synchronousCommitStartLsn;
     /// The last report that told the election which replicas have all acknowledged commits. Report
     /// numbers start at the current time, so that a new object does not reuse earlier numbers.
     CaughtUpReplicasReport m_lastCaughtUpReport{

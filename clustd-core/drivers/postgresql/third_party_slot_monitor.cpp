@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration kLostSlotAlarmDuration = 1h;
 
-QString inactivePhysicalSlotFromClause(const QString &name)
+QString fromClauseForInactiveSlot(const QString &name)
 {
     return u"FROM pg_replication_slots WHERE slot_name = %1 AND slot_type = 'physical' AND NOT "
            u"active"_s.arg(sqlLiteral(name));
@@ -30,11 +30,11 @@ QString syncMirrorSlotSql(const QString &name, const QString &position)
           u"xmin IS NOT NULL OR catalog_xmin IS NOT NULL); SELECT "
           u"pg_create_physical_replication_slot(%2, %3) WHERE NOT EXISTS (SELECT FROM "
           u"pg_replication_slots WHERE slot_name = %2); "_s.arg(
-              inactivePhysicalSlotFromClause(name), sqlLiteral(name), keeps);
+              fromClauseForInactiveSlot(name), sqlLiteral(name), keeps);
     if (!position.isEmpty())
         sql += u"SELECT pg_replication_slot_advance(slot_name, %2) %1 AND restart_lsn < least(%2, "
                u"pg_last_wal_replay_lsn()); "_s.arg(
-                   inactivePhysicalSlotFromClause(name), sqlLiteral(position));
+                   fromClauseForInactiveSlot(name), sqlLiteral(position));
     return sql;
 }
 
@@ -107,20 +107,20 @@ void ThirdPartySlotMonitor::handlePrimarySlots(
         if (!isLocalPrimary && slot.isPhysical)
             sql += syncMirrorSlotSql(slot.name, slot.restartLsn);
     }
-    for (const QString &gone : m_primarySlotNames - names) {
+    for (const QString &missingSlot : m_primarySlotNames - names) {
         // Report a missing slot as lost only if the master has changed. Otherwise, somebody has
         // dropped the slot on purpose.
         if (master != m_masterAtLastPoll)
-            m_lostSinceBySlot.insert(gone, now);
+            m_slotLossTimes.insert(missingSlot, now);
         if (!isLocalPrimary)
             sql += u"SELECT pg_drop_replication_slot(slot_name) %1; "_s.arg(
-                inactivePhysicalSlotFromClause(gone));
+                fromClauseForInactiveSlot(missingSlot));
     }
     storePrimarySlotNames(master, names);
-    m_lostSinceBySlot.removeIf([&](const std::pair<const QString &, Instant &> &lost) {
+    m_slotLossTimes.removeIf([&](const std::pair<const QString &, Instant &> &lost) {
         return names.contains(lost.first) || now - lost.second >= kLostSlotAlarmDuration;
     });
-    if (const QStringList missing = m_lostSinceBySlot.keys(); !missing.isEmpty())
+    if (const QStringList missing = m_slotLossTimes.keys(); !missing.isEmpty())
         texts += u"the former primary had the replication slot %1, and %2 does not. To fix: "
                  u"create it there; its program has lost its place"_s.arg(
                      missing.join(u", "_s), master);

@@ -53,7 +53,7 @@ private:
     QString m_masterAtLastPoll;
     /// The names of other programs' replication slots on the master, as of the last poll.
     QSet<QString> m_primarySlotNames;
-    QMap<QString, Instant> m_lostSinceBySlot; ///< When each lost slot was found missing.
+    QMap<QString, Instant> m_slotLossTimes; ///< When each lost slot was found missing.
     /// The last reported text of each alarm, by alarm code.
     QMap<QString, QString> m_reportedAlarms;
 };

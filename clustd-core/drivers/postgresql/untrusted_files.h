@@ -21,6 +21,6 @@ inline constexpr qsizetype kUntrustedFileBytesMax = qsizetype{1024} * 1024;
 /// Returns the user who controls which file @p path resolves to. If the path passes through
 /// symbolic links that root does not own, this is the owner of the first such link. Otherwise it is
 /// the owner of the file, or of its nearest existing parent directory.
-[[nodiscard]] uid_t uidControllingPath(const QString &path);
+[[nodiscard]] uid_t untrustedLinkOrFileOwner(const QString &path);
 
 } // namespace clustd::drivers

@@ -63,7 +63,7 @@ struct StoppedServerFacts
 
 enum class StoppedPositionChoice {
     Unknown, ///< Report no position.
-    BeforeRepair, ///< Report the position that was recorded before the repair.
+    SavedBeforeRepair, ///< Report the position that was recorded before the repair.
     NoData, ///< Report that this machine has no data.
     /// Report a minimal position, so that every database with user data ranks higher.
     LowestRanking,
@@ -74,7 +74,7 @@ enum class StoppedPositionChoice {
     const StoppedServerFacts &facts)
 {
     if (facts.isUnderRepair)
-        return StoppedPositionChoice::BeforeRepair;
+        return StoppedPositionChoice::SavedBeforeRepair;
     // With synchronous replication, a machine that has lost its data reports no position and so
     // does not vote. It may have acknowledged commits, and voting as an empty machine could elect a
     // master that lacks those commits.

@@ -19,7 +19,7 @@ QString concatenateFiles(const QStringList &paths)
     return text;
 }
 
-QStringList allCaptures(const QString &text, const QString &pattern)
+QStringList allRegexCaptures(const QString &text, const QString &pattern)
 {
     QStringList found;
     const QRegularExpression form(pattern, QRegularExpression::MultilineOption);
@@ -32,7 +32,7 @@ QStringList allCaptures(const QString &text, const QString &pattern)
 /// @p command and from pgBackRest's configuration files, which use the same option names.
 QStringList pgbackrestDirectories(const QString &command, const QString &root)
 {
-    QStringList files = allCaptures(command, u"--config[= ](/\\S+)"_s);
+    QStringList files = allRegexCaptures(command, u"--config[= ](/\\S+)"_s);
     if (files.isEmpty())
         files = {root + u"/etc/pgbackrest/pgbackrest.conf"_s, root + u"/etc/pgbackrest.conf"_s};
     const QDir more(root + u"/etc/pgbackrest/conf.d"_s);
@@ -42,34 +42,34 @@ QStringList pgbackrestDirectories(const QString &command, const QString &root)
     const QString options
         = QString(command).replace(u" --"_s, u"\n"_s) + u'\n' + concatenateFiles(files);
     const auto values = [&options](const QString &name) {
-        return allCaptures(options, u"^[ \\t]*%1[ \\t]*[= ][ \\t]*(\\S+)"_s.arg(name));
+        return allRegexCaptures(options, u"^[ \\t]*%1[ \\t]*[= ][ \\t]*(\\S+)"_s.arg(name));
     };
-    QStringList folders{values(u"log-path"_s).value(0, u"/var/log/pgbackrest"_s),
+    QStringList directories{values(u"log-path"_s).value(0, u"/var/log/pgbackrest"_s),
         values(u"spool-path"_s).value(0, u"/var/spool/pgbackrest"_s)};
-    folders += values(u"lock-path"_s);
-    QStringList repositories = allCaptures(options, u"^[ \\t]*(repo\\d*)-path\\b"_s);
+    directories += values(u"lock-path"_s);
+    QStringList repositories = allRegexCaptures(options, u"^[ \\t]*(repo\\d*)-path\\b"_s);
     repositories += u"repo1"_s;
     for (const QString &one : std::as_const(repositories)) {
         const QString type = values(one + u"-type"_s).value(0, u"posix"_s);
         if (values(one + u"-host"_s).isEmpty() && (type == u"posix" || type == u"cifs"))
-            folders += values(one + u"-path"_s).value(0, u"/var/lib/pgbackrest"_s);
+            directories += values(one + u"-path"_s).value(0, u"/var/lib/pgbackrest"_s);
     }
-    return folders;
+    return directories;
 }
 
 /// Returns the local directories in which WAL-G stores backups (WALG_FILE_PREFIX). That variable
 /// can be set in the command, in a configuration file, or in an envdir directory.
 QStringList walgDirectories(const QString &command, const QString &home, const QString &root)
 {
-    QStringList files = allCaptures(command, u"--config[= ](/\\S+)"_s);
+    QStringList files = allRegexCaptures(command, u"--config[= ](/\\S+)"_s);
     if (files.isEmpty())
         files = {root + home + u"/.walg.json"_s, root + home + u"/.walg.yaml"_s};
-    QStringList folders = allCaptures(command + u'\n' + concatenateFiles(files),
+    QStringList directories = allRegexCaptures(command + u'\n' + concatenateFiles(files),
         u"WALG_FILE_PREFIX\"?\\s*[=:]\\s*[\"']?(/[^\\s\"',]+)"_s);
-    const QStringList envdirs = allCaptures(command, u"envdir\\s+(/\\S+)"_s);
+    const QStringList envdirs = allRegexCaptures(command, u"envdir\\s+(/\\S+)"_s);
     for (const QString &envdir : envdirs)
-        folders += concatenateFiles({envdir + u"/WALG_FILE_PREFIX"_s}).trimmed();
-    return folders;
+        directories += concatenateFiles({envdir + u"/WALG_FILE_PREFIX"_s}).trimmed();
+    return directories;
 }
 
 } // namespace
@@ -77,14 +77,14 @@ QStringList walgDirectories(const QString &command, const QString &home, const Q
 QStringList walArchiveDirectories(
     const QString &archiveCommand, const QString &home, const QString &root)
 {
-    QStringList folders;
+    QStringList directories;
     if (archiveCommand.contains("pgbackrest"_L1))
-        folders += pgbackrestDirectories(archiveCommand, root);
+        directories += pgbackrestDirectories(archiveCommand, root);
     if (archiveCommand.contains("wal-g"_L1))
-        folders += walgDirectories(archiveCommand, home, root);
-    folders.removeAll(QString());
-    folders.removeDuplicates();
-    return folders;
+        directories += walgDirectories(archiveCommand, home, root);
+    directories.removeAll(QString());
+    directories.removeDuplicates();
+    return directories;
 }
 
 } // namespace clustd::drivers

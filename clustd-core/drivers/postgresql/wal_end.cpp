@@ -59,14 +59,14 @@ std::optional<quint64> WalFile::startLsnFromName(const QString &name, quint64 si
         * size;
 }
 
-std::optional<WalFile> WalFile::findNewestInUse(const QString &folder, quint64 size)
+std::optional<WalFile> WalFile::findNewestInUse(const QString &walDirectory, quint64 size)
 {
     // Sort by timeline and then by segment, newest first.
-    QStringList names = QDir(folder).entryList(QDir::Files, QDir::NoSort);
+    QStringList names = QDir(walDirectory).entryList(QDir::Files, QDir::NoSort);
     std::sort(names.begin(), names.end(), std::greater<>());
     for (const QString &name : names) {
         const std::optional<quint64> begin = startLsnFromName(name, size);
-        if (begin && isWalFileInUse(folder + u'/' + name, *begin))
+        if (begin && isWalFileInUse(walDirectory + u'/' + name, *begin))
             return WalFile{name.left(8).toUInt(nullptr, 16), *begin, size};
     }
     return std::nullopt;
@@ -105,11 +105,11 @@ std::optional<quint64> WalFile::recordEndLsnFromWaldump(const QString &line, qui
     return roundUpToRecordAlignment(at);
 }
 
-quint64 readNewestTimelineStartLsn(const QString &folder)
+quint64 readNewestTimelineStartLsn(const QString &walDirectory)
 {
     const QStringList names
-        = QDir(folder).entryList({u"????????.history"_s}, QDir::Files, QDir::Name);
-    QFile file(folder + u'/' + names.value(names.size() - 1));
+        = QDir(walDirectory).entryList({u"????????.history"_s}, QDir::Files, QDir::Name);
+    QFile file(walDirectory + u'/' + names.value(names.size() - 1));
     if (names.isEmpty() || !file.open(QIODevice::ReadOnly))
         return 0;
     quint64 begin = 0;

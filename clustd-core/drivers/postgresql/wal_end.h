@@ -18,9 +18,9 @@ struct WalFile
     quint64 segmentBytes = 0;
 
     /// The newest WAL file in use. Files that were recycled for future use are skipped.
-    /// @param folder the pg_wal directory
+    /// @param walDirectory the pg_wal directory
     [[nodiscard]] static std::optional<WalFile> findNewestInUse(
-        const QString &folder, quint64 size);
+        const QString &walDirectory, quint64 size);
     /// The file name, such as "000000020000000000000001".
     [[nodiscard]] QString name() const;
     /// The position at which the WAL file @p name begins; nothing if it is not a WAL file name.
@@ -36,7 +36,7 @@ struct WalFile
 
 /// Returns the WAL position at which the newest timeline began; 0 if there are no timeline history
 /// files.
-/// @param folder the pg_wal directory
-[[nodiscard]] quint64 readNewestTimelineStartLsn(const QString &folder);
+/// @param walDirectory the pg_wal directory
+[[nodiscard]] quint64 readNewestTimelineStartLsn(const QString &walDirectory);
 
 } // namespace clustd::drivers

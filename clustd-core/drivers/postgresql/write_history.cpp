@@ -74,19 +74,21 @@ bool WriteHistory::isPrefixOf(const WriteHistory &master, quint64 end) const
 quint64 WriteHistory::findDivergenceLsn(const WriteHistory &master, quint64 end) const
 {
     // Find the first common entry, because either history may have dropped its oldest entries.
-    auto own = m_entries.begin();
-    auto theirs = master.m_entries.end();
-    for (; own != m_entries.end() && theirs == master.m_entries.end(); ++own)
-        theirs = std::find(master.m_entries.begin(), master.m_entries.end(), *own);
-    if (theirs == master.m_entries.end())
+    auto localEntry = m_entries.begin();
+    auto masterEntry = master.m_entries.end();
+    for (; localEntry != m_entries.end() && masterEntry == master.m_entries.end(); ++localEntry)
+        masterEntry = std::find(master.m_entries.begin(), master.m_entries.end(), *localEntry);
+    if (masterEntry == master.m_entries.end())
         return 0;
-    ++theirs;
-    while (own != m_entries.end() && theirs != master.m_entries.end() && *own == *theirs) {
-        ++own;
-        ++theirs;
+    ++masterEntry;
+    while (localEntry != m_entries.end() && masterEntry != master.m_entries.end()
+        && *localEntry == *masterEntry) {
+        ++localEntry;
+        ++masterEntry;
     }
-    const quint64 ownNext = own == m_entries.end() ? end : own->startLsn;
-    return theirs == master.m_entries.end() ? ownNext : std::min(ownNext, theirs->startLsn);
+    const quint64 localNextLsn = localEntry == m_entries.end() ? end : localEntry->startLsn;
+    return masterEntry == master.m_entries.end() ? localNextLsn
+                                                 : std::min(localNextLsn, masterEntry->startLsn);
 }
 
 } // namespace clustd::drivers

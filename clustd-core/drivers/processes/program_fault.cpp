@@ -90,17 +90,17 @@ QString whyNotExecutable(const QString &path, int depth)
 
 } // namespace
 
-QString programFault(const QString &program, const QString &folder)
+QString programFault(const QString &program, const QString &baseDirectory)
 {
-    return whyNotExecutable(QDir(folder).absoluteFilePath(program), 0);
+    return whyNotExecutable(QDir(baseDirectory).absoluteFilePath(program), 0);
 }
 
-QString programFaultIn(const Command &command, const QString &folder)
+QString programFaultIn(const Command &command, const QString &baseDirectory)
 {
     for (const QString &program : programsOf(command)) {
         const QString path
             = program.contains(u'/') ? program : QStandardPaths::findExecutable(program);
-        const QString fault = path.isEmpty() ? path : programFault(path, folder);
+        const QString fault = path.isEmpty() ? path : programFault(path, baseDirectory);
         if (!fault.isEmpty())
             return program + u' ' + fault;
     }
@@ -126,12 +126,12 @@ QList<Finding> changeableByOthers(
     return list;
 }
 
-QStringList programFiles(const Command &command, const QString &folder)
+QStringList programFiles(const Command &command, const QString &baseDirectory)
 {
     QStringList files;
     for (const QString &program : programsOf(command)) {
         const QString path = program.contains(u'/')
-            ? QDir::cleanPath(QDir(folder).absoluteFilePath(program))
+            ? QDir::cleanPath(QDir(baseDirectory).absoluteFilePath(program))
             : QStandardPaths::findExecutable(program);
         if (QFileInfo(path).isFile())
             files += path;

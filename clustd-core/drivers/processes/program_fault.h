@@ -15,12 +15,12 @@ struct Command;
 /// empty string if no such cause is found.
 ///
 /// Thread: any. Reads the beginning of the file.
-/// @param folder the base directory for a relative path
-[[nodiscard]] QString programFault(const QString &program, const QString &folder);
+/// @param baseDirectory the base directory for a relative path
+[[nodiscard]] QString programFault(const QString &program, const QString &baseDirectory);
 
 /// Checks each program of a command with programFault(). Returns the name of the first program that
 /// cannot be executed and the reason, or an empty string if there is none.
-[[nodiscard]] QString programFaultIn(const Command &command, const QString &folder);
+[[nodiscard]] QString programFaultIn(const Command &command, const QString &baseDirectory);
 
 /// Returns a warning for each file that a user other than root or this process's user can modify.
 /// Such a user could use the file to run code with the privileges of this process.
@@ -29,6 +29,6 @@ struct Command;
     const QString &subject, const QString &name, const QStringList &files);
 
 /// Returns the paths of the programs that a command runs. Programs that do not exist are omitted.
-[[nodiscard]] QStringList programFiles(const Command &command, const QString &folder);
+[[nodiscard]] QStringList programFiles(const Command &command, const QString &baseDirectory);
 
 } // namespace clustd::drivers

@@ -42,9 +42,9 @@ ScopedFileSystemUser::~ScopedFileSystemUser()
 }
 
 std::optional<Account> safeAccountToModifyDirectory(
-    const QString &folder, const std::optional<Account> &owner)
+    const QString &directory, const std::optional<Account> &owner)
 {
-    const bool isTrusted = owner && TrustedFolder::open(QFile::encodeName(folder).toStdString());
+    const bool isTrusted = owner && TrustedFolder::open(QFile::encodeName(directory).toStdString());
     return isTrusted ? std::nullopt : owner;
 }
 

@@ -30,11 +30,12 @@ private:
     Account m_previousGroups; ///< Holds the supplementary groups to restore.
 };
 
-/// Chooses the account with which to create, rename or remove a subdirectory of @p folder. Returns
-/// std::nullopt, which means root, if no other user can have placed a symbolic link in the path of
-/// @p folder. Otherwise returns @p owner.
+/// Chooses the account with which to create, rename or remove a subdirectory of @p directory.
+/// Returns std::nullopt, which means root, if no other user can have placed a symbolic link in the
+/// path of
+/// @p directory. Otherwise returns @p owner.
 /// @param owner the owner of the subdirectory
 [[nodiscard]] std::optional<Account> safeAccountToModifyDirectory(
-    const QString &folder, const std::optional<Account> &owner);
+    const QString &directory, const std::optional<Account> &owner);
 
 } // namespace clustd::drivers

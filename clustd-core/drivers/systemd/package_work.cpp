@@ -14,9 +14,9 @@ using namespace Qt::Literals::StringLiterals;
 /// hold that lock while they work.
 bool arePackagesChanging()
 {
-    const QString folder = qEnvironmentVariable("DPKG_ADMINDIR", u"/var/lib/dpkg"_s);
-    const Descriptor file(
-        ::open(QFile::encodeName(folder + u"/lock-frontend"_s).constData(), O_RDONLY | O_CLOEXEC));
+    const QString directory = qEnvironmentVariable("DPKG_ADMINDIR", u"/var/lib/dpkg"_s);
+    const Descriptor file(::open(
+        QFile::encodeName(directory + u"/lock-frontend"_s).constData(), O_RDONLY | O_CLOEXEC));
     struct flock lock = {};
     lock.l_type = F_WRLCK;
     lock.l_whence = SEEK_SET;

@@ -24,16 +24,16 @@ void findShutdownOrder(SystemdBus &bus, const QString &slice, const QStringList 
     bus.callManager(u"GetUnitByPID"_s, {static_cast<uint>(::getpid())}, kShutdownOrderDbusTimeout,
         [slice, units, then](const QDBusMessage &reply) {
             const QString path = reply.arguments().value(0).value<QDBusObjectPath>().path();
-            const QString own = QString::fromUtf8(
+            const QString clustdUnit = QString::fromUtf8(
                 QByteArray::fromPercentEncoding(path.section(u'/', -1).toLatin1(), '_'));
-            if (!own.endsWith(u".service"))
+            if (!clustdUnit.endsWith(u".service"))
                 return;
-            const QString text = u"%1 is stopped after %2"_s.arg(units.first(), own);
+            const QString text = u"%1 is stopped after %2"_s.arg(units.first(), clustdUnit);
             then(QStringList{u"busctl"_s, u"--quiet"_s, u"call"_s, u"org.freedesktop.systemd1"_s,
                      u"/org/freedesktop/systemd1"_s, u"org.freedesktop.systemd1.Manager"_s,
                      u"StartTransientUnit"_s, u"ssa(sv)a(sa(sv))"_s, slice, u"replace"_s, u"3"_s,
-                     u"Description"_s, u"s"_s, text, u"Before"_s, u"as"_s, u"1"_s, own, u"After"_s,
-                     u"as"_s, QString::number(units.size())}
+                     u"Description"_s, u"s"_s, text, u"Before"_s, u"as"_s, u"1"_s, clustdUnit,
+                     u"After"_s, u"as"_s, QString::number(units.size())}
                 + units + QStringList{u"0"_s});
         });
 }

@@ -23,20 +23,20 @@ public:
     [[nodiscard]] Result<QString> handBackToSystem(
         const DriverConfig &driver, const HandBackContext &context) const override
     {
-        const auto &own = driver.own.as<SystemdSettings>();
-        if (own.isOfUser)
+        const auto &settings = driver.own.as<SystemdSettings>();
+        if (settings.isOfUser)
             return TypeProvisioning::handBackToSystem(driver, context);
-        Result<QString> done = systemctl({u"enable"_s, u"--now"_s, own.unit});
+        Result<QString> done = systemctl({u"enable"_s, u"--now"_s, settings.unit});
         if (done)
-            done = systemctl({u"is-active"_s, own.unit});
+            done = systemctl({u"is-active"_s, settings.unit});
         return done ? u"keeps running, and is enabled"_s : done;
     }
 
     [[nodiscard]] bool restartAfterLeavingCluster(const DriverConfig &driver) const override
     {
-        const auto &own = driver.own.as<SystemdSettings>();
-        return !own.isOfUser && systemctl({u"is-enabled"_s, own.unit})
-            && systemctl({u"start"_s, own.unit});
+        const auto &settings = driver.own.as<SystemdSettings>();
+        return !settings.isOfUser && systemctl({u"is-enabled"_s, settings.unit})
+            && systemctl({u"start"_s, settings.unit});
     }
 };
 

@@ -87,7 +87,7 @@ TimerWatch::TimerWatch(QObject *parent)
 void TimerWatch::expectStart(const Activation &activation)
 {
     if (!activation.previousMaster.isEmpty() && activation.token != m_lastSkippedRunCheckTerm)
-        m_tenureToCheckForSkippedRun = activation;
+        m_pendingSkippedRunCheck = activation;
 }
 
 void TimerWatch::updateAlarms(const QList<UnitState> &units)
@@ -103,7 +103,7 @@ void TimerWatch::updateAlarms(const QList<UnitState> &units)
         clearSkippedRunAlarm();
     }
     if (const std::optional<Activation> move
-        = std::exchange(m_tenureToCheckForSkippedRun, std::nullopt)) {
+        = std::exchange(m_pendingSkippedRunCheck, std::nullopt)) {
         m_lastSkippedRunCheckTerm = move->token;
         checkForSkippedRun(timer, *move);
     }
@@ -131,7 +131,7 @@ void TimerWatch::handleJobEnd(const QString &unit, const QString &result)
 void TimerWatch::stop()
 {
     m_triggeredUnit.clear();
-    m_tenureToCheckForSkippedRun.reset();
+    m_pendingSkippedRunCheck.reset();
     m_hasJobFailedToStart = false;
     if (ToolRun *calendar = std::exchange(m_systemdAnalyzeRun, nullptr))
         calendar->cancel();

@@ -55,7 +55,7 @@ private:
     bool m_hasJobFailedToStart = false;
     /// Set when this machine has become master and has not yet checked whether the timer skipped a
     /// run.
-    std::optional<Activation> m_tenureToCheckForSkippedRun;
+    std::optional<Activation> m_pendingSkippedRunCheck;
     Term m_lastSkippedRunCheckTerm;
     /// The running systemd-analyze command, or null. A QObject child.
     ToolRun *m_systemdAnalyzeRun = nullptr;

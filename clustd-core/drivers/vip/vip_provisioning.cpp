@@ -75,11 +75,12 @@ public:
     [[nodiscard]] QList<Finding> checkClusterAddressConflict(const DriverConfig &driver,
         const QString &host, const std::function<QString()> &resolve) const override
     {
-        const auto &own = driver.own.as<VipSettings>();
-        const QString address = driver.needsLease() && own.mayBeOnlyAddress ? resolve() : QString();
+        const auto &settings = driver.own.as<VipSettings>();
+        const QString address
+            = driver.needsLease() && settings.mayBeOnlyAddress ? resolve() : QString();
         if (address.isEmpty())
             return {};
-        for (const InterfaceAddress &vip : own.addresses) {
+        for (const InterfaceAddress &vip : settings.addresses) {
             if (QHostAddress(address) == QHostAddress(vip.address.section(u'/', 0, 0)))
                 return {{u"driver"_s, Health::Fault,
                     u"%1: the other machines reach this one at %2 (%3), so it must not move"_s.arg(
@@ -92,20 +93,20 @@ public:
     [[nodiscard]] QList<Finding> checkHeartbeatInterface(
         const DriverConfig &driver, const QString &interface) const override
     {
-        const auto &own = driver.own.as<VipSettings>();
-        if (!driver.needsLease() || own.interface == interface)
+        const auto &settings = driver.own.as<VipSettings>();
+        if (!driver.needsLease() || settings.interface == interface)
             return {};
         QStringList remedies;
-        if (own.trackedInterfaces.isEmpty())
+        if (settings.trackedInterfaces.isEmpty())
             remedies += u"if %1 keeps its carrier without a cable, as a bridge does, name its "
-                        u"uplink in `track_interface`"_s.arg(own.interface);
-        remedies += own.isProbed
+                        u"uplink in `track_interface`"_s.arg(settings.interface);
+        remedies += settings.isProbed
             ? u"watch the alarm address-unreachable, and run 'clustd switchover' when it comes"_s
             : u"remove `probe: false` to get the alarm address-unreachable"_s;
         return {{u"driver"_s, Health::Warning,
             u"%1: heartbeats use %2 and the virtual IP uses %3, so a master that clients cannot "
             u"reach stays master as long as its interfaces have a carrier"_s.arg(
-                driver.name, interface, own.interface),
+                driver.name, interface, settings.interface),
             remedies.join(u"; "_s)}};
     }
 

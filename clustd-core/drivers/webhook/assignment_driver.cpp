@@ -17,13 +17,13 @@ namespace {
 
 /// The driver's intervals are fractions or multiples of `move_timeout`, the time that the provider
 /// may need to move the address. A slower provider therefore receives fewer requests.
-constexpr int kFirstPollsPerMoveTimeout = 30;
-constexpr int kResendsPerMoveTimeout = 3;
+constexpr int kInitialPollIntervalDivisor = 30;
+constexpr int kResendIntervalDivisor = 3;
 /// How long the driver polls more often after gaining the address, in units of `move_timeout`. A
 /// late request of the previous master may need one `move_timeout` to reach the provider, and
 /// another to take effect.
-constexpr int kFastPollSpanInMoveTimeouts = 2;
-constexpr int kFailedRoundsForAlarm = 3;
+constexpr int kFastPollDurationMultiplier = 2;
+constexpr int kFailureCountAlarmThreshold = 3;
 
 } // namespace
 
@@ -103,7 +103,7 @@ void AssignmentDriver::check(const Activation &activation, Done done)
     } else {
         NetworkTask *task = begin(what, activation, config().timeouts.check, std::move(done));
         queryAssignee(task, [task](const AssigneeQueryResult &holder) {
-            task->finish(holder.assignedHereOutcome);
+            task->finish(holder.assignmentCheckOutcome);
         });
     }
 }
@@ -129,7 +129,7 @@ void AssignmentDriver::reassert()
 Duration AssignmentDriver::initialPollInterval() const
 {
     return std::min(
-        readBackSettings().moveTimeout / kFirstPollsPerMoveTimeout, readBackSettings().lookEvery);
+        readBackSettings().moveTimeout / kInitialPollIntervalDivisor, readBackSettings().lookEvery);
 }
 
 WebCall AssignmentDriver::buildWebCall(const NetworkTask &task, const WebRequest &request,
@@ -139,14 +139,14 @@ WebCall AssignmentDriver::buildWebCall(const NetworkTask &task, const WebRequest
         webhookSettings().caFile, timeout, false, webhookSettings().retryOn};
 }
 
-bool AssignmentDriver::mayAssign() const
+bool AssignmentDriver::isAssignmentAllowed() const
 {
     return m_activation.isLeaseHeld(clusterNow()) && (m_pendingStart.isOn() || !isPaused());
 }
 
 void AssignmentDriver::beginReconciliation()
 {
-    if (!mayAssign()) {
+    if (!isAssignmentAllowed()) {
         m_lastFailure = Outcome::failed(
             u"assignment: not sent, because the lease has expired or the cluster is paused"_s);
         m_reconciliationTimer.start(timerSpan(initialPollInterval()));
@@ -155,8 +155,8 @@ void AssignmentDriver::beginReconciliation()
     // Preset the cause of failure, in case the task below fails before it sends a request. That
     // happens if the provider has told clustd to wait (rate limiting), or if the secret file is
     // unreadable.
-    m_unconfirmedReason
-        = isToWait() ? UnconfirmedReason::ApiUnavailable : UnconfirmedReason::ReadBackImpossible;
+    m_unconfirmedReason = isToWait() ? UnconfirmedReason::ApiUnavailable
+                                     : UnconfirmedReason::ReadBackFailedPermanently;
     m_pendingReconciliation.begin([this](const Outcome &outcome) {
         if (outcome.isOk)
             handleAssignmentConfirmed();
@@ -209,17 +209,18 @@ void AssignmentDriver::queryAssignee(
 void AssignmentDriver::handleAssigneeQueryResult(
     NetworkTask *task, const AssigneeQueryResult &holder)
 {
-    if (holder.assignedHereOutcome.isOk)
-        task->finish(holder.assignedHereOutcome);
+    if (holder.assignmentCheckOutcome.isOk)
+        task->finish(holder.assignmentCheckOutcome);
     else if (!holder.mayRetry)
-        failReconciliation(task, UnconfirmedReason::ReadBackImpossible, holder.assignedHereOutcome);
-    else if (m_isAssignmentConfirmed || isToWait() || !mayAssign())
-        failReconciliation(task, UnconfirmedReason::ApiUnavailable, holder.assignedHereOutcome);
+        failReconciliation(
+            task, UnconfirmedReason::ReadBackFailedPermanently, holder.assignmentCheckOutcome);
+    else if (m_isAssignmentConfirmed || isToWait() || !isAssignmentAllowed())
+        failReconciliation(task, UnconfirmedReason::ApiUnavailable, holder.assignmentCheckOutcome);
     else if (clusterNow() < m_earliestResendAt)
         failReconciliation(task,
             holder.isAssigneeKnown ? UnconfirmedReason::MoveInProgress
                                    : UnconfirmedReason::ApiUnavailable,
-            holder.assignedHereOutcome);
+            holder.assignmentCheckOutcome);
     else
         // Send the assignment request even if the read-back failed, because an API may have a
         // separate rate limit for reads.
@@ -239,18 +240,18 @@ void AssignmentDriver::sendAssignmentRequest(NetworkTask *task)
             Q_EMIT output(u"assignment to %1: %2"_s.arg(webhookSettings().target, reply.text));
             if (reply.isExpected)
                 m_earliestResendAt
-                    = sentAt + readBackSettings().moveTimeout / kResendsPerMoveTimeout;
+                    = sentAt + readBackSettings().moveTimeout / kResendIntervalDivisor;
             // Read the assignment back, whether the provider accepted or refused the request. A
             // refusal may only mean "already assigned".
             queryAssignee(task, [this, task, reply](const AssigneeQueryResult &holder) {
-                if (holder.assignedHereOutcome.isOk)
-                    task->finish(holder.assignedHereOutcome);
+                if (holder.assignmentCheckOutcome.isOk)
+                    task->finish(holder.assignmentCheckOutcome);
                 else if (!holder.isAssigneeKnown)
                     failReconciliation(
-                        task, UnconfirmedReason::ApiUnavailable, holder.assignedHereOutcome);
+                        task, UnconfirmedReason::ApiUnavailable, holder.assignmentCheckOutcome);
                 else if (reply.isExpected)
                     failReconciliation(
-                        task, UnconfirmedReason::MoveInProgress, holder.assignedHereOutcome);
+                        task, UnconfirmedReason::MoveInProgress, holder.assignmentCheckOutcome);
                 else
                     failReconciliation(task, UnconfirmedReason::AssignmentRefused, reply.failure());
             });
@@ -268,7 +269,7 @@ void AssignmentDriver::handleAssignmentConfirmed()
 {
     const Instant now = clusterNow();
     if (!std::exchange(m_isAssignmentConfirmed, true)) {
-        m_fastPollingUntil = now + kFastPollSpanInMoveTimeouts * readBackSettings().moveTimeout;
+        m_fastPollingUntil = now + kFastPollDurationMultiplier * readBackSettings().moveTimeout;
         m_backOffDelay = initialPollInterval();
     }
     m_consecutiveFailureCount = 0;
@@ -290,7 +291,7 @@ void AssignmentDriver::handleAssignmentUnconfirmed(const Outcome &outcome)
     const Duration moveTimeout = readBackSettings().moveTimeout;
     m_lastFailure = outcome;
     if (m_unconfirmedReason == UnconfirmedReason::AssignmentRefused
-        || (m_unconfirmedReason == UnconfirmedReason::ReadBackImpossible
+        || (m_unconfirmedReason == UnconfirmedReason::ReadBackFailedPermanently
             && m_pendingStart.isOn())) {
         m_refusalCachedUntil = now + moveTimeout;
         if (m_pendingStart.isOn()) {
@@ -304,7 +305,7 @@ void AssignmentDriver::handleAssignmentUnconfirmed(const Outcome &outcome)
             + (outcome.output.isEmpty() ? QString() : u": "_s + outcome.output)
             + u" -> will try again"_s);
     }
-    if (m_isAlarmRaised || m_consecutiveFailureCount >= kFailedRoundsForAlarm
+    if (m_isAlarmRaised || m_consecutiveFailureCount >= kFailureCountAlarmThreshold
         || (!m_isAssignmentConfirmed && now - m_unconfirmedSince >= moveTimeout))
         setUnconfirmedAlarm(true);
     scheduleReconciliation(m_isAssignmentConfirmed

@@ -47,14 +47,15 @@ private:
         /// The provider has accepted the assignment request, but has not moved the address yet.
         MoveInProgress,
         ApiUnavailable, ///< The failure may be temporary, so a retry may succeed.
-        ReadBackImpossible, ///< The provider refuses the read-back, or the request cannot be made.
+        ReadBackFailedPermanently, ///< The provider refuses the read-back, or the request cannot be
+                                   ///< made.
         AssignmentRefused ///< The address is elsewhere, and the provider refuses the assignment.
     };
     /// The result of asking the provider which machine has the address.
     struct AssigneeQueryResult
     {
         bool isAssigneeKnown = false;
-        Outcome assignedHereOutcome; ///< Ok if this machine has the address.
+        Outcome assignmentCheckOutcome; ///< Ok if this machine has the address.
         bool mayRetry = false;
     };
 
@@ -67,7 +68,7 @@ private:
     [[nodiscard]] Duration initialPollInterval() const;
     [[nodiscard]] WebCall buildWebCall(const NetworkTask &task, const WebRequest &request,
         const QString &action, Duration timeout) const;
-    [[nodiscard]] bool mayAssign() const;
+    [[nodiscard]] bool isAssignmentAllowed() const;
 
     void beginReconciliation();
     void queryAssignee(

@@ -46,9 +46,9 @@ private Q_SLOTS:
         QVERIFY(QFile::link(path(u"planted"_s), path(u"of-root"_s)));
         if (!give(u"file"_s, kVictim) || !give(u"planted"_s, kDatabase))
             QSKIP("only root can give files away");
-        QCOMPARE(uidControllingPath(path(u"file"_s)), kVictim);
-        QCOMPARE(uidControllingPath(path(u"planted"_s)), kDatabase);
-        QCOMPARE(uidControllingPath(path(u"of-root"_s)), kDatabase);
+        QCOMPARE(untrustedLinkOrFileOwner(path(u"file"_s)), kVictim);
+        QCOMPARE(untrustedLinkOrFileOwner(path(u"planted"_s)), kDatabase);
+        QCOMPARE(untrustedLinkOrFileOwner(path(u"of-root"_s)), kDatabase);
     }
 
     void rootMakesNoDirectoryThatTheDatabaseUserNames()

@@ -158,10 +158,10 @@ private Q_SLOTS:
                 .isDataDirectoryUsable = false,
                 .isReplicationSynchronous = true,
                 .hasEverHadData = true},
-            Position::BeforeRepair);
+            Position::SavedBeforeRepair);
         row("starting after a rewind",
             {.isUnderRepair = true, .isWalReadable = true, .isWriteHistoryAvailable = true},
-            Position::BeforeRepair);
+            Position::SavedBeforeRepair);
         row("new machine", {.isDataDirectoryUsable = false, .isReplicationSynchronous = true},
             Position::NoData);
         row("data lost, asynchronous", {.isDataDirectoryUsable = false, .hasEverHadData = true},
