@@ -12,7 +12,7 @@ namespace clustd::election {
 namespace {
 /// The maximum age of a barrier (barriers.h), as a multiple of failover_within. A replica that lags
 /// by more than this time has not caught up (Ongaro 2014, §4.2.1).
-constexpr int kBarrierAgeMaxInFailoverTimes = 4;
+constexpr int kBarrierAgeMaxFactor = 4;
 } // namespace
 
 // ---- Synchronous replication (J1)
@@ -116,7 +116,7 @@ void ElectionEngine::endSynchronous()
 void ElectionEngine::readBarrier()
 {
     m_mandate->barriers.dropSamplesRequestedBefore(
-        m_now - kBarrierAgeMaxInFailoverTimes * m_timing.failoverWithin);
+        m_now - kBarrierAgeMaxFactor * m_timing.failoverWithin);
     if (m_machine.data && m_mandate->barriers.areRequested(m_now))
         m_effects.isDataWanted = true;
 }
@@ -176,16 +176,16 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
     if (isSynchronous() && !isCommitRuleConfirmed())
         return "the primary has not confirmed yet that commits wait for replicas";
     const Instant since = isSynchronous() ? m_replicationAt : Instant::min();
-    const auto lacks = [&](const NodeId &id) {
+    const auto isLagging = [&](const NodeId &id) {
         return !hasCaughtUp(id, since)
             || (id != m_self.machine && m_peers.find(id)->membership.isLearner);
     };
     std::string lagging;
     for (const Member &member : next.members()) {
-        if (!isWitnessByFile(member.id) && lacks(member.id))
+        if (!isWitnessByFile(member.id) && isLagging(member.id))
             lagging += (lagging.empty() ? "" : ", ") + member.id.value();
     }
-    const bool isSafe = lagging.empty() || !isMajority(next, lacks);
+    const bool isSafe = lagging.empty() || !isMajority(next, isLagging);
     return isSafe ? std::string()
                   : "too few voters have all committed writes (not up to date: " + lagging + ")";
 }

@@ -87,14 +87,14 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
         return std::nullopt;
     if (!m_dataRead || (m_dataRead->askedAt < since && !mutated(Mutation::OldReadingCounts)))
         return Refusal::ReadingData;
-    const DataPosition own = countedPosition(m_dataRead->position);
-    if (position && position != kLossAccepted && isUnwritten(*position) && isUnwritten(own)
+    const DataPosition local = countedPosition(m_dataRead->position);
+    if (position && position != kLossAccepted && isUnwritten(*position) && isUnwritten(local)
         && !mutated(Mutation::EmptyCopyWins)) {
         const Peer *peer = m_peers.find(asker.machine);
-        const FirstCopy theirs{*position, peer ? peer->service.origin : 0};
-        if (FirstCopy{own, m_dataRead->origin}.yieldsTo(theirs))
+        const FirstCopy remote{*position, peer ? peer->service.origin : 0};
+        if (FirstCopy{local, m_dataRead->origin}.yieldsTo(remote))
             return std::nullopt;
-        if (theirs.databaseId != m_dataRead->origin)
+        if (remote.databaseId != m_dataRead->origin)
             return Refusal::OlderData;
     }
     // Refuse a candidate that the local configuration does not list, provided that this machine has
@@ -102,13 +102,13 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
     // master, so that master's synchronous commits would block.
     const bool isListed
         = !m_wanted.complete || std::ranges::count(m_wanted.others, asker.machine) > 0;
-    if (!isListed && isSynchronous() && position == own && standingRefusal().empty())
+    if (!isListed && isSynchronous() && position == local && standingRefusal().empty())
         return Refusal::OlderData;
-    if (position && *position >= own)
+    if (position && *position >= local)
         return std::nullopt;
     // Accept a candidate that lags by up to max_lag only if this machine cannot be a candidate
     // itself.
-    return position && mayLack(*position, own) && !standingRefusal().empty()
+    return position && mayLack(*position, local) && !standingRefusal().empty()
         ? std::nullopt
         : std::optional(Refusal::OlderData);
 }
@@ -140,7 +140,7 @@ std::string ElectionEngine::firstStartRefusal() const
     if (!m_machine.data || !position || !isUnwritten(*position) || m_now < m_lossAcceptedUntil
         || mutated(Mutation::EmptyCopyWins))
         return {};
-    const FirstCopy own{*position, m_machine.service.origin};
+    const FirstCopy local{*position, m_machine.service.origin};
     std::string missing;
     std::string newer;
     if (!m_wanted.complete || !m_wanted.wanted)
@@ -149,20 +149,21 @@ std::string ElectionEngine::firstStartRefusal() const
         if (isWitnessByFile(id))
             continue;
         const Peer *peer = m_peers.find(id);
-        const bool isHeard = peer && hears(id);
-        if (isHeard && peer->service.data) {
-            const FirstCopy theirs{*peer->service.data, peer->service.origin};
-            if (!isUnwritten(theirs.position))
+        const bool isReachable = peer && hears(id);
+        if (isReachable && peer->service.data) {
+            const FirstCopy remote{*peer->service.data, peer->service.origin};
+            if (!isUnwritten(remote.position))
                 return id.value() + " has newer data";
             const bool isLagTolerable
-                = own.position.offset != 0 && mayLack(own.position, theirs.position);
-            if (own.isEmpty() && !theirs.isEmpty())
+                = local.position.offset != 0 && mayLack(local.position, remote.position);
+            if (local.isEmpty() && !remote.isEmpty())
                 newer = id.value() + " has data, and this machine has none yet";
-            else if (!own.isUnrelatedDatabase(theirs) && !theirs.yieldsTo(own) && !isLagTolerable)
+            else if (!local.isUnrelatedDatabase(remote) && !remote.yieldsTo(local)
+                && !isLagTolerable)
                 newer = id.value() + " has newer data";
         } else if (std::find(m_gone.begin(), m_gone.end(), id) != m_gone.end()) {
             continue;
-        } else if (isHeard) {
+        } else if (isReachable) {
             missing = id.value() + " has not said yet what data it has";
         } else {
             missing = id.value()
@@ -173,7 +174,7 @@ std::string ElectionEngine::firstStartRefusal() const
     }
     // An operator created the cluster on this machine with this database (`clustd init`, S7), so
     // there is no need to wait for other machines.
-    if (m_set->size() == 1 && m_set->contains(m_self.machine) && !own.isEmpty()
+    if (m_set->size() == 1 && m_set->contains(m_self.machine) && !local.isEmpty()
         && m_set->epoch().term != Term{} && !isLearner())
         missing.clear();
     const std::string rivals = missing.empty() ? rivalsText() : std::string();
@@ -194,7 +195,7 @@ bool ElectionEngine::isWitnessByFile(const NodeId &id) const
 std::string ElectionEngine::rivalsText() const
 {
     const NodeId *first = nullptr;
-    FirstCopy copy;
+    FirstCopy firstReplica;
     std::string rivals;
     const auto consider = [&](const NodeId &id, const ServiceRecord &record) {
         if (!record.data || record.origin == 0 || !isUnwritten(*record.data))
@@ -202,8 +203,8 @@ std::string ElectionEngine::rivalsText() const
         const FirstCopy other{*record.data, record.origin};
         if (!first) {
             first = &id;
-            copy = other;
-        } else if (rivals.empty() && copy.isUnrelatedDatabase(other)) {
+            firstReplica = other;
+        } else if (rivals.empty() && firstReplica.isUnrelatedDatabase(other)) {
             rivals = first->value() + " and " + id.value()
                 + " hold different databases: 'clustd switchover --to ID --accept-loss' decides "
                   "which one stays";
@@ -275,20 +276,20 @@ std::vector<Member> ElectionEngine::aimedMembers() const
     std::vector<Member> members = *m_wanted.wanted;
     if (!isSynchronous())
         return members;
-    const auto copies = std::count_if(
+    const auto replicaCount = std::count_if(
         members.begin(), members.end(), [](const Member &member) { return !member.isWitness; });
     // The master may commit alone only if the cluster has no standbys. A standby is outside the
     // voter set, so it cannot be demoted to a witness and could be elected with stale data.
     const bool hasStandbys = m_wanted.others.size() + 1 > members.size();
     // The master itself may still be a witness if it was elected with --accept-loss.
-    const Member *own = m_set->find(m_self.machine);
-    const bool mayCommitAlone
-        = copies == 2 && !hasStandbys && m_replication.number != 0 && own && !own->isWitness;
+    const Member *local = m_set->find(m_self.machine);
+    const bool mayCommitAlone = replicaCount == 2 && !hasStandbys && m_replication.number != 0
+        && local && !local->isWitness;
     const bool isLate = m_now >= m_replicationAt + m_timing.failoverWithin;
     for (Member &member : members) {
-        const auto &whole = m_replication.whole;
+        const auto &upToDate = m_replication.whole;
         if (member.isWitness || member.id == m_self.machine
-            || std::find(whole.begin(), whole.end(), member.id) != whole.end())
+            || std::find(upToDate.begin(), upToDate.end(), member.id) != upToDate.end())
             continue;
         const Member *present = m_set->find(member.id);
         member.isWitness

@@ -13,9 +13,9 @@ namespace clustd::election {
 
 /// Checks whether this machine can begin the requested handover of the master role. Returns the
 /// reason why it cannot, or an empty string if it can.
-/// @param here the current election state of this machine
+/// @param situation the current election state of this machine
 [[nodiscard]] std::string mandateRefusal(
-    const HandOverAsked &asked, const Situation &here, const NodeId &self, bool isPaused);
+    const HandOverAsked &requested, const Situation &situation, const NodeId &self, bool isPaused);
 
 /// Whether a master that steps down asks another machine to succeed it. The only case in which it
 /// does not is a shutdown of clustd while the cluster is paused. During a pause, only an explicit
@@ -29,7 +29,7 @@ namespace clustd::election {
 /// can, or an empty string if one can.
 /// @param reach how long after its last message a machine counts as reachable
 [[nodiscard]] std::string successorRefusal(
-    const HandOverAsked &asked, const PeerTable &peers, Duration reach, Instant now);
+    const HandOverAsked &requested, const PeerTable &peers, Duration reach, Instant now);
 
 /// Chooses the next master in a handover. The requested machine (@p to) is chosen if it is still
 /// eligible and reachable. Otherwise the highest-ranked eligible peer is chosen, if there is one.

@@ -19,7 +19,7 @@ public:
     /// master's estimated lease. The duration is stored on disk, so these coarse steps keep jitter
     /// from causing disk writes.
     [[nodiscard]] Duration promiseAfter(
-        const NodeIncarnation &master, std::uint64_t seq, Instant now, const Timing &own)
+        const NodeIncarnation &master, std::uint64_t seq, Instant now, const Timing &localTiming)
     {
         const Duration gap = m_master == master && seq == m_lastSequenceNumber + 1
             ? now - m_lastHeartbeatAt
@@ -27,8 +27,8 @@ public:
         m_master = master;
         m_lastSequenceNumber = seq;
         m_lastHeartbeatAt = now;
-        Duration promise = own.promise;
-        while (gap > 2 * own.uncappedHeartbeat && promise < 7 * gap)
+        Duration promise = localTiming.promise;
+        while (gap > 2 * localTiming.uncappedHeartbeat && promise < 7 * gap)
             promise *= 2;
         return promise;
     }

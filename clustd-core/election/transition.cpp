@@ -21,10 +21,10 @@ Transition::Transition(
         for (const Member &member : m_previousVoters->members())
             m_previousMachines.push_back(member.id);
     }
-    endIfEnoughSwitched();
+    endIfEnoughMachinesSwitched();
 }
 
-bool Transition::hasSwitchedMethod(const NodeId &id) const
+bool Transition::usesNewElectionMethod(const NodeId &id) const
 {
     return std::find(m_switchedMachines.begin(), m_switchedMachines.end(), id)
         != m_switchedMachines.end()
@@ -34,10 +34,10 @@ bool Transition::hasSwitchedMethod(const NodeId &id) const
 
 void Transition::noteHere(const NodeId &id)
 {
-    if (isOver() || hasSwitchedMethod(id))
+    if (isOver() || usesNewElectionMethod(id))
         return;
     m_switchedMachines.push_back(id);
-    endIfEnoughSwitched();
+    endIfEnoughMachinesSwitched();
 }
 
 void Transition::noteGone(const NodeId &id)
@@ -48,12 +48,12 @@ void Transition::noteGone(const NodeId &id)
 void Transition::giveUp(const std::vector<NodeId> &gone)
 {
     m_machinesDeclaredGone.insert(m_machinesDeclaredGone.end(), gone.begin(), gone.end());
-    endIfEnoughSwitched();
+    endIfEnoughMachinesSwitched();
 }
 
-void Transition::endIfEnoughSwitched()
+void Transition::endIfEnoughMachinesSwitched()
 {
-    const auto hasSwitched = [this](const NodeId &id) { return this->hasSwitchedMethod(id); };
+    const auto hasSwitched = [this](const NodeId &id) { return this->usesNewElectionMethod(id); };
     const bool haveEnoughSwitched = m_previousVoters
         ? isMajority(*m_previousVoters, hasSwitched)
         : std::all_of(m_previousMachines.begin(), m_previousMachines.end(), hasSwitched);
@@ -67,7 +67,7 @@ std::vector<NodeId> Transition::waitingFor() const
     if (!isOver()) {
         std::copy_if(m_previousMachines.begin(), m_previousMachines.end(),
             std::back_inserter(missing),
-            [this](const NodeId &id) { return !hasSwitchedMethod(id); });
+            [this](const NodeId &id) { return !usesNewElectionMethod(id); });
     }
     return missing;
 }

@@ -42,8 +42,8 @@ public:
     [[nodiscard]] std::string text() const;
 
 private:
-    [[nodiscard]] bool hasSwitchedMethod(const NodeId &id) const;
-    void endIfEnoughSwitched();
+    [[nodiscard]] bool usesNewElectionMethod(const NodeId &id) const;
+    void endIfEnoughMachinesSwitched();
 
     /// The election method that the cluster used before the change. Empty once the transition is
     /// over.

@@ -32,22 +32,23 @@ QJsonArray lastStories(std::vector<control::EventEntry> entries)
     control::StoryBuilder builder;
     for (const control::EventEntry &entry : entries)
         builder.add(control::timelineEvent(entry));
-    QJsonArray stories;
-    for (std::size_t i = entries.size(); i-- > 0 && stories.size() < kIncidentsMax;) {
-        const control::Story *story = builder.storyOf(i);
-        if (story != nullptr && story->events.front() == i)
-            stories.append(QJsonObject{{u"time"_s, entries[i].time},
-                {u"text"_s, control::printable(control::storyText(*story))}});
+    QJsonArray incidents;
+    for (std::size_t i = entries.size(); i-- > 0 && incidents.size() < kIncidentsMax;) {
+        const control::Story *incident = builder.storyOf(i);
+        if (incident != nullptr && incident->events.front() == i)
+            incidents.append(QJsonObject{{u"time"_s, entries[i].time},
+                {u"text"_s, control::printable(control::storyText(*incident))}});
     }
-    return stories;
+    return incidents;
 }
 
-std::string summaryText(const control::ClusterStatus &status, const QJsonArray &stories)
+std::string summaryText(const control::ClusterStatus &status, const QJsonArray &incidents)
 {
     const QJsonObject summary{{u"schema"_s, control::kSchema},
         {u"line"_s, control::statusLine(status, QDateTime::currentDateTimeUtc())},
         {u"tone"_s, statusSeverityName(status)}, {u"remedy"_s, control::quorumRemedy(status)},
-        {u"stories"_s, stories}, {u"cluster"_s, control::toJson(control::withholdOutput(status))}};
+        {u"stories"_s, incidents},
+        {u"cluster"_s, control::toJson(control::withholdOutput(status))}};
     return QJsonDocument(summary).toJson(QJsonDocument::Compact).toStdString();
 }
 

@@ -19,6 +19,6 @@ namespace clustd::http {
 
 /// Returns the JSON body for the HTTP route /summary. The body leaves out the output of drivers.
 [[nodiscard]] std::string summaryText(
-    const control::ClusterStatus &status, const QJsonArray &stories);
+    const control::ClusterStatus &status, const QJsonArray &incidents);
 
 } // namespace clustd::http

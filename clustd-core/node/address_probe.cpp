@@ -106,7 +106,7 @@ void AddressProbe::updateTargets()
 
 /// Whether this machine is one of the few that probe the virtual IPs. Machines with lower ids are
 /// preferred. The number is limited so that a large cluster does not flood its master.
-bool AddressProbe::isChosenToProbe() const
+bool AddressProbe::isProbingMachine() const
 {
     const auto isBefore = [this](const auto &peer) {
         return peer.first < m_self.nodeId() && peer.second.detail.virtualIpProbe
@@ -132,7 +132,7 @@ void AddressProbe::updateMaster()
     if (m_masterPort == 0)
         m_masterPort = static_cast<quint16>(m_self.config.server.remoteAddress.port(3001));
 
-    const bool isProbing = !m_targetsToProbe.empty() && !isServing && isChosenToProbe();
+    const bool isProbing = !m_targetsToProbe.empty() && !isServing && isProbingMachine();
     const bool hasMoved = m_schedule.setActiveTerm(activeTerm, m_self.clock.now());
     const bool hasToggled = std::exchange(m_isProbing, isProbing) != isProbing;
     if (!hasMoved && !hasToggled)

@@ -57,7 +57,7 @@ private:
         friend bool operator==(const Target &, const Target &) = default;
     };
 
-    [[nodiscard]] bool isChosenToProbe() const;
+    [[nodiscard]] bool isProbingMachine() const;
     [[nodiscard]] bool isNetworkPathAtFault(const Target &target, Instant silentSince) const;
     void startConnectionAttempt();
     void handleTargetReachable();

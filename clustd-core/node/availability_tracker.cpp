@@ -18,7 +18,7 @@ constexpr int kMissedHeartbeatsMax = 3;
 
 /// Converts an age in a peer's last status report to a time on this machine's clock.
 /// @param ms the age in milliseconds at the time of the report
-Instant reportedAgeToInstant(const HeardPeer &peer, std::int64_t ms)
+Instant localTimeFromReportedAge(const HeardPeer &peer, std::int64_t ms)
 {
     constexpr std::int64_t kAgoMsMax = 400LL * 24 * 3600 * 1000; // A larger value could overflow.
     return peer.detailReceivedAt.value_or(peer.statusReceivedAt)
@@ -34,7 +34,7 @@ AvailabilityTracker::AvailabilityTracker(const OwnMachine &self, const Peers &pe
     , m_peers(peers)
     , m_election(election)
     , m_policy(policy)
-    , m_roleChange(change)
+    , m_masterChangeTracker(change)
 {
 }
 
@@ -54,10 +54,10 @@ void AvailabilityTracker::noteBeat(const NodeId &from, Term term, std::uint64_t 
     const HeardPeer *peer = m_peers.find(from);
     if (peer == nullptr)
         return;
-    const election::Timing &own = m_self.config.timing;
+    const election::Timing &local = m_self.config.timing;
     m_delayStatistics.recordHeartbeat(from, {term, seq, m_self.clock.now()},
         m_tenurePhase == Phase::None ? heartbeatTimingOf(*peer)
-                                     : election::Pace{own.heartbeat, own.promise});
+                                     : election::Pace{local.heartbeat, local.promise});
 }
 
 // ---- outage tracking
@@ -72,8 +72,8 @@ bool AvailabilityTracker::look()
     // If another machine is the active master, discard any recorded downtime. The downtime is over,
     // or this machine was merely unable to hear that master.
     if (isOtherActive)
-        m_roleChange.recordOtherMasterActive();
-    updateOutageFromRoleChange();
+        m_masterChangeTracker.recordOtherMasterActive();
+    updateOutageFromMasterChange();
     if (m_tenurePhase != Phase::None) {
         updateOutageAsMaster(m_tenurePhase);
     } else if (master != nullptr) {
@@ -83,9 +83,9 @@ bool AvailabilityTracker::look()
     } else if (const std::optional<NodeId> other = peerThatHearsMaster()) {
         const HeardPeer &peer = *m_peers.find(*other);
         if (!peer.detail.outage)
-            m_roleChange.recordMasterActiveUntil(
+            m_masterChangeTracker.recordMasterActiveUntil(
                 NodeId{peer.detail.connectivity->reachableMaster.toStdString()},
-                reportedAgeToInstant(peer, peer.detail.connectivity->masterHeartbeatAgeMs));
+                localTimeFromReportedAge(peer, peer.detail.connectivity->masterHeartbeatAgeMs));
         adoptPeerOutage(peer, true);
     }
     const bool hasOutageChanged = std::exchange(m_reportedOutage, m_outage) != m_outage;
@@ -103,15 +103,16 @@ void AvailabilityTracker::beginOutage(Instant since)
             = {since, QDateTime::currentDateTimeUtc().addMSecs((since - m_self.clock.now()) / 1ms)};
 }
 
-void AvailabilityTracker::updateOutageFromRoleChange()
+void AvailabilityTracker::updateOutageFromMasterChange()
 {
-    const std::optional<MasterChangeTracker::Downtime> &gap = m_roleChange.currentDowntime();
+    const std::optional<MasterChangeTracker::Downtime> &gap
+        = m_masterChangeTracker.currentDowntime();
     if (!gap)
         return;
     beginOutage(gap->startedAt);
     const bool hasFailed
-        = gap->tenureEnd.cause == election::toText(election::HandOverReason::Unhealthy);
-    if (hasFailed && std::exchange(m_lastHandledDowntimeStart, gap->startedAt) != gap->startedAt
+        = gap->tenureEndReason.cause == election::toText(election::HandOverReason::Unhealthy);
+    if (hasFailed && std::exchange(m_lastAttributedDowntimeAt, gap->startedAt) != gap->startedAt
         && m_outage->failedMachine != text(gap->previousMaster)) {
         m_outage->failedMachine = text(gap->previousMaster);
         m_outage->failedDriver.clear();
@@ -145,7 +146,7 @@ void AvailabilityTracker::updateOutageAsMaster(Phase phase)
     // Treat the service as failing until it passes its health checks. If the master changes again
     // before then, the downtime includes the time that this machine was active.
     if (phase == Phase::Active && !isTrusted)
-        m_roleChange.noteService(true);
+        m_masterChangeTracker.noteService(true);
     // If the failed driver is not known yet, take its name from the previous master's report. That
     // report may arrive after this machine has become master.
     const HeardPeer *previousMaster = m_outage->failedDriver.isEmpty()
@@ -166,17 +167,17 @@ void AvailabilityTracker::adoptPeerOutage(const HeardPeer &peer, bool isActive)
             m_outage.reset();
         return;
     }
-    const Instant since = reportedAgeToInstant(peer, reported->forMs);
-    const std::optional<Outage> own = m_outage;
-    if (own && std::chrono::abs(own->startedAt - since) > kSameOutageTolerance)
+    const Instant since = localTimeFromReportedAge(peer, reported->forMs);
+    const std::optional<Outage> local = m_outage;
+    if (local && std::chrono::abs(local->startedAt - since) > kSameOutageTolerance)
         m_outage.reset();
     beginOutage(since);
-    const bool knowsMore = own
+    const bool knowsMore = local
         && (reported->failedOn.isEmpty()
                 ? !isActive
-                : reported->failedOn == own->failedMachine && reported->driver.isEmpty());
-    m_outage->failedMachine = knowsMore ? own->failedMachine : reported->failedOn;
-    m_outage->failedDriver = knowsMore ? own->failedDriver : reported->driver;
+                : reported->failedOn == local->failedMachine && reported->driver.isEmpty());
+    m_outage->failedMachine = knowsMore ? local->failedMachine : reported->failedOn;
+    m_outage->failedDriver = knowsMore ? local->failedDriver : reported->driver;
 }
 
 std::optional<control::OutageRow> AvailabilityTracker::currentOutage() const
@@ -192,25 +193,25 @@ std::optional<control::OutageRow> AvailabilityTracker::currentOutage() const
 
 ConnectivityReport AvailabilityTracker::buildConnectivityReport(const election::View &view) const
 {
-    ConnectivityReport sight;
+    ConnectivityReport connectivity;
     if (view.set) {
         for (const election::Member &member : view.set->members()) {
             const bool isHeard
                 = std::find(view.heardVoters.begin(), view.heardVoters.end(), member.id)
                 != view.heardVoters.end();
             if (member.id != m_self.nodeId() && !(isHeard && m_peers.isUp(member.id)))
-                sight.unreachableVoters.append(text(member.id));
+                connectivity.unreachableVoters.append(text(member.id));
         }
     }
     const HeardPeer *master = view.master ? m_peers.find(view.master->machine) : nullptr;
     if (master == nullptr || !m_peers.isUp(view.master->machine))
-        return sight;
+        return connectivity;
     const Duration ago = m_self.clock.now() - master->heartbeatAt;
     if (ago <= kMissedHeartbeatsMax * heartbeatTimingOf(*master).heartbeat) {
-        sight.reachableMaster = text(view.master->machine);
-        sight.masterHeartbeatAgeMs = ago / 1ms;
+        connectivity.reachableMaster = text(view.master->machine);
+        connectivity.masterHeartbeatAgeMs = ago / 1ms;
     }
-    return sight;
+    return connectivity;
 }
 
 bool AvailabilityTracker::updateConnectivityReport()
@@ -227,8 +228,9 @@ bool AvailabilityTracker::updateConnectivityReport()
     // Request a new status message as long as a peer cannot hear the master. The message tells that
     // peer how recently the master was active.
     const auto missesMaster = [this](const auto &entry) {
-        const std::optional<ConnectivityReport> &sight = entry.second.detail.connectivity;
-        return sight && sight->unreachableVoters.contains(m_reportedConnectivity.reachableMaster)
+        const std::optional<ConnectivityReport> &connectivity = entry.second.detail.connectivity;
+        return connectivity
+            && connectivity->unreachableVoters.contains(m_reportedConnectivity.reachableMaster)
             && m_peers.isUp(entry.first)
             && !m_reportedConnectivity.unreachableVoters.contains(text(entry.first));
     };
@@ -243,15 +245,15 @@ std::optional<NodeId> AvailabilityTracker::peerThatHearsMaster() const
         return std::nullopt;
     const Instant now = m_self.clock.now();
     for (const auto &[id, peer] : m_peers.all()) {
-        const std::optional<ConnectivityReport> &sight = peer.detail.connectivity;
+        const std::optional<ConnectivityReport> &connectivity = peer.detail.connectivity;
         // Use only a recent report. While this machine cannot hear the master, a peer that can hear
         // it repeats its report at every heartbeat interval; see updateConnectivityReport().
-        const bool isFresh = peer.detailReceivedAt
+        const bool isRecent = peer.detailReceivedAt
             && now - *peer.detailReceivedAt
                 <= kMissedHeartbeatsMax * heartbeatTimingOf(peer).heartbeat;
-        if (!sight || !isFresh || !peer.status.master
-            || text(*peer.status.master) != sight->reachableMaster
-            || peer.status.term < situation.term || sight->reachableMaster == m_self.id())
+        if (!connectivity || !isRecent || !peer.status.master
+            || text(*peer.status.master) != connectivity->reachableMaster
+            || peer.status.term < situation.term || connectivity->reachableMaster == m_self.id())
             continue;
         // Use the peer's report about the master only if this machine has not recently heard that
         // master itself.
@@ -282,16 +284,16 @@ Reach AvailabilityTracker::reach(const election::View &view) const
 
     // Collect the voters that this machine does not hear, and those that each reachable peer does
     // not hear.
-    const QStringList ownUnheard = buildConnectivityReport(view).unreachableVoters;
-    std::map<QString, QStringList> unheard{{m_self.id(), ownUnheard}};
+    const QStringList unreachableLocally = buildConnectivityReport(view).unreachableVoters;
+    std::map<QString, QStringList> unheard{{m_self.id(), unreachableLocally}};
     QStringList heardIndirectly; // Machines that only the peers hear.
     for (const auto &[id, peer] : m_peers.all()) {
-        if (!m_peers.isUp(id) || ownUnheard.contains(text(id)))
+        if (!m_peers.isUp(id) || unreachableLocally.contains(text(id)))
             continue;
         QStringList &missed = unheard[text(id)];
         if (peer.detail.connectivity) {
             missed = peer.detail.connectivity->unreachableVoters;
-            for (const QString &one : ownUnheard) {
+            for (const QString &one : unreachableLocally) {
                 if (!missed.contains(one) && !heardIndirectly.contains(one) && peer.status.set)
                     heardIndirectly.append(one);
             }
@@ -312,7 +314,7 @@ Reach AvailabilityTracker::reach(const election::View &view) const
     return reach;
 }
 
-void AvailabilityTracker::addObservationsToDetail(
+void AvailabilityTracker::fillAvailabilityFields(
     PeerDetail &detail, const election::View &view) const
 {
     detail.outage = currentOutage();

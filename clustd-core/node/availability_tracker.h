@@ -36,7 +36,7 @@ public:
 
     /// Adds this machine's observations of connectivity, heartbeat delays and outages to the status
     /// that it sends to its peers.
-    void addObservationsToDetail(PeerDetail &detail, const election::View &view) const;
+    void fillAvailabilityFields(PeerDetail &detail, const election::View &view) const;
     [[nodiscard]] std::optional<control::OutageRow> currentOutage() const;
     /// Returns the master if this machine cannot hear it but a peer can. Otherwise returns nothing.
     [[nodiscard]] std::optional<control::HearsayRow> hearsay() const;
@@ -58,7 +58,7 @@ private:
     };
 
     void beginOutage(Instant since);
-    void updateOutageFromRoleChange();
+    void updateOutageFromMasterChange();
     void updateOutageAsMaster(election::Phase phase);
     void adoptPeerOutage(const HeardPeer &peer, bool isActive);
     [[nodiscard]] bool updateConnectivityReport();
@@ -71,7 +71,7 @@ private:
     const Peers &m_peers;
     const mastership::ElectionLoop &m_election;
     const mastership::PolicyLoop &m_policy;
-    MasterChangeTracker &m_roleChange;
+    MasterChangeTracker &m_masterChangeTracker;
     HeartbeatDelayStatistics m_delayStatistics;
     std::optional<Outage> m_outage;
     std::optional<Outage> m_reportedOutage;
@@ -80,7 +80,7 @@ private:
     bool m_hasPassedHealthChecks = false;
     /// The start time of the last downtime whose cause was copied to m_outage. It prevents copying
     /// the same cause twice.
-    Instant m_lastHandledDowntimeStart{};
+    Instant m_lastAttributedDowntimeAt{};
     ConnectivityReport m_reportedConnectivity;
     Instant m_connectivityUpdatedAt{};
 };

@@ -11,7 +11,7 @@ namespace {
 /// inaccurate samples. This number exceeds the length of such a queue, so at least one accurate
 /// sample remains.
 constexpr std::size_t kClockSamplesMax = 12;
-constexpr std::int64_t kClockToleranceMs = 1000;
+constexpr std::int64_t kClockSkewToleranceMs = 1000;
 constexpr std::int64_t kUnixTimeMsMax = 253'402'300'799'000; ///< The end of the year 9999.
 
 std::int64_t millisecondsSinceBoot(Instant instant)
@@ -37,7 +37,7 @@ std::int64_t PeerClockOffset::offsetMs(std::int64_t wallMs, Instant now) const
     // sample.
     const std::int64_t peerMs = millisecondsSinceBoot(now)
         + *std::max_element(m_offsetSamplesMs.begin(), m_offsetSamplesMs.end());
-    return std::abs(wallMs - peerMs) < kClockToleranceMs ? 0 : wallMs - peerMs;
+    return std::abs(wallMs - peerMs) < kClockSkewToleranceMs ? 0 : wallMs - peerMs;
 }
 
 } // namespace clustd::node

@@ -80,9 +80,10 @@ void fillMaintenance(control::NodeRow &row, const PeerDetail &detail)
 {
     row.maintenance = detail.isInMaintenance;
     row.fencing = detail.fencingMechanisms;
-    const storage::Maintenance &order = detail.maintenance;
+    const storage::Maintenance &maintenance = detail.maintenance;
     if (row.maintenance)
-        row.maintenanceOrder = {order.by, order.reason, toIsoUtcText(order.until)};
+        row.maintenanceOrder
+            = {maintenance.by, maintenance.reason, toIsoUtcText(maintenance.until)};
 }
 
 /// Returns the mechanisms that stop the services if this process fails to do so.
@@ -166,7 +167,7 @@ PeerDetail ClusterView::ownDetail() const
     detail.notify = m_sources.notifications.readiness();
     if (view.role == Role::Master)
         detail.masterSince = m_sources.masterHistory.masterChangedAt();
-    m_sources.lookout.addObservationsToDetail(detail, view);
+    m_sources.lookout.fillAvailabilityFields(detail, view);
     return detail;
 }
 
@@ -207,26 +208,26 @@ control::NodeRow ClusterView::peerNodeRow(const mesh::PeerView &peer) const
     const HeardPeer *known = m_sources.peers.find(peer.id);
     if (known == nullptr)
         return row;
-    const HeardPeer &heard = *known;
+    const HeardPeer &peerState = *known;
     const bool isLinked
         = peer.state == mesh::LinkState::Up || peer.state == mesh::LinkState::Suspect;
-    if (isLinked && heard.incarnation == peer.incarnation && !heard.status.state.empty())
-        row.state = heard.detail.isInMaintenance && heard.status.state == "follower"
+    if (isLinked && peerState.incarnation == peer.incarnation && !peerState.status.state.empty())
+        row.state = peerState.detail.isInMaintenance && peerState.status.state == "follower"
             ? u"maintenance"_s
-            : QString::fromStdString(heard.status.state);
-    row.priority = heard.status.priority;
-    row.term = heard.status.term.value();
-    fillMaintenance(row, heard.detail);
-    row.healthy = heard.detail.isHealthy;
-    row.version = heard.detail.version;
-    if (heard.detailReceivedAt)
-        row.uptimeS = heard.detail.uptimeSeconds
-            + (m_sources.self.clock.now() - *heard.detailReceivedAt) / std::chrono::seconds(1);
-    row.drivers = heard.detail.drivers;
-    row.delays = heard.detail.delayStatistics;
-    row.probe = heard.detail.virtualIpProbe;
-    if (!heard.detail.role.isEmpty())
-        row.role = heard.detail.role;
+            : QString::fromStdString(peerState.status.state);
+    row.priority = peerState.status.priority;
+    row.term = peerState.status.term.value();
+    fillMaintenance(row, peerState.detail);
+    row.healthy = peerState.detail.isHealthy;
+    row.version = peerState.detail.version;
+    if (peerState.detailReceivedAt)
+        row.uptimeS = peerState.detail.uptimeSeconds
+            + (m_sources.self.clock.now() - *peerState.detailReceivedAt) / std::chrono::seconds(1);
+    row.drivers = peerState.detail.drivers;
+    row.delays = peerState.detail.delayStatistics;
+    row.probe = peerState.detail.virtualIpProbe;
+    if (!peerState.detail.role.isEmpty())
+        row.role = peerState.detail.role;
     if (row.state == u"unreachable") {
         // Show no drivers for this peer, because the services that it last reported may have
         // stopped or moved since then.
@@ -371,7 +372,7 @@ void ClusterView::fillFailureTolerance(
     }
 }
 
-quint64 ClusterView::clusterIdentityNumber() const
+quint64 ClusterView::settledClusterId() const
 {
     const election::SharedVoterSet set = m_sources.election.view().set;
     return set && set->identity().isSettled ? set->identity().number : 0;
@@ -459,13 +460,13 @@ control::ClusterStatus ClusterView::status() const
             = std::max<qint64>(0, (*view.leaseUntil - now) / std::chrono::milliseconds(1));
 
     status.alarms = localAlarms(view);
-    for (const auto &[id, heard] : m_sources.peers.all()) {
+    for (const auto &[id, peerState] : m_sources.peers.all()) {
         if (!m_sources.peers.isUp(id))
             continue;
-        for (const control::AlarmRow &alarm : heard.detail.alarms) {
+        for (const control::AlarmRow &alarm : peerState.detail.alarms) {
             const bool isKnown = std::any_of(
-                status.alarms.begin(), status.alarms.end(), [&](const control::AlarmRow &own) {
-                    return own.code == alarm.code && own.node == alarm.node;
+                status.alarms.begin(), status.alarms.end(), [&](const control::AlarmRow &existing) {
+                    return existing.code == alarm.code && existing.node == alarm.node;
                 });
             if (isKnown)
                 continue;
@@ -504,13 +505,13 @@ QString ClusterView::line() const
 std::vector<control::LinkRow> ClusterView::links() const
 {
     std::vector<control::LinkRow> rows = ownDetail().links;
-    for (const auto &[id, heard] : m_sources.peers.all()) {
+    for (const auto &[id, peerState] : m_sources.peers.all()) {
         if (m_sources.fleet) {
             rows.push_back(m_sources.fleet->link());
             rows.back().from = text(id);
             rows.back().state = m_sources.peers.isUp(id) ? u"up"_s : u"down"_s;
         } else if (m_sources.peers.isUp(id)) {
-            rows.insert(rows.end(), heard.detail.links.begin(), heard.detail.links.end());
+            rows.insert(rows.end(), peerState.detail.links.begin(), peerState.detail.links.end());
         }
     }
     return rows;

@@ -29,9 +29,9 @@ ConfigReloader::ConfigReloader(const OwnMachine &self, const DriverRollout &roll
     , m_configReader(std::move(reread))
     , m_applyConfig(std::move(apply))
 {
-    connect(&services, &mastership::Services::said, this, [this](const drivers::News &news) {
-        if (const auto *examined = drivers::newsOf<drivers::FreshExamined>(news))
-            handlePreflightResult(examined->missingPrerequisites);
+    connect(&services, &mastership::Services::said, this, [this](const drivers::News &report) {
+        if (const auto *preflight = drivers::newsOf<drivers::FreshExamined>(report))
+            handlePreflightResult(preflight->missingPrerequisites);
     });
 }
 
@@ -54,29 +54,31 @@ void ConfigReloader::look()
 void ConfigReloader::readConfig()
 {
     m_configReader(m_pendingReloads.front().isDryRun,
-        [this](const Result<FreshConfig> &fresh) { handleConfigRead(fresh); });
+        [this](const Result<FreshConfig> &newConfig) { handleConfigRead(newConfig); });
 }
 
-void ConfigReloader::handleConfigRead(const Result<FreshConfig> &fresh)
+void ConfigReloader::handleConfigRead(const Result<FreshConfig> &newConfig)
 {
-    if (!fresh)
-        return finishReload(fail(fresh.error()));
-    if (!m_services.isActive() || m_self.advise || fresh->config.drivers == m_self.config.drivers)
-        return finishReload(acceptConfig(*fresh));
-    m_configUnderPreflight = *fresh;
+    if (!newConfig)
+        return finishReload(fail(newConfig.error()));
+    if (!m_services.isActive() || m_self.advise
+        || newConfig->config.drivers == m_self.config.drivers)
+        return finishReload(acceptConfig(*newConfig));
+    m_configAwaitingPreflight = *newConfig;
     m_preflightDeadline = m_self.clock.now() + kPreflightTimeout;
-    m_services.examineFresh(fresh->config.drivers);
+    m_services.examineFresh(newConfig->config.drivers);
 }
 
 /// Continues a reload after the preflight check of the new drivers.
 /// @param problems the problems that the check found; empty if it found none or timed out
 void ConfigReloader::handlePreflightResult(const QString &problems)
 {
-    const std::optional<FreshConfig> fresh = std::exchange(m_configUnderPreflight, std::nullopt);
-    if (!fresh)
+    const std::optional<FreshConfig> newConfig
+        = std::exchange(m_configAwaitingPreflight, std::nullopt);
+    if (!newConfig)
         return;
     if (problems.isEmpty())
-        return finishReload(acceptConfig(*fresh));
+        return finishReload(acceptConfig(*newConfig));
     finishReload(fail(ErrorCode::Refused, u"drivers"_s,
         u"the new drivers cannot run on this machine, which is master, so nothing was changed: "_s
             + problems));
@@ -94,7 +96,7 @@ void ConfigReloader::finishReload(const Result<QStringList> &result)
         readConfig();
 }
 
-QStringList ConfigReloader::acceptConfig(const FreshConfig &fresh)
+QStringList ConfigReloader::acceptConfig(const FreshConfig &newConfig)
 {
     QStringList lines;
     bool needsRestart = false;
@@ -103,7 +105,8 @@ QStringList ConfigReloader::acceptConfig(const FreshConfig &fresh)
     // have not taken effect yet.
     config::Config accepted = m_self.config;
     accepted.drivers = m_rollout.acceptedDrivers();
-    for (const config::Difference &difference : config::configDifferences(accepted, fresh.config)) {
+    for (const config::Difference &difference :
+        config::configDifferences(accepted, newConfig.config)) {
         lines << u"%1: %2%3"_s.arg(difference.key, difference.what,
             difference.needsRestart ? u" (takes effect when the daemon is restarted)"_s
                                     : QString());
@@ -112,8 +115,8 @@ QStringList ConfigReloader::acceptConfig(const FreshConfig &fresh)
     }
     if (m_pendingReloads.front().isDryRun)
         return lines;
-    fresh.accept();
-    needsRestart = m_applyConfig(fresh.config, lines) || needsRestart;
+    newConfig.accept();
+    needsRestart = m_applyConfig(newConfig.config, lines) || needsRestart;
     m_alarms.set(false, u"config-invalid"_s, m_self.id(), {});
     m_events.record(EventKind::ConfigReloaded, {{u"changes"_s, QCborArray::fromStringList(lines)}});
     m_alarms.set(needsRestart, u"restart-required"_s, m_self.id(),

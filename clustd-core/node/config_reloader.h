@@ -25,7 +25,7 @@ public:
     /// the user to `lines`. It returns true if some other changed setting needs a restart of the
     /// daemon.
     using ApplyConfigFunction
-        = std::function<bool(const config::Config &fresh, QStringList &lines)>;
+        = std::function<bool(const config::Config &newConfig, QStringList &lines)>;
     /// A callback that receives the result of a reload: one line of text for each change. Errors:
     /// Config, Refused.
     using ReloadResultHandler = std::function<void(const Result<QStringList> &)>;
@@ -47,9 +47,9 @@ public:
 
 private:
     void readConfig();
-    void handleConfigRead(const Result<FreshConfig> &fresh);
+    void handleConfigRead(const Result<FreshConfig> &newConfig);
     void handlePreflightResult(const QString &problems);
-    [[nodiscard]] QStringList acceptConfig(const FreshConfig &fresh);
+    [[nodiscard]] QStringList acceptConfig(const FreshConfig &newConfig);
     void finishReload(const Result<QStringList> &result);
 
     struct PendingReload
@@ -69,7 +69,7 @@ private:
     std::deque<PendingReload> m_pendingReloads;
     /// The reloaded configuration whose drivers are undergoing the preflight check. Empty if no
     /// check is running.
-    std::optional<FreshConfig> m_configUnderPreflight;
+    std::optional<FreshConfig> m_configAwaitingPreflight;
     Instant m_preflightDeadline{};
     QStringList m_changedKeys;
 };

@@ -34,12 +34,12 @@ void DiskHealth::look()
     const Instant now = m_clock.now();
     if (m_diskProbeTracker.takeDue(now))
         m_store.probe();
-    QString trouble = m_diskProbeTracker.trouble(now);
-    if (!trouble.isEmpty())
-        trouble = u"%1 is not reliable: %2; until then this machine cannot be master"_s.arg(
-            m_store.directory(), trouble);
-    if (std::exchange(m_reportedDiskProblem, trouble) != trouble)
-        Q_EMIT changed(trouble);
+    QString problem = m_diskProbeTracker.trouble(now);
+    if (!problem.isEmpty())
+        problem = u"%1 is not reliable: %2; until then this machine cannot be master"_s.arg(
+            m_store.directory(), problem);
+    if (std::exchange(m_reportedDiskProblem, problem) != problem)
+        Q_EMIT changed(problem);
 }
 
 void DiskHealth::updateSlowDiskAlarm()

@@ -25,9 +25,9 @@ public:
 
 Q_SIGNALS:
     /// Emitted when the disk has failed or recovered.
-    /// @param trouble the disk problem that prevents this machine from being master; empty if the
+    /// @param problem the disk problem that prevents this machine from being master; empty if the
     /// disk works
-    void changed(const QString &trouble);
+    void changed(const QString &problem);
 
 private:
     void updateSlowDiskAlarm();

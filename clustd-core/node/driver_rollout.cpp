@@ -13,7 +13,7 @@ using drivers::RunOn;
 
 namespace {
 
-constexpr Duration kRestartTurnAlarmDelay = std::chrono::seconds(30);
+constexpr Duration kRestartWaitAlarmDelay = std::chrono::seconds(30);
 
 const control::DriverRow *findDriverRow(const PeerDetail &detail, const QString &driver)
 {
@@ -33,9 +33,9 @@ DriverRollout::DriverRollout(const OwnMachine &self, const Peers &peers,
 {
 }
 
-void DriverRollout::want(const Drivers &fresh)
+void DriverRollout::want(const Drivers &reloaded)
 {
-    m_waitingDrivers = fresh == m_self.config.drivers ? std::nullopt : std::optional(fresh);
+    m_waitingDrivers = reloaded == m_self.config.drivers ? std::nullopt : std::optional(reloaded);
     m_isNewDatabaseAwaitingElection = changesDatabaseLocation();
     m_waitingSince = m_self.clock.now();
     m_newDatabaseAgreedAt = kNever;
@@ -56,7 +56,7 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
             return take();
         // It is normal for a database server to wait for its turn in a rolling restart. Raise the
         // alarm `reload-waits` only if the wait is long.
-        if (m_self.clock.now() < m_waitingSince + kRestartTurnAlarmDelay)
+        if (m_self.clock.now() < m_waitingSince + kRestartWaitAlarmDelay)
             return std::nullopt;
     }
     if (changesDatabaseLocation()) {
@@ -94,11 +94,11 @@ bool DriverRollout::isDataDue() const
 
 bool DriverRollout::isRestartDue() const
 {
-    const drivers::DriverConfig *fresh
+    const drivers::DriverConfig *reloaded
         = m_waitingDrivers ? findReplicatedDataDriver(*m_waitingDrivers) : nullptr;
-    if (fresh == nullptr || m_self.isWitness() || changesDatabaseLocation())
+    if (reloaded == nullptr || m_self.isWitness() || changesDatabaseLocation())
         return false;
-    return !drivers::goesOn(*m_self.dataDriver(), *fresh) && runOnChangeWaitReason().isEmpty();
+    return !drivers::goesOn(*m_self.dataDriver(), *reloaded) && runOnChangeWaitReason().isEmpty();
 }
 
 QString DriverRollout::waitText() const
@@ -126,20 +126,20 @@ QString DriverRollout::waitText() const
 
 bool DriverRollout::changesDatabaseLocation() const
 {
-    const drivers::DriverConfig *fresh
+    const drivers::DriverConfig *reloaded
         = m_waitingDrivers ? findReplicatedDataDriver(*m_waitingDrivers) : nullptr;
     const drivers::DriverConfig *present = m_self.dataDriver();
-    return fresh != nullptr && !m_self.isWitness()
-        && (present == nullptr || dataLocationHash(*present) != dataLocationHash(*fresh));
+    return reloaded != nullptr && !m_self.isWitness()
+        && (present == nullptr || dataLocationHash(*present) != dataLocationHash(*reloaded));
 }
 
 /// Returns true if the peer already runs the newly configured database driver. A peer does so after
 /// it has restarted with the new configuration.
 bool DriverRollout::peerRunsNewDatabase(const PeerDetail &detail) const
 {
-    const drivers::DriverConfig &fresh = *findReplicatedDataDriver(*m_waitingDrivers);
-    const control::DriverRow *row = findDriverRow(detail, fresh.name);
-    return row != nullptr && (m_self.dataDriver() == nullptr || row->keys == fresh.written);
+    const drivers::DriverConfig &reloaded = *findReplicatedDataDriver(*m_waitingDrivers);
+    const control::DriverRow *row = findDriverRow(detail, reloaded.name);
+    return row != nullptr && (m_self.dataDriver() == nullptr || row->keys == reloaded.written);
 }
 
 QStringList DriverRollout::machinesWithoutNewDatabase() const
@@ -150,10 +150,10 @@ QStringList DriverRollout::machinesWithoutNewDatabase() const
         const bool isWitness = std::any_of(listed.begin(), listed.end(), [&peer](const auto &one) {
             return one.uri == peer.uri && one.role == election::MachineRole::Witness;
         });
-        const HeardPeer *heard = m_peers.isUp(peer.id) ? m_peers.find(peer.id) : nullptr;
-        const bool hasNewConfig = heard != nullptr
-            && (heard->detail.isNewDatabaseAwaitingElection || heard->detail.role == u"witness"
-                || peerRunsNewDatabase(heard->detail));
+        const HeardPeer *peerState = m_peers.isUp(peer.id) ? m_peers.find(peer.id) : nullptr;
+        const bool hasNewConfig = peerState != nullptr
+            && (peerState->detail.isNewDatabaseAwaitingElection
+                || peerState->detail.role == u"witness" || peerRunsNewDatabase(peerState->detail));
         if (!isWitness && !hasNewConfig)
             missing += peer.id == NodeId{} ? peer.uri.toString() : text(peer.id);
     }
@@ -167,21 +167,21 @@ QString DriverRollout::runOnChangeWaitReason() const
 {
     const std::optional<NodeId> master = m_election.situation().master;
     const bool isMaster = master == m_self.nodeId();
-    for (const drivers::DriverConfig &fresh : *m_waitingDrivers) {
+    for (const drivers::DriverConfig &reloaded : *m_waitingDrivers) {
         const auto &present = m_self.config.drivers;
         const auto old = std::find_if(present.begin(), present.end(),
-            [&fresh](const drivers::DriverConfig &one) { return one.name == fresh.name; });
+            [&reloaded](const drivers::DriverConfig &one) { return one.name == reloaded.name; });
         const bool startsHere = old != present.end()
-            && (isMaster ? old->runOn == RunOn::Others && fresh.runOn == RunOn::Master
-                         : old->runOn == RunOn::Master && fresh.runOn == RunOn::Others);
+            && (isMaster ? old->runOn == RunOn::Others && reloaded.runOn == RunOn::Master
+                         : old->runOn == RunOn::Master && reloaded.runOn == RunOn::Others);
         if (!startsHere)
             continue;
-        for (const auto &[id, heard] : m_peers.all()) {
-            const control::DriverRow *row = findDriverRow(heard.detail, fresh.name);
+        for (const auto &[id, peerState] : m_peers.all()) {
+            const control::DriverRow *row = findDriverRow(peerState.detail, reloaded.name);
             if (row != nullptr && row->state != u"stopped" && m_peers.isUp(id)
                 && (isMaster || master == id))
                 return u"%1 waits until it has stopped on %2, whose file has another run_on: copy "
-                       u"the file there and run 'clustd reload'"_s.arg(fresh.name, text(id));
+                       u"the file there and run 'clustd reload'"_s.arg(reloaded.name, text(id));
         }
     }
     return {};
@@ -193,16 +193,16 @@ void DriverRollout::checkRunOnMismatch()
 {
     const QString code = u"drivers-mismatch"_s;
     QString differs;
-    for (const auto &[id, heard] : m_peers.all()) {
+    for (const auto &[id, peerState] : m_peers.all()) {
         for (const drivers::DriverConfig &driver : m_self.config.drivers) {
-            const control::DriverRow *row = findDriverRow(heard.detail, driver.name);
+            const control::DriverRow *row = findDriverRow(peerState.detail, driver.name);
             if (row == nullptr || !m_peers.isUp(id))
                 continue;
-            const auto there = row->keys.find(u"run_on"_s);
-            if (there != row->keys.end() && there->second != toText(driver.runOn))
+            const auto peerRunOn = row->keys.find(u"run_on"_s);
+            if (peerRunOn != row->keys.end() && peerRunOn->second != toText(driver.runOn))
                 differs = u"%1 has run_on: %2 on %3, and %4 on %5, so it may run on more machines "
                           u"than either file means: copy one file to all, and run 'clustd reload' "
-                          u"on each"_s.arg(driver.name, there->second, text(id),
+                          u"on each"_s.arg(driver.name, peerRunOn->second, text(id),
                               toText(driver.runOn), m_self.id());
         }
     }

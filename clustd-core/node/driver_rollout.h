@@ -31,7 +31,7 @@ public:
 
     /// Records the drivers of a reloaded configuration, which take effect as soon as that is safe.
     /// They replace any drivers that are still waiting from an earlier reload.
-    void want(const Drivers &fresh);
+    void want(const Drivers &reloaded);
     /// Returns the drivers of the last accepted configuration, even if they have not taken effect
     /// yet.
     [[nodiscard]] const Drivers &acceptedDrivers() const

@@ -34,7 +34,7 @@ public:
     void begin() { m_register->begin(); }
     /// Applies changed etcd credentials, and returns true if it did. A change of the endpoints or
     /// the prefix needs a restart.
-    bool renew(const config::Etcd &fresh);
+    bool renew(const config::Etcd &newConfig);
     /// Schedules a write of this machine's status to etcd. Call it when the status has changed.
     void publishSoon();
     /// Marks this machine as leaving on purpose, so that its peers do not report it as missing.
@@ -57,7 +57,7 @@ public:
 private:
     void publish();
     void onSaid(const election::NodeIncarnation &machine, const election::NodeStatus &status,
-        const QJsonObject &told);
+        const QJsonObject &detailJson);
     void noteServers(const std::vector<etcd::ServerState> &servers);
 
     const OwnMachine &m_self;

@@ -50,7 +50,7 @@ private:
     [[nodiscard]] Follower followerWithout(const QStringList &down) const;
     /// Returns why @p machine cannot be master, such as "cm-2 cannot run the service: there is no
     /// interface eth0 ...".
-    [[nodiscard]] QString unable(const NodeId &machine, const HeardPeer &heard) const;
+    [[nodiscard]] QString unable(const NodeId &machine, const HeardPeer &peerState) const;
     [[nodiscard]] QString causeOfChange(const QString &master) const;
 
     /// The cached result of causeOfChange().

@@ -24,7 +24,7 @@ void HeartbeatDelayStatistics::recordHeartbeat(
     today.worstDelay = std::max(today.worstDelay, interval - pace.heartbeat);
     // Acknowledgements from several peers cover the same period, which must be counted only once.
     today.observedTime += beat.arrivedAt
-        - std::max(before.arrivedAt, std::exchange(m_observedTimeCountedUntil, beat.arrivedAt));
+        - std::max(before.arrivedAt, std::exchange(m_observedUntil, beat.arrivedAt));
 }
 
 control::DelayRow HeartbeatDelayStatistics::toStatusRow(Duration rtt) const

@@ -44,7 +44,7 @@ private:
     };
 
     std::map<NodeId, HeartbeatArrival> m_lastHeartbeats;
-    Instant m_observedTimeCountedUntil{};
+    Instant m_observedUntil{};
     std::deque<DailyStatistics> m_dailyStatistics; ///< The newest day is last.
     Duration m_lastDiskWriteDuration{};
 };

@@ -34,7 +34,8 @@ public:
 
     [[nodiscard]] control::ClusterStatus clusterStatus() const override;
     [[nodiscard]] std::vector<control::LinkRow> clusterLinks() const override;
-    [[nodiscard]] Events eventsAfter(std::optional<quint64> since, std::size_t most) const override;
+    [[nodiscard]] Events eventsAfter(
+        std::optional<quint64> since, std::size_t countMax) const override;
 
 private:
     void note(const Result<void> &listening);

@@ -110,7 +110,7 @@ void JoinCoordinator::acceptOrRefuseJoin(const QString &invitation, const servin
         return refuse(reply, u"forbidden"_s, kTokenUsedMessage);
     const auto *invited = m_joinTokens.find(invitation.toStdString(), m_self.clock.now());
     const bool isOpen = invited->isForUnlisted && !joiner.name.isEmpty();
-    QString why = reasonConfigCannotBeSent(handout.loadedConfig, isOpen);
+    QString why = configRefusalReason(handout.loadedConfig, isOpen);
     const QString id
         = isOpen || !why.isEmpty() ? joiner.name : text(handout.loadedConfig.config->cluster.id);
     if (why.isEmpty())
@@ -192,8 +192,7 @@ void JoinCoordinator::probePortsAndReply(const QString &host, const QList<quint1
     timer->start(kPortProbeTimeout);
 }
 
-QString JoinCoordinator::reasonConfigCannotBeSent(
-    const config::Loaded &loaded, bool mayBeUnlisted) const
+QString JoinCoordinator::configRefusalReason(const config::Loaded &loaded, bool mayBeUnlisted) const
 {
     if (loaded.yaml.isEmpty() || loaded.yaml.size() > kConfigBytesMax)
         return loaded.yaml.isEmpty()
@@ -223,9 +222,9 @@ void JoinCoordinator::hear(const QCborMap &detail)
     // cannot verify admissions, so forged ones could otherwise fill the set and block valid ones
     // forever.
     if (m_forwardedAdmissions.size() >= kForwardedAdmissionsMax
-        && m_self.clock.now() >= m_forwardedAdmissionsClearableAt) {
+        && m_self.clock.now() >= m_nextAdmissionPurgeAt) {
         m_forwardedAdmissions.clear();
-        m_forwardedAdmissionsClearableAt = m_self.clock.now() + std::chrono::minutes(1);
+        m_nextAdmissionPurgeAt = m_self.clock.now() + std::chrono::minutes(1);
     }
     for (const QCborValue &value : lines) {
         const QString line = value.toString();

@@ -57,7 +57,7 @@ private:
     [[nodiscard]] QString joinerAddress(const QString &invitation) const;
     /// Returns the reason why the configuration cannot be sent to the joining host, or an empty
     /// string if it can be sent.
-    [[nodiscard]] QString reasonConfigCannotBeSent(
+    [[nodiscard]] QString configRefusalReason(
         const config::Loaded &loaded, bool mayBeUnlisted) const;
     /// Tries to connect to each of the host's given ports, then sends the reply. The reply consists
     /// of `data` and a field `closed`, which lists the ports that accepted no connection.
@@ -75,7 +75,7 @@ private:
     QSet<QString> m_forwardedAdmissions;
     /// The earliest time at which m_forwardedAdmissions may be cleared again after it has reached
     /// its size limit.
-    Instant m_forwardedAdmissionsClearableAt = Instant::min();
+    Instant m_nextAdmissionPurgeAt = Instant::min();
     bool m_hasJoinKey = false;
     QObject m_portProbeParent; ///< The parent of the timers and sockets that probe ports.
 };

@@ -12,7 +12,7 @@ namespace {
 
 /// How long this machine keeps telling its peers why it stopped being master. After that time, a
 /// peer could wrongly attribute the reason to a later change of master.
-constexpr Duration kTenureEndReportPeriod = 10s;
+constexpr Duration kStepDownReasonLifetime = 10s;
 
 const char *masterLossCauseText(EventKind loss)
 {
@@ -40,7 +40,7 @@ void MasterChangeTracker::note(const election::Situation &situation)
     if (m_phase == Phase::None) {
         m_steppedDownAt = now;
         if (m_downtime && m_downtime->previousMaster == m_self)
-            m_downtime->tenureEnd = m_stepDownReason;
+            m_downtime->tenureEndReason = m_stepDownReason;
     }
     if (m_phase == Phase::Active)
         m_downtime.reset();
@@ -73,7 +73,7 @@ void MasterChangeTracker::noteService(bool isFailing)
 std::optional<election::MandateEnd> MasterChangeTracker::lastEnd() const
 {
     const Instant now = m_clock.now();
-    if (!m_steppedDownAt || now - *m_steppedDownAt > kTenureEndReportPeriod)
+    if (!m_steppedDownAt || now - *m_steppedDownAt > kStepDownReasonLifetime)
         return std::nullopt;
     election::MandateEnd end = m_stepDownReason;
     if (m_downtime)
@@ -109,9 +109,9 @@ QCborMap MasterChangeTracker::detail() const
             detail[key] = QString::fromStdString(value);
     };
     add(u"from"_s, m_downtime->previousMaster.value());
-    add(u"cause"_s, m_downtime->tenureEnd.cause);
-    add(u"by"_s, m_downtime->tenureEnd.by);
-    add(u"reason"_s, m_downtime->tenureEnd.reason);
+    add(u"cause"_s, m_downtime->tenureEndReason.cause);
+    add(u"by"_s, m_downtime->tenureEndReason.by);
+    add(u"reason"_s, m_downtime->tenureEndReason.reason);
     detail[u"gap_us"_s] = qint64((m_clock.now() - m_downtime->startedAt) / 1us);
     return detail;
 }

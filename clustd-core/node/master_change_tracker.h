@@ -62,7 +62,7 @@ public:
     {
         NodeId previousMaster; ///< The last active master.
         Instant startedAt;
-        election::MandateEnd tenureEnd;
+        election::MandateEnd tenureEndReason;
     };
     [[nodiscard]] const std::optional<Downtime> &currentDowntime() const { return m_downtime; }
 

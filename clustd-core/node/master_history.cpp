@@ -32,9 +32,9 @@ void MasterHistory::recall(const storage::Journal &journal)
 
 std::chrono::seconds MasterHistory::timeAsMaster() const
 {
-    const bool isOurs = m_master == m_self.nodeId() && m_masterChangedAt.isValid();
+    const bool isLocalMaster = m_master == m_self.nodeId() && m_masterChangedAt.isValid();
     return std::chrono::seconds(
-        isOurs ? m_masterChangedAt.secsTo(QDateTime::currentDateTimeUtc()) : 0);
+        isLocalMaster ? m_masterChangedAt.secsTo(QDateTime::currentDateTimeUtc()) : 0);
 }
 
 QString MasterHistory::lastKnown() const

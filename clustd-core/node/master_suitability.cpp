@@ -15,7 +15,7 @@ mastership::RoleSettings MasterSuitability::now() const
         m_self.config.cluster.failback, stored.failures.isLate(now), stored.pause.holds(now)};
     result.isDataDue = m_isDatabaseChangePending;
     result.isDeparting = result.maintenance && stored.maintenance.isDeparture;
-    result.isRestartDue = m_isServerRestartPending;
+    result.isRestartDue = m_isDatabaseRestartPending;
     result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter
         && !m_self.config.drivers.empty() && m_services.drivers().empty();
     const drivers::DriverConfig *driver = m_self.isWitness() ? nullptr : m_self.dataDriver();
@@ -52,7 +52,7 @@ bool MasterSuitability::setDataDue(bool isDue)
 
 bool MasterSuitability::setRestartDue(bool isDue)
 {
-    return std::exchange(m_isServerRestartPending, isDue) != isDue;
+    return std::exchange(m_isDatabaseRestartPending, isDue) != isDue;
 }
 
 bool MasterSuitability::setSynchronous(bool isSynchronous)

@@ -16,7 +16,7 @@ using serving::ApprovalRequest;
 
 namespace {
 
-constexpr Duration kLeaveServicesRunningPeriod = 2min;
+constexpr Duration kKeepServicesRequestLifetime = 2min;
 /// How long the configured replication mode may differ from the mode in effect before an alarm is
 /// raised. A short difference is normal, because `clustd apply` updates one machine at a time and
 /// the database servers restart in turn.
@@ -61,9 +61,9 @@ bool MembershipRequests::isLastMachine(bool isForced) const
             m_collaborators.sources.election.view(), self.nodeId(), cluster.machines.empty()))
         return false;
     const auto couldServe = [this](const mesh::PeerView &peer) {
-        const HeardPeer *heard = m_collaborators.sources.peers.find(peer.id);
-        return heard != nullptr && m_collaborators.sources.peers.isUp(peer.id)
-            && heard->detail.role != u"witness";
+        const HeardPeer *peerState = m_collaborators.sources.peers.find(peer.id);
+        return peerState != nullptr && m_collaborators.sources.peers.isUp(peer.id)
+            && peerState->detail.role != u"witness";
     };
     return cluster.machines.empty()
         || (isForced
@@ -93,34 +93,37 @@ void MembershipRequests::handleLeaveRequest(
         return refuse(reply, u"unsupported"_s, u"this cluster has no voter set"_s);
     if (isLastMachine(request.isForced))
         return reply(buildLeaveReply({}, true));
-    const ApprovalRequest asked{ApprovalRequest::Command::Leave, self.id(), request.isDryRun};
+    const ApprovalRequest approvalRequest{
+        ApprovalRequest::Command::Leave, self.id(), request.isDryRun};
     if (isLeavingCluster()) {
         // This machine has already begun to leave, so a repeated request always succeeds. Send the
         // master a dry run, only to find out what the departure is waiting for.
         m_collaborators.approvals.requestOnce(
-            {asked.command, asked.id, true}, [this, reply](const auto &answer) {
+            {approvalRequest.command, approvalRequest.id, true}, [this, reply](const auto &answer) {
                 reply(buildLeaveReply(
                     answer ? *answer : QCborMap{{u"waits_for"_s, answer.error().message}}, false));
             });
         return;
     }
-    m_collaborators.approvals.requestWithRetries(asked, [this, request, reply](const auto &answer) {
-        if (!answer && answer.error().code == u"unsupported")
-            return refuse(reply, u"refused"_s, answer.error().message + u"; upgrade it first"_s);
-        if (!answer)
-            return reply(answer);
-        if (request.isDryRun)
-            return reply(buildLeaveReply(*answer, false));
-        m_collaborators.roleRequests.handleMaintenance(
-            {true, {}, std::nullopt, u"leaving"_s, request.asker, true},
-            [this, approval = *answer, reply](const auto &begun) {
-                updateAlarms();
-                if (begun)
-                    reply(buildLeaveReply(approval, false));
-                else
-                    reply(begun);
-            });
-    });
+    m_collaborators.approvals.requestWithRetries(
+        approvalRequest, [this, request, reply](const auto &answer) {
+            if (!answer && answer.error().code == u"unsupported")
+                return refuse(
+                    reply, u"refused"_s, answer.error().message + u"; upgrade it first"_s);
+            if (!answer)
+                return reply(answer);
+            if (request.isDryRun)
+                return reply(buildLeaveReply(*answer, false));
+            m_collaborators.roleRequests.handleMaintenance(
+                {true, {}, std::nullopt, u"leaving"_s, request.asker, true},
+                [this, approval = *answer, reply](const auto &begun) {
+                    updateAlarms();
+                    if (begun)
+                        reply(buildLeaveReply(approval, false));
+                    else
+                        reply(begun);
+                });
+        });
 }
 
 void MembershipRequests::handleKeepServicesRunning(
@@ -130,14 +133,14 @@ void MembershipRequests::handleKeepServicesRunning(
         return refuse(reply, u"refused"_s,
             u"other machines would start the service beside it; let them leave first"_s);
     const OwnMachine &self = m_collaborators.sources.self;
-    m_leaveServicesRunningUntil = self.clock.now() + kLeaveServicesRunningPeriod;
+    m_keepServicesRequestExpiry = self.clock.now() + kKeepServicesRequestLifetime;
     reply(QCborMap{{u"id"_s, self.id()}, {u"by"_s, asker},
         {u"master"_s, m_collaborators.sources.election.situation().master == self.nodeId()}});
 }
 
 bool MembershipRequests::releasesServices() const
 {
-    return m_collaborators.sources.self.clock.now() < m_leaveServicesRunningUntil
+    return m_collaborators.sources.self.clock.now() < m_keepServicesRequestExpiry
         && isLastMachine(true);
 }
 

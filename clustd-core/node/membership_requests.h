@@ -47,7 +47,7 @@ private:
     [[nodiscard]] QCborMap buildLeaveReply(QCborMap approval, bool isLastMachine) const;
 
     Collaborators m_collaborators;
-    Instant m_leaveServicesRunningUntil = Instant::min();
+    Instant m_keepServicesRequestExpiry = Instant::min();
     Instant m_replicationModeMismatchSince = kNever;
 };
 
