@@ -21,7 +21,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr std::chrono::seconds kLeftoverFencePlanTimeout{30};
+constexpr std::chrono::seconds kLeftoverFencingTimeout{30};
 constexpr qsizetype kStateDirPathBytesMax = 4096;
 const QString kVoteFileName = u"vote"_s;
 
@@ -58,9 +58,9 @@ void updateStateDirPointer(const config::Config &config)
         file.commit();
 }
 
-bool hasRunningGuard(const QString &planFolder)
+bool hasRunningGuard(const QString &planDir)
 {
-    const auto guard = guard::runningGuard(QFile::encodeName(planFolder).toStdString());
+    const auto guard = guard::runningGuard(QFile::encodeName(planDir).toStdString());
     return guard && guard->has_value();
 }
 
@@ -75,8 +75,9 @@ bool moveStateFiles(const QDir &from, const QDir &to)
         if (!to.exists(name) && !QFile::copy(from.filePath(name), to.filePath(name)))
             return false;
     }
-    const Descriptor folder(::open(QFile::encodeName(to.path()).constData(), O_RDONLY | O_CLOEXEC));
-    ::syncfs(folder.get());
+    const Descriptor directory(
+        ::open(QFile::encodeName(to.path()).constData(), O_RDONLY | O_CLOEXEC));
+    ::syncfs(directory.get());
     // Remove the files that mark the old directory as a state directory, so that no later run can
     // use the outdated vote. The election assumes that a stored vote never rolls back (A2).
     QFile::remove(from.filePath(QLatin1StringView(config::kKeptName)));
@@ -86,9 +87,9 @@ bool moveStateFiles(const QDir &from, const QDir &to)
 
 /// Returns true if clustd has run with this state directory. The test uses drivers.json, not the
 /// vote file, because a machine may run drivers without ever voting.
-bool isUsedStateDirectory(const QString &folder)
+bool wasStateDirectoryUsed(const QString &directory)
 {
-    return QFileInfo::exists(folder + u'/' + QLatin1StringView(drivers::kRunRecordName));
+    return QFileInfo::exists(directory + u'/' + QLatin1StringView(drivers::kRunRecordName));
 }
 
 } // namespace
@@ -99,38 +100,38 @@ QString formerStateFolder(const config::Config &config)
         return {};
     const QByteArray recorded = readTrustedFile(stateDirPointerPath(config), kStateDirPathBytesMax)
                                     .value_or(QByteArray());
-    for (const QString &folder : QStringList{QFile::decodeName(recorded), unitStateDirectory()}
+    for (const QString &directory : QStringList{QFile::decodeName(recorded), unitStateDirectory()}
             + config::defaultStateDirectories(config)) {
-        if (!folder.isEmpty() && config::isThisMachinesStateDirectory(config, folder)
-            && (QFileInfo::exists(folder + u'/' + kVoteFileName)
-                || (isUsedStateDirectory(folder) && !isUsedStateDirectory(config.stateDir))))
-            return folder;
+        if (!directory.isEmpty() && config::isThisMachinesStateDirectory(config, directory)
+            && (QFileInfo::exists(directory + u'/' + kVoteFileName)
+                || (wasStateDirectoryUsed(directory) && !wasStateDirectoryUsed(config.stateDir))))
+            return directory;
     }
     return {};
 }
 
 bool takeFormerState(const config::Config &config)
 {
-    const QString former = formerStateFolder(config);
+    const QString previousDir = formerStateFolder(config);
     QStringList plans = plansOfUnit();
-    if (!former.isEmpty())
-        plans += planDirectoryIn(former);
+    if (!previousDir.isEmpty())
+        plans += planDirectoryIn(previousDir);
     plans.removeAll(planDirectory(config));
-    for (const QString &folder : std::as_const(plans)) {
+    for (const QString &directory : std::as_const(plans)) {
         // If a guard process still uses this directory, leave the old state alone. That guard may
         // belong to another cluster member. Otherwise it belongs to a clustd that still listens on
         // this machine's port, so this start will fail anyway.
-        if (hasRunningGuard(folder))
+        if (hasRunningGuard(directory))
             return true;
-        if (QFileInfo(folder).isDir()
+        if (QFileInfo(directory).isDir()
             && !guard::carryOutLeftOverPlan(
-                QFile::encodeName(folder).toStdString(), kLeftoverFencePlanTimeout))
+                QFile::encodeName(directory).toStdString(), kLeftoverFencingTimeout))
             return false;
     }
-    if (!former.isEmpty()) {
-        const bool isMoved = moveStateFiles(former, config.stateDir);
+    if (!previousDir.isEmpty()) {
+        const bool isMoved = moveStateFiles(previousDir, config.stateDir);
         qCWarning(lcDaemon).noquote() << u"the state of this machine was in %1 -> %2 %3"_s.arg(
-            former, isMoved ? u"now in"_s : u"it cannot be moved to"_s, config.stateDir);
+            previousDir, isMoved ? u"now in"_s : u"it cannot be moved to"_s, config.stateDir);
     }
     updateStateDirPointer(config);
     return true;

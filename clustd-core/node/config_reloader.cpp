@@ -115,7 +115,7 @@ QStringList ConfigReloader::acceptConfig(const FreshConfig &newConfig)
     }
     if (m_pendingReloads.front().isDryRun)
         return lines;
-    newConfig.accept();
+    newConfig.markAccepted();
     needsRestart = m_applyConfig(newConfig.config, lines) || needsRestart;
     m_alarms.set(false, u"config-invalid"_s, m_self.id(), {});
     m_events.record(EventKind::ConfigReloaded, {{u"changes"_s, QCborArray::fromStringList(lines)}});

@@ -14,10 +14,10 @@ Revision Revision::agedBy(Duration span) const
         isFromApplyCommand};
 }
 
-bool hasMissedApply(const Revision &own, const Revision &other)
+bool hasMissedApply(const Revision &local, const Revision &other)
 {
-    return other.isFromApplyCommand && other.fingerprint != own.fingerprint
-        && other.ageMs < own.ageMs && other.ageMs >= kApplyPropagationTimeMax.count();
+    return other.isFromApplyCommand && other.fingerprint != local.fingerprint
+        && other.ageMs < local.ageMs && other.ageMs >= kApplyPropagationTimeMax.count();
 }
 
 } // namespace clustd::node

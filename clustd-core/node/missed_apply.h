@@ -41,6 +41,6 @@ inline constexpr std::chrono::milliseconds kApplyPropagationTimeMax{15'000};
 /// Returns true if this machine has missed a `clustd apply`. That is the case if the other
 /// machine's configuration is different, is newer, and came from `clustd apply`. Other differences
 /// between the configurations may be intentional.
-[[nodiscard]] bool hasMissedApply(const Revision &own, const Revision &other);
+[[nodiscard]] bool hasMissedApply(const Revision &local, const Revision &other);
 
 } // namespace clustd::node

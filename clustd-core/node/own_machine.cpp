@@ -17,12 +17,12 @@ const drivers::DriverConfig *findReplicatedDataDriver(
 /// If the driver type has no data directory, the hash uses the driver's name instead.
 std::uint64_t dataLocationHash(const drivers::DriverConfig &driver)
 {
-    QString place = driver.name;
+    QString location = driver.name;
     for (const drivers::ExclusiveResource &one : driver.type->owned(driver.own)) {
         if (one.kind == drivers::ExclusiveResource::Kind::Path)
-            place = one.name;
+            location = one.name;
     }
-    return qHash(driver.type->name() + place);
+    return qHash(driver.type->name() + location);
 }
 
 } // namespace clustd::node

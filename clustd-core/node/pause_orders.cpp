@@ -60,7 +60,7 @@ void PauseOrders::pause(const serving::PauseRequest &request, serving::Reply rep
     if (const QDateTime &until = m_settings.current().pause.until; until.isValid())
         detail[u"until"_s] = until.toString(Qt::ISODateWithMs);
     m_events.record(EventKind::Paused, detail);
-    refreshStateAndNotify();
+    refreshPauseState();
     replyWhenConfirmed(std::move(reply));
 }
 
@@ -77,21 +77,21 @@ void PauseOrders::resume(const serving::Asker &asker, serving::Reply reply)
         settings.pause = settings.pause.next(isMaster ? view.token : settings.pause.term);
     });
     m_events.record(EventKind::Resumed, {{u"by"_s, asker}});
-    refreshStateAndNotify();
+    refreshPauseState();
     replyWhenConfirmed(std::move(reply));
 }
 
 void PauseOrders::look()
 {
     if (m_settings.isPaused() != m_isPaused) {
-        refreshStateAndNotify();
+        refreshPauseState();
         m_events.record(
             m_isPaused ? EventKind::Paused : EventKind::Resumed, {{u"by"_s, u"time is over"_s}});
     }
     answer();
 }
 
-void PauseOrders::refreshStateAndNotify()
+void PauseOrders::refreshPauseState()
 {
     m_isPaused = m_settings.isPaused();
     Q_EMIT changed(m_isPaused);
@@ -109,7 +109,7 @@ void PauseOrders::adoptPeerPause(const NodeId &machine)
         return;
     const bool before = m_isPaused;
     m_settings.modifyAndSave([&pause](storage::Settings &settings) { settings.pause = pause; });
-    refreshStateAndNotify();
+    refreshPauseState();
     if (m_isPaused != before)
         m_events.record(
             m_isPaused ? EventKind::Paused : EventKind::Resumed, {{u"by"_s, text(machine)}});
@@ -128,8 +128,8 @@ void PauseOrders::answer()
     if (m_pendingReplies.empty())
         return;
     QCborArray unconfirmed;
-    for (const auto &[id, heard] : m_peers.all()) {
-        if (m_peers.isUp(id) && heard.status.paused != m_isPaused)
+    for (const auto &[id, peer] : m_peers.all()) {
+        if (m_peers.isUp(id) && peer.status.paused != m_isPaused)
             unconfirmed.append(text(id));
     }
     const Instant now = m_self.clock.now();

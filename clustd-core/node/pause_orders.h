@@ -40,7 +40,7 @@ Q_SIGNALS:
     void changed(bool isOn);
 
 private:
-    void refreshStateAndNotify();
+    void refreshPauseState();
     void adoptPeerPause(const NodeId &machine);
     void replyWhenConfirmed(serving::Reply reply);
     void refuseAsNotMaster(

@@ -67,16 +67,16 @@ std::vector<mesh::PeerView> Peers::machinesWithLinkState() const
 std::vector<mesh::PeerView> Peers::machinesRegisteredInEtcd() const
 {
     std::vector<mesh::PeerView> machines;
-    for (const auto &[id, heard] : m_statusByMachine) {
-        if (heard.expiredAt && m_self.clock.now() - *heard.expiredAt > kExpiredPeerRetention)
+    for (const auto &[id, peer] : m_statusByMachine) {
+        if (peer.expiredAt && m_self.clock.now() - *peer.expiredAt > kExpiredPeerRetention)
             continue;
         mesh::PeerView view;
         view.id = id;
-        view.uri = QUrl(heard.detail.uri);
-        view.state = heard.expiredAt ? mesh::LinkState::Down : mesh::LinkState::Up;
-        if (heard.expiredAt)
+        view.uri = QUrl(peer.detail.uri);
+        view.state = peer.expiredAt ? mesh::LinkState::Down : mesh::LinkState::Up;
+        if (peer.expiredAt)
             view.detail = u"it no longer reaches etcd"_s;
-        view.incarnation = heard.incarnation;
+        view.incarnation = peer.incarnation;
         machines.push_back(std::move(view));
     }
     return machines;
@@ -167,12 +167,12 @@ void Peers::look()
 /// machine's configuration is out of date.
 void Peers::checkMissedApply()
 {
-    const std::optional<Revision> own = m_self.currentConfigRevision();
+    const std::optional<Revision> local = m_self.currentConfigRevision();
     QString source;
-    for (const auto &[id, heard] : m_statusByMachine) {
-        const std::optional<Revision> &other = heard.detail.configRevision;
-        if (own && other && counts({id, heard.incarnation})
-            && hasMissedApply(*own, other->agedBy(m_self.clock.now() - *heard.detailReceivedAt)))
+    for (const auto &[id, peer] : m_statusByMachine) {
+        const std::optional<Revision> &other = peer.detail.configRevision;
+        if (local && other && counts({id, peer.incarnation})
+            && hasMissedApply(*local, other->agedBy(m_self.clock.now() - *peer.detailReceivedAt)))
             source = text(id);
     }
     m_alarms.set(!source.isEmpty(), u"missed-apply"_s, m_self.id(),
@@ -182,8 +182,8 @@ void Peers::checkMissedApply()
 
 void Peers::compareAccess()
 {
-    for (const auto &[machine, heard] : m_statusByMachine)
-        compareAccess(machine, heard.detail);
+    for (const auto &[machine, peer] : m_statusByMachine)
+        compareAccess(machine, peer.detail);
 }
 
 void Peers::compareAccess(const NodeId &machine, const PeerDetail &detail)

@@ -16,15 +16,15 @@ struct FaultToleranceSearch
     const Reach &reachability;
     const QStringList &eligibleMasters;
     QStringList assumedDownMachines = {};
-    int remainingCombinationBudget = 2000;
+    int combinationsLeft = 2000;
 
     /// Whether a master can still be elected after any combination of additional machine failures.
     /// @param more the number of additional machines that fail
     /// @param first the index in `reach.present` of the first machine that may be chosen to fail
-    bool survivesFailures(int more, qsizetype first)
+    bool survivesMoreFailures(int more, qsizetype first)
     {
         if (more == 0) {
-            return remainingCombinationBudget-- > 0
+            return combinationsLeft-- > 0
                 && std::any_of(
                     eligibleMasters.begin(), eligibleMasters.end(), [this](const QString &one) {
                         return reachability.hasMajority(one, assumedDownMachines);
@@ -37,7 +37,7 @@ struct FaultToleranceSearch
             if (!reachability.voters.contains(machine) && !eligibleMasters.contains(machine))
                 continue;
             assumedDownMachines.append(machine);
-            const bool isSurvived = survivesFailures(more - 1, i + 1);
+            const bool isSurvived = survivesMoreFailures(more - 1, i + 1);
             assumedDownMachines.removeLast();
             if (!isSurvived)
                 return false;
@@ -92,7 +92,7 @@ int Reach::toleratedFailureCount(const QStringList &eligible, int limit) const
     }
     FaultToleranceSearch search{*this, counted};
     int lost = 0;
-    while (lost < limit && search.survivesFailures(lost + 1, 0))
+    while (lost < limit && search.survivesMoreFailures(lost + 1, 0))
         ++lost;
     return lost;
 }

@@ -45,9 +45,9 @@ void handleKeepServicesRunning(const Collaborators &parts,
 /// (docs/PROTOCOL.md).
 const QHash<QString, decltype(&handleRebuildRequest)> &localRequestHandlers()
 {
-    static const QHash<QString, decltype(&handleRebuildRequest)> orders{
+    static const QHash<QString, decltype(&handleRebuildRequest)> handlers{
         {u"rebuild"_s, &handleRebuildRequest}, {u"let_go"_s, &handleKeepServicesRunning}};
-    return orders;
+    return handlers;
 }
 
 } // namespace
@@ -81,10 +81,10 @@ void RequestRouter::testNotify(serving::Reply reply)
     const auto answer = [reply](const QList<notify::Delivery> &deliveries) {
         QCborArray ways;
         for (const notify::Delivery &delivery : deliveries) {
-            QCborMap way{{u"way"_s, delivery.way}, {u"ok"_s, delivery.why.isEmpty()},
+            QCborMap entry{{u"way"_s, delivery.way}, {u"ok"_s, delivery.why.isEmpty()},
                 {u"why"_s, delivery.why}};
-            control::addOutput(way, delivery.output);
-            ways.append(way);
+            control::addOutput(entry, delivery.output);
+            ways.append(entry);
         }
         reply(QCborMap{{u"ways"_s, ways}});
     };

@@ -15,11 +15,11 @@ using election::HandOverReason;
 using election::Phase;
 
 RoleRequests::RoleRequests(const Collaborators &parts)
-    : m_parts(parts)
-    , m_isInMaintenance(parts.settings.isInMaintenance())
+    : m_collaborators(parts)
+    , m_wasInMaintenance(parts.settings.isInMaintenance())
 {
     connect(&parts.peers, &Peers::changed, this, [this](const NodeId &machine) {
-        const HeardPeer *known = m_parts.peers.find(machine);
+        const HeardPeer *known = m_collaborators.peers.find(machine);
         if (known != nullptr && known->status.state == "active")
             m_pendingSwitchover.noteActive(text(machine), known->status.term);
     });
@@ -31,10 +31,10 @@ RoleRequests::RoleRequests(const Collaborators &parts)
 
 void RoleRequests::handleSwitchover(const serving::SwitchoverRequest &request, serving::Reply reply)
 {
-    const election::View view = m_parts.election.view();
+    const election::View view = m_collaborators.election.view();
     if (view.role == election::Role::Master)
         return startSwitchoverAsMaster(request, std::move(reply), view.token);
-    const std::optional<NodeId> master = m_parts.peers.displayedMaster(view);
+    const std::optional<NodeId> master = m_collaborators.peers.displayedMaster(view);
     if (!master && request.acceptsLoss)
         return campaignAcceptingDataLoss(request, std::move(reply));
     if (!master)
@@ -47,60 +47,63 @@ void RoleRequests::handleSwitchover(const serving::SwitchoverRequest &request, s
 void RoleRequests::startSwitchoverAsMaster(
     const serving::SwitchoverRequest &request, serving::Reply reply, Term token)
 {
-    const QString self = m_parts.self.id();
+    const QString self = m_collaborators.self.id();
     if (m_pendingSwitchover.isUnderWay())
         return refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
     const std::optional<NodeId> to
         = request.to.isEmpty() ? std::nullopt : std::optional(NodeId{request.to.toStdString()});
-    if (to && request.to != self && m_parts.peers.find(*to) == nullptr)
+    if (to && request.to != self && m_collaborators.peers.find(*to) == nullptr)
         return refuse(
             reply, u"not-found"_s, u"there is no machine '%1' in this cluster"_s.arg(request.to));
-    if (refuseIfUnreachable(to, reply))
+    if (refuseIfNoSuccessorReachable(to, reply))
         return;
-    election::HandOverAsked asked{0, HandOverReason::Switchover, to};
-    asked.isTrial = request.dryRun;
+    election::HandOverAsked handOver{0, HandOverReason::Switchover, to};
+    handOver.isTrial = request.dryRun;
     if (request.dryRun) {
-        m_parts.policy.askHandOver(asked, [this, self, to, reply](const election::Answer &answer) {
-            if (answer.accepted)
-                reply(QCborMap{
-                    {u"from"_s, self}, {u"to"_s, text(*answer.successor)}, {u"dry_run"_s, true}});
-            else
-                refuse(reply, u"refused"_s, m_parts.explanations.noHandOver(answer.why, to));
-        });
+        m_collaborators.policy.askHandOver(
+            handOver, [this, self, to, reply](const election::Answer &answer) {
+                if (answer.accepted)
+                    reply(QCborMap{{u"from"_s, self}, {u"to"_s, text(*answer.successor)},
+                        {u"dry_run"_s, true}});
+                else
+                    refuse(reply, u"refused"_s,
+                        m_collaborators.explanations.noHandOver(answer.why, to));
+            });
         return;
     }
     // Set no timeout if the client does not wait for completion. Such a client gets its reply when
     // the switchover begins, however long the drivers take to prepare.
     const Instant giveUpAt = request.waitMs > 0
-        ? m_parts.self.clock.now() + std::chrono::milliseconds(request.waitMs)
+        ? m_collaborators.self.clock.now() + std::chrono::milliseconds(request.waitMs)
         : Instant::max();
-    m_pendingSwitchover.begin(
-        {std::move(reply), self, request.to, giveUpAt, token, m_parts.events.journal().lastSeq()});
-    m_parts.policy.askHandOver(asked, [this, to, request](const election::Answer &answer) {
-        if (!answer.accepted)
-            return m_pendingSwitchover.fail(
-                u"refused"_s, m_parts.explanations.noHandOver(answer.why, to));
-        // Record the switchover request only once it has been accepted, but before the events that
-        // the switchover causes.
-        m_parts.masterChange.noteOrder(request.asker, request.reason);
-        m_parts.events.record(EventKind::SwitchoverRequested,
-            {{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason}});
-        if (request.waitMs <= 0)
-            m_pendingSwitchover.finishUnseen();
-    });
+    m_pendingSwitchover.begin({std::move(reply), self, request.to, giveUpAt, token,
+        m_collaborators.events.journal().lastSeq()});
+    m_collaborators.policy.askHandOver(
+        handOver, [this, to, request](const election::Answer &answer) {
+            if (!answer.accepted)
+                return m_pendingSwitchover.fail(
+                    u"refused"_s, m_collaborators.explanations.noHandOver(answer.why, to));
+            // Record the switchover request only once it has been accepted, but before the events
+            // that the switchover causes.
+            m_collaborators.masterChangeTracker.noteOrder(request.asker, request.reason);
+            m_collaborators.events.record(EventKind::SwitchoverRequested,
+                {{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason}});
+            if (request.waitMs <= 0)
+                m_pendingSwitchover.finishUnseen();
+        });
 }
 
 /// Refuses the switchover and returns true if the target machine or a majority of the voters is
 /// unreachable. The election's own check is not enough, because it treats a machine as reachable
 /// for a short time after its connection has closed. A switchover in that time could stop the
 /// service although no other machine can start it.
-bool RoleRequests::refuseIfUnreachable(
+bool RoleRequests::refuseIfNoSuccessorReachable(
     const std::optional<NodeId> &to, const serving::Reply &reply) const
 {
     const auto isReachable = [this](const NodeId &machine) {
-        return machine == m_parts.self.nodeId() || m_parts.peers.isUp(machine);
+        return machine == m_collaborators.self.nodeId() || m_collaborators.peers.isUp(machine);
     };
-    const election::View view = m_parts.election.view();
+    const election::View view = m_collaborators.election.view();
     const auto reachableVoters
         = std::count_if(view.heardVoters.begin(), view.heardVoters.end(), isReachable);
     if (to && !isReachable(*to)) {
@@ -122,7 +125,7 @@ bool RoleRequests::refuseIfUnreachable(
 void RoleRequests::campaignAcceptingDataLoss(
     const serving::SwitchoverRequest &request, serving::Reply reply)
 {
-    if (request.to != m_parts.self.id()) {
+    if (request.to != m_collaborators.self.id()) {
         // Only the target machine can handle this request. The error `not-master` makes the control
         // server forward the request to that machine.
         wire::ResponseError error{u"not-master"_s, u"there is no master"_s, {}};
@@ -139,25 +142,27 @@ void RoleRequests::campaignAcceptingDataLoss(
     // How long the permission to campaign despite data loss lasts, in multiples of
     // `failover_within`. It is long enough to hear from the voters again.
     constexpr int kFailoverPeriods = 10;
-    const Instant now = m_parts.self.clock.now();
-    const Instant until = now + kFailoverPeriods * m_parts.self.config.timing.failoverWithin;
-    m_parts.suitability.acceptDataLossUntil(until);
-    m_parts.events.record(EventKind::SwitchoverRequested,
+    const Instant now = m_collaborators.self.clock.now();
+    const Instant until
+        = now + kFailoverPeriods * m_collaborators.self.config.timing.failoverWithin;
+    m_collaborators.suitability.acceptDataLossUntil(until);
+    m_collaborators.events.record(EventKind::SwitchoverRequested,
         {{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason},
             {u"accept_loss"_s, true}});
-    m_pendingSwitchover.begin({std::move(reply), {}, request.to,
-        now + std::chrono::milliseconds(request.waitMs), {}, m_parts.events.journal().lastSeq()});
-    m_parts.policy.tell(m_parts.suitability.now());
-    m_parts.election.feed(election::LossAccepted{until});
+    m_pendingSwitchover.begin(
+        {std::move(reply), {}, request.to, now + std::chrono::milliseconds(request.waitMs), {},
+            m_collaborators.events.journal().lastSeq()});
+    m_collaborators.policy.tell(m_collaborators.suitability.now());
+    m_collaborators.election.feed(election::LossAccepted{until});
     if (request.waitMs <= 0)
         m_pendingSwitchover.finishUnseen();
 }
 
 void RoleRequests::note(const election::Situation &situation)
 {
-    if (std::exchange(m_phase, situation.phase) != situation.phase
+    if (std::exchange(m_lastPhase, situation.phase) != situation.phase
         && situation.phase == Phase::Active)
-        m_pendingSwitchover.noteActiveHere(situation.token, m_parts.self.clock.now());
+        m_pendingSwitchover.noteActiveHere(situation.token, m_collaborators.self.clock.now());
 }
 
 /// Checks whether the service has failed on the new master during a switchover. The check reads the
@@ -166,10 +171,11 @@ void RoleRequests::checkSuccessorFailure()
 {
     if (!m_pendingSwitchover.isUnderWay())
         return;
-    const auto &entries = m_parts.events.journal().entries();
+    const auto &entries = m_collaborators.events.journal().entries();
     for (auto it = entries.rbegin(); it != entries.rend() && it->seq > m_pendingSwitchover.begun();
          ++it) {
-        if (it->node != m_parts.self.id() && control::kindOf(*it) == EventKind::ServiceUnhealthy) {
+        if (it->node != m_collaborators.self.id()
+            && control::kindOf(*it) == EventKind::ServiceUnhealthy) {
             m_pendingSwitchover.noteFailure(it->node,
                 it->detail[u"driver"_s].toString() + u": "_s + it->detail[u"why"_s].toString());
             return;
@@ -182,19 +188,20 @@ void RoleRequests::checkSuccessorFailure()
 void RoleRequests::handleMaintenance(
     const serving::MaintenanceRequest &request, const serving::Reply &reply)
 {
-    const election::Situation situation = m_parts.election.situation();
+    const election::Situation situation = m_collaborators.election.situation();
     const bool isSteppingDown
         = situation.phase == Phase::Stopping || situation.phase == Phase::Fencing;
     if (!request.on || situation.role != election::Role::Master || isSteppingDown)
         return setMaintenance(request, reply);
-    if (refuseIfUnreachable(std::nullopt, reply))
+    if (refuseIfNoSuccessorReachable(std::nullopt, reply))
         return;
     // Hand over first, so that the status never shows a master that is in maintenance.
-    m_parts.policy.askHandOver({0, HandOverReason::Maintenance, {}},
+    m_collaborators.policy.askHandOver({0, HandOverReason::Maintenance, {}},
         [this, request, reply](const election::Answer &answer) {
             if (!answer.accepted)
-                return refuse(reply, u"refused"_s, m_parts.explanations.noHandOver(answer.why));
-            m_parts.masterChange.noteOrder(request.asker, request.reason);
+                return refuse(
+                    reply, u"refused"_s, m_collaborators.explanations.noHandOver(answer.why));
+            m_collaborators.masterChangeTracker.noteOrder(request.asker, request.reason);
             setMaintenance(request, reply);
         });
 }
@@ -203,32 +210,32 @@ void RoleRequests::setMaintenance(
     const serving::MaintenanceRequest &request, const serving::Reply &reply)
 {
     const QDateTime until = request.on ? endOf(request.forMs) : QDateTime();
-    m_parts.settings.modifyAndSave([&](storage::Settings &settings) {
+    m_collaborators.settings.modifyAndSave([&](storage::Settings &settings) {
         settings.maintenance = {request.on, until, request.reason, request.asker,
             request.on && (request.isDeparture || settings.maintenance.isDeparture)};
     });
-    m_isInMaintenance = request.on;
+    m_wasInMaintenance = request.on;
     if (!request.on)
-        m_parts.failureHistory.clearFailures();
+        m_collaborators.failureTracker.clearFailures();
     QCborMap detail{{u"by"_s, request.asker}, {u"reason"_s, request.reason}};
     if (until.isValid())
         detail[u"until"_s] = until.toString(Qt::ISODateWithMs);
-    m_parts.events.record(
+    m_collaborators.events.record(
         request.on ? EventKind::MaintenanceOn : EventKind::MaintenanceOff, detail);
-    reply(QCborMap{{u"id"_s, m_parts.self.id()}, {u"on"_s, request.on}});
+    reply(QCborMap{{u"id"_s, m_collaborators.self.id()}, {u"on"_s, request.on}});
 }
 
 void RoleRequests::look()
 {
-    const bool isInMaintenance = m_parts.settings.isInMaintenance();
-    if (std::exchange(m_isInMaintenance, isInMaintenance) != isInMaintenance) {
+    const bool isInMaintenance = m_collaborators.settings.isInMaintenance();
+    if (std::exchange(m_wasInMaintenance, isInMaintenance) != isInMaintenance) {
         if (!isInMaintenance)
-            m_parts.failureHistory.clearFailures();
-        m_parts.events.record(
+            m_collaborators.failureTracker.clearFailures();
+        m_collaborators.events.record(
             isInMaintenance ? EventKind::MaintenanceOn : EventKind::MaintenanceOff,
             {{u"reason"_s, u"time is over"_s}});
     }
-    m_pendingSwitchover.giveUpIfDue(m_parts.self.clock.now());
+    m_pendingSwitchover.giveUpIfDue(m_collaborators.self.clock.now());
 }
 
 // ---- recovery without machines that are permanently lost
@@ -236,37 +243,37 @@ void RoleRequests::look()
 void RoleRequests::handleAdopt(
     const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply)
 {
-    const QString self = m_parts.self.id();
-    const election::View view = m_parts.election.view();
+    const QString self = m_collaborators.self.id();
+    const election::View view = m_collaborators.election.view();
     if (!view.isRecovering)
         return refuse(reply, u"refused"_s,
             u"this machine has its state file and is not waiting for any machine; there is nothing "
             u"to adopt"_s);
-    std::vector<NodeId> gone = view.waitingFor;
+    std::vector<NodeId> lostMachines = view.waitingFor;
     if (!ids.isEmpty()) {
-        gone.clear();
+        lostMachines.clear();
         for (const QString &id : ids)
-            gone.push_back(NodeId{id.toStdString()});
+            lostMachines.push_back(NodeId{id.toStdString()});
     }
     QStringList awaited;
     for (const NodeId &id : view.waitingFor)
         awaited += text(id);
-    for (const NodeId &id : gone) {
+    for (const NodeId &id : lostMachines) {
         if (!awaited.contains(text(id)))
             return refuse(reply, u"not-found"_s,
                 u"%1 is not waiting for '%2', but for: %3"_s.arg(
                     self, text(id), awaited.join(u", "_s)));
     }
-    if (gone.empty())
+    if (lostMachines.empty())
         return refuse(reply, u"refused"_s,
             u"%1 is not waiting for any machine it has seen before"_s.arg(self));
     QCborArray adopted;
-    for (const NodeId &id : gone)
+    for (const NodeId &id : lostMachines)
         adopted.append(text(id));
-    m_parts.events.record(EventKind::Alarm,
+    m_collaborators.events.record(EventKind::Alarm,
         {{u"code"_s, u"adopted"_s}, {u"by"_s, asker}, {u"gone"_s, adopted},
             {u"text"_s, u"an operator declared these machines gone for good"_s}});
-    m_parts.election.feed(election::Adopted{gone});
+    m_collaborators.election.feed(election::Adopted{lostMachines});
     reply(QCborMap{{u"gone"_s, adopted}});
 }
 

@@ -22,8 +22,8 @@ public:
         const Explanations &explanations;
         PersistentSettings &settings;
         MasterSuitability &suitability;
-        ServiceFailureTracker &failureHistory;
-        MasterChangeTracker &masterChange;
+        ServiceFailureTracker &failureTracker;
+        MasterChangeTracker &masterChangeTracker;
         EventLog &events;
         mastership::ElectionLoop &election;
         mastership::PolicyLoop &policy;
@@ -46,19 +46,19 @@ public:
 private:
     void startSwitchoverAsMaster(
         const serving::SwitchoverRequest &request, serving::Reply reply, Term token);
-    [[nodiscard]] bool refuseIfUnreachable(
+    [[nodiscard]] bool refuseIfNoSuccessorReachable(
         const std::optional<NodeId> &to, const serving::Reply &reply) const;
     void campaignAcceptingDataLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
     void setMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
     void checkSuccessorFailure();
 
-    Collaborators m_parts;
+    Collaborators m_collaborators;
     mastership::SwitchoverOrder m_pendingSwitchover;
     /// Whether this machine was in maintenance at the last check. It is used to detect changes.
-    bool m_isInMaintenance;
+    bool m_wasInMaintenance;
     /// This machine's phase as master (such as starting or active) after the last step of the
     /// election.
-    election::Phase m_phase = election::Phase::None;
+    election::Phase m_lastPhase = election::Phase::None;
 };
 
 } // namespace clustd::node

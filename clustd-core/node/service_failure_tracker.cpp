@@ -11,7 +11,7 @@ void ServiceFailureTracker::noteUnhealthy()
 {
     m_settings.modifyAndSave([this](storage::Settings &settings) {
         settings.failures.noteFailure(
-            QDateTime::currentDateTimeUtc(), m_roleHistory.timeAsMaster());
+            QDateTime::currentDateTimeUtc(), m_masterHistory.timeAsMaster());
     });
 }
 
@@ -34,8 +34,8 @@ void ServiceFailureTracker::recall(const storage::Journal &journal)
         // preceding Active event and stores the failure now. The failure can be missing if the
         // guard died: the daemon then starts fencing, and may be killed before it stores the
         // failure.
-        const QDateTime noted = m_settings.current().failures.until();
-        if (kind == EventKind::Fencing && !(noted.isValid() && noted >= time))
+        const QDateTime recordedUntil = m_settings.current().failures.until();
+        if (kind == EventKind::Fencing && !(recordedUntil.isValid() && recordedUntil >= time))
             continue;
         if (kind == EventKind::Active)
             noteLoss(std::chrono::seconds(time.secsTo(QDateTime::currentDateTimeUtc())));

@@ -18,7 +18,7 @@ public:
         const OwnMachine &self, PersistentSettings &settings, const MasterHistory &history)
         : m_self(self)
         , m_settings(settings)
-        , m_roleHistory(history)
+        , m_masterHistory(history)
     {
     }
 
@@ -26,7 +26,7 @@ public:
     /// help.
     void noteUnhealthy();
     /// Records that the lease expired while this machine was the active master.
-    void noteLoss() { noteLoss(m_roleHistory.timeAsMaster()); }
+    void noteLoss() { noteLoss(m_masterHistory.timeAsMaster()); }
     /// Searches the journal for a crash of the previous daemon or of this machine. Records a
     /// failure if the crash happened while this machine was the active master.
     void recall(const storage::Journal &journal);
@@ -45,7 +45,7 @@ private:
 
     const OwnMachine &m_self;
     PersistentSettings &m_settings;
-    const MasterHistory &m_roleHistory;
+    const MasterHistory &m_masterHistory;
 };
 
 } // namespace clustd::node

@@ -35,7 +35,7 @@ struct FreshConfig
     config::Config config;
     /// A callback that marks this configuration as accepted. Call it just before the node applies
     /// the configuration. Do not call it after a dry run, or once the file has been read again.
-    std::function<void()> accept;
+    std::function<void()> markAccepted;
 };
 
 /// The configuration and resources from which a Node is constructed.

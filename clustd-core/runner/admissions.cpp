@@ -25,9 +25,9 @@ const QString kDepartedRoleText = u"gone"_s;
 
 } // namespace
 
-QByteArray readStateFile(const QString &stateFolder, const char *name)
+QByteArray readStateFile(const QString &stateDir, const char *name)
 {
-    return readTrustedFile(stateFolder + u'/' + QLatin1StringView(name), kStateFileBytesMax)
+    return readTrustedFile(stateDir + u'/' + QLatin1StringView(name), kStateFileBytesMax)
         .value_or(QByteArray())
         .trimmed();
 }
@@ -57,9 +57,9 @@ std::optional<JoinKey> JoinKey::fromText(const QByteArray &text)
     return key;
 }
 
-std::optional<JoinKey> JoinKey::readFrom(const QString &stateFolder)
+std::optional<JoinKey> JoinKey::readFrom(const QString &stateDir)
 {
-    return fromText(readStateFile(stateFolder, kJoinKeyFileName));
+    return fromText(readStateFile(stateDir, kJoinKeyFileName));
 }
 
 QByteArray JoinKey::computeMac(const QByteArray &message) const
@@ -80,10 +80,11 @@ Admission JoinKey::sign(const config::MachineEntry &entry, quint64 number) const
 std::optional<Admission> JoinKey::verify(const QString &line) const
 {
     // Verify the signature before parsing anything else in the line.
-    const QByteArray own = computeMac("admission " + line.section(u' ', 0, -2).toUtf8());
+    const QByteArray expected = computeMac("admission " + line.section(u' ', 0, -2).toUtf8());
     const QByteArray given = line.section(u' ', -1).toUtf8();
-    if (given.size() != own.size()
-        || CRYPTO_memcmp(given.constData(), own.constData(), std::size_t(own.size())) != 0)
+    if (given.size() != expected.size()
+        || CRYPTO_memcmp(given.constData(), expected.constData(), std::size_t(expected.size()))
+            != 0)
         return std::nullopt;
     const QStringList words = line.split(u' ');
     Admission admission{
@@ -111,9 +112,9 @@ Admissions::Admissions(const JoinKey &key, const QStringList &lines)
     }
 }
 
-Admissions Admissions::readFrom(const JoinKey &key, const QString &stateFolder)
+Admissions Admissions::readFrom(const JoinKey &key, const QString &stateDir)
 {
-    return {key, QString::fromUtf8(readStateFile(stateFolder, kAdmissionsFileName)).split(u'\n')};
+    return {key, QString::fromUtf8(readStateFile(stateDir, kAdmissionsFileName)).split(u'\n')};
 }
 
 bool Admissions::add(const Admission &admission)

@@ -45,7 +45,7 @@ public:
     /// Returns nothing if @p text is not a valid key.
     [[nodiscard]] static std::optional<JoinKey> fromText(const QByteArray &text);
     /// Returns nothing if the directory contains no valid key.
-    [[nodiscard]] static std::optional<JoinKey> readFrom(const QString &stateFolder);
+    [[nodiscard]] static std::optional<JoinKey> readFrom(const QString &stateDir);
     [[nodiscard]] const QByteArray &text() const { return m_base64Key; }
 
     [[nodiscard]] Admission sign(const config::MachineEntry &entry, quint64 number) const;
@@ -71,7 +71,7 @@ public:
     Admissions() = default;
     /// Parses one admission from each line, and drops the lines that are not signed with the key.
     Admissions(const JoinKey &key, const QStringList &lines);
-    [[nodiscard]] static Admissions readFrom(const JoinKey &key, const QString &stateFolder);
+    [[nodiscard]] static Admissions readFrom(const JoinKey &key, const QString &stateDir);
 
     /// Stores the admission if it is newer than the one stored for the same machine. Otherwise
     /// returns false and changes nothing.
@@ -102,6 +102,6 @@ inline constexpr QLatin1StringView kPendingAdmissionPrefix("pending: ");
 [[nodiscard]] QString formatJoinNonceLine(const QString &nonce);
 
 /// Returns the trimmed content of a small file in the state directory; empty if it cannot be read.
-[[nodiscard]] QByteArray readStateFile(const QString &stateFolder, const char *name);
+[[nodiscard]] QByteArray readStateFile(const QString &stateDir, const char *name);
 
 } // namespace clustd::runner

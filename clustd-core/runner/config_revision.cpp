@@ -44,14 +44,15 @@ QString computeConfigFingerprint(const config::Loaded &loaded)
 {
     const config::Cluster &cluster = loaded.config->cluster;
     const auto keys = crypto::keysOf(cluster.secret, cluster.name.toStdString());
-    const auto own
+    const auto credentials
         = keys ? keys->credentialsFor(crypto::PeerRole::Driver, "revision") : fail(keys.error());
-    if (!own)
+    if (!credentials)
         return {};
     QByteArray values;
     QDataStream out(&values, QIODevice::WriteOnly);
     serializeForFingerprint(out, yaml::parseYaml(loaded.yaml).root);
-    const QByteArray key(reinterpret_cast<const char *>(own->psk.data()), crypto::Key32::size());
+    const QByteArray key(
+        reinterpret_cast<const char *>(credentials->psk.data()), crypto::Key32::size());
     return QString::fromLatin1(
         QMessageAuthenticationCode::hash(values, key, QCryptographicHash::Sha256)
             .first(kFingerprintBytes)

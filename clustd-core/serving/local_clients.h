@@ -36,7 +36,7 @@ public:
     /// Whether @p client is the id of a local client and not of a mesh client.
     [[nodiscard]] static bool owns(mesh::ClientId client)
     {
-        return (client & kLocalClientBit) != 0;
+        return (client & kLocalClientIdFlag) != 0;
     }
     /// Returns false if the client has disconnected or was dropped.
     bool send(mesh::ClientId client, const wire::Content &content);
@@ -48,7 +48,7 @@ Q_SIGNALS:
     void received(clustd::mesh::ClientId client, const clustd::wire::Content &content);
 
 private:
-    static constexpr mesh::ClientId kLocalClientBit = mesh::ClientId{1} << 63U;
+    static constexpr mesh::ClientId kLocalClientIdFlag = mesh::ClientId{1} << 63U;
 
     struct Client
     {
@@ -61,7 +61,7 @@ private:
     const QString m_localMachineId;
     QLocalServer m_server;
     std::map<mesh::ClientId, Client> m_clients;
-    mesh::ClientId m_nextClientId = kLocalClientBit;
+    mesh::ClientId m_nextClientId = kLocalClientIdFlag;
 };
 
 } // namespace clustd::serving

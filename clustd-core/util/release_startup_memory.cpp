@@ -17,8 +17,8 @@ namespace {
 int releaseReadOnlySegments(dl_phdr_info *object, std::size_t, void *keep)
 {
     const std::string_view name = object->dlpi_name; // The name is empty for the executable itself.
-    const bool isOwn = name.empty() || name.find("/libc.so") != std::string_view::npos;
-    if (isOwn && *static_cast<const Keep *>(keep) == Keep::OwnCode)
+    const bool isExecutableOrLibc = name.empty() || name.find("/libc.so") != std::string_view::npos;
+    if (isExecutableOrLibc && *static_cast<const Keep *>(keep) == Keep::OwnCode)
         return 0;
     const auto pageSize = static_cast<std::uintptr_t>(::sysconf(_SC_PAGESIZE));
     for (int i = 0; i < object->dlpi_phnum; ++i) {

@@ -22,7 +22,7 @@ struct SyntaxErrorKind
     QString remedy;
 };
 
-const QString kCheckLinesRemedy
+const QString kGenericSyntaxRemedy
     = u"check indentation, quotes and colons on this line and the one before"_s;
 
 const std::vector<SyntaxErrorKind> &syntaxErrorKinds()
@@ -56,8 +56,8 @@ const std::vector<SyntaxErrorKind> &syntaxErrorKinds()
         {{CHAR_IN_BLOCK, ZERO_INDENT_IN_BLOCK}, u"there is text behind a '|' or '>'"_s,
             u"write it on the lines below, or put the whole value in single quotes"_s},
         {{MAP_KEY, MAP_VALUE}, u"a key cannot stand here"_s,
-            kCheckLinesRemedy + u"; put a value that contains ': ' in single quotes"_s},
-        {{END_OF_MAP, END_OF_SEQ}, u"it does not fit the lines above"_s, kCheckLinesRemedy}};
+            kGenericSyntaxRemedy + u"; put a value that contains ': ' in single quotes"_s},
+        {{END_OF_MAP, END_OF_SEQ}, u"it does not fit the lines above"_s, kGenericSyntaxRemedy}};
     return kinds;
 }
 
@@ -74,7 +74,7 @@ YamlFault syntaxFault(int line, std::string_view parserMessage)
                       std::string_view beginning) { return parserMessage.starts_with(beginning); });
           });
     if (kind == kinds.end())
-        return {line, what, kCheckLinesRemedy};
+        return {line, what, kGenericSyntaxRemedy};
     return {line, what + u": "_s + kind->explanation, kind->remedy};
 }
 

@@ -23,7 +23,7 @@ using namespace provisioning;
 
 namespace {
 
-void finishFileChangeOrWarn(const ConfigApplySession &change)
+void storeJoinKeyOrWarn(const ConfigApplySession &change)
 {
     if (const Result<void> finished = change.storeJoinKeyIfInstalled(); !finished)
         printNote(finished.error().text());
@@ -35,7 +35,7 @@ ExitCode serveRemoteApply(const QString &file)
     ConfigApplySession change(file, daemon, examineLastNets);
     serveRequestsFromStdin(
         [&change](const QJsonObject &question) { return change.handleRequest(question); });
-    finishFileChangeOrWarn(change);
+    storeJoinKeyOrWarn(change);
     return ExitCode::Done;
 }
 
@@ -105,13 +105,14 @@ ExitCode executeApply(const Arguments &arguments)
         return ExitCode::Failed;
     if (const Result<void> areUp = checkHostsAreUp(targets); !areUp)
         return report(areUp.error(), arguments);
-    ConfigApplySession own(path, daemon, examineLastNets);
+    ConfigApplySession localSession(path, daemon, examineLastNets);
     QStringList names;
     for (RolloutTarget &target : targets) {
         names += target.machineName;
         if (target.uri.isEmpty()) {
-            target.sendRequest
-                = [&own](const QJsonObject &question) { return own.handleRequest(question); };
+            target.sendRequest = [&localSession](const QJsonObject &question) {
+                return localSession.handleRequest(question);
+            };
             continue;
         }
         // Connections are opened on first use, one at a time, since each may ask for a password.
@@ -159,7 +160,7 @@ ExitCode executeApply(const Arguments &arguments)
         Unfinished record(path, Unfinished::Kind::Apply);
         record.setLine(typedLine());
         const Result<void> done = runRollout(targets, check, record);
-        finishFileChangeOrWarn(own);
+        storeJoinKeyOrWarn(localSession);
         if (!done)
             return report(done.error(), arguments);
     }

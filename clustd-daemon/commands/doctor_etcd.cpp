@@ -34,7 +34,7 @@ Result<QJsonObject> sendEtcdRequestAndWait(
 }
 
 /// After running out of space, etcd refuses writes until its NOSPACE alarm is disarmed.
-QList<Finding> checkEtcdSpaceAlarm(etcd::Servers &server)
+QList<Finding> checkEtcdNoSpaceAlarm(etcd::Servers &server)
 {
     const Result<QJsonObject> answer
         = sendEtcdRequestAndWait(server, u"/v3/maintenance/alarm"_s, {{u"action"_s, u"GET"_s}});
@@ -85,7 +85,7 @@ QList<Finding> checkEtcdMember(const etcd::Credentials &credentials, const QByte
     else
         list.push_back(
             {kEtcdFindingSubject, Health::Fault, read.error().what, read.error().remedy});
-    list += checkEtcdSpaceAlarm(server);
+    list += checkEtcdNoSpaceAlarm(server);
     QEventLoop loop;
     etcd::lookAtServers(server, [&](const std::vector<etcd::ServerState> &states) {
         for (const etcd::ServerState &state : states)

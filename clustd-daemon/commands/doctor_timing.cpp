@@ -35,7 +35,7 @@ QString whyFailoverCannotBeFaster(const config::Config &config)
 
 /// Advises raising `failover_within` if heartbeats have been too late; otherwise returns nothing.
 /// The threshold is half of the longest stall that the cluster tolerates without a failover.
-std::optional<Finding> adviseSlowerFailover(const control::ClusterStatus &status)
+std::optional<Finding> adviseLongerFailoverTimeout(const control::ClusterStatus &status)
 {
     std::chrono::microseconds worst{};
     QString where;
@@ -60,7 +60,7 @@ std::optional<Finding> adviseSlowerFailover(const control::ClusterStatus &status
 
 Finding examineDelays(const config::Config &config, const control::ClusterStatus &status)
 {
-    if (const std::optional<Finding> slower = adviseSlowerFailover(status))
+    if (const std::optional<Finding> slower = adviseLongerFailoverTimeout(status))
         return *slower;
     const QString subject = u"faster"_s;
     const QString obstacle = whyFailoverCannotBeFaster(config);

@@ -58,7 +58,7 @@ void askForService(NewCluster &cluster, Questions &questions)
     }
 }
 
-Result<void> completeServiceSettings(
+Result<void> askForMissingServiceSettings(
     NewCluster &cluster, const Arguments &arguments, Questions &questions)
 {
     if (cluster.others.isEmpty() && cluster.address.isEmpty() && cluster.services.isEmpty()
@@ -86,27 +86,27 @@ Result<void> completeServiceSettings(
 /// Determines the address at which the other machines reach this one.
 Result<QString> determineLocalAddress(const NewCluster &cluster, Questions &questions)
 {
-    const QStringList own = advertisableLocalAddresses(cluster.address);
+    const QStringList local = advertisableLocalAddresses(cluster.address);
     if (!cluster.others.isEmpty()) {
         const Result<QString> found = addressTowards(cluster.others.first().uri);
         if (!found || *found != cluster.address.section(u'/', 0, 0))
             return found;
     }
-    if (own.size() == 1)
-        return own.first();
+    if (local.size() == 1)
+        return local.first();
     if (const QString floating = cluster.address.section(u'/', 0, 0);
-        own.isEmpty() && !interfaceOf(floating).isEmpty())
+        local.isEmpty() && !interfaceOf(floating).isEmpty())
         return fail(ErrorCode::Usage, u"--vip"_s,
             u"%1 is the only address of this machine, and it would move away with the service"_s
                 .arg(floating),
             u"choose a free address, or first give this machine another one of its own"_s);
     const QString answer = questions.ask(
-        u"Address of this machine, as the others reach it (%1)"_s.arg(own.join(u", "_s)));
+        u"Address of this machine, as the others reach it (%1)"_s.arg(local.join(u", "_s)));
     if (!answer.isEmpty())
         return answer;
     return failMissingOption(u"address"_s,
         u"give the address at which other machines reach this one"_s
-            + (own.isEmpty() ? QString() : u": "_s + own.join(u" or "_s)));
+            + (local.isEmpty() ? QString() : u": "_s + local.join(u" or "_s)));
 }
 
 /// Returns true if the machines are known to reach each other without the virtual IP. Returns false
@@ -190,7 +190,8 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
     if (!requested)
         return fail(requested.error());
     NewCluster cluster = *requested;
-    if (const Result<void> read = completeServiceSettings(cluster, arguments, questions); !read)
+    if (const Result<void> read = askForMissingServiceSettings(cluster, arguments, questions);
+        !read)
         return fail(read.error());
     const QString given = arguments.value(u"address"_s);
     const Result<QString> address
@@ -211,11 +212,11 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
     }
     if (cluster.interface.isEmpty()) {
         const QStringList candidates = advertisableLocalAddresses(cluster.address);
-        const QString own = cluster.self.uri.host();
+        const QString local = cluster.self.uri.host();
         const QString holder = interfaceOf(cluster.address.section(u'/', 0, 0));
         cluster.interface = isOnlyAddressOnInterface(holder, cluster.address)
             ? holder
-            : interfaceOf(candidates.size() == 1 ? candidates.first() : own);
+            : interfaceOf(candidates.size() == 1 ? candidates.first() : local);
     }
     if (!cluster.address.isEmpty() && cluster.interface.isEmpty())
         return failMissingOption(

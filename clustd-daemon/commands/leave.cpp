@@ -61,15 +61,15 @@ std::optional<ExitCode> leaveWithoutConfigFile(const QString &file, const Argume
 }
 
 /// Whether this machine has left the cluster of @p file, or has never joined it.
-bool isNonMember(const QString &file)
+bool hasLeftOrNeverJoined(const QString &file)
 {
     if (isMembershipUnfinished(file))
         return false;
     // Treat the file as missing only on ENOENT. It may exist although this user cannot access it.
     struct stat info = {};
     if (::lstat(QFile::encodeName(file).constData(), &info) == 0 || errno != ENOENT) {
-        const std::optional<config::Config> kept = loadFile(file, Uses::State).config;
-        return kept && hasLeftCluster(*kept) && !OwnDaemonAccess(*kept).isRunning();
+        const std::optional<config::Config> existing = loadFile(file, Uses::State).config;
+        return existing && hasLeftCluster(*existing) && !OwnDaemonAccess(*existing).isRunning();
     }
     const std::optional<config::Instance> instance = config::Instance::ofFile(file);
     if (!instance)
@@ -118,7 +118,7 @@ ExitCode executeLeave(const Arguments &arguments)
     if (const std::optional<ExitCode> code
         = lock ? leaveWithoutConfigFile(file, arguments) : std::nullopt)
         return *code;
-    if (arguments.isSet(u"if-needed"_s) && isNonMember(file))
+    if (arguments.isSet(u"if-needed"_s) && hasLeftOrNeverJoined(file))
         return reportUnchanged(
             u"this machine is not a member of a cluster"_s, arguments, {{u"last"_s, false}});
     const std::optional<config::Config> config = loadConfigFor(arguments, Uses::State);

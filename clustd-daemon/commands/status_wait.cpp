@@ -49,7 +49,7 @@ tl::expected<StatusWaitResult, ExitCode> awaitStatus(
     const QDeadlineTimer end(wait.timeout);
     StatusWaitResult last;
     std::optional<ExitCode> failure;
-    const auto isOver = [&] {
+    const auto isFinished = [&] {
         if (!last.session || !last.answer) {
             // Keep waiting while this user has no way to reach the daemon. Some users may only use
             // the local socket, which does not exist until clustd has started.
@@ -70,8 +70,8 @@ tl::expected<StatusWaitResult, ExitCode> awaitStatus(
     };
     // The caller needs a session object. Try once more if the timeout expired before one was
     // created.
-    if (!provisioning::waitUntil(isOver, wait.timeout) && !last.session)
-        static_cast<void>(isOver());
+    if (!provisioning::waitUntil(isFinished, wait.timeout) && !last.session)
+        static_cast<void>(isFinished());
     if (failure)
         return tl::unexpected(*failure);
     return last;

@@ -24,7 +24,7 @@ constexpr quint16 kEphemeralPortMin = 32768;
 
 /// Returns whether a bare TCP check is known to have side effects on this server. Such a server
 /// logs, counts or blocks clients that send nothing, or starts a job for each connection.
-bool hasSideEffectsOnTcpCheck(const ListeningSocket &listener)
+bool tcpCheckHasSideEffects(const ListeningSocket &listener)
 {
     // FTP, SSH, Telnet, mail, BGP, printers, SQL Server, Oracle, iSCSI, MySQL, RDP, Galera, VNC
     static const QList<int> ports{21, 22, 23, 25, 110, 143, 465, 587, 993, 995, 179, 515, 9100,
@@ -82,7 +82,7 @@ QString whyPortIsUnsuitable(const ListeningSocket &listener)
         return u"is bound to %1 only"_s.arg(listener.address.toString());
     if (listener.port >= kEphemeralPortMin)
         return u"may have been assigned at random"_s;
-    if (hasSideEffectsOnTcpCheck(listener))
+    if (tcpCheckHasSideEffects(listener))
         return u"may log or block clients that only connect"_s;
     return {};
 }

@@ -31,8 +31,8 @@ Result<void> ClusterDissolution::checkPreconditions()
             u"run it on the machine that is to keep the service, or without --all on each"_s);
     // Start with the hosts in the progress file of an interrupted `leave --all`. A host that had
     // almost finished leaving is missing from the configuration, but must still finish.
-    m_remainingIdsByHost = m_progressFile.value(u"others"_s).toObject();
-    m_hostsInLeaveOrder = m_remainingIdsByHost.keys();
+    m_remainingMachineIdByHost = m_progressFile.value(u"others"_s).toObject();
+    m_hostsInLeaveOrder = m_remainingMachineIdByHost.keys();
     const bool isLastMachine = m_progressFile.exists()
         ? m_hostsInLeaveOrder.isEmpty() && !m_daemon.isRunning()
         : m_config.cluster.machines.empty();
@@ -47,8 +47,8 @@ Result<void> ClusterDissolution::checkPreconditions()
             = m_sendRequestToHost(m_hostsInLeaveOrder[i], {{u"step"_s, u"check"_s}});
             !answer)
             checked = fail(ErrorCode::Refused,
-                m_remainingIdsByHost.value(m_hostsInLeaveOrder[i]).toString(), answer.error().what,
-                answer.error().remedy);
+                m_remainingMachineIdByHost.value(m_hostsInLeaveOrder[i]).toString(),
+                answer.error().what, answer.error().remedy);
     }
     return checked || !m_progressFile.exists() ? checked
                                                : fail(m_progressFile.failure(checked.error()));
@@ -56,26 +56,26 @@ Result<void> ClusterDissolution::checkPreconditions()
 
 Result<void> ClusterDissolution::findOtherMachines(const control::ClusterStatus &status)
 {
-    const QStringList gone = m_progressFile.value(u"gone"_s).toVariant().toStringList();
+    const QStringList departedHosts = m_progressFile.value(u"gone"_s).toVariant().toStringList();
     QStringList down;
     for (const control::NodeRow &row : status.nodes) {
         const QString host = QUrl(row.uri).host();
         const QString name = row.id.isEmpty() ? host : row.id;
         // Skip this machine and those that have already left. A read-only configuration file still
         // lists the machines that have left.
-        if (row.id == status.self || gone.contains(host))
+        if (row.id == status.self || departedHosts.contains(host))
             continue;
         if (row.link != u"up") {
             const bool isForced = m_options.force != Departure::ForceMode::None;
-            if (!isForced && !m_remainingIdsByHost.contains(host))
+            if (!isForced && !m_remainingMachineIdByHost.contains(host))
                 down += name;
             if (isForced) {
-                m_remainingIdsByHost.remove(host);
+                m_remainingMachineIdByHost.remove(host);
                 m_hostsInLeaveOrder.removeAll(host);
             }
             continue;
         }
-        m_remainingIdsByHost[host] = name;
+        m_remainingMachineIdByHost[host] = name;
         m_hostsInLeaveOrder.removeAll(host);
         // Witnesses leave first, while the machines with data still have a majority.
         m_hostsInLeaveOrder.insert(row.role == u"witness" ? 0 : m_hostsInLeaveOrder.size(), host);
@@ -117,14 +117,14 @@ Result<Departure::Outcome> ClusterDissolution::run()
         return fail(why);
     };
     if (const Result<void> stored
-        = m_progressFile.addValuesAndSave({{u"others"_s, m_remainingIdsByHost}});
+        = m_progressFile.addValuesAndSave({{u"others"_s, m_remainingMachineIdByHost}});
         !stored)
         return fail(stored.error());
     if (const Result<void> moved = switchOverToThisMachine(false); !moved)
         return failWith(moved.error());
-    QJsonArray gone = m_progressFile.value(u"gone"_s).toArray();
+    QJsonArray departedHosts = m_progressFile.value(u"gone"_s).toArray();
     for (const QString &host : std::as_const(m_hostsInLeaveOrder)) {
-        const QString name = m_remainingIdsByHost.value(host).toString();
+        const QString name = m_remainingMachineIdByHost.value(host).toString();
         if (DeferredSignals::isInterrupted())
             return failWith(
                 {ErrorCode::Timeout, {}, u"it was interrupted before %1 left"_s.arg(name), {}});
@@ -136,10 +136,10 @@ Result<Departure::Outcome> ClusterDissolution::run()
             return failWith({left.error().code, name, left.error().what, left.error().remedy});
         for (const QString &note : left->value(u"notes"_s).toVariant().toStringList())
             m_options.reportProgress(name + u": "_s + note);
-        m_remainingIdsByHost.remove(host);
-        gone += host;
+        m_remainingMachineIdByHost.remove(host);
+        departedHosts += host;
         if (const auto stored = m_progressFile.addValuesAndSave(
-                {{u"others"_s, m_remainingIdsByHost}, {u"gone"_s, gone}});
+                {{u"others"_s, m_remainingMachineIdByHost}, {u"gone"_s, departedHosts}});
             !stored)
             return failWith(stored.error());
     }

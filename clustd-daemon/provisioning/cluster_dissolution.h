@@ -37,7 +37,7 @@ private:
     const SendRequestToHost m_sendRequestToHost;
     const Departure::Options m_options;
     Unfinished m_progressFile;
-    QJsonObject m_remainingIdsByHost; ///< The ids of the machines that have yet to leave
+    QJsonObject m_remainingMachineIdByHost; ///< The ids of the machines that have yet to leave
     QStringList m_hostsInLeaveOrder; ///< The other hosts, in the order in which they leave.
 };
 
