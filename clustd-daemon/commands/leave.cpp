@@ -31,7 +31,7 @@ ExitCode printLeaveOutcome(
         return report(outcome.error(), arguments);
     const QString earlier = file + u".old"_s;
     if (arguments.isJson())
-        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, outcome->areServicesWorking},
+        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, outcome->doServicesWorkWithoutClustd},
             {u"changed"_s, true}, {u"last"_s, outcome->wasLastMachine},
             {u"file"_s, outcome->renamedConfigPath}});
     else
@@ -39,7 +39,7 @@ ExitCode printLeaveOutcome(
             u"This machine has left. Its configuration, with the secret, is kept as %1%2\n"_s.arg(
                 outcome->renamedConfigPath,
                 QFile::exists(earlier) ? u", an earlier one as "_s + earlier : QString()));
-    return outcome->areServicesWorking ? ExitCode::Done : ExitCode::Failed;
+    return outcome->doServicesWorkWithoutClustd ? ExitCode::Done : ExitCode::Failed;
 }
 
 /// Handles `leave` when there is no configuration file. Finishes an interrupted `leave`, or undoes
@@ -96,7 +96,7 @@ ExitCode dissolveCluster(const config::Config &config, DaemonAccess &daemon,
     ClusterDissolution end(config, daemon, ask, options);
     if (const Result<void> checked = end.checkPreconditions(); !checked)
         return report(checked.error(), arguments);
-    if (!Questions(arguments).confirm(Departure::describeDissolutionConsequences(config)))
+    if (!Questions(arguments).confirm(Departure::describeClusterDissolution(config)))
         return ExitCode::Failed;
     const DeferredSignals deferred;
     return printLeaveOutcome(end.run(), config.file, arguments);

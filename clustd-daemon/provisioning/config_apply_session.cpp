@@ -18,7 +18,7 @@ ConfigApplySession::ConfigApplySession(
     QString file, DaemonAccess &daemon, HostPreflightCheck checkLastResort)
     : m_configFilePath(std::move(file))
     , m_daemon(daemon)
-    , m_lastResortPreflightCheck(std::move(checkLastResort))
+    , m_checkHostForLastResort(std::move(checkLastResort))
 {
 }
 
@@ -73,7 +73,7 @@ Result<QJsonObject> ConfigApplySession::validateProposedConfig()
         }
     }
     if (proposed.lastResort != previous.lastResort || proposed.watchdog != previous.watchdog) {
-        for (const Finding &one : m_lastResortPreflightCheck(proposed)) {
+        for (const Finding &one : m_checkHostForLastResort(proposed)) {
             if (one.health == Health::Fault)
                 return fail(ErrorCode::Refused, {}, one.what, one.remedy);
         }
@@ -211,10 +211,12 @@ Result<void> ConfigApplySession::storeJoinKeyIfInstalled() const
         return {};
     // Store the sender's admissions as already applied, because the installed configuration
     // includes those joins and departures.
-    const runner::Admissions own = runner::Admissions::readFrom(*key, config.stateDir);
-    const runner::Admissions all(
-        *key, own.signedTexts() + m_checkRequest[u"admissions"_s].toVariant().toStringList());
-    if (key == runner::JoinKey::readFrom(config.stateDir) && all.signedTexts() == own.signedTexts())
+    const runner::Admissions storedAdmissions = runner::Admissions::readFrom(*key, config.stateDir);
+    const runner::Admissions all(*key,
+        storedAdmissions.signedTexts()
+            + m_checkRequest[u"admissions"_s].toVariant().toStringList());
+    if (key == runner::JoinKey::readFrom(config.stateDir)
+        && all.signedTexts() == storedAdmissions.signedTexts())
         return {};
     return storeJoinKey(config, *key, all);
 }

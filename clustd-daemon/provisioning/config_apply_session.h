@@ -56,7 +56,7 @@ private:
 
     const QString m_configFilePath;
     DaemonAccess &m_daemon;
-    const HostPreflightCheck m_lastResortPreflightCheck;
+    const HostPreflightCheck m_checkHostForLastResort;
     std::optional<CommandLock> m_commandLock;
     /// The last `check` request. It contains the new configuration and possibly the join key.
     QJsonObject m_checkRequest;

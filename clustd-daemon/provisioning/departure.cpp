@@ -31,7 +31,7 @@ const QString kStageRemovedFromCluster
 const QString kStageClustdStopped = u"stopped"_s; ///< clustd is stopped and disabled
 
 /// Returns whether @p error means that the daemon rejected the request without changing anything.
-bool isRejectedWithoutEffect(const wire::ResponseError &error)
+bool isDefiniteRejection(const wire::ResponseError &error)
 {
     return error.code != u"timeout" && error.code != u"failed"
         && error.code != QLatin1StringView(control::kUnreachable);
@@ -225,7 +225,7 @@ Result<Departure::Plan> Departure::planForEtcdOrNaiveElection()
     return Plan();
 }
 
-QStringList Departure::describeDissolutionConsequences(const config::Config &config)
+QStringList Departure::describeClusterDissolution(const config::Config &config)
 {
     QStringList lines{
         u"the cluster is dissolved; its services keep running here, without clustd"_s};
@@ -239,7 +239,7 @@ QStringList Departure::describeConsequences(const Plan &plan) const
     if (plan.isAlreadyRemoved)
         return {};
     if (plan.isLastMachine) {
-        QStringList lines = describeDissolutionConsequences(m_config);
+        QStringList lines = describeClusterDissolution(m_config);
         QStringList others;
         for (const config::Machine &machine : m_config.cluster.machines)
             others += machine.id ? QString::fromStdString(machine.id->value()) : machine.uri.host();
@@ -289,7 +289,7 @@ Result<Departure::Outcome> Departure::run(Plan plan)
         announceDeparture();
     Result<void> stopped = stopClustd();
     if (stopped)
-        stopped = awaitLeaseExpiryAndRecordStop(false);
+        stopped = waitOutLeasesAndMarkStopped(false);
     return stopped ? cleanUp(false) : fail(m_progressFile.failure(stopped.error()));
 }
 
@@ -332,7 +332,7 @@ Result<void> Departure::awaitRemoval(Plan &plan)
         const DaemonAccess::Answer reply = m_daemon.sendRequest({}, u"leave"_s,
             {{u"force"_s, m_options.force != ForceMode::None}},
             DaemonAccess::kDefaultRequestTimeout);
-        if (!reply && !m_isRemovalRequested && isRejectedWithoutEffect(reply.error())) {
+        if (!reply && !m_isRemovalRequested && isDefiniteRejection(reply.error())) {
             result = fail(control::toError(reply.error(), {}));
             return true;
         }
@@ -457,7 +457,7 @@ Result<void> Departure::stopAsLastMachine()
             u"other machines have become voters meanwhile, so this one is not the last"_s,
             isRestarted ? u"see 'clustd status'"_s : u"start clustd again"_s});
     }
-    const Result<void> stored = awaitLeaseExpiryAndRecordStop(!wasMaster);
+    const Result<void> stored = waitOutLeasesAndMarkStopped(!wasMaster);
     return stored ? stored : fail(m_progressFile.failure(stored.error()));
 }
 
@@ -474,7 +474,7 @@ Result<void> Departure::stopClustd()
 /// Stores in the progress file that clustd has stopped.
 /// @param mayOtherMachineHoldLease Pass true if another machine may still hold a lease that this
 /// machine has acknowledged (rule V1). The function then first waits for that lease to expire.
-Result<void> Departure::awaitLeaseExpiryAndRecordStop(bool mayOtherMachineHoldLease)
+Result<void> Departure::waitOutLeasesAndMarkStopped(bool mayOtherMachineHoldLease)
 {
     if (mayOtherMachineHoldLease) {
         m_options.reportProgress(u"waiting until no other machine can hold a lease"_s);
@@ -492,10 +492,11 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
         return fail(m_progressFile.failure(left.error()));
     Outcome outcome{.wasLastMachine = isLast, .renamedConfigPath = m_config.file + u".left"_s};
     if (isLast)
-        outcome.areServicesWorking = handServicesBackToSystem(m_config, m_options.reportProgress);
+        outcome.doServicesWorkWithoutClustd
+            = handServicesBackToSystem(m_config, m_options.reportProgress);
     else
         keepServicesStopped(m_config, m_options.reportProgress);
-    if (!outcome.areServicesWorking && m_options.force != ForceMode::Unconditional)
+    if (!outcome.doServicesWorkWithoutClustd && m_options.force != ForceMode::Unconditional)
         return fail(m_progressFile.failure({ErrorCode::System, {}, u"a service does not work"_s,
             u"correct that, or add --force to leave it as it is"_s}));
     QFile::remove(NewConfigFile::joinNoteOf(m_config.file));

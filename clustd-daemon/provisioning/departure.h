@@ -53,7 +53,7 @@ public:
     {
         bool wasLastMachine = false;
         /// Whether the services work without clustd. It can be false only if the user gave --force.
-        bool areServicesWorking = true;
+        bool doServicesWorkWithoutClustd = true;
         QString renamedConfigPath = {}; ///< The new path of the configuration file
     };
 
@@ -67,7 +67,7 @@ public:
     /// Returns one sentence for each consequence of @p plan, for the user to confirm.
     [[nodiscard]] QStringList describeConsequences(const Plan &plan) const;
     /// Returns the consequences for the last machine of the cluster of @p config.
-    [[nodiscard]] static QStringList describeDissolutionConsequences(const config::Config &config);
+    [[nodiscard]] static QStringList describeClusterDissolution(const config::Config &config);
 
     /// Returns whether @p record describes an interrupted `leave` that got no further than asking
     /// the daemon to remove this machine. In that state, the daemon raises the alarm
@@ -90,7 +90,7 @@ private:
     void announceDeparture();
     [[nodiscard]] Result<void> stopAsLastMachine();
     [[nodiscard]] Result<void> stopClustd();
-    [[nodiscard]] Result<void> awaitLeaseExpiryAndRecordStop(bool mayOtherMachineHoldLease);
+    [[nodiscard]] Result<void> waitOutLeasesAndMarkStopped(bool mayOtherMachineHoldLease);
     [[nodiscard]] Result<Outcome> cleanUp(bool isLast);
 
     const config::Config m_config;

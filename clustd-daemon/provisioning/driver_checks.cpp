@@ -11,7 +11,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-bool movesVirtualIp(const drivers::DriverConfig &driver)
+bool managesVirtualIp(const drivers::DriverConfig &driver)
 {
     return driver.needsLease() && !driver.type->provisioning().virtualIps(driver).empty();
 }
@@ -44,7 +44,7 @@ QList<Finding> examineDrivers(const config::Config &config)
 QList<Finding> examineHeartbeatInterface(const config::Config &config)
 {
     if (config.cluster.role == election::MachineRole::Witness
-        || std::none_of(config.drivers.begin(), config.drivers.end(), movesVirtualIp))
+        || std::none_of(config.drivers.begin(), config.drivers.end(), managesVirtualIp))
         return {};
     // Find the heartbeat interface from the route to another machine. Fall back to this machine's
     // own address if no other machine has a usable remote address.

@@ -40,8 +40,8 @@ std::vector<drivers::InterfaceAddress> floatingAddressesOf(const config::Config 
 {
     std::vector<drivers::InterfaceAddress> addresses;
     for (const drivers::DriverConfig &driver : config.drivers) {
-        const auto own = driver.type->provisioning().virtualIps(driver);
-        addresses.insert(addresses.end(), own.begin(), own.end());
+        const auto driverAddresses = driver.type->provisioning().virtualIps(driver);
+        addresses.insert(addresses.end(), driverAddresses.begin(), driverAddresses.end());
     }
     return addresses;
 }

@@ -93,8 +93,8 @@ Result<QList<Finding>> HostSetup::begin(
     QStringList disabled = unitsDisabledBySetup(m_progressRecord) + units;
     disabled.removeDuplicates();
     details[u"units"_s] = QJsonArray::fromStringList(disabled);
-    details[u"keepalived"_s] = obstacles.isKeepalivedManagingVirtualIp
-        || m_progressRecord.value(u"keepalived"_s).toBool();
+    details[u"keepalived"_s]
+        = obstacles.isVipManagedByKeepalived || m_progressRecord.value(u"keepalived"_s).toBool();
     details[u"checksum"_s] = configChecksum(loaded.yaml);
     details[u"written"_s] = false;
     details[u"starting"_s] = false;
@@ -119,7 +119,7 @@ Result<QList<Finding>> HostSetup::begin(
             return fail(why);
         }
     }
-    if (obstacles.isKeepalivedManagingVirtualIp) {
+    if (obstacles.isVipManagedByKeepalived) {
         if (const Result<void> replaced = disableAndKillKeepalived(); !replaced)
             return fail(m_progressRecord.failure(replaced.error()));
     }
@@ -151,7 +151,7 @@ Result<void> HostSetup::write(
     const bool hasEndedKeepalived = m_progressRecord.value(u"keepalived"_s).toBool();
     if (done && (hasEndedKeepalived || !QFileInfo::exists(m_configFile.path())))
         done = KeepalivedRestartPolicy::loadForThisHost(m_configFile.path())
-                   .recordWhetherStopped(*loaded.config, hasEndedKeepalived);
+                   .recordIfStoppedByClustd(*loaded.config, hasEndedKeepalived);
     if (done)
         done = m_configFile.write(loaded.yaml);
     if (done)

@@ -24,7 +24,7 @@ public:
     struct ConflictingSoftware
     {
         QStringList enabledServiceUnits = {};
-        bool isKeepalivedManagingVirtualIp = false;
+        bool isVipManagedByKeepalived = false;
     };
 
     /// @p file must outlive this object.

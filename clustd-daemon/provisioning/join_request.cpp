@@ -60,8 +60,8 @@ bool JoinRequest::isFor(const config::Config &config) const
         const auto keys = crypto::keysOf(secret, config.cluster.name.toStdString());
         if (!keys)
             return false;
-        const auto own = keys->credentialsFor(token->role, token->name);
-        return own && own->clusterPublic == token->clusterPublic;
+        const auto derived = keys->credentialsFor(token->role, token->name);
+        return derived && derived->clusterPublic == token->clusterPublic;
     });
 }
 

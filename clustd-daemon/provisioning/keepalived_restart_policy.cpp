@@ -26,9 +26,9 @@ bool mayHaveStoppedKeepalived(const config::Config &config)
 KeepalivedRestartPolicy KeepalivedRestartPolicy::loadForThisHost(const QString &file)
 {
     std::vector<config::Config> others;
-    const std::optional<config::Instance> own = config::Instance::ofFile(file);
+    const std::optional<config::Instance> thisInstance = config::Instance::ofFile(file);
     for (const config::Instance &one : config::Instance::all()) {
-        if (one != own)
+        if (one != thisInstance)
             others.push_back(config::loadConfig(one.file()).asFarAsRead);
     }
     return {std::move(others), kKeepalivedConfigDirectory};
@@ -41,7 +41,7 @@ KeepalivedRestartPolicy::KeepalivedRestartPolicy(
 {
 }
 
-Result<void> KeepalivedRestartPolicy::recordWhetherStopped(
+Result<void> KeepalivedRestartPolicy::recordIfStoppedByClustd(
     const config::Config &config, bool hasEnded) const
 {
     // Also record keepalived as stopped if another clustd instance has stopped it. Only the first

@@ -25,7 +25,7 @@ public:
     KeepalivedRestartPolicy(std::vector<config::Config> others, QString directory);
 
     /// Stores whether `init` or `join` has stopped keepalived. Errors: System.
-    [[nodiscard]] Result<void> recordWhetherStopped(
+    [[nodiscard]] Result<void> recordIfStoppedByClustd(
         const config::Config &config, bool hasEnded) const;
     [[nodiscard]] Decision decide(const config::Config &config) const;
     /// Returns an address in keepalived's files that another clustd instance manages, or an empty

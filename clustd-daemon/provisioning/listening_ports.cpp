@@ -51,7 +51,7 @@ QHash<QByteArray, ListeningSocket> readListeningSockets()
 }
 
 /// Removes the sockets that the process @p pid holds from @p sockets, and returns them.
-QList<ListeningSocket> extractSocketsOfProcess(
+QList<ListeningSocket> takeSocketsOfProcess(
     const QString &pid, QHash<QByteArray, ListeningSocket> &sockets)
 {
     namespace fs = std::filesystem;
@@ -74,7 +74,7 @@ QList<ListeningSocket> extractSocketsOfProcess(
 QList<ListeningSocket> listeningSocketsOfProcess(qint64 pid)
 {
     QHash<QByteArray, ListeningSocket> sockets = readListeningSockets();
-    return extractSocketsOfProcess(QString::number(pid), sockets);
+    return takeSocketsOfProcess(QString::number(pid), sockets);
 }
 
 QList<ListeningSocket> listeningSocketsOfUnit(const QString &unit)
@@ -91,7 +91,7 @@ QList<ListeningSocket> listeningSocketsOfUnit(const QString &unit)
     for (const QString &pid : pids) {
         const QByteArray groups = readProcFile(pid + u"/cgroup"_s);
         if (groups.contains(':' + group + '\n') || groups.contains(':' + group + '/'))
-            listeners += extractSocketsOfProcess(pid, sockets);
+            listeners += takeSocketsOfProcess(pid, sockets);
     }
     return listeners;
 }

@@ -29,14 +29,15 @@ Result<void> removeStateFiles(const config::Config &config, const QList<const ch
     }
     // Sync the directory. Otherwise the deleted vote file could reappear after a power cut, and be
     // used with a new configuration.
-    if (const auto folder = TrustedFolder::open(QFile::encodeName(config.stateDir).toStdString()))
-        static_cast<void>(folder->sync());
+    if (const auto directory
+        = TrustedFolder::open(QFile::encodeName(config.stateDir).toStdString()))
+        static_cast<void>(directory->sync());
     return {};
 }
 
 /// Removes all state that belongs to the cluster, except for the file `commitment`, in which
 /// markAsLeftAndRemoveState() stores its marker.
-Result<void> removeStateExceptCommitment(const config::Config &config)
+Result<void> removeStateKeepCommitmentFile(const config::Config &config)
 {
     if (const auto data = localDataOf(config))
         data->setReplacementRequested(false);
@@ -58,9 +59,9 @@ Result<void> createStateDirectory(const config::Config &config)
         // sticky, world-writable parent such as /tmp.
         if (QFileInfo::exists(path))
             continue;
-        const auto folder = TrustedFolder::open(QFile::encodeName(path).toStdString(), missing);
-        if (!folder)
-            return fail(toError(folder.error(), path, ErrorCode::System));
+        const auto directory = TrustedFolder::open(QFile::encodeName(path).toStdString(), missing);
+        if (!directory)
+            return fail(toError(directory.error(), path, ErrorCode::System));
     }
     return {};
 }
@@ -74,14 +75,14 @@ Result<void> writeStateFile(const config::Config &config, const char *name, cons
 
 Result<void> removeClusterState(const config::Config &config)
 {
-    const Result<void> removed = removeStateExceptCommitment(config);
+    const Result<void> removed = removeStateKeepCommitmentFile(config);
     return removed ? removeStateFiles(config, {kCommitmentFileName}) : removed;
 }
 
 Result<void> markAsLeftAndRemoveState(const config::Config &config)
 {
     const Result<void> written = writeStateFile(config, kCommitmentFileName, "left\n");
-    return written ? removeStateExceptCommitment(config) : written;
+    return written ? removeStateKeepCommitmentFile(config) : written;
 }
 
 bool hasLeftCluster(const config::Config &config)
@@ -142,9 +143,9 @@ Result<void> storeSignedDeparture(const config::Config &config)
     if (const auto last = key->verify(
             QString::fromUtf8(runner::readStateFile(config.stateDir, runner::kDepartureFileName))))
         known.add(*last);
-    const runner::Admission gone
+    const runner::Admission departure
         = key->sign({id, config.server.remoteAddress, std::nullopt}, known.numberOf(id) + 1);
-    return writeStateFile(config, runner::kDepartureFileName, gone.signedText.toUtf8());
+    return writeStateFile(config, runner::kDepartureFileName, departure.signedText.toUtf8());
 }
 
 Result<runner::JoinKey> joinKeyOf(const config::Config &config)

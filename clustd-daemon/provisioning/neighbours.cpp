@@ -27,7 +27,7 @@ constexpr int kHostLookupTimeoutMs = 5000;
 constexpr int kConnectTimeoutMs = 1200; ///< Long enough for one SYN retransmission
 
 /// Whether @p interface is a bridge for the containers or virtual machines of this host.
-bool isHostOnlyBridge(const QString &interface)
+bool isContainerOrVmBridge(const QString &interface)
 {
     return interface.startsWith(u"docker") || interface.startsWith(u"br-")
         || interface.startsWith(u"virbr") || interface.startsWith(u"podman")
@@ -43,7 +43,7 @@ QList<QNetworkAddressEntry> externalAddressEntries()
 {
     QList<QNetworkAddressEntry> entries;
     for (const QNetworkInterface &interface : QNetworkInterface::allInterfaces()) {
-        if (isHostOnlyBridge(interface.name())
+        if (isContainerOrVmBridge(interface.name())
             || !interface.flags().testFlag(QNetworkInterface::IsUp)
             || interface.flags().testFlag(QNetworkInterface::IsLoopBack))
             continue;
@@ -58,7 +58,7 @@ QList<QNetworkAddressEntry> externalAddressEntries()
 
 /// Returns whether another machine answers an ARP probe (RFC 5227) for @p floating. The probe works
 /// even if this machine has the address too.
-bool doesOtherHostAnswerArpProbe(const QString &floating, const QString &interfaceName)
+bool isAddressInUseByArpProbe(const QString &floating, const QString &interfaceName)
 {
     constexpr int kProbeTimeoutMs = 300;
     const std::optional<IpPrefix> address = parseIpPrefix(floating.toStdString());
@@ -174,7 +174,7 @@ bool isTakenElsewhere(const QString &floating, int port)
     const bool isOnLink = std::any_of(entries.begin(), entries.end(),
         [&](const auto &entry) { return address.isInSubnet(entry.ip(), entry.prefixLength()); });
     if (const QString interface = interfaceOf(address.toString()); !interface.isEmpty())
-        return doesOtherHostAnswerArpProbe(floating, interface);
+        return isAddressInUseByArpProbe(floating, interface);
     if (!isOnLink)
         return false;
     if (isHostUp(address.toString(), port))

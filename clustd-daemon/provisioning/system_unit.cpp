@@ -44,15 +44,15 @@ Result<void> installDropIn(const config::Instance &instance, const drivers::Syst
     if (!dropIn.requiredCapabilities.isEmpty()
         && std::ranges::all_of(dropIn.requiredCapabilities, isGranted))
         return {};
-    const QString folder = u"/etc/systemd/system/%1.d"_s.arg(unit);
-    const QString path = folder + u'/' + QFileInfo(dropIn.sourceTreePath).fileName();
+    const QString dropInDirectory = u"/etc/systemd/system/%1.d"_s.arg(unit);
+    const QString path = dropInDirectory + u'/' + QFileInfo(dropIn.sourceTreePath).fileName();
     // If the drop-in is a symbolic link, replace the link instead of writing to its target.
     // Administrators disable a drop-in by linking it to /dev/null.
     if (QFileInfo(path).isSymLink())
         QFile::remove(path);
     QSaveFile file(path);
-    if (!QDir().mkpath(folder) || !file.open(QIODevice::WriteOnly) || file.write(dropIn.content) < 0
-        || !file.commit())
+    if (!QDir().mkpath(dropInDirectory) || !file.open(QIODevice::WriteOnly)
+        || file.write(dropIn.content) < 0 || !file.commit())
         return fail(ErrorCode::System, file.fileName(),
             u"cannot be written: "_s + file.errorString(),
             u"the drivers need it: copy %1 there"_s.arg(dropIn.sourceTreePath));

@@ -33,7 +33,7 @@ QString hiddenSidecarPath(const QString &file, const QString &suffix)
     return u"%1/.%2.%3"_s.arg(directory, info.fileName(), suffix);
 }
 
-struct flock makeEntireFileWriteLock()
+struct flock wholeFileWriteLockSpec()
 {
     struct flock range = {};
     range.l_type = F_WRLCK;
@@ -154,7 +154,7 @@ Result<CommandLock> CommandLock::acquire(const QString &file)
         if (!descriptor.isOpen())
             return fail(ErrorCode::System, path, errnoText(u"cannot be created"_s, errno),
                 u"run this as root"_s);
-        struct flock range = makeEntireFileWriteLock();
+        struct flock range = wholeFileWriteLockSpec();
         if (::fcntl(descriptor.get(), F_OFD_SETLK, &range) != 0) {
             if (errno != EAGAIN && errno != EACCES)
                 return fail(ErrorCode::System, path, errnoText(u"cannot be locked"_s, errno));
@@ -174,7 +174,7 @@ bool CommandLock::isHeld(const QString &file)
     const Descriptor descriptor(
         ::open(QFile::encodeName(hiddenSidecarPath(file, u"lock"_s)).constData(),
             O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-    struct flock range = makeEntireFileWriteLock();
+    struct flock range = wholeFileWriteLockSpec();
     return descriptor.isOpen() && ::fcntl(descriptor.get(), F_OFD_GETLK, &range) == 0
         && range.l_type != F_UNLCK;
 }

@@ -21,7 +21,7 @@ constexpr qsizetype kPageTitleLengthMax = 60;
 
 /// Returns the HTTP status code and the page title, such as `200 "Shop"`. Returns an empty string
 /// if the server sends no HTTP response.
-QString requestStatusAndTitle(const QString &address, quint16 port, const QByteArray &request)
+QString fetchHttpStatusAndTitle(const QString &address, quint16 port, const QByteArray &request)
 {
     static const QRegularExpression status(u"^HTTP/1\\.[01] ([0-9]{3})"_s);
     static const QRegularExpression title(
@@ -49,7 +49,7 @@ QString requestStatusAndTitle(const QString &address, quint16 port, const QByteA
     return code.isEmpty() || name.isEmpty() ? code : u"%1 \"%2\""_s.arg(code, name);
 }
 
-bool mayRunWebServer(const config::Config &config)
+bool canHostWebServer(const config::Config &config)
 {
     return config.cluster.role != election::MachineRole::Witness
         && std::any_of(config.drivers.begin(), config.drivers.end(),
@@ -65,20 +65,20 @@ QString webPageMismatchWarning(const WebServerAddresses &servers)
     const QString &address = servers.virtualIp;
     const QString host = address.contains(u':') ? u"[%1]"_s.arg(address) : address;
     const QByteArray request = "GET / HTTP/1.0\r\nHost: " + host.toLatin1() + "\r\n\r\n";
-    const QString here = requestStatusAndTitle(servers.localAddress, servers.port, request);
-    const QString there
-        = here.isEmpty() ? QString() : requestStatusAndTitle(address, servers.port, request);
-    if (there.isEmpty() || there == here)
+    const QString localPage = fetchHttpStatusAndTitle(servers.localAddress, servers.port, request);
+    const QString vipPage
+        = localPage.isEmpty() ? QString() : fetchHttpStatusAndTitle(address, servers.port, request);
+    if (vipPage.isEmpty() || vipPage == localPage)
         return {};
     return u"warning: on port %1, this machine answers %2, but %3 answers %4. After a failover, "
            u"clients would get this machine's page. Copy the service's configuration and files to "
            u"this machine, or join with --witness"_s.arg(
-               QString::number(servers.port), here, address, there);
+               QString::number(servers.port), localPage, address, vipPage);
 }
 
 QString webPageWarningFor(const config::Config &config)
 {
-    if (!mayRunWebServer(config))
+    if (!canHostWebServer(config))
         return {};
     for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
         QString warning = webPageMismatchWarning(

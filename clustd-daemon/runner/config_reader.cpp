@@ -8,13 +8,13 @@
 
 namespace clustd::daemon {
 
-ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &kept,
+ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &configCache,
     const runner::ServiceControl &services, Worker &worker)
     : m_startupConfig(started)
-    , m_sharedConfigCache(kept)
+    , m_sharedConfigCache(configCache)
     , m_serviceControl(services)
     , m_worker(worker)
-    , m_lastAcceptedRead{kept.latest(),
+    , m_lastAcceptedRead{configCache.latest(),
           drivers::serializeRunRecord(started.drivers, services.scope())}
     , m_driversInUse(started.drivers)
 {
@@ -46,7 +46,8 @@ void ConfigReader::startNextRead()
         },
         [this, request](const ReadResult &reading) {
             m_isReading = false;
-            m_candidateRead = reading.loadedConfig.config ? std::optional(reading) : std::nullopt;
+            m_readAwaitingAcceptance
+                = reading.loadedConfig.config ? std::optional(reading) : std::nullopt;
             if (m_queuedReadRequest)
                 startNextRead();
             else
@@ -86,15 +87,15 @@ ConfigReader::ReadResult ConfigReader::parseAndCheckConfigFile(const runner::Rea
     return reading;
 }
 
-bool ConfigReader::accept(Instant askedAt)
+bool ConfigReader::accept(Instant requestedAt)
 {
     // Accept only the result of the matching request. Refuse the result of a dry run (its
     // driversFileContent is empty), because its drivers were not checked. Also refuse while another
     // read is running, because that read does not check its drivers against the ones accepted here.
-    if (!m_candidateRead || m_candidateRead->replyToDaemon.askedAt != askedAt
-        || m_candidateRead->driversFileContent.isEmpty() || m_isReading)
+    if (!m_readAwaitingAcceptance || m_readAwaitingAcceptance->replyToDaemon.askedAt != requestedAt
+        || m_readAwaitingAcceptance->driversFileContent.isEmpty() || m_isReading)
         return false;
-    m_lastAcceptedRead = *std::exchange(m_candidateRead, std::nullopt);
+    m_lastAcceptedRead = *std::exchange(m_readAwaitingAcceptance, std::nullopt);
     m_sharedConfigCache.reread(m_lastAcceptedRead.loadedConfig, m_startupConfig);
     return true;
 }
@@ -122,8 +123,9 @@ std::optional<ConfigReader::DriverConfigs> ConfigReader::latestDrivers() const
 
 std::optional<ConfigReader::DriverConfigs> ConfigReader::candidateDrivers() const
 {
-    return m_candidateRead ? std::optional(m_candidateRead->loadedConfig.config->drivers)
-                           : std::nullopt;
+    return m_readAwaitingAcceptance
+        ? std::optional(m_readAwaitingAcceptance->loadedConfig.config->drivers)
+        : std::nullopt;
 }
 
 } // namespace clustd::daemon

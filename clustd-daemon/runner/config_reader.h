@@ -27,16 +27,16 @@ public:
 
     /// All arguments outlive this object.
     /// @param started the configuration with which the runner started
-    ConfigReader(const config::Config &started, const KeptConfig &kept,
+    ConfigReader(const config::Config &started, const KeptConfig &configCache,
         const runner::ServiceControl &services, Worker &worker);
 
     /// Reads the configuration file on the worker thread and then emits fileRead(). If several
     /// requests arrive during a read, only the last one is answered.
     void read(const runner::ReadConfig &request);
     /// Accepts the configuration that was just read, so that latest() returns it.
-    /// @param askedAt the time of the read request, which identifies it. If the configuration was
-    /// read for another request, the function returns false and changes nothing.
-    [[nodiscard]] bool accept(Instant askedAt);
+    /// @param requestedAt the time of the read request, which identifies it. If the configuration
+    /// was read for another request, the function returns false and changes nothing.
+    [[nodiscard]] bool accept(Instant requestedAt);
     /// Records that the drivers of the last accepted configuration have replaced the previous
     /// drivers.
     void recordDriversTaken();
@@ -87,7 +87,7 @@ private:
     /// The drivers that are in use. After a reload, they differ from latestDrivers() until the new
     /// drivers replace them, which may have to wait for the other machines.
     DriverConfigs m_driversInUse;
-    std::optional<ReadResult> m_candidateRead;
+    std::optional<ReadResult> m_readAwaitingAcceptance;
     std::optional<runner::ReadConfig> m_queuedReadRequest;
     bool m_isReading = false;
 };

@@ -81,19 +81,19 @@ std::optional<pid_t> guardPidOfSocket(const QString &path, uid_t directoryOwner)
 
 /// Returns the user who owns the directory. For a systemd runtime directory, which only systemd can
 /// create, this is the user that the unit runs as.
-uid_t ownerUidOfDirectory(const QString &folder)
+uid_t ownerUidOfDirectory(const QString &directory)
 {
     struct stat info
     {
     };
-    return ::stat(QFile::encodeName(folder).constData(), &info) == 0 ? info.st_uid : 0;
+    return ::stat(QFile::encodeName(directory).constData(), &info) == 0 ? info.st_uid : 0;
 }
 
-QStringList listSocketsWithPrefix(const QString &folder, const QString &begin)
+QStringList listSocketsWithPrefix(const QString &directory, const QString &begin)
 {
     QStringList found;
-    for (const QString &name : QDir(folder).entryList({begin + u'*'}, QDir::System))
-        found += folder + u'/' + name;
+    for (const QString &name : QDir(directory).entryList({begin + u'*'}, QDir::System))
+        found += directory + u'/' + name;
     return found;
 }
 
@@ -147,27 +147,27 @@ std::optional<ControlSocket::Running> ControlSocket::find(const config::Config &
     // any control socket in the directories of the packaged systemd unit.
     const QString begin = config.file.isEmpty() ? u"control-"_s : socketNamePrefix(config.file);
     const QString unitRuntimeDirectory = unitsRuntimeDirectory(config.file);
-    QStringList folders{
+    QStringList directories{
         runtimeDirectory(), unitRuntimeDirectory, config.stateDir, formerStateFolder(config)};
     // Also search the default state directories, in case state_dir has changed.
     if (!config.file.isEmpty()) {
         const QDir configDirectory = QFileInfo(config.file).absoluteDir();
         for (const QString &state : configDirectory.entryList({u"state-*"_s}, QDir::Dirs))
-            folders += configDirectory.filePath(state);
+            directories += configDirectory.filePath(state);
     }
-    folders.removeAll(QString());
-    folders.removeDuplicates();
+    directories.removeAll(QString());
+    directories.removeDuplicates();
 
     const QString idFromEnvironment = qEnvironmentVariable("CLUSTD_ID");
     const QString id = idFromEnvironment.isEmpty()
         ? QString::fromStdString(config.cluster.id.value())
         : idFromEnvironment;
     std::vector<Running> found;
-    for (const QString &folder : folders) {
+    for (const QString &directory : directories) {
         const bool isRuntimeDirectory
-            = folder == runtimeDirectory() || folder == unitRuntimeDirectory;
-        const uid_t directoryOwner = isRuntimeDirectory ? ownerUidOfDirectory(folder) : 0;
-        for (const QString &path : listSocketsWithPrefix(folder, begin)) {
+            = directory == runtimeDirectory() || directory == unitRuntimeDirectory;
+        const uid_t directoryOwner = isRuntimeDirectory ? ownerUidOfDirectory(directory) : 0;
+        for (const QString &path : listSocketsWithPrefix(directory, begin)) {
             const bool matchesId = path.endsWith(u'-' + id);
             if (!idFromEnvironment.isEmpty() && !matchesId)
                 continue;

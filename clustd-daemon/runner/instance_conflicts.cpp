@@ -39,7 +39,7 @@ bool isInstanceConfigFile(const config::Loaded &loaded)
 }
 
 /// Warns about names in `cluster.avoid` that have no configuration file next to this one.
-void warnAboutUnknownAvoidNames(const config::Loaded &loaded, yaml::Findings &findings)
+void warnAboutUnknownAvoidedInstances(const config::Loaded &loaded, yaml::Findings &findings)
 {
     const QFileInfo file(loaded.asFarAsRead.file);
     QStringList known;
@@ -73,7 +73,7 @@ QList<yaml::Finding> conflictsWithOtherInstances(const config::Loaded &loaded)
                 findings.warn(one.warning);
         }
     }
-    warnAboutUnknownAvoidNames(loaded, findings);
+    warnAboutUnknownAvoidedInstances(loaded, findings);
     return findings.warnings;
 }
 

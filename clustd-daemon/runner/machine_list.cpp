@@ -70,13 +70,13 @@ MachineList::UpdateResult MachineList::applyAdmissions(
         return {};
     for (const Admission &one : Admissions(*key, receivedLines).all())
         m_receivedAdmissions.add(one);
-    if (const auto own = key->verify(
+    if (const auto localDeparture = key->verify(
             QString::fromUtf8(runner::readStateFile(m_stateDirectory, runner::kDepartureFileName))))
-        m_receivedAdmissions.add(*own);
+        m_receivedAdmissions.add(*localDeparture);
     Admissions applied = Admissions::readFrom(*key, m_stateDirectory);
     Admissions known = applied;
     const QByteArray stored = applied.toFileContent();
-    QByteArray wantedYaml = loadedYaml;
+    QByteArray updatedYaml = loadedYaml;
     QStringList changes;
     QString problem;
     for (const Admission &one : m_receivedAdmissions.all()) {
@@ -85,15 +85,15 @@ MachineList::UpdateResult MachineList::applyAdmissions(
         // Keep this machine's own entry: a configuration without it would be invalid.
         const bool isOwnDeparture = one.entry.id == m_localMachineId && !one.entry.role;
         const Result<QByteArray> changed
-            = isOwnDeparture ? wantedYaml : config::withEntry(wantedYaml, one.entry);
-        if (changed && *changed == wantedYaml) {
+            = isOwnDeparture ? updatedYaml : config::withEntry(updatedYaml, one.entry);
+        if (changed && *changed == updatedYaml) {
             applied.add(one);
             continue;
         }
         changes += one.entry.role ? u"write '- %1'"_s.arg(config::formatMachineEntry(one.entry))
                                   : u"remove "_s + one.entry.id;
         problem = changed ? problem : changed.error().text();
-        wantedYaml = changed.value_or(wantedYaml);
+        updatedYaml = changed.value_or(updatedYaml);
     }
     if (applied.toFileContent() != stored) {
         const QString path
@@ -101,15 +101,15 @@ MachineList::UpdateResult MachineList::applyAdmissions(
         if (const Result<void> kept = replaceTrustedFile(path, applied.toFileContent()); !kept)
             qCWarning(lcDaemon).noquote() << kept.error().text();
     }
-    if (problem.isEmpty() && wantedYaml != loadedYaml)
-        problem = writeConfigFile(loadedYaml, wantedYaml);
+    if (problem.isEmpty() && updatedYaml != loadedYaml)
+        problem = writeConfigFile(loadedYaml, updatedYaml);
     return {problem.isEmpty() ? QString()
                               : u"%1. In cluster.machines: %2; then run 'clustd reload'"_s.arg(
                                   problem, changes.join(u", "_s)),
-        known.signedTexts(), problem.isEmpty() && wantedYaml != loadedYaml};
+        known.signedTexts(), problem.isEmpty() && updatedYaml != loadedYaml};
 }
 
-QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteArray &wantedYaml)
+QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteArray &updatedYaml)
 {
     const config::Loaded now = config::loadConfig(m_configFilePath);
     // Do not touch a file that the user has edited but not reloaded. The reload that follows this
@@ -118,16 +118,17 @@ QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteAr
         return m_configFilePath + u" was changed and not reloaded, so clustd leaves it alone"_s;
     if (!QFileInfo(m_configFilePath).permission(QFile::WriteOwner))
         return m_configFilePath + u" is read-only, so clustd leaves it alone"_s;
-    if (const config::Loaded fresh = config::parseConfig(wantedYaml, m_configFilePath);
-        !fresh.config)
-        return u"with it the file would be refused: "_s + fresh.faultText().section(u'\n', 0, 0);
-    if (now.yaml != wantedYaml) {
-        if (const Result<void> written = replaceTrustedFile(m_configFilePath, wantedYaml); !written)
+    if (const config::Loaded parsed = config::parseConfig(updatedYaml, m_configFilePath);
+        !parsed.config)
+        return u"with it the file would be refused: "_s + parsed.faultText().section(u'\n', 0, 0);
+    if (now.yaml != updatedYaml) {
+        if (const Result<void> written = replaceTrustedFile(m_configFilePath, updatedYaml);
+            !written)
             return written.error().text();
         qCInfo(lcDaemon).noquote()
             << u"a machine has joined or leaves -> written to "_s + m_configFilePath;
     }
-    m_lastWrittenYaml = wantedYaml;
+    m_lastWrittenYaml = updatedYaml;
     return {};
 }
 

@@ -51,7 +51,7 @@ private:
     /// Replaces the configuration file with `wantedYaml`, unless it was edited since it was loaded.
     /// Returns the reason for a failure, or an empty string.
     [[nodiscard]] QString writeConfigFile(
-        const QByteArray &loadedYaml, const QByteArray &wantedYaml);
+        const QByteArray &loadedYaml, const QByteArray &updatedYaml);
 
     const QString m_configFilePath;
     const QString m_stateDirectory;

@@ -44,7 +44,7 @@ void OtherInstances::follow(const config::Config &config)
     m_lastScan.configDirectoryModifiedAt.reset();
     m_scanTimer.stop();
     m_clientsByInstance.clear();
-    m_avoidedInstancesThatAreMaster.clear();
+    m_avoidedMasterInstances.clear();
     startInstanceScan();
 }
 
@@ -85,14 +85,14 @@ void OtherInstances::InstanceScan::rescan(const QStringList &connected)
         readInstanceUris();
         readAntiAffinityRules();
     }
-    socketsToConnectByInstance.clear();
+    socketsToConnect.clear();
     for (const QString &name : std::as_const(avoidedInstances)) {
         if (connected.contains(name))
             continue;
         config::Config other;
         other.file = configFileOfInstance(name);
         if (const std::optional<ControlSocket::Running> running = ControlSocket::find(other))
-            socketsToConnectByInstance[name] = running->uri;
+            socketsToConnect[name] = running->uri;
     }
 }
 
@@ -139,12 +139,12 @@ void OtherInstances::queryWhetherInstanceIsMaster(const QString &name)
 {
     std::unique_ptr<control::ControlClient> &client = m_clientsByInstance[name];
     if (!client) {
-        if (!m_lastScan.socketsToConnectByInstance.contains(name)) {
-            m_avoidedInstancesThatAreMaster.remove(name);
+        if (!m_lastScan.socketsToConnect.contains(name)) {
+            m_avoidedMasterInstances.remove(name);
             return;
         }
         control::ControlClient::Setup setup;
-        setup.uris.push_back(m_lastScan.socketsToConnectByInstance.value(name));
+        setup.uris.push_back(m_lastScan.socketsToConnect.value(name));
         setup.software = ownSoftware();
         setup.hereMax = kInstanceAnswerBytesMax;
         client = std::make_unique<control::ControlClient>(std::move(setup));
@@ -153,9 +153,9 @@ void OtherInstances::queryWhetherInstanceIsMaster(const QString &name)
     const auto handleAnswer = [this, name](const control::ControlClient::Answer &answer) {
         const auto status = answer ? std::optional(control::statusFromCbor(*answer)) : std::nullopt;
         if (status && *status && control::isActiveMaster(**status))
-            m_avoidedInstancesThatAreMaster.insert(name);
+            m_avoidedMasterInstances.insert(name);
         else
-            m_avoidedInstancesThatAreMaster.remove(name);
+            m_avoidedMasterInstances.remove(name);
         // Drop the connection after a failed request; the next poll reconnects. Use deleteLater(),
         // because this code runs in the client's own callback.
         if (!answer)
@@ -170,7 +170,7 @@ void OtherInstances::weigh()
     const QStringList &relevant = m_servicesHost.active() ? m_lastScan.higherPriorityInstances
                                                           : m_lastScan.avoidedInstances;
     const bool comesLast = std::any_of(relevant.begin(), relevant.end(),
-        [this](const QString &name) { return m_avoidedInstancesThatAreMaster.contains(name); });
+        [this](const QString &name) { return m_avoidedMasterInstances.contains(name); });
     const runner::Instances now{m_lastScan.urisByInstance, comesLast};
     if (std::exchange(m_lastReportedInstances, now) != now)
         tell();

@@ -61,7 +61,7 @@ private:
         QMap<QString, QString> urisByInstance = {}; ///< The URI of each other instance, by name.
         /// The control sockets to connect to, by instance name. Lists the running instances in
         /// `avoided` that have no connection yet.
-        QMap<QString, QUrl> socketsToConnectByInstance = {};
+        QMap<QString, QUrl> socketsToConnect = {};
 
         // The next three functions read files, so they run on the worker thread.
         void rescan(const QStringList &connected);
@@ -84,7 +84,7 @@ private:
     /// The connections to the instances in InstanceScan::avoidedInstances, by instance name.
     std::map<QString, std::unique_ptr<control::ControlClient>> m_clientsByInstance;
     /// The instances in InstanceScan::avoidedInstances that are now master on this machine.
-    QSet<QString> m_avoidedInstancesThatAreMaster;
+    QSet<QString> m_avoidedMasterInstances;
     runner::Instances m_lastReportedInstances;
 };
 

@@ -72,15 +72,15 @@ void RemoteConfig::handleConfigRead(const runner::ConfigRead &answer)
 
 void RemoteConfig::readFor(const config::Host &host, const QString &nonce, HandoutHandler then)
 {
-    Instant askedAt = clusterNow();
+    Instant requestedAt = clusterNow();
     // The time identifies the request, so make it unique. A coarse clock may repeat a value.
-    while (m_pendingJoinConfigRequests.contains(askedAt))
-        askedAt += Duration(1);
-    m_pendingJoinConfigRequests[askedAt] = {host, std::move(then)};
+    while (m_pendingJoinConfigRequests.contains(requestedAt))
+        requestedAt += Duration(1);
+    m_pendingJoinConfigRequests[requestedAt] = {host, std::move(then)};
     m_runnerConnection.say(
-        runner::ReadConfigFor{host.id, host.name, host.addresses, askedAt, nonce});
-    QTimer::singleShot(kConfigReadTimeout, this, [this, askedAt] {
-        if (const auto request = m_pendingJoinConfigRequests.extract(askedAt))
+        runner::ReadConfigFor{host.id, host.name, host.addresses, requestedAt, nonce});
+    QTimer::singleShot(kConfigReadTimeout, this, [this, requestedAt] {
+        if (const auto request = m_pendingJoinConfigRequests.extract(requestedAt))
             request.mapped().second({});
     });
 }
@@ -113,9 +113,9 @@ void RemoteConfig::handleFilesRenewed(const runner::FilesRenewed &renewed)
 }
 
 /// Passes the result to the caller of read(). Does nothing if the request has already timed out.
-void RemoteConfig::finishReadRequest(Instant askedAt, const Result<node::FreshConfig> &result)
+void RemoteConfig::finishReadRequest(Instant requestedAt, const Result<node::FreshConfig> &result)
 {
-    if (!m_pendingReadRequest || m_pendingReadRequest->requestedAt != askedAt)
+    if (!m_pendingReadRequest || m_pendingReadRequest->requestedAt != requestedAt)
         return;
     m_readTimeoutTimer.stop();
     std::exchange(m_pendingReadRequest, std::nullopt)->resultHandler(result);

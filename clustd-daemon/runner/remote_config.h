@@ -43,7 +43,7 @@ private:
     void handleConfigRead(const runner::ConfigRead &answer);
     void handleJoinConfigRead(const runner::ConfigReadFor &answer);
     void handleFilesRenewed(const runner::FilesRenewed &renewed);
-    void finishReadRequest(Instant askedAt, const Result<node::FreshConfig> &result);
+    void finishReadRequest(Instant requestedAt, const Result<node::FreshConfig> &result);
 
     struct PendingRead
     {

@@ -41,9 +41,9 @@ QByteArray fileMetadataFingerprint(const QList<yaml::RenewedFile> &files)
 
 } // namespace
 
-RenewedFiles::RenewedFiles(
-    const KeptConfig &kept, runner::DaemonLine &line, runner::ServicesHost &host, Worker &worker)
-    : m_sharedConfigCache(kept)
+RenewedFiles::RenewedFiles(const KeptConfig &configCache, runner::DaemonLine &line,
+    runner::ServicesHost &host, Worker &worker)
+    : m_sharedConfigCache(configCache)
     , m_daemonConnection(line)
     , m_servicesHost(host)
     , m_worker(worker)
@@ -69,7 +69,7 @@ void RenewedFiles::follow(const config::Config &config)
         m_pollTimer.stop();
     else
         m_pollTimer.start();
-    if (std::exchange(m_areFilesInvalid, false))
+    if (std::exchange(m_areRenewedFilesInvalid, false))
         m_servicesHost.setAlarm(kConfigInvalidAlarm, {});
     checkCertificateExpiry();
 }
@@ -101,10 +101,10 @@ void RenewedFiles::handleFilesRead(const QByteArray &stamp, const Result<KeptCon
         return;
     m_filesFingerprint = stamp;
     m_readFailureCount = 0;
-    if (!files || m_areFilesInvalid)
+    if (!files || m_areRenewedFilesInvalid)
         m_servicesHost.setAlarm(kConfigInvalidAlarm,
             files ? QString() : files.error().text() + u" (what was there before stays in use)"_s);
-    m_areFilesInvalid = !files;
+    m_areRenewedFilesInvalid = !files;
     if (files && m_sharedConfigCache.takeFiles(*files)) {
         qCInfo(lcConfig, "a certificate, password or token was renewed -> it is in use");
         m_daemonConnection.say(runner::FilesRenewed{m_sharedConfigCache.content()});

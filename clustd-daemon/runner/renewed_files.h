@@ -25,8 +25,8 @@ class RenewedFiles : public QObject
     Q_OBJECT
 public:
     /// All arguments outlive this object.
-    RenewedFiles(const KeptConfig &kept, runner::DaemonLine &line, runner::ServicesHost &host,
-        Worker &worker);
+    RenewedFiles(const KeptConfig &configCache, runner::DaemonLine &line,
+        runner::ServicesHost &host, Worker &worker);
 
     /// Starts watching the files that the configuration names. Call it at startup and after each
     /// reload.
@@ -51,7 +51,7 @@ private:
     QByteArray m_filesFingerprint;
     int m_readFailureCount = 0; ///< Failed attempts to read the files since they changed.
     /// True if the changed files are invalid, so that their previous content stays in use.
-    bool m_areFilesInvalid = false;
+    bool m_areRenewedFilesInvalid = false;
     QDateTime m_certificatesCheckedAt; ///< When the certificates' expiry was last checked.
     QTimer m_pollTimer;
 };

@@ -43,9 +43,10 @@ QStringList headlineParts(const Cluster &cluster, const QPalette &colors)
     const auto muted = [&colors](const QString &text) {
         return inTone(text.toHtmlEscaped(), Tone::Muted, colors);
     };
-    const QString news = headline.news.toHtmlEscaped();
-    QStringList parts{headline.tone == Tone::Text ? u"<b>%1</b>"_s.arg(news)
-                                                  : inTone(news, headline.tone, colors, true)};
+    const QString headlineHtml = headline.news.toHtmlEscaped();
+    QStringList parts{headline.tone == Tone::Text
+            ? u"<b>%1</b>"_s.arg(headlineHtml)
+            : inTone(headlineHtml, headline.tone, colors, true)};
     if (!headline.more.isEmpty())
         parts << muted(headline.more);
     if (const QDateTime since = QDateTime::fromString(headline.since, Qt::ISODateWithMs);
@@ -84,18 +85,18 @@ QStringList sublineParts(const Cluster &cluster, const QPalette &colors)
         parts << (margin.text.isEmpty() && control::hasQuorum(status) ? counts
                                                                       : counts + u": "_s + words);
     }
-    if (const QString order = status.pause ? orderWords(*status.pause, now) : QString();
-        !order.isEmpty())
-        parts.prepend(
-            inTone(HeaderView::tr("paused %1").arg(order.toHtmlEscaped()), Tone::Warning, colors));
+    if (const QString details = status.pause ? orderWords(*status.pause, now) : QString();
+        !details.isEmpty())
+        parts.prepend(inTone(
+            HeaderView::tr("paused %1").arg(details.toHtmlEscaped()), Tone::Warning, colors));
     QStringList maintained;
     for (const control::NodeRow &node : status.nodes) {
         if (!node.maintenance)
             continue;
-        const QString order
+        const QString details
             = node.maintenanceOrder ? orderWords(*node.maintenanceOrder, now) : QString();
         maintained << escapeForRichText(
-            order.isEmpty() ? node.id : u"%1 (%2)"_s.arg(node.id, order));
+            details.isEmpty() ? node.id : u"%1 (%2)"_s.arg(node.id, details));
     }
     if (!maintained.isEmpty())
         parts << HeaderView::tr("in maintenance: %1").arg(maintained.join(u", "_s));

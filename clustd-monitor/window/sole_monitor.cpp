@@ -7,16 +7,16 @@ namespace clustd::monitor {
 
 using namespace Qt::Literals::StringLiterals;
 
-SoleMonitor::SoleMonitor(const QString &folder, const QString &settingsFile, QObject *parent)
+SoleMonitor::SoleMonitor(const QString &directory, const QString &settingsFile, QObject *parent)
     : QObject(parent)
 {
-    if (folder.isEmpty())
+    if (directory.isEmpty())
         return;
     // Use a separate lock for each display, because the user cannot see a clustd-monitor window
     // that is open on another display.
     const QByteArray sessionKey
         = settingsFile.toUtf8() + '\n' + qgetenv("DISPLAY") + '\n' + qgetenv("WAYLAND_DISPLAY");
-    m_socketPath = u"%1/clustd-monitor-%2"_s.arg(folder,
+    m_socketPath = u"%1/clustd-monitor-%2"_s.arg(directory,
         QLatin1StringView(
             QCryptographicHash::hash(sessionKey, QCryptographicHash::Sha256).toHex().first(12)));
     m_singleInstanceLock = std::make_unique<QLockFile>(m_socketPath + u".lock"_s);

@@ -13,9 +13,9 @@ class SoleMonitor : public QObject
 {
     Q_OBJECT
 public:
-    /// @param folder a directory that only this user can access. If it is empty, the check is
+    /// @param directory a directory that only this user can access. If it is empty, the check is
     /// disabled and isFirst() is always true.
-    SoleMonitor(const QString &folder, const QString &settingsFile, QObject *parent = nullptr);
+    SoleMonitor(const QString &directory, const QString &settingsFile, QObject *parent = nullptr);
 
     [[nodiscard]] bool isFirst() const { return m_isFirstInstance; }
     /// Asks the monitor that is already running to show its window. Returns false if it is not

@@ -87,7 +87,7 @@ private Q_SLOTS:
             const NewConfigFile file = NewConfigFile::prepare(m_host->file(), true).value();
             HostSetup setup(file, kInit, false);
             const bool isDone
-                = setup.begin(m_loaded, {.isKeepalivedManagingVirtualIp = hasKeepalived}, {})
+                = setup.begin(m_loaded, {.isVipManagedByKeepalived = hasKeepalived}, {})
                 && setup.write(m_loaded, [] { return Result<void>(); })
                 && setup.start(*m_loaded.config, m_host->daemon);
             return isDone ? m_host->read(u"state/keepalived.state"_s) : QByteArray();

@@ -69,11 +69,11 @@ private Q_SLOTS:
         const KeepalivedRestartPolicy alone = beside({});
         QVERIFY(alone.decide(host.config())
                     .shouldStartKeepalived); // An earlier release has left no record.
-        QVERIFY(alone.recordWhetherStopped(host.config(), false));
+        QVERIFY(alone.recordIfStoppedByClustd(host.config(), false));
         QVERIFY(!alone.decide(host.config()).shouldStartKeepalived);
         QVERIFY(
             alone.decide(host.config()).explanation.contains(u"systemctl enable --now keepalived"));
-        QVERIFY(alone.recordWhetherStopped(host.config(), true));
+        QVERIFY(alone.recordIfStoppedByClustd(host.config(), true));
         QVERIFY(alone.decide(host.config()).shouldStartKeepalived);
         QVERIFY(
             alone.decide(host.config()).explanation.contains(u"keepalived is enabled and started"));
@@ -84,8 +84,8 @@ private Q_SLOTS:
         const ScriptedHost first(vip("10.0.0.100"));
         const ScriptedHost second(vip("10.0.0.101"));
         const ScriptedHost unrelated(vip("10.0.0.102"));
-        QVERIFY(beside({}).recordWhetherStopped(first.config(), true));
-        QVERIFY(beside({first.config()}).recordWhetherStopped(second.config(), false));
+        QVERIFY(beside({}).recordIfStoppedByClustd(first.config(), true));
+        QVERIFY(beside({first.config()}).recordIfStoppedByClustd(second.config(), false));
 
         const auto early = beside({unrelated.config(), second.config()}).decide(first.config());
         QVERIFY(!early.shouldStartKeepalived);
