@@ -30,7 +30,7 @@ void handleRebuildRequest(const Collaborators &parts, const std::optional<QStrin
                 self.id()));
     if (!master)
         return refuse(reply, u"refused"_s, u"there is no master from which to fetch a copy now"_s);
-    parts.services.tell(drivers::RebuildReplica{});
+    parts.services.tell(drivers::RebuildCopy{});
     reply(QCborMap{{u"id"_s, self.id()}, {u"from"_s, *master}, {u"by"_s, asker}});
 }
 

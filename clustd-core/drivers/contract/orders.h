@@ -9,7 +9,7 @@
 /// Commands to drivers other than start and stop. The daemon sends each as one value through the
 /// runner to MachineDrivers::tell(), which dispatches it by type:
 ///
-/// - Topology, CommitRule and RebuildReplica go to every Driver::take(). Drivers ignore commands
+/// - Topology, CommitRule and RebuildCopy go to every Driver::take(). Drivers ignore commands
 /// that
 ///   do not apply to them. A new command takes this path by default.
 /// - Pause, ReadData, PrepareStop, AwaitElection and LetGo are for the chain and never reach
@@ -41,7 +41,7 @@ struct PrepareStop
 };
 
 /// Replaces this machine's replicated data with a new base backup, at a user's request.
-struct RebuildReplica
+struct RebuildCopy
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
@@ -59,7 +59,7 @@ struct LetGo
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
 
-using DriverOrder = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildReplica,
-    AwaitElection, LetGo, CommitRule>;
+using DriverOrder = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection,
+    LetGo, CommitRule>;
 
 } // namespace clustd::drivers

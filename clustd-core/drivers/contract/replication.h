@@ -98,7 +98,7 @@ struct DataKept
     /// True if the driver reports the replication lag (`lag_bytes`) whenever its replica accepts
     /// read queries.
     bool saysLag = false;
-    bool canRebuildReplica = false; ///< True if the driver supports the command RebuildReplica.
+    bool canRebuildReplica = false; ///< True if the driver supports the command RebuildCopy.
 
     friend bool operator==(const DataKept &, const DataKept &) = default;
 };

@@ -145,7 +145,7 @@ void PostgresqlDriver::take(const DriverOrder &command)
         setTopology(*topology);
     else if (const auto *rule = std::get_if<CommitRule>(&command))
         setCommitRule(*rule);
-    else if (std::holds_alternative<RebuildReplica>(command))
+    else if (std::holds_alternative<RebuildCopy>(command))
         requestReplicaRebuild();
 }
 
