@@ -16,7 +16,7 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr const char *kVoteFileName = "vote";
+constexpr const char *kVoteName = "vote";
 constexpr const char *kCommitmentFileName = "commitment";
 
 Result<void> removeStateFiles(const config::Config &config, const QList<const char *> &names)
@@ -42,7 +42,7 @@ Result<void> removeStateKeepCommitmentFile(const config::Config &config)
     if (const auto data = localDataOf(config))
         data->setReplacementRequested(false);
     return removeStateFiles(config,
-        {kVoteFileName, storage::kNamesName, storage::kSettingsName, drivers::kRunRecordName,
+        {kVoteName, storage::kNamesName, storage::kSettingsName, drivers::kRunRecordName,
             runner::kJoinKeyFileName, runner::kAdmissionsFileName, runner::kDepartureFileName,
             runner::kJoinNotesFileName});
 }
@@ -103,13 +103,13 @@ Result<void> beginCluster(const config::Config &config)
     if (const auto key = joinKeyOf(config); !key)
         return fail(key.error());
     const NodeId &id = config.cluster.id;
-    return writeStateFile(config, kVoteFileName,
+    return writeStateFile(config, kVoteName,
         storage::formatState({config.cluster.name.toStdString(), id}, election::firstState(id)));
 }
 
 QStringList storedVoters(const config::Config &config)
 {
-    const QByteArray vote = runner::readStateFile(config.stateDir, kVoteFileName) + '\n';
+    const QByteArray vote = runner::readStateFile(config.stateDir, kVoteName) + '\n';
     const std::optional<storage::StateOwner> owner = storage::ownerOf(vote);
     if (!owner)
         return {};
