@@ -23,7 +23,7 @@ void handleRebuildRequest(const Collaborators &parts, const std::optional<QStrin
     const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
     if (driver == nullptr || !driver->type->data(driver->own)->canRebuildReplica)
         return refuse(
-            reply, u"refused"_s, u"%1 keeps no data that clustd could fetch anew"_s.arg(self.id()));
+            reply, u"refused"_s, u"%1 has no replica that clustd could rebuild"_s.arg(self.id()));
     if (master == self.id())
         return refuse(reply, u"refused"_s,
             u"%1 is master, and the others copy its data; run 'clustd switchover' first"_s.arg(

@@ -220,11 +220,11 @@ class TestCopies(TestDebian):
                            check=True, capture_output=True)
             self.drop_wal(primary, 7)
             until("its lag", lambda: any("lag_bytes" in driver for node in replica.status()["nodes"] if node["id"] == replica.id for driver in node["drivers"]))
-            mended = (replica.folder / "log").read_text().count("-> mend the copy")
+            mended = (replica.folder / "log").read_text().count("-> repair the replica")
             self.assertEqual(primary.command("rebuild", replica.id).returncode, 0)
             until("its copy is away", lambda: primary.follower_count() == 1)
             self.await_replicas()
-            self.assertEqual((replica.folder / "log").read_text().count("-> mend the copy"), mended + 2)
+            self.assertEqual((replica.folder / "log").read_text().count("-> repair the replica"), mended + 2)
 
     def test_a_copy_goes_on_while_the_master_moves(self):
         """It comes from a backup, and the replicas show late what was written: so it has the next master's writes before it knows whose they are."""
@@ -242,7 +242,7 @@ class TestCopies(TestDebian):
         def log(text):
             return (copied.folder / "log").read_text(errors="replace").count(text)
         subprocess.run(old.enter(old.programs / "pg_basebackup", "-D", backup / "data", "-c", "fast", user="postgres"), check=True, capture_output=True)
-        mended = log("-> mend the copy")
+        mended = log("-> repair the replica")
 
         def begin_copy(primary):
             gate.unlink()
@@ -258,7 +258,7 @@ class TestCopies(TestDebian):
         until("the next master's writes", lambda: log("WAL streaming at") and copied.ask("SELECT status FROM pg_stat_wal_receiver") == "streaming")
         other.ask("GRANT EXECUTE ON FUNCTION pg_current_wal_flush_lsn TO PUBLIC")
         self.await_replicas()
-        self.assertEqual(log("-> mend the copy"), mended + 1)
+        self.assertEqual(log("-> repair the replica"), mended + 1)
         self.assertEqual(log("pg_rewind"), 0)
 
         # Now it comes from the primary, whose machine fails for good.

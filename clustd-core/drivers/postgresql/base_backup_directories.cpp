@@ -155,7 +155,7 @@ Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QStr
         // path comes from another machine (the primary).
         if (const Result<void> made = directories.createDirectory(one.path, owner); !made)
             return pathError(one.path, u"a tablespace of the master belongs here"_s,
-                u"make the folder: install -d -m 700 -o %1 %2"_s.arg(
+                u"create the directory: install -d -m 700 -o %1 %2"_s.arg(
                     owner ? owner->user : u"postgres"_s, one.path));
     }
     return directories;
@@ -346,7 +346,7 @@ Result<void> BaseBackupDirectories::installStagedBackup() const
         const QString directory = QFileInfo(target).path();
         if (done && target == stagingSubdirectory(directory)
             && (!QFile::remove(link) || !QFile::link(directory, link)))
-            done = pathError(link, u"cannot be made anew"_s);
+            done = pathError(link, u"cannot be created again"_s);
     }
     if (!done)
         return done;

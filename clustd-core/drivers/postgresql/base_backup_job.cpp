@@ -249,7 +249,7 @@ bool BaseBackupJob::trashOrPreserveOldData(bool hasRoom)
     m_isOldDataMovedAway = done.has_value();
     if (!m_preservedOldDataPath.isEmpty())
         qCWarning(lcDrivers).noquote()
-            << u"%1: the former data are in %2; delete them when nobody needs them"_s.arg(
+            << u"%1: the previous data are in %2; delete them when nobody needs them"_s.arg(
                    m_driverName, m_preservedOldDataPath);
     return m_isOldDataMovedAway;
 }

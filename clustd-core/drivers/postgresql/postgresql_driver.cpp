@@ -296,7 +296,7 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
             failAction(missing);
         } else if (!hasUsableData() && isOfMaster) {
             failAction(
-                u"%1 holds no whole database: create one with initdb or pg_createcluster"_s.arg(
+                u"%1 holds no complete database: create one with initdb or pg_createcluster"_s.arg(
                     m_dataDirectory.path()));
         } else if (m_step == Step::Replica && isOfMaster) {
             promote();

@@ -453,7 +453,8 @@ void PostgresqlDriver::restartServer(const QString &why)
 void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &repair)
 {
     const auto stop = [this, what, repair] {
-        qCWarning(lcDrivers).noquote() << u"%1: %2 -> mend the copy"_s.arg(config().name, what);
+        qCWarning(lcDrivers).noquote()
+            << u"%1: %2 -> repair the replica"_s.arg(config().name, what);
         reportRepairProblem({what});
         stopMonitorsAndCloseSessions();
         setStep(Step::Repairing);

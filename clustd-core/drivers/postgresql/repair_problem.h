@@ -17,8 +17,8 @@ struct RepairProblem
         if (description.isEmpty())
             return {};
         if (remedy.isEmpty())
-            return QStringLiteral("%1 -> the copy is being mended, and this machine does not "
-                                  "become master until then")
+            return QStringLiteral("%1 -> clustd is repairing the replica. Until it has finished, "
+                                  "this machine cannot become master")
                 .arg(description);
         return QStringLiteral("%1. This machine cannot become master. To fix: %2")
             .arg(description, remedy);

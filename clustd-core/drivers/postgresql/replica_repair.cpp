@@ -232,7 +232,7 @@ void ReplicaRepair::requireWalOrTakeBaseBackup(
 void ReplicaRepair::fallBackToBaseBackup(const QString &reason)
 {
     qCWarning(lcDrivers).noquote()
-        << u"%1: pg_rewind cannot bring it back (%2) -> fetch the data anew"_s.arg(
+        << u"%1: pg_rewind cannot repair the replica (%2) -> take a base backup"_s.arg(
                m_driverName, reason);
     m_baseBackup.start(m_masterEndpoint, BaseBackupJob::LocalDataState::Diverged);
 }

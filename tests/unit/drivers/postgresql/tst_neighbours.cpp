@@ -86,7 +86,8 @@ private Q_SLOTS:
     void onlyARemedyAsksTheOperatorToAct()
     {
         QCOMPARE(RepairProblem().alarmText(), QString());
-        QVERIFY(RepairProblem{u"a -> b: no such link"_s}.alarmText().contains(u"is being mended"));
+        QVERIFY(RepairProblem{u"a -> b: no such link"_s}.alarmText().contains(
+            u"is repairing the replica"));
         const RepairProblem full{u"the disk is full"_s, u"make room"_s};
         QCOMPARE(full.alarmText(),
             u"the disk is full. This machine cannot become master. To fix: make room"_s);
