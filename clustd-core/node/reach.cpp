@@ -20,7 +20,7 @@ struct FaultToleranceSearch
 
     /// Whether a master can still be elected after any combination of additional machine failures.
     /// @param more the number of additional machines that fail
-    /// @param first the index in `reach.present` of the first machine that may be chosen to fail
+    /// @param first the index in `liveMachines` of the first machine that may be chosen to fail
     bool survivesMoreFailures(int more, qsizetype first)
     {
         if (more == 0) {
@@ -82,8 +82,9 @@ bool Reach::hasMajority(const QString &machine, const QStringList &down) const
 
 int Reach::toleratedFailureCount(const QStringList &eligible, int limit) const
 {
-    // Include at most `limit` + 1 standbys, to keep the search small. That is enough, because
-    // standbys are interchangeable and one of them then survives any `limit` failures.
+    // To keep the search small, include at most `limit` + 1 of the eligible machines that do not
+    // vote. The search treats them as interchangeable, and one of them survives any `limit`
+    // failures.
     QStringList counted;
     int standbys = 0;
     for (const QString &machine : eligible) {

@@ -22,7 +22,7 @@ struct Reach
     std::set<std::pair<QString, QString>> broken;
 
     /// Records that the link between two machines is broken. Does nothing unless both machines are
-    /// listed in `present`.
+    /// listed in `liveMachines`.
     void markLinkBroken(const QString &one, const QString &other);
     [[nodiscard]] std::vector<control::LinkRow> brokenLinks() const;
 

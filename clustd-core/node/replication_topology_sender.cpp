@@ -66,8 +66,9 @@ void ReplicationTopologySender::tell()
                 = std::max(topology.masterWritePosition, driver.writtenBytes.value_or(0));
             hasData = hasData || driver.name == m_self.dataDriver()->name;
         }
-        // Do not start to follow a master whose reload to a different database is still pending.
-        // That master was elected with the previous database (rule D9).
+        // A reload can configure a different database, and the master must then be elected again
+        // (rule D9). Do not start to follow the master before that election, because its copy of
+        // the new database may not be the most recent one.
         hasData = hasData
             && !(known->detail.isNewDatabaseAwaitingElection && m_sentTopology.master.isEmpty());
     }
@@ -76,9 +77,9 @@ void ReplicationTopologySender::tell()
     const election::WantedMembers members = wantedMachines(m_self, m_mesh.roster()).wanted;
     if (!members)
         return;
-    // List the machines that hold data according to their configured roles. The roles in the voter
-    // set are not used, because a machine that has lost its replica temporarily appears there as a
-    // witness (rule D4).
+    // List the machines that hold data. Take the roles from the configuration, not from the voter
+    // set. The voter set temporarily marks a machine as a witness while its replica is unavailable
+    // (rule D4), but that machine must stay in this list.
     for (const election::Member &member : *members) {
         if (!member.isWitness && view.set->contains(member.id))
             topology.machines += text(member.id);

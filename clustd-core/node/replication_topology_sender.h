@@ -26,8 +26,9 @@ public:
     /// Sends the commit rule (which replicas must acknowledge a commit, and how many) to the
     /// drivers if the rule has changed. The drivers need the rule before they start.
     void sendCommitRule(const election::Situation &situation);
-    /// Tells the drivers that there is no master to follow. After a reload to a different database,
-    /// they must not follow the master of the previous database (rule D9).
+    /// Tells the drivers that there is no master to follow. Call it when a reload configures a
+    /// different database. The drivers must then wait for a new election, which compares the copies
+    /// of that database (rule D9).
     void forget();
     /// Sends the replication topology (the master and the machines with replicas) to the drivers if
     /// it has changed. Call it when note() returns true, and about once a second.

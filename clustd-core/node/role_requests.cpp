@@ -126,8 +126,8 @@ void RoleRequests::campaignAcceptingDataLoss(
     const serving::SwitchoverRequest &request, serving::Reply reply)
 {
     if (request.to != m_collaborators.self.id()) {
-        // Only the target machine can handle this request. The error `not-master` makes the control
-        // server forward the request to that machine.
+        // Only the target machine can handle this request. Reply with the error `not-master` and
+        // name the target as master, because the control server then forwards the request there.
         wire::ResponseError error{u"not-master"_s, u"there is no master"_s, {}};
         error.detail[u"master"_s] = request.to;
         reply(tl::unexpected(error));
@@ -140,7 +140,7 @@ void RoleRequests::campaignAcceptingDataLoss(
     if (m_pendingSwitchover.isUnderWay())
         return refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
     // How long the permission to campaign despite data loss lasts, in multiples of
-    // `failover_within`. It is long enough to hear from the voters again.
+    // `failover_within`. It leaves enough time to collect the votes.
     constexpr int kFailoverPeriods = 10;
     const Instant now = m_collaborators.self.clock.now();
     const Instant until

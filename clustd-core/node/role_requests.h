@@ -36,8 +36,8 @@ public:
     void handleAdopt(
         const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply);
 
-    /// Detects that this machine has become the active master. Call it after each step of the
-    /// election.
+    /// Tells a pending switchover when this machine has become the active master. Call it after
+    /// each step of the election.
     void note(const election::Situation &situation);
     /// Handles the expiry of maintenance and the timeout of a switchover. Call it about once a
     /// second.

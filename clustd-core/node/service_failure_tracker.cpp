@@ -30,10 +30,10 @@ void ServiceFailureTracker::recall(const storage::Journal &journal)
             continue;
         const EventKind kind = control::kindOf(*it);
         const QDateTime time = QDateTime::fromString(it->time, Qt::ISODateWithMs);
-        // Ignore a Fencing event for which no failure was stored, so that the loop reaches the
-        // preceding Active event and stores the failure now. The failure can be missing if the
-        // guard died: the daemon then starts fencing, and may be killed before it stores the
-        // failure.
+        // A Fencing event normally means that the failure has already been stored. But if the guard
+        // died, the daemon may have been killed between writing the event and storing the failure.
+        // In that case, skip the event. The loop then reaches the preceding Active event and stores
+        // the failure.
         const QDateTime recordedUntil = m_settings.current().failures.until();
         if (kind == EventKind::Fencing && !(recordedUntil.isValid() && recordedUntil >= time))
             continue;

@@ -19,10 +19,11 @@ namespace clustd::node {
 /// The configuration and membership records that are sent to a machine that joins the cluster.
 struct JoinConfig
 {
-    /// The most recently read configuration, as the joining host would interpret it.
+    /// The most recently read configuration, parsed for the joining host. `cluster.id` in it is
+    /// therefore the id of that host.
     config::Loaded loadedConfig;
-    /// Signed records of the machines that have joined or left. `seal` is a MAC over these records
-    /// and the configuration; see runner/admissions.h.
+    /// The admissions of the machines that have joined or left. `signature` is a MAC over them and
+    /// the configuration; see runner/admissions.h.
     QStringList signedAdmissions = {};
     QByteArray signature = {};
 };
@@ -33,8 +34,9 @@ struct FreshConfig
     using Handler = std::function<void(const Result<FreshConfig> &)>;
 
     config::Config config;
-    /// A callback that marks this configuration as accepted. Call it just before the node applies
-    /// the configuration. Do not call it after a dry run, or once the file has been read again.
+    /// A callback that tells the runner that the daemon has accepted this configuration. Call it
+    /// just before the node applies the configuration. Do not call it after a dry run, or once the
+    /// file has been read again.
     std::function<void()> markAccepted;
 };
 
@@ -43,8 +45,8 @@ struct Setup
 {
     config::Config config;
     Incarnation incarnation;
-    /// Earlier incarnations of this machine's daemon that the guard has fenced. Their services are
-    /// known to have stopped (rule G3).
+    /// The ids of earlier runs of clustd on this machine that the guard has fenced. The services of
+    /// those runs are known to have stopped (rule G3).
     std::vector<Incarnation> deadIncarnations;
     /// The saved state of a daemon that has died or hung. If it is set, this process replaces that
     /// daemon and continues from its state. If that is not possible, Node::start() fails with a
@@ -64,9 +66,11 @@ struct Setup
     /// The listening Unix socket for local clients. If the socket is not open, local clients
     /// connect over the network.
     Descriptor localSocket;
-    /// The listening sockets for `http:`, if another process keeps them open.
+    /// The listening sockets for the configuration section `http:`, if the runner has opened them.
+    /// The runner keeps them open while it replaces the daemon.
     http::OpenPorts httpPorts;
-    /// True if a service manager such as systemd runs `clustd fence` as a last resort.
+    /// True if a service manager such as systemd runs `clustd fence` after clustd exits. That
+    /// command stops the service if both the guard and the fencer have failed to.
     bool hasServiceManager = false;
     /// If true, the daemon runs no drivers and only logs what it would do.
     bool advise = false;
