@@ -20,6 +20,7 @@ class GuardPort final : public QObject
     Q_OBJECT
 public:
     /// Sends @p incarnation and @p fence to the guard.
+    /// @param incarnation the id of this run of clustd
     /// @param fence the time allowed for fencing (`timing.fence`)
     GuardPort(guard::GuardClient client, Incarnation incarnation, Duration fence);
 

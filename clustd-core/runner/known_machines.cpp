@@ -23,10 +23,10 @@ std::optional<drivers::Topology> KnownMachines::confirm(drivers::Topology report
             [](const QString &name) { return isName(name); });
     if (!areNamesValid || reported.machines.size() > m_machineCountMax)
         return std::nullopt;
-    // Identify the reported master by its address, because the configuration need not list the ids
-    // of the other machines. If the address is this machine's own, the id must be this machine's
-    // too. Otherwise a compromised daemon could listen on the local address and pose as a remote
-    // master.
+    // Check a remote master by its address only, because the configuration need not list the ids of
+    // the other machines. Accept this machine's address only together with this machine's id.
+    // Otherwise a compromised daemon could listen on that address, pose as a remote master, and
+    // feed its own data to the database.
     const bool isKnown = reported.master == m_localMachineId ? reported.host == m_localMachineHost
                                                              : m_peerHosts.contains(reported.host);
     if (reported.host.isEmpty() || !isKnown) {

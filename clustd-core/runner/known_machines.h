@@ -26,8 +26,9 @@ private:
     QString m_localMachineId;
     QString m_localMachineHost;
     QStringList m_peerHosts; ///< The host addresses of the other machines.
-    /// The largest number of machines in any configuration loaded so far. The value never shrinks,
-    /// because the daemon reloads after the runner, and reports a departed machine until then.
+    /// The largest number of machines that a topology may list. It does not shrink when a machine
+    /// leaves, because the daemon reloads later than the runner. Until the daemon has reloaded, its
+    /// topology still lists that machine.
     qsizetype m_machineCountMax = 1;
 };
 

@@ -1,6 +1,6 @@
-// The part of ServiceControl that freezes and resumes the service (rule G9). The guard process
-// waives the lease deadline only while the service is frozen. It enforces the deadline again before
-// the service is thawed.
+// The part of ServiceControl that freezes and resumes the service (rule G9). The guard normally
+// kills the service when the lease expires. It postpones that deadline only while the service is
+// frozen, and enforces the lease again before the service is thawed.
 
 #include "runner/service_control.h"
 
@@ -59,7 +59,8 @@ void ServiceControl::resume(const election::ServiceCommand &command)
 }
 
 /// Thaws the service once the guard has confirmed all fence plans and enough of the lease is left.
-/// The confirmation means that the guard, the fencer and the watchdog are armed again.
+/// The confirmation means that the guard, the fencer and any watchdog device enforce the lease
+/// again.
 void ServiceControl::thawIfGuarded()
 {
     if (m_suspended && m_suspended->isResuming && m_plans.empty()
