@@ -18,9 +18,11 @@ namespace clustd {
 /// often mean seconds, as in most other programs.
 struct Unitless
 {
-    /// A bare number below this duration is certainly a mistake (Meaning::Impossible).
+    /// If a number without a unit yields a shorter duration than this, the unit was certainly
+    /// forgotten (Meaning::Impossible).
     Duration plausibleMin = std::chrono::milliseconds(100);
-    /// A bare number of at least this duration certainly means milliseconds (Meaning::Clear).
+    /// If a number without a unit yields at least this duration, the user certainly meant
+    /// milliseconds (Meaning::Clear).
     Duration unambiguousMin = std::chrono::seconds(1);
 };
 enum class Meaning { Clear, Doubtful, Impossible };

@@ -44,9 +44,9 @@ void lockUsedMemory()
     rlimit limit{};
     const bool isUnlimited
         = getrlimit(RLIMIT_MEMLOCK, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
-    // In a user namespace, CAP_IPC_LOCK appears to be granted but does not lift RLIMIT_MEMLOCK. The
-    // call is harmless there: the libraries alone exceed the usual limit, so mlockall() fails and
-    // locks nothing.
+    // In a user namespace, this condition can be true although RLIMIT_MEMLOCK still applies,
+    // because CAP_IPC_LOCK has no effect there. Calling mlockall() is then harmless: the libraries
+    // alone exceed the usual limit, so the call fails and locks nothing.
     if (isUnlimited || hasCapability(CAP_IPC_LOCK))
         mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT);
 }

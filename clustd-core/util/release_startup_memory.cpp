@@ -11,9 +11,10 @@
 namespace clustd {
 namespace {
 
-/// Drops the pages of read-only segments, which the kernel can reload from the file. Pages that the
-/// loader has relocated could not be reloaded, but they are never dropped. Their segment is flagged
-/// as writable, even if the loader has write-protected it since (RELRO).
+/// Drops the pages of read-only segments, which the kernel can reload from the file. Writable
+/// segments are skipped, because their changes would be lost. This also protects the pages that the
+/// loader has relocated and then write-protected (RELRO): their segment is still flagged as
+/// writable.
 int releaseReadOnlySegments(dl_phdr_info *object, std::size_t, void *keep)
 {
     const std::string_view name = object->dlpi_name; // The name is empty for the executable itself.
