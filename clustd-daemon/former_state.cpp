@@ -118,9 +118,10 @@ bool takeFormerState(const config::Config &config)
         plans += planDirectoryIn(previousDir);
     plans.removeAll(planDirectory(config));
     for (const QString &directory : std::as_const(plans)) {
-        // If a guard process still uses this directory, leave the old state alone. That guard may
-        // belong to another cluster member. Otherwise it belongs to a clustd that still listens on
-        // this machine's port, so this start will fail anyway.
+        // If a guard process still uses this directory, leave the old state alone and report
+        // success. There are two cases. The guard may belong to another cluster member on this
+        // host, whose state must not be taken. Or it belongs to this member's previous clustd. That
+        // clustd still holds the port, so this start will fail anyway.
         if (hasRunningGuard(directory))
             return true;
         if (QFileInfo(directory).isDir()
