@@ -43,7 +43,8 @@ std::vector<InstanceResult> runForEachInstance(
 {
     QStringList words = QCoreApplication::arguments().mid(1);
     words.removeAll(u"--all"_s);
-    words.removeAll(u"--nagios"_s); // The caller converts the worst exit code itself.
+    // Collect ordinary exit codes. Only the worst of them is converted to a Nagios code, later.
+    words.removeAll(u"--nagios"_s);
     if (needsExactExitCode && !words.contains(u"--exit-code"_s))
         words += u"--exit-code"_s;
     std::vector<std::unique_ptr<QProcess>> running;

@@ -82,8 +82,8 @@ ExitCode executeApply(const Arguments &arguments)
         return serveRemoteApply(*file);
     const QString source = arguments.positional(0);
     const config::Loaded read = config::loadConfig(source.isEmpty() ? *file : source);
-    // Parse the source file again as if it were already installed, so that its relative paths
-    // resolve against the installation directory.
+    // Parse the source file again under the path of the installed configuration file. Its relative
+    // paths then resolve as they will after `apply`.
     const config::Loaded loaded = source.isEmpty() || read.yaml.isEmpty() || read.isOfOthers
         ? read
         : config::parseConfig(read.yaml, *file);
@@ -116,18 +116,19 @@ ExitCode executeApply(const Arguments &arguments)
             continue;
         }
         // Connections are opened on first use, one at a time, since each may ask for a password.
-        target.sendRequest = [&arguments, path, host = target.uri.host(),
-                                 ssh = std::shared_ptr<SshCommand>()](
-                                 const QJsonObject &question) mutable {
-            if (!ssh)
-                ssh = std::make_shared<SshCommand>(
-                    readSshOptions(arguments), host, path, QStringList{u"apply"_s, u"--receive"_s});
-            return ssh->sendRequest(question);
-        };
+        target.sendRequest
+            = [&arguments, path, host = target.uri.host(), ssh = std::shared_ptr<SshCommand>()](
+                  const QJsonObject &question) mutable {
+                  if (!ssh)
+                      ssh = std::make_shared<SshCommand>(readSshOptions(arguments), host, path,
+                          QStringList{u"apply"_s, u"--receive"_s});
+                  return ssh->sendRequest(question);
+              };
     }
     RolloutCheckResult check = validateConfigOnTargets(targets, *offer);
-    // Replace the join key when the secret is rotated. Every join command contains that key, so it
-    // may have leaked together with the secret.
+    // Replace the join key on request, or when the cluster secret changes. The secret may be
+    // changing because a `clustd join` command has leaked, and every such command also contains the
+    // join key.
     if (offer->contains(u"key"_s) && check.refusals.isEmpty()
         && (arguments.isSet(u"new-join-key"_s)
             || check.changedConfigKeys.contains(u"cluster.secret"_s))) {

@@ -84,8 +84,8 @@ ExitCode confirmMember(
         return reportUnchanged(u"%1. Now start clustd here: %2"_s.arg(fact, start.startCommand()),
             arguments, std::move(reply));
 
-    // Repeat the preflight checks before starting clustd. On a host that was set up with
-    // --no-start, the service's systemd units may still be enabled.
+    // Check the host again before starting clustd. If the host was set up with --no-start, the
+    // service's systemd units may still be enabled, although only clustd may start them.
     const bool isReady = start.look(config, false);
     if (!isReady || !start.enabledUnits().isEmpty() || start.replacesKeepalived())
         return report({ErrorCode::Refused, {}, fact + u", but clustd is stopped and cannot start"_s,

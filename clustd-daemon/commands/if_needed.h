@@ -28,8 +28,8 @@ namespace clustd::daemon {
     const QStringList &differences, const QString &file, const Arguments &arguments);
 
 /// Finishes an `init` or `join` that finds the requested configuration already in place. If clustd
-/// is stopped, this function starts it and reports a change, unless the user will start it
-/// manually.
+/// is stopped, this function starts it and reports a change. If the user has to start clustd
+/// manually, it prints the start command instead.
 [[nodiscard]] ExitCode confirmMember(
     const config::Config &config, FirstStart &start, const Arguments &arguments, QJsonObject reply);
 

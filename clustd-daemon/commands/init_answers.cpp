@@ -116,8 +116,9 @@ bool isClusterIndependentOfVip(const NewCluster &cluster)
     const QList<Member> members = QList<Member>{cluster.self} + cluster.others;
     return std::all_of(members.begin(), members.end(), [&cluster](const Member &member) {
         const Result<QString> source = addressTowards(member.uri);
-        // A loopback address proves nothing: the same host name may resolve to any address on the
-        // other machines.
+        // The route to the member must not use the virtual IP as its source. A loopback source
+        // counts as doubtful, because the other machines may resolve the same host name to the
+        // virtual IP.
         return source && !QHostAddress(*source).isLoopback()
             && QHostAddress(*source) != QHostAddress(cluster.address.section(u'/', 0, 0));
     });

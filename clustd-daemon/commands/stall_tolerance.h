@@ -15,7 +15,7 @@ namespace clustd::daemon {
 [[nodiscard]] Duration toleratedStallOf(const config::Config &config);
 
 /// Returns a text such as "fails over in about 1.1 s; tolerates a stall of 960 ms". The text is
-/// empty with `election: naive`.
+/// empty with `election: naive`, in which two machines fail over without a majority.
 [[nodiscard]] QString tradeOffOf(const config::Config &config);
 
 } // namespace clustd::daemon

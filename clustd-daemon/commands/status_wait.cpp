@@ -68,8 +68,8 @@ tl::expected<StatusWaitResult, ExitCode> awaitStatus(
         last.isReached = statusMeetsWaitGoal(*last.answer, wait.goal);
         return last.isReached;
     };
-    // The caller needs a session object. Try once more if the timeout expired before one was
-    // created.
+    // The result must contain a session. If the timeout expired before one was created, call
+    // isFinished() once more to create it.
     if (!provisioning::waitUntil(isFinished, wait.timeout) && !last.session)
         static_cast<void>(isFinished());
     if (failure)
