@@ -26,7 +26,8 @@ constexpr quint16 kEphemeralPortMin = 32768;
 /// logs, counts or blocks clients that send nothing, or starts a job for each connection.
 bool tcpCheckHasSideEffects(const ListeningSocket &listener)
 {
-    // FTP, SSH, Telnet, mail, BGP, printers, SQL Server, Oracle, iSCSI, MySQL, RDP, Galera, VNC
+    // The ports of FTP, SSH, Telnet, mail, BGP, printers, SQL Server, Oracle, iSCSI, MySQL, RDP,
+    // Galera and VNC.
     static const QList<int> ports{21, 22, 23, 25, 110, 143, 465, 587, 993, 995, 179, 515, 9100,
         1433, 1521, 3260, 3306, 3307, 3389, 4444, 4567, 4568, 5900, 5901};
     static const QStringList programs{u"mysqld"_s, u"mariadbd"_s, u"sshd"_s};
@@ -37,8 +38,8 @@ bool tcpCheckHasSideEffects(const ListeningSocket &listener)
 /// health check as data, as a protocol error or as an attack.
 bool isKnownNonHttpServer(const ListeningSocket &listener)
 {
-    // DNS, SMB, LDAP, TLS, syslog, MQTT, Graphite, NFS, ZooKeeper, PostgreSQL, AMQP, Redis, Kafka,
-    // memcached, MongoDB
+    // The ports of DNS, SMB, LDAP, TLS, syslog, MQTT, Graphite, NFS, ZooKeeper, PostgreSQL, AMQP,
+    // Redis, Kafka, memcached and MongoDB.
     static const QList<int> ports{53, 139, 445, 389, 636, 443, 853, 8443, 514, 601, 1883, 8883,
         2003, 2049, 2181, 5432, 5433, 6432, 5671, 5672, 6379, 26379, 9092, 11211, 27017};
     static const QStringList programs{u"postgres"_s, u"pgbouncer"_s, u"redis-server"_s,
@@ -164,9 +165,9 @@ HealthCheckChoice chooseHealthCheck(
 bool startsAfterItsBackends(const QString &unit, const NewCluster &cluster)
 {
     const QStringList later = cluster.services.mid(cluster.services.indexOf(unit) + 1);
-    // Also return false if a driver-specific option, such as a database, is set. The unit may
-    // connect to the database at the virtual IP, which clustd adds only after it has started the
-    // units.
+    // Also return false if an option of `init` adds another driver, such as a database. The unit
+    // may connect to that database at the virtual IP, which clustd adds only after it has started
+    // the units.
     return std::none_of(later.begin(), later.end(), isServiceUnit)
         && cluster.optionValues.isEmpty();
 }

@@ -151,8 +151,9 @@ Result<Departure::Outcome> ClusterDissolution::run()
 
 Result<Departure::Outcome> ClusterDissolution::leaveAsLastMachine()
 {
-    // Let the master ignore unreachable machines. The machines that have just left look unreachable
-    // if a read-only configuration file still lists them.
+    // Allow this machine to leave although others are unreachable, provided that the master
+    // approves. This is needed with a read-only configuration file. Such a file still lists the
+    // machines that have just left, so they look unreachable.
     Departure::Options options = m_options;
     if (options.force == Departure::ForceMode::None
         && !m_progressFile.value(u"gone"_s).toArray().isEmpty())

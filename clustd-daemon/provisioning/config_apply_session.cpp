@@ -132,7 +132,8 @@ Result<void> ConfigApplySession::installProposedConfig()
         return {};
     if (m_previousRevisionContent)
         runner::restoreRevisionFile(m_proposedConfig, *m_previousRevisionContent);
-    // If the reload request got no reply, the daemon may still have loaded the new file.
+    // Restore the previous configuration. If the reload request got no reply, the daemon may have
+    // loaded the new file, so only another successful reload proves the restoration.
     Error why = reloaded.error();
     const bool mayBeInForce = why.code == ErrorCode::Timeout || why.code == ErrorCode::Unreachable;
     const bool isRestored = isEditedInPlace()
@@ -170,9 +171,9 @@ Result<void> ConfigApplySession::rollBackConfig(const QByteArray &previous)
     if (!isEditedInPlace())
         return reloadAfter(restoreConfigAndBackup());
     const QByteArray record = m_previousRevisionContent.value_or(QByteArray());
+    // There is nothing to undo if no daemon runs, or if it already used this configuration before.
     if (!m_daemon.isRunning() || runner::revisionMatchesConfig(record, m_proposedConfig))
-        return {}; // installProposedConfig() had no effect on a running daemon, so there is nothing
-                   // to undo.
+        return {};
     // Accept `previous` only if it matches this machine's revision file from before
     // installProposedConfig(). The text comes from another machine, which must not choose the
     // commands that root runs here.
@@ -209,8 +210,8 @@ Result<void> ConfigApplySession::storeJoinKeyIfInstalled() const
     const auto key = runner::JoinKey::fromText(m_checkRequest[u"key"_s].toString().toLatin1());
     if (!m_isProposedConfigInstalled || !key)
         return {};
-    // Store the sender's admissions as already applied, because the installed configuration
-    // includes those joins and departures.
+    // Store the admissions from the `check` request as already applied. The configuration from that
+    // request already includes those joins and departures.
     const runner::Admissions storedAdmissions = runner::Admissions::readFrom(*key, config.stateDir);
     const runner::Admissions all(*key,
         storedAdmissions.signedTexts()

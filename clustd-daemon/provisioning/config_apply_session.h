@@ -18,9 +18,9 @@ namespace clustd::provisioning {
 ///   could run its drivers. The reply lists the `changes`, and contains the current file as
 ///   `previous`.
 /// - `put` saves the current file as FILE.old, writes the new file and reloads the daemon.
-/// - `undo` reverts `put`. If the user edited the file in place, the daemon returns to the
-///   configuration in the request's field `previous`, provided that this machine used it before.
-///   The user's edit stays in the file.
+/// - `undo` reverts `put`. If the user edited this machine's file before running `apply`, the edit
+///   stays in the file. The daemon then returns to the configuration in the request's field
+///   `previous`, provided that this machine used that configuration before.
 ///
 /// This object acquires the CommandLock in `check` and keeps it.
 ///
