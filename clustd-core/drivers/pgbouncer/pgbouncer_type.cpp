@@ -66,8 +66,8 @@ public:
                 || QFileInfo::exists(QDir::homePath() + u"/.pgpass"_s);
             if (const Result<Account> usual = findAccount(u"postgres"_s, {}))
                 settings.psqlAccount = *usual;
-            // If there is no user `postgres`, run psql as another unprivileged user. Stay root only
-            // if psql must read root's password file.
+            // If there is no user `postgres`, run psql as another unprivileged user. However, if
+            // root has a password file, psql keeps running as root so that it can read the file.
             else if (!hasPasswords)
                 settings.psqlAccount = helperAccount();
         }
@@ -75,8 +75,8 @@ public:
         return Settings(settings);
     }
 
-    /// Returns the defaults for this driver type. A PgBouncer that is down must not cause a
-    /// failover of the database.
+    /// Returns the defaults for this driver type. Failures are ignored by default, because a
+    /// PgBouncer that is down must not cause a failover of the database.
     [[nodiscard]] Advice advice(const Settings & /*own*/) const override
     {
         Advice advice;
