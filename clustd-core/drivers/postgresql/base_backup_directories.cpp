@@ -151,8 +151,8 @@ Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QStr
                 u"move it away"_s);
         if (QFileInfo::exists(one.path))
             continue;
-        // Create the tablespace directory as the database's user and never as root, because its
-        // path comes from another machine (the primary).
+        // Create the tablespace directory as the database's user. The path comes from the primary,
+        // so using root would let another machine create directories anywhere on this one.
         if (const Result<void> made = directories.createDirectory(one.path, owner); !made)
             return pathError(one.path, u"a tablespace of the master belongs here"_s,
                 u"create the directory: install -d -m 700 -o %1 %2"_s.arg(
@@ -326,7 +326,7 @@ Result<void> BaseBackupDirectories::installStagedBackup() const
         if (wal == stagingSubdirectory(m_walDirectory))
             done = moveEntries(
                 wal, m_walDirectory, files.entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
-        else // A restored backup has its WAL inside the data directory.
+        else // The user's `copy` command has put the WAL inside the staged data directory.
             done = copyFiles(wal, m_walDirectory, files.entryList(QDir::Files));
         if (done && QFileInfo(link).isSymLink())
             QFile::remove(link);
@@ -373,7 +373,8 @@ QStringList BaseBackupDirectories::stagingAndTrashPaths() const
         directories += one.path;
     directories.removeDuplicates();
     QStringList found;
-    // Earlier releases staged base backups next to the data directory.
+    // Include the staging directory that earlier clustd releases created next to the data
+    // directory.
     if (QFileInfo::exists(m_dataDirectory + u".clustd-new"_s))
         found += m_dataDirectory + u".clustd-new"_s;
     for (const QString &directory : std::as_const(directories)) {

@@ -45,7 +45,7 @@ public:
 
     /// Determines the local directories that a base backup will use, and creates missing ones.
     /// @param dataDirectory the data directory
-    /// @param previousTablespaces the tablespace paths that earlier data on this machine used
+    /// @param previousTablespaces the last recorded tablespace paths of the local database
     [[nodiscard]] static Result<BaseBackupDirectories> resolveAndCreate(
         const QString &dataDirectory, const std::optional<Account> &owner,
         const QStringList &previousTablespaces, const PrimaryLayout &layout);
@@ -81,8 +81,8 @@ public:
     [[nodiscard]] Result<void> installStagedBackup() const;
     /// The paths to delete: the trash subdirectories and the remains of an unfinished base backup.
     [[nodiscard]] QStringList stagingAndTrashPaths() const;
-    /// Lists the directories in which earlier repairs preserved old data of this same database. The
-    /// directory @p newest is omitted.
+    /// Lists the directories that preserveOldData() has created, except @p newest. Only those with
+    /// the same system identifier as the current database are listed.
     [[nodiscard]] QStringList listOlderPreservedData(const QString &newest) const;
 
 private:
@@ -106,7 +106,8 @@ private:
     QString m_dataDirectory; ///< The canonical path, without symbolic links.
     QString m_walDirectory; ///< Empty if the WAL is inside the data directory.
     QList<Tablespace> m_primaryTablespaces;
-    QStringList m_oldTablespacePaths; ///< The tablespace paths of current and earlier local data.
+    /// The tablespace paths that the local database uses now, or was last recorded to use.
+    QStringList m_oldTablespacePaths;
     QString m_versionDirectoryName;
     qint64 m_primaryDataSizeBytes
         = 0; ///< The size of the primary's data outside external tablespaces.

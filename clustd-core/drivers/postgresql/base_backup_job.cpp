@@ -56,7 +56,7 @@ void BaseBackupJob::start(const MasterEndpoint &source, LocalDataState existingD
     m_isCancelled = false;
     m_shouldSkipChecksums = false;
     // Count the previous backup as a failure if the replica never streamed WAL after it. For
-    // example, a restored backup may be too old to catch up with the master.
+    // example, the user's `copy` command may have restored a backup that is too old to catch up.
     if (std::exchange(m_isLastBackupUnverified, false))
         ++m_consecutiveFailures;
     prepareDirectories();
@@ -199,9 +199,9 @@ void BaseBackupJob::runBackup()
         !isCustomCommand);
 }
 
-/// Checks whether pg_basebackup failed because the master has pages with bad checksums. If so,
-/// later attempts skip checksum verification, because they would fail in the same way. Leftover
-/// files reveal this failure, because pg_basebackup deletes its output after every other failure.
+/// Checks whether pg_basebackup failed because the master has pages with bad checksums.
+/// pg_basebackup keeps its output only after that kind of failure, so a staged pg_control reveals
+/// it. Later attempts then skip checksum verification, because they would fail in the same way.
 void BaseBackupJob::detectChecksumFailure()
 {
     if (!QFile::exists(m_directories->stagingDirectory() + u"/global/pg_control"_s)
@@ -214,8 +214,8 @@ void BaseBackupJob::detectChecksumFailure()
 
 void BaseBackupJob::installBackup()
 {
-    m_persistentState.setDataUnusable(
-        true); // The data are unusable until the backup is fully installed.
+    // Mark the local data as unusable until the backup is fully installed.
+    m_persistentState.setDataUnusable(true);
     if (!m_isOldDataMovedAway && !trashOrPreserveOldData(true))
         return;
     if (const Result<void> installed = m_directories->installStagedBackup(); !installed) {

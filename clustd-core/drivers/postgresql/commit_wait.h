@@ -23,8 +23,8 @@ struct ReplicaSummary
     bool isAnyNearlyCaughtUp = false;
 };
 
-/// Determines which streaming replicas have all acknowledged commits, and whether any replica is
-/// nearly up to date.
+/// Determines which streaming replicas have received every acknowledged commit, and whether any
+/// replica is nearly up to date.
 /// @param members the machines that may act as synchronous standbys
 /// @param commitsWaitFrom the WAL position from which every commit has waited for replicas, if any
 [[nodiscard]] inline ReplicaSummary summarizeReplicas(const queries::StreamingStatus &standbys,
@@ -55,8 +55,8 @@ struct CommitWaitInputs
     /// The sequence number of the driver's latest report to the election. Each report lists the
     /// up-to-date replicas.
     quint64 latestReportNumber = 0;
-    /// The election's approval to commit alone refers to one report. This is the number of that
-    /// report; 0 if there is no approval.
+    /// The value of latestReportNumber for which a majority approved committing alone; 0 if there
+    /// is no approval.
     quint64 approvedReportNumber = 0;
 };
 
@@ -67,8 +67,9 @@ enum class CommitWaitStep { NoChange, CommitWithoutReplicas, WaitForReplicas };
     if (!facts.areCommitsSynchronous)
         return facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::WaitForReplicas
                                                 : CommitWaitStep::NoChange;
-    // An approval to commit alone is valid only if it refers to the latest report. A later report
-    // may have made a replica eligible as master again, and that replica would miss the commits.
+    // An approval to commit alone is valid only for the latest report of up-to-date replicas. A
+    // report sent after the approval may list a replica as up to date again. That replica could
+    // then become master, although it would lack the commits made alone.
     const bool isPermitted
         = facts.approvedReportNumber != 0 && facts.approvedReportNumber == facts.latestReportNumber;
     return isPermitted && !facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::CommitWithoutReplicas

@@ -178,7 +178,8 @@ Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
 {
     const ScopedFileSystemUser fsUser(m_ownerAccount);
     const QString path = m_path + u"/postgresql.auto.conf"_s;
-    // Replacing a file that cannot be read would discard the settings of ALTER SYSTEM.
+    // Fail if the file exists but cannot be read. Replacing it would discard the settings that
+    // ALTER SYSTEM has stored in it.
     QFile file(path);
     if (file.exists() && !file.open(QIODevice::ReadOnly))
         return fileError(path, file.errorString() + u"; let the database's user own this file"_s);
@@ -250,7 +251,8 @@ Result<bool> disableDebianAutoStart(
             isChanged = true;
         }
     }
-    // The new text is longer than the old one, so the file needs no truncation.
+    // Overwrite the file without truncating it. No old text remains, because "manual" is longer
+    // than "auto".
     if (isChanged && (!file.seek(0) || file.write(lines.join('\n')) < 0 || !file.flush()))
         return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(startFile, file.errorString()));
     return isChanged;

@@ -79,8 +79,8 @@ public:
     using AutoConfSettings = QMap<QString, QString>;
     [[nodiscard]] Result<void> updateAutoConf(const AutoConfSettings &values) const;
 
-    /// The file with the password that the local replica uses to connect to the primary. A password
-    /// in primary_conninfo would appear in the server's log.
+    /// The file with the password that the local replica uses to connect to the primary. The
+    /// password is kept out of primary_conninfo, because that setting appears in the server's log.
     [[nodiscard]] QString passwordFilePath() const
     {
         return m_path + QStringLiteral("/clustd.passfile");
@@ -88,8 +88,8 @@ public:
     [[nodiscard]] Result<void> writePasswordFile(const QByteArray &password) const;
 
     /// Removes the history files of timelines that are newer than timeline @p currentTimeline and
-    /// have no local WAL. PostgreSQL refuses to start if such a timeline branched off before the
-    /// end of the local data.
+    /// have no local WAL. Otherwise PostgreSQL would try to follow the newest of those timelines.
+    /// It refuses to start if that timeline branched off before the end of the local data.
     void removeUnusedTimelineHistories(quint32 currentTimeline) const;
 
 private:
@@ -107,8 +107,8 @@ private:
 
 /// Returns the account with whose privileges clustd edits @p file; std::nullopt means root. The
 /// account is normally the database's user, @p owner. Root is used only if @p file is in the same
-/// directory as @p configFile, and root controls that directory. Root can trust that directory,
-/// because its path comes from clustd's own configuration.
+/// directory as @p configFile, and root controls that directory. This is safe because the path of
+/// @p configFile comes from clustd's configuration, which the database's user cannot change.
 [[nodiscard]] std::optional<Account> accountForEditingFile(
     const QString &file, const QString &configFile, const std::optional<Account> &owner);
 

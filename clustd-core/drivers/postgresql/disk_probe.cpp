@@ -25,13 +25,14 @@ constexpr std::chrono::milliseconds kDiskPollInterval = 500ms;
 constexpr Duration kDiskWriteInterval = 2s;
 
 /// Writes and flushes a temporary file in @p directory to test its disk. The file has no name
-/// (O_TMPFILE), so it never appears in a backup. O_TMPFILE also prevents the database's user from
-/// planting a symbolic link that makes root overwrite another file.
+/// (O_TMPFILE), so it never appears in a backup. It also cannot be replaced by a symbolic link,
+/// with which the database's user could make root overwrite another file.
 void writeProbeFile(const QString &directory)
 {
     const QByteArray path = QFile::encodeName(directory);
     const int file = ::open(path.constData(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
-    if (file < 0) { // NFS lacks O_TMPFILE, but statvfs() at least contacts the NFS server.
+    if (file < 0) {
+        // NFS lacks O_TMPFILE. Call statvfs() instead, which also blocks if the NFS server hangs.
         struct statvfs disk = {};
         (void)::statvfs(path.constData(), &disk);
         return;

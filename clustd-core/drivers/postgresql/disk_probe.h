@@ -13,8 +13,9 @@ namespace clustd::drivers {
 /// The directories that hold a server's data, WAL and tablespaces. Each may be on a separate disk.
 [[nodiscard]] QStringList listStorageDirectories(const QString &dataDirectory);
 
-/// Detects hung disks under a database. A server whose disk hangs still answers from memory, so
-/// this class writes a block to each disk every two seconds, in a detached thread.
+/// Detects hung disks under a database. Queries cannot detect them, because the server still
+/// answers from memory. A detached thread therefore writes a block to each disk every two seconds.
+/// A disk counts as hung if that write takes too long.
 ///
 /// Thread: the driver chain's thread. Owner: the driver. Errors: failed writes are ignored, because
 /// the server detects those itself.

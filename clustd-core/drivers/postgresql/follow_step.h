@@ -23,11 +23,12 @@ struct FollowDecisionInputs
 
     /// True if an operator has run `clustd rebuild` or `clustd join --replace-data`.
     bool isRebuildRequested = false;
-    /// False if the data directory is empty or broken, for example by an interrupted repair.
+    /// False if the data directory is empty or broken, for example by an interrupted pg_rewind.
     bool hasUsableData = true;
     bool isUnrelatedDatabase = false; ///< The system identifier differs from the master's.
     DatabaseKind databaseKind = DatabaseKind::Managed;
-    /// An operator has decided that the master's database takes precedence over the local one.
+    /// The machines had unrelated databases at the cluster's first start, and an operator chose to
+    /// keep the master's database.
     bool isMasterChosenByOperator = false;
     /// The driver has delayed the start of the local server until a master is known.
     bool isServerStartDeferred = false;
@@ -74,7 +75,8 @@ struct HistoryComparisonInputs
     WriteHistory masterHistory;
     /// The WAL position at which the replica diverged, if someone promoted it without clustd.
     std::optional<quint64> recordedDivergenceLsn = {};
-    bool isJustRepaired = false; ///< The replica has not followed a master since its last repair.
+    /// The replica has not followed a master since its last pg_rewind or base backup.
+    bool isJustRepaired = false;
     bool isStreaming = false; ///< The replica has received WAL within the last seconds.
     /// True if pg_rewind has already been tried against the current master.
     bool wasRewindAttempted = false;
@@ -96,10 +98,10 @@ struct HistoryComparisonResult
     if (!facts.recordedDivergenceLsn) {
         if (facts.localHistory.isPrefixOf(facts.masterHistory, facts.localEndLsn))
             return {Action::Follow};
-        // Wait, because the divergence may be only apparent. This happens if the master changed
-        // after the replica's repair. The replica then receives the new master's WAL before it
-        // replays that master's entry in the write history. Until that replay, it seems to have
-        // diverged.
+        // Wait, because the divergence may be only apparent. If the master changed after the
+        // replica's pg_rewind or base backup, the replica's write history lacks the new master. The
+        // replica already receives that master's WAL, so it seems to have diverged. Its write
+        // history is updated once it has replayed that WAL.
         if (facts.isJustRepaired && facts.isStreaming
             && facts.masterHistory.extendsOrEquals(facts.localHistory))
             return {Action::Wait};

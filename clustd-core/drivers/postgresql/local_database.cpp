@@ -40,7 +40,9 @@ QString LocalDatabase::name() const
 
 bool LocalDatabase::hasUserData() const
 {
-    constexpr uint kFirstNormalObjectId = 16384; // Files and directories are named after their OID.
+    // The lowest OID of an object that a user has created. PostgreSQL names the files of tables and
+    // the directories of databases after OIDs.
+    constexpr uint kFirstNormalObjectId = 16384;
     QDirIterator files(m_settings.dataDirectory + u"/base"_s,
         QDir::AllEntries | QDir::NoDotAndDotDot, QDirIterator::Subdirectories);
     while (files.hasNext()) {
@@ -56,7 +58,7 @@ Result<void> LocalDatabase::returnControlToSystemd() const
     DataDirectory::AutoConfSettings autoConf{{u"synchronous_standby_names"_s, {}},
         {u"primary_conninfo"_s, {}}, {u"primary_slot_name"_s, {}}};
     // Write listen_addresses and port to postgresql.auto.conf, so that clients can still connect.
-    // Until now, clustd passed these settings on the server's command line.
+    // clustd passes these settings on the server's command line, but the systemd unit does not.
     QMap<QString, QString> effective{
         {u"listen_addresses"_s, u"*"_s}, {u"port"_s, QString::number(m_settings.port)}};
     for (const auto &[name, value] : m_settings.serverParameters) {
@@ -75,7 +77,8 @@ Result<void> LocalDatabase::returnControlToSystemd() const
     if (!detached)
         return detached;
     // Delete clustd's replication slots, which would otherwise retain WAL until the disk is full.
-    // The file commands run as the database's user, because that user controls the directories.
+    // `rm` and `sed` run as the database's user, because that user could redirect them to other
+    // files with symbolic links.
     const QStringList asOwner = m_settings.ownerAccount
         ? QStringList{u"setpriv"_s, u"--reuid=%1"_s.arg(m_settings.ownerAccount->uid),
             u"--regid=%1"_s.arg(m_settings.ownerAccount->gid), u"--clear-groups"_s}
@@ -155,8 +158,9 @@ std::optional<QString> LocalDatabase::readHbaFile() const
 QStringList LocalDatabase::accessRules() const
 {
     const QStringList rules = portableHbaRules(readHbaFile().value_or(QString()));
-    // Skip the two rules that clustd adds at the top of pg_hba.conf. Only the second rule is
-    // compared, because the first contains the name of the database's user, which varies.
+    // Skip the two rules that clustd adds at the top of pg_hba.conf, if they are present. They are
+    // recognized by the second rule alone, because the first contains the name of the database's
+    // user, which varies.
     const QStringList clustdRules = portableHbaRules(requiredHbaRules(u"postgres"_s));
     return rules.value(clustdRules.size() - 1) == clustdRules.last() ? rules.mid(clustdRules.size())
                                                                      : rules;

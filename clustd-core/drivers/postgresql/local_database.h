@@ -29,7 +29,8 @@ public:
     /// Returns the rules in pg_hba.conf, except those that clustd adds itself.
     [[nodiscard]] QStringList accessRules() const override;
     /// Returns the entries of @p rules that the local pg_hba.conf lacks. The result is empty if
-    /// pg_hba.conf is inside the data directory, because a base backup then copies the whole file.
+    /// pg_hba.conf is inside the data directory, because a base backup will replace it with the
+    /// primary's file.
     [[nodiscard]] QStringList missingAccessRules(const QStringList &rules) const override;
     [[nodiscard]] Result<void> addAccessRules(const QStringList &rules) const override;
 
@@ -39,8 +40,9 @@ public:
     [[nodiscard]] Result<void> returnControlToSystemd() const;
     /// Waits until the server accepts connections at @p host. Errors: System.
     [[nodiscard]] Result<void> waitUntilAcceptingConnections(const QString &host) const;
-    /// Clears the failed state of the distribution's PostgreSQL systemd unit, which fails when
-    /// clustd takes over the server. Waits up to 15 s for the unit to stop first.
+    /// Clears the failed state of the distribution's PostgreSQL systemd unit. The unit can enter
+    /// that state when clustd stops the unit's server to take over. Waits up to 15 s for the unit
+    /// to stop first.
     void resetFailedSystemdUnit() const;
 
 private:

@@ -29,7 +29,8 @@ PersistentReplicationState::PersistentReplicationState(
     , m_replacementRequestMarker(scope, driver, u"replace"_s)
 {
     // The history file holds the replication role, the system identifier and the write history, for
-    // example "replica 7721968849635991634 5@50331648,7@83886080".
+    // example "replica 7721968849635991634 5@50331648,7@83886080". Each history entry is a master's
+    // election term and the WAL position at which its writes begin.
     const QList<QByteArray> fields = m_roleAndHistoryFile.readAll().split(' ');
     for (const auto &[role, name] : kPersistedRoleNames) {
         if (fields.value(0) == name)

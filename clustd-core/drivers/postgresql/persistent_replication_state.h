@@ -9,13 +9,12 @@
 namespace clustd::drivers {
 
 /// Stores facts about this machine's data directory in clustd's state files: the replication role,
-/// the repair state and the write history. The write history records which master wrote which range
-/// of WAL.
+/// the write history and the state of a repair (a pg_rewind or a base backup).
 ///
-/// The database also contains the write history, but on a replica that version may be out of date.
-/// A replica acknowledges commits when it receives them, and may replay them hours later. Its data
-/// position must include those commits (D2 of docs/RULES.md). The master's history is therefore
-/// stored here before the replica receives that master's WAL.
+/// A replica's data position must cover every commit that it has acknowledged (D2 of
+/// docs/RULES.md), and is computed from the write history. The history inside the database is not
+/// enough, because it changes only when WAL is replayed, possibly hours after the acknowledgement.
+/// The master's history is therefore stored here before the replica receives that master's WAL.
 ///
 /// Thread: the driver chain's. Errors: handled as in DriverStateFile.
 class PersistentReplicationState
@@ -29,7 +28,8 @@ public:
         Unknown,
         Primary,
         Replica,
-        RepairedReplica ///< A repaired replica that still needs the master's WAL to start.
+        /// A replica after a pg_rewind or a base backup. It still needs the master's WAL to start.
+        RepairedReplica
     };
     void recordRoleAndHistory(Role role, const QString &system, const WriteHistory &history);
     [[nodiscard]] Role recordedRole() const { return m_recordedRole; }
@@ -46,20 +46,20 @@ public:
         return system == m_systemId ? m_writeHistory : WriteHistory();
     }
 
-    /// The replica's WAL position before its repair began; empty if none is recorded. In elections,
-    /// the machine reports this position until the repaired replica has caught up (rule D5).
+    /// The replica's data position before its pg_rewind or base backup began; empty if none is
+    /// recorded. In elections, the machine reports this position until it has caught up (rule D5).
     [[nodiscard]] const std::optional<DataCopy> &positionBeforeRepair() const
     {
         return m_positionBeforeRepair;
     }
     void recordPositionBeforeRepair(DataCopy position);
     void clearPositionBeforeRepair();
-    /// Caps positionBeforeRepair() at @p end, the master's WAL position. Lowering the position is
-    /// safe, because the master has every acknowledged commit.
+    /// Lowers positionBeforeRepair() to @p end, the master's data position, if it is higher. This
+    /// hides no acknowledged commit from the election, because the master has all of them.
     void capPositionBeforeRepair(const DataCopy &end);
 
-    /// The WAL position at which the local data diverge from the history of the cluster's masters.
-    /// It is 0 if the data diverge at an unknown position, and empty if they do not diverge.
+    /// The WAL position from which the local data contain writes that no elected master made. It is
+    /// 0 if that position is unknown, and empty if no such writes are recorded.
     [[nodiscard]] std::optional<quint64> divergenceLsn() const { return m_divergenceLsn; }
     void setDivergenceLsn(std::optional<quint64> from);
 

@@ -224,8 +224,8 @@ void PostgresqlDriver::queueAction(Done done, bool isStop, const Continuation &n
     m_masterPollTimer.stop();
     const auto answer = [this, done = std::move(done)](
                             const Outcome &outcome) { reportOutcomeAsync(done, outcome); };
-    // Any new action aborts a running repair, because a repair may take hours. Other operations,
-    // such as a start of the server, are aborted only by a stop.
+    // Any new action aborts a running pg_rewind or base backup, because those may take hours. Other
+    // operations, such as a start of the server, are aborted only by a stop.
     m_queuedAction = QueuedAction{answer, next, isStop || m_repair.isRunning()};
     if (!isOperationOrRepairRunning())
         runQueuedAction();
@@ -291,8 +291,8 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
         if (m_diskProbe.isDiskHung() && (isOfMaster || m_step != Step::Replica)) {
             failAction(m_diskProbe.hangDescription());
         } else if (const QString missing = settings().pathValidationError(); !missing.isEmpty()) {
-            // Fail on a replica too. If pg_createcluster has not run yet, a base backup must not
-            // fill the data directory.
+            // Fail on a replica too. If the configuration file is missing because pg_createcluster
+            // has not run yet, that command must run before a base backup fills the data directory.
             failAction(missing);
         } else if (!hasUsableData() && isOfMaster) {
             failAction(

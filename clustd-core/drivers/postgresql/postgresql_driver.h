@@ -123,8 +123,8 @@ private:
     }
     /// Marks an operation on the server process or its data as running. Returns the callback that
     /// the operation must call when it ends. Until that call, new actions such as start() or stop()
-    /// are queued. The callback calls @p then, and afterwards runs the queued action. It skips
-    /// @p then if the queued action is urgent.
+    /// are queued. The callback calls @p then, and afterwards runs the queued action. If the queued
+    /// action has aborted the operation, @p then is skipped.
     template <typename Then> [[nodiscard]] auto beginBlockingOperation(Then then)
     {
         m_isOperationRunning = true;
@@ -235,7 +235,7 @@ private:
     void readPositionFromWalOnDisk(const DataRead &then);
     [[nodiscard]] DataCopy toDataCopy(const LocalDataPosition &position) const;
     /// Whether the data directory contains a database that can be started. Returns false if the
-    /// directory is empty or marked as broken, for example after an interrupted repair.
+    /// directory is empty or marked as broken, for example after an interrupted pg_rewind.
     [[nodiscard]] bool hasUsableData() const
     {
         return m_dataDirectory.hasData() && !m_persistentState.isDataUnusable();
@@ -253,7 +253,7 @@ private:
     Instant m_primarySince{}; ///< When the server last became the primary.
     /// Cancels the pending callbacks and timers of the current step when m_step changes.
     PendingAction m_currentStepCallbacks;
-    /// The running start, stop, fence or sweep, whose caller is waiting for the result.
+    /// The running start(), stop(), fence() or sweep(), whose caller is waiting for the result.
     PendingAction m_runningAction;
     /// The server is starting or stopping, or a tool is working on the data directory.
     bool m_isOperationRunning = false;
@@ -269,18 +269,19 @@ private:
     // The local server
     /// pg_control as it was read before the server's last start.
     std::optional<ControlData> m_controlData;
-    /// The write history and WAL position that the survey found; empty if no survey was needed. The
-    /// survey inspects, in single-user mode, a database that clustd has never run.
+    /// The write history and WAL position of a database that clustd has never run, as found by
+    /// inspectInSingleUserMode(). Empty if no inspection was needed.
     std::optional<LocalDataPosition> m_inspectedDataPosition;
-    /// The database's system identifier if the survey found user data; otherwise 0. The election
-    /// receives it as DataCopy::origin, and uses it to recognize unrelated databases.
+    /// The database's system identifier if inspectInSingleUserMode() found user data or a write
+    /// history; otherwise 0. The election receives it as DataCopy::origin, and uses it to recognize
+    /// unrelated databases.
     quint64 m_userDataSystemId = 0;
     /// The end of the WAL that was on disk before the server's last start.
     std::optional<quint64> m_walEndBeforeLaunch;
     /// The command-line options that the driver added at the server's last start.
     QStringList m_serverCommandLineOptions;
     /// True if the server was started with the command-line options for synchronous replication.
-    /// They override configured settings that would weaken it.
+    /// These options override any configured setting that would weaken synchronous replication.
     bool m_hasSyncCommitOverrides = false;
     /// The name of this replica's replication slot on the master; empty if it needs no slot. The
     /// name is determined each time the server starts.
@@ -327,8 +328,8 @@ private:
     PsqlSession m_masterPollSession;
     /// Stores on disk the TCP port on which a primary was last reached.
     const DriverStateFile m_masterPortFile;
-    /// The TCP port for connections to the master's server. It is either the local server's port or
-    /// the port on which a primary was last reached.
+    /// The TCP port for connections to the master's server. It starts as the local server's port.
+    /// While the master cannot be reached, it alternates with the port in m_masterPortFile.
     quint16 m_masterPort;
     /// The connection string of the primary from which the local server is configured to replicate.
     QString m_followedMasterConninfo;
