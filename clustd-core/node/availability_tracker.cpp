@@ -20,7 +20,7 @@ constexpr int kMissedHeartbeatsMax = 3;
 /// @param ms the age in milliseconds at the time of the report
 Instant localTimeFromReportedAge(const HeardPeer &peer, std::int64_t ms)
 {
-    constexpr std::int64_t kAgoMsMax = 400LL * 24 * 3600 * 1000; // A larger value could overflow.
+    constexpr std::int64_t kAgoMsMax = 400LL * 24 * 3600 * 1000; // Avoids overflow in the result.
     return peer.detailReceivedAt.value_or(peer.statusReceivedAt)
         - std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, kAgoMsMax));
 }
@@ -69,8 +69,8 @@ bool AvailabilityTracker::look()
     m_hasPassedHealthChecks = m_hasPassedHealthChecks && m_tenurePhase != Phase::None;
     const HeardPeer *master = situation.master ? m_peers.find(*situation.master) : nullptr;
     const bool isOtherActive = master != nullptr && master->status.state == "active";
-    // If another machine is the active master, discard any recorded downtime. The downtime is over,
-    // or this machine was merely unable to hear that master.
+    // Downtime is a period without an active master. If another machine is the active master,
+    // discard any downtime that this machine has recorded.
     if (isOtherActive)
         m_masterChangeTracker.recordOtherMasterActive();
     updateOutageFromMasterChange();
@@ -89,8 +89,8 @@ bool AvailabilityTracker::look()
         adoptPeerOutage(peer, true);
     }
     const bool hasOutageChanged = std::exchange(m_reportedOutage, m_outage) != m_outage;
-    // With etcd, only the master reports a changed outage. Every status update goes to all
-    // machines, and they would ignore a follower's report.
+    // With etcd, only the master sends a new status when the outage changes. The other machines
+    // then take the outage from the master alone, so a follower's update would be wasted traffic.
     const bool isWorthReporting = isOfQuorum() || m_tenurePhase != Phase::None;
     return updateConnectivityReport()
         || (isWorthReporting && (hasOutageChanged || hasPhaseChanged));
@@ -143,8 +143,8 @@ void AvailabilityTracker::updateOutageAsMaster(Phase phase)
         m_outage.reset();
         return;
     }
-    // Treat the service as failing until it passes its health checks. If the master changes again
-    // before then, the downtime includes the time that this machine was active.
+    // Treat the service as failing until it passes its health checks. If this machine stops being
+    // master before then, its time as the active master counts as downtime.
     if (phase == Phase::Active && !isTrusted)
         m_masterChangeTracker.noteService(true);
     // If the failed driver is not known yet, take its name from the previous master's report. That
@@ -225,8 +225,8 @@ bool AvailabilityTracker::updateConnectivityReport()
     if (before.unreachableVoters != m_reportedConnectivity.unreachableVoters
         || before.reachableMaster != m_reportedConnectivity.reachableMaster)
         return true;
-    // Request a new status message as long as a peer cannot hear the master. The message tells that
-    // peer how recently the master was active.
+    // While this machine hears the master and a peer does not, keep sending this machine's status.
+    // That peer learns from it when the master's last heartbeat arrived here.
     const auto missesMaster = [this](const auto &entry) {
         const std::optional<ConnectivityReport> &connectivity = entry.second.detail.connectivity;
         return connectivity
@@ -246,8 +246,8 @@ std::optional<NodeId> AvailabilityTracker::peerThatHearsMaster() const
     const Instant now = m_self.clock.now();
     for (const auto &[id, peer] : m_peers.all()) {
         const std::optional<ConnectivityReport> &connectivity = peer.detail.connectivity;
-        // Use only a recent report. While this machine cannot hear the master, a peer that can hear
-        // it repeats its report at every heartbeat interval; see updateConnectivityReport().
+        // Ignore a connectivity report that is more than a few heartbeats old. A peer that still
+        // hears the master would have sent a newer one; see updateConnectivityReport().
         const bool isRecent = peer.detailReceivedAt
             && now - *peer.detailReceivedAt
                 <= kMissedHeartbeatsMax * heartbeatTimingOf(peer).heartbeat;

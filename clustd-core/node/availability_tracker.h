@@ -40,7 +40,8 @@ public:
     [[nodiscard]] std::optional<control::OutageRow> currentOutage() const;
     /// Returns the master if this machine cannot hear it but a peer can. Otherwise returns nothing.
     [[nodiscard]] std::optional<control::HearsayRow> hearsay() const;
-    /// Returns the connectivity between the machines. Requires a quorum election with a voter set.
+    /// Returns the connectivity between the machines. Requires that isOfQuorum() is true and that
+    /// @p view has a voter set.
     [[nodiscard]] Reach reach(const election::View &view) const;
     /// Whether the machines elect the master by majority vote among themselves (the quorum election
     /// mode).
@@ -78,8 +79,8 @@ private:
     election::Phase m_tenurePhase = election::Phase::None;
     /// True once the service has passed its health checks since this machine last became master.
     bool m_hasPassedHealthChecks = false;
-    /// The start time of the last downtime whose cause was copied to m_outage. It prevents copying
-    /// the same cause twice.
+    /// The start time of the last downtime for which the failed master's name was copied from
+    /// m_masterChangeTracker to m_outage. The name is copied only once for each downtime.
     Instant m_lastAttributedDowntimeAt{};
     ConnectivityReport m_reportedConnectivity;
     Instant m_connectivityUpdatedAt{};

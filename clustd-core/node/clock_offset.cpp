@@ -7,9 +7,9 @@ namespace clustd::node {
 
 namespace {
 
-/// The number of clock samples to keep. Messages that queue up while this daemon is stalled give
-/// inaccurate samples. This number exceeds the length of such a queue, so at least one accurate
-/// sample remains.
+/// The number of clock samples to keep. Messages that queue up while this daemon is stalled are
+/// read late, so their samples are too low. This number exceeds the length of such a queue, so at
+/// least one accurate sample remains.
 constexpr std::size_t kClockSamplesMax = 12;
 constexpr std::int64_t kClockSkewToleranceMs = 1000;
 constexpr std::int64_t kUnixTimeMsMax = 253'402'300'799'000; ///< The end of the year 9999.

@@ -288,8 +288,9 @@ void ClusterView::fillOutage(control::ClusterStatus &status) const
     if (!status.master)
         status.hearsay = m_sources.lookout.hearsay();
     status.outage = m_sources.lookout.currentOutage();
-    // Hide the outage as soon as the master is active. The master's own report that the outage has
-    // ended arrives slightly later. If the service itself had failed, wait for that report.
+    // Hide the outage as soon as the master is active, without waiting for the master to report its
+    // end. The exception is an outage that a failure of the service caused: it lasts until the
+    // master reports that the service works again.
     const bool isOver = status.outage && status.active && status.outage->failedOn.isEmpty();
     if (isOver || control::isCutOff(status))
         status.outage.reset();
@@ -349,8 +350,8 @@ void ClusterView::fillFailureTolerance(
                           return node.id == text(id) && (node.state == u"starting" || node.learner);
                       });
           });
-    // With etcd, no majority of machines is needed, so only the number of eligible machines limits
-    // the result.
+    // Compute how many votes the cluster can lose and still have a majority. With etcd, the
+    // machines do not vote, so any of the eligible machines may fail.
     const std::ptrdiff_t votes
         = m_sources.fleet ? eligibleCount : voting - std::ptrdiff_t(view.set->majority());
     status.canLose = int(std::clamp<std::ptrdiff_t>(

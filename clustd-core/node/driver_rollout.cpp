@@ -60,8 +60,9 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
             return std::nullopt;
     }
     if (changesDatabaseLocation()) {
-        // If the master was elected with the new database, this machine can apply the new drivers
-        // immediately and follow that master.
+        // The pending settings name a different database. If the master already runs that database
+        // and was elected after switching to it, no further election is needed. Apply the settings
+        // now.
         if (masterPeer != nullptr && !masterPeer->detail.isNewDatabaseAwaitingElection
             && peerRunsNewDatabase(masterPeer->detail))
             return take();
@@ -84,9 +85,9 @@ bool DriverRollout::isDataDue() const
 {
     if (m_newDatabaseAgreedAt == kNever)
         return false;
-    // Before it steps down, the master gives the other machines a few heartbeats to learn that all
-    // have the new configuration. A machine that has not learned this yet would campaign with the
-    // previous database.
+    // A machine switches to the newly configured database only after it learns that all machines
+    // have reloaded. The master waits a few heartbeats for that before it steps down. Otherwise a
+    // machine could enter the election with the data position of its old database.
     const bool isMaster = m_election.situation().phase == election::Phase::Active;
     return !isMaster
         || m_self.clock.now() >= m_newDatabaseAgreedAt + 3 * m_self.config.timing.heartbeat;
@@ -133,8 +134,8 @@ bool DriverRollout::changesDatabaseLocation() const
         && (present == nullptr || dataLocationHash(*present) != dataLocationHash(*reloaded));
 }
 
-/// Returns true if the peer already runs the newly configured database driver. A peer does so after
-/// it has restarted with the new configuration.
+/// Returns true if the peer already runs the database driver that is still pending on this machine.
+/// For example, a peer whose daemon has restarted applies its new configuration without waiting.
 bool DriverRollout::peerRunsNewDatabase(const PeerDetail &detail) const
 {
     const drivers::DriverConfig &reloaded = *findReplicatedDataDriver(*m_waitingDrivers);
@@ -187,8 +188,9 @@ QString DriverRollout::runOnChangeWaitReason() const
     return {};
 }
 
-/// Raises `drivers-mismatch` on the master if a peer has a different `run_on`. This can happen
-/// because a daemon that restarts applies its configuration without waiting for its peers.
+/// Raises `drivers-mismatch` on the master if a driver's `run_on` differs between this machine and
+/// a peer. A reload delays a changed `run_on` until it is safe, but a daemon restart applies it at
+/// once. The driver may then run on more machines than intended.
 void DriverRollout::checkRunOnMismatch()
 {
     const QString code = u"drivers-mismatch"_s;

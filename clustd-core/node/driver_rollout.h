@@ -9,8 +9,9 @@
 
 namespace clustd::node {
 
-/// Decides when the drivers of a reloaded configuration take effect. Machines reload one at a time,
-/// and most changes affect only the local machine. Three kinds of change wait for the peers:
+/// Decides when reloaded driver settings take effect. Machines reload one at a time, and most
+/// changes affect only the local machine. Three kinds of change stay pending until the peers are
+/// ready:
 ///
 /// - A different database or data directory takes effect once all machines have that configuration
 ///   and the master has stepped down (rule D9).
@@ -29,8 +30,8 @@ public:
     DriverRollout(const OwnMachine &self, const Peers &peers,
         const mastership::ElectionLoop &election, Alarms &alarms);
 
-    /// Records the drivers of a reloaded configuration, which take effect as soon as that is safe.
-    /// They replace any drivers that are still waiting from an earlier reload.
+    /// Stores reloaded driver settings as pending, until it is safe to apply them. They replace any
+    /// settings that are still pending from an earlier reload.
     void want(const Drivers &reloaded);
     /// Returns the drivers of the last accepted configuration, even if they have not taken effect
     /// yet.
@@ -38,13 +39,15 @@ public:
     {
         return m_waitingDrivers ? *m_waitingDrivers : m_self.config.drivers;
     }
-    /// Returns a message that explains why the reloaded drivers have not taken effect yet. Returns
-    /// an empty string if no drivers are waiting.
+    /// Returns a message that explains why the pending driver settings have not taken effect yet.
+    /// Returns an empty string if none are pending.
     [[nodiscard]] QString waitText() const;
-    /// Returns the waiting drivers if they may take effect now; the caller must then apply them.
-    /// Otherwise returns nothing. Call it when a peer's status arrives, and about once a second.
+    /// Returns the pending driver settings if they may take effect now; the caller must then apply
+    /// them. Otherwise returns nothing. Call it when a peer's status arrives, and about once a
+    /// second.
     [[nodiscard]] std::optional<Drivers> look();
-    /// Removes and returns the waiting drivers, without checking whether they may take effect.
+    /// Removes and returns the pending driver settings, without checking whether they may take
+    /// effect.
     [[nodiscard]] std::optional<Drivers> take();
 
     /// Whether all machines have reloaded a configuration with the new database or data directory,

@@ -22,7 +22,8 @@ void HeartbeatDelayStatistics::recordHeartbeat(
         m_dailyStatistics.pop_front();
     DailyStatistics &today = m_dailyStatistics.back();
     today.worstDelay = std::max(today.worstDelay, interval - pace.heartbeat);
-    // Acknowledgements from several peers cover the same period, which must be counted only once.
+    // Add only the time that has not been counted yet. On the master, the intervals between
+    // acknowledgements from different peers overlap.
     today.observedTime += beat.arrivedAt
         - std::max(before.arrivedAt, std::exchange(m_observedUntil, beat.arrivedAt));
 }

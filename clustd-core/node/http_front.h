@@ -48,8 +48,8 @@ private:
     Alarms &m_alarms;
     http::Server m_server;
     std::optional<Instant> m_dueAt; ///< When to retry listening on a port that was in use.
-    /// Whether this machine may still be recovering lost election state. It starts as true, and
-    /// stays false once the election has reported that no recovery is in progress.
+    /// Caches whether this machine is recovering lost election state (rule V4). A daemon recovers
+    /// at most once, so the election is no longer asked after this has become false.
     bool m_isRecovering = true;
 };
 

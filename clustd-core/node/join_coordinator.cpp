@@ -218,9 +218,9 @@ void JoinCoordinator::hear(const QCborMap &detail)
 {
     const QCborArray lines
         = m_forwardAdmissionToRunner ? detail.value(u"admissions"_s).toArray() : QCborArray();
-    // If the set of forwarded admissions is full, clear it, but at most once a minute. The daemon
-    // cannot verify admissions, so forged ones could otherwise fill the set and block valid ones
-    // forever.
+    // m_forwardedAdmissions prevents forwarding an admission twice, and nothing is forwarded while
+    // it is full. Forged admissions can fill it, because the daemon cannot verify them. Clear a
+    // full set, at most once a minute, so that valid admissions are not blocked forever.
     if (m_forwardedAdmissions.size() >= kForwardedAdmissionsMax
         && m_self.clock.now() >= m_nextAdmissionPurgeAt) {
         m_forwardedAdmissions.clear();

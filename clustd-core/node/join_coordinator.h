@@ -35,10 +35,11 @@ public:
 
     /// Returns the admissions that this machine sends to its peers.
     [[nodiscard]] const QStringList &admissions() const { return m_admissions; }
-    /// Replaces this machine's admissions. Returns true if the list has changed.
+    /// Replaces the list that admissions() returns. Returns true if the list has changed.
+    /// @param hasKey whether the runner has the join key
     bool setAdmissions(const QStringList &lines, bool hasKey);
-    /// Forwards new admissions from a peer's status to the runner, which verifies them. The peer
-    /// need not be a member, because the runner rejects admissions without a valid signature.
+    /// Forwards new admissions from a peer's status to the runner, which verifies their signatures.
+    /// It is therefore safe to pass the status of a peer that is not a member.
     void hear(const QCborMap &detail);
     /// Updates the alarm `single-voter`. It warns that a cluster created by `clustd init` still has
     /// only one voter, and therefore cannot fail over (rule S7).

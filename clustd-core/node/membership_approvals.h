@@ -19,8 +19,7 @@ namespace clustd::node {
 /// Error codes:
 /// - `refused`: the master has rejected the request, and retrying does not help.
 /// - `busy`, `no-master`: no decision was made in time.
-/// - `unsupported`: the cluster does not use the quorum election, or the master runs an earlier
-///   release.
+/// - `unsupported`: `cluster.election` is not `quorum`, or the master runs an earlier release.
 ///
 /// Thread: the cluster thread.
 class MembershipApprovals
@@ -39,8 +38,8 @@ public:
     void decideAsMaster(const serving::ApprovalRequest &request, const serving::Reply &reply);
 
     /// Returns an error message if the configuration lists @p name at an address that is not among
-    /// @p addresses. Otherwise returns an empty string. A host that replaces a machine must join as
-    /// a new machine (rule J3).
+    /// the joining host's @p addresses. Otherwise returns an empty string. No host may take over
+    /// another machine's identity: even a replacement must join as a new machine (rule J3).
     [[nodiscard]] QString nameConflictError(
         const QString &name, const QStringList &addresses) const;
     /// Whether this machine's configuration has an entry for @p name.

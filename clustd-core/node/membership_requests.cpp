@@ -29,9 +29,10 @@ void MembershipRequests::handleMaintenanceRequest(
 {
     if (!request.on || m_collaborators.sources.settings.isInMaintenance())
         return m_collaborators.roleRequests.handleMaintenance(request, reply);
-    // Ask the master to approve the maintenance. Proceed after any error except `busy`, because
-    // maintenance must also work without a master. RoleRequests still refuses the request if this
-    // machine is master and no other machine can take over.
+    // Ask the master to approve the maintenance. Fail the request only on the error `busy`, which
+    // means that the master cannot decide yet. Ignore other errors, because maintenance must also
+    // work without a master. RoleRequests still refuses the request if this machine is master and
+    // no other machine can take over.
     m_collaborators.approvals.requestWithRetries(
         {ApprovalRequest::Command::Maintenance, m_collaborators.sources.self.id()},
         [this, request, reply](const auto &answer) {
@@ -96,8 +97,8 @@ void MembershipRequests::handleLeaveRequest(
     const ApprovalRequest approvalRequest{
         ApprovalRequest::Command::Leave, self.id(), request.isDryRun};
     if (isLeavingCluster()) {
-        // This machine has already begun to leave, so a repeated request always succeeds. Send the
-        // master a dry run, only to find out what the departure is waiting for.
+        // This machine has already begun to leave, so it needs no new approval. Send the request to
+        // the master as a dry run, because the reply says what the departure is still waiting for.
         m_collaborators.approvals.requestOnce(
             {approvalRequest.command, approvalRequest.id, true}, [this, reply](const auto &answer) {
                 reply(buildLeaveReply(

@@ -7,8 +7,9 @@
 
 namespace clustd::node {
 
-/// Handles the requests that take this machine out of service: `maintenance`, `leave` and `let_go`.
-/// The master approves such commands one at a time (rule J4). Thread: the cluster thread.
+/// Handles the client requests that take this machine out of service, such as `maintenance` and
+/// `leave`. The master approves those two, one request at a time (rule J4). Thread: the cluster
+/// thread.
 class MembershipRequests
 {
 public:

@@ -71,8 +71,9 @@ void PauseOrders::resume(const serving::Asker &asker, serving::Reply reply)
     if (const std::optional<NodeId> master = m_peers.displayedMaster(view); !isMaster && master)
         return refuseAsNotMaster(reply, master, u"the master is %1"_s.arg(text(*master)));
     // Normally only the master ends a pause. If there is no master, any machine may end it, because
-    // a paused cluster would never elect one. In that case the new pause record reuses the previous
-    // record's term, with a higher sequence number.
+    // a paused cluster would never elect one. The machines adopt the pause state with the highest
+    // term and sequence number. A machine that is not master keeps the stored term and increments
+    // the sequence number.
     m_settings.modifyAndSave([&](storage::Settings &settings) {
         settings.pause = settings.pause.next(isMaster ? view.token : settings.pause.term);
     });

@@ -45,7 +45,7 @@ struct PeerDetail
     QString role;
     bool isHealthy = true;
     bool isInMaintenance = false;
-    /// Who requested maintenance, why, and until when. The member `on` may still be true after the
+    /// Who requested maintenance, why, and until when. `maintenance.on` may still be true after the
     /// maintenance has expired.
     storage::Maintenance maintenance;
     /// The mechanisms that stop the sender's services if its daemon fails to do so, in the order in
@@ -73,7 +73,7 @@ struct PeerDetail
     /// The sender's wall clock when it sent the message, in milliseconds since 1970. It is 0 if the
     /// message did not contain the time.
     std::int64_t sentAtWallClockMs = 0;
-    QStringList admissions; ///< Signed records of machines that joined or left. See Joining.
+    QStringList admissions; ///< Signed records of machines that joined or left.
     /// The first 8 bytes of the SHA-256 hash of the sender's sorted `access.revoked` list. Peers
     /// compare it with their own.
     QByteArray accessHash;
@@ -83,11 +83,11 @@ struct PeerDetail
     storage::Pause pause;
     notify::Readiness notify = notify::Readiness::None;
     QDateTime masterSince; ///< Since when the sender has been master; invalid if it is not master.
-    /// The machines that the sender hears. Empty if the cluster does not use the quorum election,
-    /// or if the sender runs an earlier release.
+    /// The machines that the sender hears. Empty if `cluster.election` is not `quorum`, or if the
+    /// sender runs an earlier release.
     std::optional<ConnectivityReport> connectivity;
-    /// The sender's heartbeat delay statistics. Empty if the cluster does not use the quorum
-    /// election, or if the sender runs an earlier release.
+    /// The sender's heartbeat delay statistics. Empty if `cluster.election` is not `quorum`, or if
+    /// the sender runs an earlier release.
     std::optional<control::DelayRow> delayStatistics;
     std::optional<control::OutageRow> outage;
     std::optional<control::ProbeRow> virtualIpProbe;

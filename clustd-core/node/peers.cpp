@@ -44,7 +44,8 @@ bool Peers::isUp(const NodeId &machine) const
     return known != nullptr && !known->expiredAt;
 }
 
-/// Returns true if neither the configuration nor the election lists @p machine (S5: members only).
+/// Returns true if @p machine is neither in the configuration nor a member according to the
+/// election (rule S5).
 bool Peers::isNonMember(const election::NodeIncarnation &machine) const
 {
     const std::vector<mesh::MachineAddress> machines = m_mesh.roster().machines;
@@ -109,7 +110,7 @@ void Peers::take(const election::NodeIncarnation &machine, const wire::NodeStatu
     const QDateTime &writtenAt)
 {
     if (!counts(machine)) {
-        // A non-member's status is never shown, adopted or forwarded (S5: members only).
+        // Discard a non-member's status, so that it is never shown, used or forwarded (rule S5).
         m_statusByMachine.erase(machine.machine);
         return;
     }
