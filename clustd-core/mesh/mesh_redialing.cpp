@@ -61,8 +61,9 @@ void Mesh::Private::redial(Target &target, const Peer &peer)
     link::refreshNeighbourCacheEntry(QHostAddress(settings.uri.host()));
     target.redialAt = clock.now() + 2 * peer.rtt;
 
-    // The peer limits concurrent handshakes from one machine. At that limit, abandon the oldest
-    // attempt that is still connecting.
+    // The peer limits concurrent handshakes from one machine, so count the attempts that are still
+    // in progress. If they have reached that limit, abandon the oldest one that is still
+    // connecting.
     std::erase_if(target.attempts, [](const QPointer<Link> &one) { return !one || one->isUp(); });
     if (target.attempts.size() >= std::size_t(link::kUnauthenticatedMaxPerMachine)) {
         const auto oldest = std::ranges::find_if(
