@@ -6,7 +6,7 @@
 
 namespace clustd::drivers {
 
-/// The settings of `type: container`. Exactly one of `folder` and `container` is set.
+/// The settings of `type: container`. Exactly one of `projectDirectory` and `containerName` is set.
 struct ContainerSettings
 {
     QString projectDirectory; ///< Absolute path of the Compose project's directory.

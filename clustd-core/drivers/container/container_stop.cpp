@@ -94,8 +94,9 @@ void ContainerDriver::listAndStopRunningContainers()
             disableRestartPolicies(*found, [this] {
                 if (m_wasSigkillSent)
                     m_processes.kill();
-                // If a start is in progress, also stop the containers that do not run yet. Docker
-                // replies to `docker stop` only after their start has finished.
+                // If a start is in progress, also stop the containers that do not run yet, because
+                // they may be about to run. For a container that is starting, `docker stop` waits
+                // until the start has finished and then stops it.
                 const Containers affected
                     = m_isDockerStartInFlight ? m_containers : runningContainersOf(m_containers);
                 m_isStopAwaitingDocker = !affected.isEmpty();

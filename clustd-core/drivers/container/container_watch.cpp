@@ -150,11 +150,13 @@ bool ContainerDriver::scheduleContainerRestart(const Container &container, const
     const std::chrono::milliseconds pause
         = kFirstRestartDelay * (1 << std::min(tries++, kBackOffExponentMax));
     m_restartingIds += container.id;
-    // Update the guard's fence plan now, so that it covers the restart when the delay ends.
+    // Update the fence plan before the delay, so that the guard already knows about the restart
+    // when the container starts.
     Q_EMIT runningChanged();
     QTimer::singleShot(pause, this, m_pendingCallbacks.whileOn([this, container] {
-        // Do not restart the container if the master's lease has expired. The guard may have killed
-        // the container while this process was stalled.
+        // Do not restart the container if the master's lease has expired. The container may have
+        // exited because the guard fenced it while this process was stalled, and a restart would
+        // undo that.
         if (!m_activation.isLeaseHeld(clusterNow()))
             return onContainersRestarted({container.id});
         m_docker.startExitedContainer(container, config().timeouts.start,
@@ -164,8 +166,8 @@ bool ContainerDriver::scheduleContainerRestart(const Container &container, const
     return true;
 }
 
-/// Restarts containers that share the network of a restarted container. Until then, they remain in
-/// that container's old network namespace, which is disconnected.
+/// Restarts the containers that share the network namespace of a container that was just restarted.
+/// Without their own restart, they would remain in the old namespace, which is disconnected.
 void ContainerDriver::restartToRejoinNamespaces(const Containers &stale)
 {
     Q_EMIT output(

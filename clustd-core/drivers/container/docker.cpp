@@ -202,8 +202,9 @@ void Docker::runDiscardingOutput(ChildSpec spec, Duration timeout, const ResultC
 }
 
 /// Returns true if the containers should be started and stopped with Compose instead of plain
-/// Docker. A project with one container uses Compose only from version 2, which may add files,
-/// secrets and hooks. Compose 1 would do the same as Docker, but more slowly.
+/// Docker. Compose 2 or later is always used for a project, because it may also copy files and
+/// secrets into a container and run hooks. Compose 1 is used only for several containers: for a
+/// single one, it would do the same as Docker, but more slowly.
 bool Docker::shouldUseCompose(const Containers &containers) const
 {
     return m_settings.isComposeProject() && (containers.size() > 1 || hasComposeV2OrLater());
@@ -226,8 +227,9 @@ bool Docker::isUndeclaredProjectMember(const Container &one) const
         && isSameDirectory(one.composeWorkingDirectory, m_settings.projectDirectory);
 }
 
-/// Returns true if the container runs a `pre_start` hook. Compose 5.3 omits such containers from
-/// `compose ps`. They have project and service labels, but no directory label.
+/// Returns true if the container runs a `pre_start` hook of this project. Compose 5.3 omits such
+/// containers from `compose ps`, so they are recognised by their labels: they have project and
+/// service labels, but no directory label.
 bool Docker::isPreStartHookContainer(const Container &one) const
 {
     return !m_composeProjectName.isEmpty() && one.composeProject == m_composeProjectName
@@ -332,9 +334,10 @@ void Docker::queryDeclaredContainerIds(const Containers &all, const std::functio
         });
 }
 
-/// Finds the containers that an operator created with additional Compose files. Takes the file
-/// names from the labels of the newest undeclared container, and asks Compose again with those
-/// files. A container that remains undeclared belongs to the project, but must not be started.
+/// Finds the containers that an operator created with additional Compose files, and counts them as
+/// declared. Reads the names of those files from the labels of the newest undeclared container, and
+/// asks Compose which containers those files declare. A container that Compose still does not list
+/// belongs to the project, but must not be started.
 void Docker::queryIdsFromExtraComposeFiles(const Containers &all, const std::function<void()> &then)
 {
     const auto last = std::find_if(all.rbegin(), all.rend(),
@@ -378,7 +381,7 @@ void Docker::startByServiceName(
     const auto startThem = [this, containers, timeout, then](const Result<void> &started) {
         if (started)
             then(started);
-        else // Compose fails for services that only additional Compose files declare.
+        else // Fall back to Docker: Compose cannot start a service that its files do not declare.
             runDiscardingOutput(
                 dockerCommand(QStringList(u"start"_s) + idsOf(containers)), timeout, then);
     };

@@ -48,8 +48,8 @@ public:
     /// for hasComposeV2OrLater().
     void queryComposeVersion(const ResultCallback &then);
 
-    /// Lists the driver's containers, running or not, in order of creation. Compose creates a
-    /// container after those in its `depends_on`.
+    /// Lists the driver's containers, running or not, in order of creation. This is normally also
+    /// dependency order, because Compose creates a container after those in its `depends_on`.
     /// @param known container IDs from an earlier call. These containers are listed for as long as
     /// they run, even if they or their project were renamed.
     void listContainers(const QStringList &known, const ListCallback &then);

@@ -32,8 +32,8 @@ QString homeDirectory()
 }
 
 /// Returns true if systemd manages the Docker engine and the engine has run since boot. If such an
-/// engine is inactive, an operator may have stopped it on purpose. An engine that has never run may
-/// just be waiting for socket activation.
+/// engine is now inactive, an operator may have stopped it on purpose, so a command must not start
+/// it through socket activation. An engine that has not run yet may be started that way.
 bool hasEngineRunUnderSystemd(const QByteArray &host)
 {
     return (host == "unix:///var/run/docker.sock" || host == "unix:///run/docker.sock")
@@ -142,8 +142,9 @@ ChildSpec composeCommand(const QString &directory, const QStringList &arguments)
     return spec;
 }
 
-/// Compose 1 lists the containers of all profiles by default. Compose 2 needs options that were
-/// added in 2.21, so the script falls back to a plain `ps` on older versions.
+/// Compose 1 lists the containers of all profiles by default. Compose 2 is given `--profile '*'`
+/// and `--orphans=false`. Versions before 2.21 reject that command, so the script then runs `ps`
+/// without those options.
 ChildSpec composeContainerIdsCommand(const QString &directory, const QStringList &options)
 {
     if (!hasComposeV2OrLater())

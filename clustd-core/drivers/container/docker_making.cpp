@@ -25,7 +25,8 @@ ChildSpec Docker::containerCreationCommand(ImagePolicy images, const QStringList
 void Docker::createMissingContainers(
     ImagePolicy images, Duration timeout, const ResultCallback &then)
 {
-    // Check again which containers belong to the project, because its name may have changed.
+    // Make the next listContainers() ask Compose again which containers belong to the project. The
+    // project's name may have changed since Compose was last asked.
     m_idsCheckedWithCompose.clear();
     runDiscardingOutput(containerCreationCommand(images, {}), timeout,
         [this, timeout, then](const Result<void> &created) {
@@ -33,8 +34,9 @@ void Docker::createMissingContainers(
                 then(created);
                 return;
             }
-            // If all services belong to inactive profiles, Compose 2 fails because it has nothing
-            // to do. That is not an error here.
+            // Ignore the failure if `compose config` lists no service. That happens when all
+            // services belong to inactive profiles, and Compose 2 then fails only because it has
+            // nothing to create.
             runCommand(projectComposeCommand({u"config"_s}), timeout,
                 [created, then](const Result<QStringList> &config) {
                     const bool isIdle = config && ComposeProject::parse(*config).services.isEmpty();
@@ -58,9 +60,9 @@ void Docker::inspectRequirements(
         });
 }
 
-/// A container still refers to the old ID of a recreated network, so it must be connected again.
-/// Recreating the container instead would lose variables that were set only in the operator's
-/// shell.
+/// A recreated network has a new ID, but its containers still refer to the old one. This function
+/// therefore connects them again. It does not recreate the containers, because they would lose any
+/// environment variables that came from the shell in which the operator first ran Compose.
 void Docker::reconnectNetworks(
     const Containers &containers, Duration timeout, const std::function<void()> &then)
 {
