@@ -55,8 +55,8 @@ void DriverStateFile::renameAllForDriver(
 {
     if (scope.place.isEmpty())
         return;
-    // Skip clustd's own files in the state directory. Their base name may happen to equal the
-    // driver's name.
+    // Files with these suffixes belong to clustd itself and not to a driver. They must not be
+    // renamed, even if their base name equals the driver's name.
     static const QStringList others{u"json"_s, u"jsonl"_s, u"foreign"_s};
     QDir directory(scope.place);
     for (const QString &name : directory.entryList({from + u".*"_s}, QDir::Files)) {

@@ -15,14 +15,16 @@ struct Finding
     /// and clients, so it must not contain a secret.
     QString what;
     QString remedy; ///< What the operator can do; empty if nothing is wrong.
-    /// True if the fault is uncertain and a start may still succeed, for example because only the
-    /// shell knows what a command will run.
+    /// True if the check only suspects a fault, so that a start may still succeed. For example, a
+    /// check cannot tell for certain which program a shell command will run.
     bool isUncertain = false;
     /// True if the fault is a missing file, which a later mount may provide.
     bool isMissingFile = false;
     /// True if the fault is a timeout of a program that may only be busy.
     bool isSilence = false;
-    /// True if `last_resort: reset` is the remedy. The finding is hidden when that key is set.
+    /// True if the remedy is to configure `last_resort: reset`, which reboots a machine that cannot
+    /// stop its service in time. The finding is hidden if the configuration already has that
+    /// setting.
     bool isForLastResort = false;
     /// If the fault is that systemd starts a unit at boot, the name of that unit.
     QString enabledUnit = {};

@@ -30,8 +30,9 @@ public:
     /// backup of the master.
     virtual void setReplacementRequested(bool isRequested) const = 0;
 
-    /// Returns the name of the file with the client access rules, such as pg_hba.conf, for
-    /// messages. Empty if the service has no such file that replication could leave out.
+    /// Returns the name of the file with the client access rules, such as pg_hba.conf, for use in
+    /// messages. Empty if the service has no access rules that must be copied separately from its
+    /// data.
     [[nodiscard]] virtual QString accessFileName() const { return {}; }
     /// Returns the client access rules that a joining machine must add to its own database, one
     /// line each.

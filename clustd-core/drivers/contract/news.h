@@ -39,8 +39,8 @@ struct ReadyToStop
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
 
-/// The result of the preflight check for the drivers of a new configuration file. `lacks` describes
-/// what this machine is missing, and is empty if the check passed.
+/// The result of the preflight check for the drivers of a new configuration file.
+/// `missingPrerequisites` is empty if the check passed.
 struct FreshExamined
 {
     QString missingPrerequisites;

@@ -52,8 +52,9 @@ struct AwaitElection
     bool isOn = false;
     [[nodiscard]] auto fields() { return std::tie(isOn); }
 };
-/// Tells the drivers to leave their services running when clustd stops. It applies only to services
-/// that can run without clustd, and is sent when the last machine leaves the cluster.
+/// Tells the drivers to leave their services running when clustd stops. Services that cannot run
+/// without clustd are still stopped. The daemon sends this command when the last machine leaves the
+/// cluster.
 struct LetGo
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }

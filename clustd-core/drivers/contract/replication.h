@@ -22,8 +22,8 @@ struct Topology
     Term fencingToken; ///< The master's fencing token; 0 if not known yet.
     /// The names of all machines that keep a replica of the data, including the master.
     QStringList machines;
-    /// 0 unless the master may commit alone, without waiting for a replica (rule D4). Otherwise the
-    /// `number` of the CaughtUpReplicasReport report on which the election based that permission.
+    /// 0 unless the master may commit alone (rule D4). The election grants that permission in
+    /// response to a CaughtUpReplicasReport, and this is the `sequenceNumber` of that report.
     quint64 commitAloneReportSequence = 0;
     /// The password with which the database servers authenticate to each other; letters and digits
     /// only.
@@ -69,8 +69,8 @@ struct DataCopy
     /// Identifies the database, and is equal on all its replicas. 0 if the database is empty or its
     /// identity is unknown.
     quint64 origin = 0;
-    /// True if the server is the primary, or has received data from the current master since it
-    /// started. See election::DataRead.
+    /// True if the database server is the primary, or has received data from the current master
+    /// since the server started. See election::DataRead.
     bool isReplicating = true;
 
     friend bool operator==(const DataCopy &, const DataCopy &) = default;
@@ -95,8 +95,8 @@ struct DataKept
 {
     bool isSynchronous = false;
     quint64 maxLagBytes = 0; ///< The permitted replication lag in bytes.
-    /// True if the driver reports the replication lag (`lag_bytes`) whenever its replica accepts
-    /// read queries.
+    /// True if the driver reports a replication lag whenever its replica accepts read queries. The
+    /// HTTP health checks then treat a replica that reports no lag as still starting.
     bool saysLag = false;
     bool canRebuildReplica = false; ///< True if the driver supports the command RebuildCopy.
 

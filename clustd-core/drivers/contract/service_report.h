@@ -25,14 +25,16 @@ struct DriverFailed
     /// True if the failure may cause a failover; false if the driver has `on_failure: ignore`.
     bool movesRole = true;
     RestartLimit restarts;
-    /// True if the driver runs regardless of a tenure: it has `run_on: all` or `run_on: others`,
-    /// and is not a promotable driver on the master.
+    /// True if the driver runs independently of a tenure, as with `run_on: all` or
+    /// `run_on: others`. On the master, it is false for a service that is promoted there, such as
+    /// PostgreSQL.
     bool isOutsideRole = false;
     /// How long the last start of the service on this machine took, from the start command until
     /// all drivers worked. 0 if unknown.
     Duration startTook{};
-    /// True if the daemon was replaced, and the previous daemon process had already ordered a
-    /// restart of this driver.
+    /// True if a restart of this driver has already been ordered. The runner sets this before it
+    /// repeats the report to a replacement daemon, so that the new daemon does not order a second
+    /// restart.
     bool isRestarting = false;
     [[nodiscard]] auto fields()
     {

@@ -96,8 +96,9 @@ StrayAddresses::FoundAddresses StrayAddresses::scanInterfaces() const
         const QString text = u"%1/%2 dev %3"_s.arg(address->address.section(u'/', 0, 0))
                                  .arg(entry.prefix.length)
                                  .arg(name);
-        // Ignore other interfaces that have no MAC address. For example, servers behind a load
-        // balancer often have the virtual IP on the loopback interface, where it does no harm.
+        // Ignore a virtual IP on another interface if that interface has no MAC address, because
+        // neighbours cannot reach it. For example, servers behind a load balancer often have the
+        // virtual IP on the loopback interface.
         if (name == address->interface)
             found.onConfiguredInterface += text;
         else if (on->mac)

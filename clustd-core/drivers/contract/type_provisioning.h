@@ -76,8 +76,9 @@ public:
     // parameter `value` is always the value that the user gave for that option.
 
     [[nodiscard]] virtual std::optional<InitOption> initOption() const;
-    /// Returns true if @p word is a valid value for this type's option. When `clustd init` asks the
-    /// user what to run and the answer contains a slash, this hook selects the driver type.
+    /// Returns true if @p word is a valid value for this type's option, such as "15/main" for
+    /// --postgresql. `clustd init` uses this hook when it asks the user what to run. It assigns a
+    /// word with a slash, other than an IP address, to the first type that returns true.
     [[nodiscard]] virtual bool isValidInitOptionValue(const QString &word) const;
     /// Returns the YAML lines for the new driver's configuration entry, apart from `name` and
     /// `type`. The lines are indented by four spaces. The function does no I/O.
@@ -113,7 +114,8 @@ public:
     [[nodiscard]] virtual QList<Finding> checkClusterAddressConflict(const DriverConfig &driver,
         const QString &host, const std::function<QString()> &resolve) const;
     /// Warns if the driver's virtual IPs and the cluster's heartbeats use different network
-    /// interfaces. A master that clients cannot reach might then stay master.
+    /// interfaces. If only the interface of the virtual IPs fails, the heartbeats continue, so the
+    /// master might stay master although clients cannot reach it.
     /// @param interface the interface that carries the heartbeats
     [[nodiscard]] virtual QList<Finding> checkHeartbeatInterface(
         const DriverConfig &driver, const QString &interface) const;
@@ -143,7 +145,8 @@ public:
 /// Returns a YAML scalar that means exactly @p value.
 [[nodiscard]] QString yamlQuoted(const QString &value);
 
-/// Returns the YAML line with which `clustd init` enables the `suspend` key for a driver.
+/// Returns the YAML line `suspend: true`, which `clustd init` adds to a driver's entry to allow
+/// suspension of its service.
 [[nodiscard]] QString suspendSettingYaml();
 
 } // namespace clustd::drivers
