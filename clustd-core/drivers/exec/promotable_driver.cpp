@@ -37,8 +37,8 @@ PromotionStateRange PromotableDriver::unknownStateRange() const
 void PromotableDriver::start(const Activation &activation, Done done)
 {
     if (!isPromotable())
-        // Assume that the service may be stopped, so that the `start` command always runs. Only its
-        // success shows that the service is running.
+        // Force the `start` command to run, by assuming that the service may be stopped. A service
+        // that is not promotable counts as running only after that command has succeeded.
         m_possibleStates.lowest = PromotionState::Stopped;
     const bool isMaster = isPromotable() && activation.isOfMaster();
     beginRoleAction({{.goal = isMaster ? RoleGoal::Promoted : RoleGoal::Started,

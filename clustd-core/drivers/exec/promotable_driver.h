@@ -10,7 +10,7 @@ namespace clustd::drivers {
 /// On the master, start() starts the service if necessary and promotes it. When the machine stops
 /// being master, stop() and fence() demote the service and leave it running. If fence() cannot
 /// demote the service, it stops the service and kills any remaining processes. On other machines,
-/// start() demotes the service if it might still be promoted, and stop() stops it. nextStep()
+/// start() demotes the service if it might still be promoted, and stop() stops it. nextRoleStep()
 /// decides which command runs next.
 ///
 /// With any other `run_on`, this class behaves like ExecDriver. It never runs two commands at once,

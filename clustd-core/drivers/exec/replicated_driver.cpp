@@ -74,7 +74,8 @@ void ReplicatedDriver::followCurrentMaster()
     if (!isReplica || m_isStartOrStopRunning)
         return;
     if (m_followedMasterHost == m_topology.host) {
-        // Store the master's current term, because the same master may have been elected again.
+        // The service already replicates from this master. Store the master's term anyway, because
+        // the master may have been re-elected and now write under a higher term.
         recordLastWriterTerm(m_topology.fencingToken);
         return;
     }
@@ -127,8 +128,9 @@ void ReplicatedDriver::readData(const DataRead &then)
             }
             qCWarning(lcDrivers).noquote() << u"%1: position: %2"_s.arg(config().name,
                 outcome.isOk ? u"'%1' is not a number"_s.arg(m_positionOutput) : outcome.why);
-            // Report no position if none has ever been read and no term is stored. In that case
-            // clustd cannot tell whether this machine has any data (first start, D8).
+            // The `position` command failed. If there is neither an earlier position nor a stored
+            // term, report nothing, because clustd cannot tell whether this machine has any data.
+            // This happens at the first start (rule D8).
             if (!m_lastReplicaState && m_lastWriterTerm == Term{})
                 return;
             // Report the last known position, and mark the replica as inconsistent. This machine

@@ -9,7 +9,7 @@ namespace clustd::drivers {
 enum class PromotionState : std::uint8_t { Stopped, Started, Promoted };
 
 /// The range of states (stopped, started, promoted) that a service may be in when its exact state
-/// is unknown. `least` is the lowest possible state, and `most` the highest.
+/// is unknown. Both bounds are inclusive.
 struct PromotionStateRange
 {
     PromotionState lowest = PromotionState::Stopped;
@@ -21,7 +21,8 @@ struct PromotionStateRange
 enum class RoleGoal : std::uint8_t {
     Promoted, ///< Running and promoted, as on the master.
     Started, ///< Running as a replica, and not promoted.
-    /// Not promoted, but not stopped either if it is running. Used when a master steps down.
+    /// Not promoted. A running service keeps running, and a stopped one is not started. Used when a
+    /// master steps down.
     Demoted,
     Stopped
 };
