@@ -94,8 +94,7 @@ private:
     bool m_isStarted = false;
     PendingAction m_pendingAction; ///< The driver action that has not completed yet.
     bool m_isPendingActionACheck = false;
-    /// True if the next check must send RESUME again. This is the first check after becoming
-    /// master.
+    /// True from when this machine becomes master until its first check, which sends RESUME again.
     bool m_mustResumeAtNextCheck = false;
 };
 
