@@ -120,7 +120,8 @@ bool PostgresqlDriver::areWritesStalled(qint64 written)
         >= 2 * config().timeouts.check;
 }
 
-/// Checks the replication slots of other programs and, on a replica, the primary's settings.
+/// Monitors the replication slots that other programs have created on the primary. A replica also
+/// mirrors those slots, and copies the primary's ALTER SYSTEM changes.
 void PostgresqlDriver::syncSlotsAndSettingsFromPrimary()
 {
     // Skip this poll if the disk is slow, because reading files would block this thread.

@@ -51,7 +51,8 @@ std::optional<PostgresqlDriver::LocalDataPosition> PostgresqlDriver::positionFro
     const WriteHistory history
         = recorded.extendsOrEquals(known) ? recorded.truncatedAt(end) : known;
     // Report no position if the master was re-elected after this replica last read the master's
-    // write history. The unreplayed WAL could then belong to either the old or the new term.
+    // write history. A position includes the term in which its WAL was written. The replica cannot
+    // tell whether its unreplayed WAL is from the old or the new term.
     const bool isHistoryStale = isReplica && replayed < end
         && m_followedMasterConninfo == masterConninfo()
         && m_topology.fencingToken != m_followedMasterTerm;
@@ -92,8 +93,8 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
 
 DataCopy PostgresqlDriver::toDataCopy(const LocalDataPosition &position) const
 {
-    // A database without user data reports offset 1. In the election it then ranks above a machine
-    // with no database, and below every database with user data (D8).
+    // A database without user data reports 1 as its WAL position. In an election it then ranks
+    // above a machine with no database (position 0), and below every database with user data (D8).
     const bool isEmpty = position.writeHistory.lastEntryTerm() == Term{} && m_userDataSystemId == 0;
     return {position.writeHistory.lastEntryTerm(), isEmpty ? 1 : position.walEndLsn, true,
         m_userDataSystemId};
@@ -131,7 +132,8 @@ void PostgresqlDriver::readData(const DataRead &then)
 
 void PostgresqlDriver::readStoppedServerPosition(const DataRead &then)
 {
-    // Access the data directory only where the result depends on it, because the disk may hang.
+    // The disk may hang, so the `&&` conditions below skip each disk access whose result is not
+    // needed.
     StoppedServerFacts facts;
     facts.isUnderRepair = m_persistentState.positionBeforeRepair().has_value();
     facts.isDataDirectoryUsable = !facts.isUnderRepair && hasUsableData();
@@ -171,12 +173,11 @@ void PostgresqlDriver::readPositionFromWalOnDisk(const DataRead &then)
             = toDataCopy({m_inspectedDataPosition ? m_inspectedDataPosition->writeHistory
                                                   : recorded.truncatedAt(end),
                 end});
-        // After clustd has restarted, add one byte to the position of a former primary that is
-        // still shut down. It then wins the election over its replicas, which lack the contents of
-        // unlogged tables. A primary that has just stepped down gets no extra byte.
-        // If the server is still starting, `isWhole` is false: the machine votes, but does not
-        // campaign.
+        // Add one byte to the position of a former primary that has stayed shut down since clustd
+        // started. It then wins the election over replicas with the same WAL. It is the better
+        // master, because replicas lack the contents of unlogged tables.
         dataPosition.offset += isResting && !m_wasServerLaunched && dataPosition.offset > 1 ? 1 : 0;
+        // While its server is still starting, the machine votes but does not campaign.
         dataPosition.isWhole = isResting;
         then(dataPosition);
     };

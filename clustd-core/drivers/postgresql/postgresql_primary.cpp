@@ -20,8 +20,8 @@ constexpr Duration kBlockingQueryGracePeriod = 100ms;
 /// A script that copies each WAL file NAME.partial back to NAME, and marks the copy as archived.
 ///
 /// With archiving on, a promotion renames the last WAL file of the previous timeline to
-/// NAME.partial. After two promotions within one WAL file, the server can no longer send the end of
-/// the older timeline. A replica that was offline would request that WAL forever.
+/// NAME.partial. The server does not send such a file to replicas. If two promotions fall within
+/// one WAL file, a replica that was offline needs the renamed file, and would request it forever.
 ///
 /// A hard link cannot replace the copy. The server would recycle the two names as two WAL segments,
 /// which would then share one file.
@@ -73,7 +73,8 @@ void PostgresqlDriver::promoteAtPosition(const LocalDataPosition &position)
         history.add({m_activation.token, position.walEndLsn});
     m_persistentState.recordRoleAndHistory(
         PersistentReplicationState::Role::Primary, m_controlData->systemIdentifier, history);
-    // An earlier release may have left the replica configured for a restore.
+    // Remove recovery.signal, which an earlier clustd release may have left behind. With that file,
+    // the promoted server would enter recovery again.
     (void)m_dataDirectory.removeRecoverySignal();
     m_localSession.runQuery(commitRuleUpdateSql() + u"SELECT pg_promote(false);"_s,
         config().timeouts.check, unlessStepChanges([this](const Result<QStringList> &result) {
@@ -128,7 +129,8 @@ void PostgresqlDriver::recordTenureInWriteHistory()
                 failAction(tenure.error().text(), lastFatalLogLine());
                 return;
             }
-            // All WAL is replayed, so the history in the tables is current.
+            // The promotion has replayed all WAL, so the write history in the database is up to
+            // date.
             const Term token = m_activation.token;
             WriteHistory history = tenure->writeHistory;
             // Fall back to the history on disk if the database has none. That happens if someone
@@ -163,8 +165,9 @@ void PostgresqlDriver::recordTenureInWriteHistory()
 /// @return whether a restart has begun
 bool PostgresqlDriver::restartToResetRaisedSettings()
 {
-    // Do not restart if max_prepared_transactions was raised. With a lower value, the server would
-    // fail to start if its data hold more prepared transactions than that.
+    // Do not restart if clustd has raised max_prepared_transactions. The data may hold more
+    // prepared transactions than the configured value allows, and the server would then fail to
+    // start.
     if (!m_hasRaisedSettings
         || !m_serverCommandLineOptions.filter(u"max_prepared_transactions="_s).isEmpty()
         || std::exchange(m_termOfLastSettingsReset, m_activation.token) == m_activation.token)
@@ -203,8 +206,7 @@ void PostgresqlDriver::enterPrimaryRole()
     if (!m_replicationSlotName.isEmpty())
         m_standbySlotsUpdater.startPolling();
     m_serverHealthMonitor.startPolling(true);
-    // Update `synchronous_standby_names` if the commit rule has changed since the setting was last
-    // written.
+    // Update `synchronous_standby_names` if commits must now wait for different replicas.
     if (const QString statements = commitRuleUpdateSql(); !statements.isEmpty())
         m_localSession.runQuery(statements, config().timeouts.check, [](const auto &) {});
     if (isNew)

@@ -243,8 +243,9 @@ void PostgresqlDriver::followMasterOrRepair(
     }
 }
 
-/// Makes the local replica stream from the master. The master's write history is stored first,
-/// because the replica acknowledges the master's commits as soon as it streams.
+/// Makes the local replica stream from the master. It first stores the master's write history on
+/// disk. The replica acknowledges commits as soon as it streams, and in a later election it must
+/// know which master wrote them.
 void PostgresqlDriver::startFollowingMaster(const WriteHistory &master)
 {
     m_persistentState.recordRoleAndHistory(
@@ -500,8 +501,8 @@ void PostgresqlDriver::requestReplicaRebuild()
     if (m_repair.isRunning()) {
         m_repair.cancel();
     } else if (m_step == Step::Launching) {
-        // Abort the start and mark the data as broken, because the server may be waiting forever
-        // for WAL that no longer exists.
+        // The server is still starting, and may wait forever for WAL that no longer exists. Abort
+        // that start. Mark the data as unusable, so that a base backup replaces them.
         m_persistentState.setDataUnusable(true);
         abortOperationOrRepair();
     } else {
@@ -509,8 +510,8 @@ void PostgresqlDriver::requestReplicaRebuild()
     }
 }
 
-/// Runs the action that was queued during the repair, or else restarts the server if its data are
-/// usable.
+/// Continues after a repair. If the driver received a command such as stop during the repair, that
+/// command runs now. Otherwise the server starts, provided that its data are usable.
 void PostgresqlDriver::onRepairFinished(bool isRepaired)
 {
     if (isRepaired) {

@@ -24,8 +24,8 @@ struct PostgresqlSettings
     /// Extra libpq options for connections to other machines, such as "sslmode=verify-full".
     QString extraConninfo;
     Environment serverParameters; ///< Server settings that override postgresql.conf.
-    Command customCloneCommand; ///< The command that copies the primary's data; empty means
-                                ///< pg_basebackup.
+    /// The command that copies the primary's data. If it is empty, pg_basebackup is used.
+    Command customCloneCommand;
     /// The system account that owns the data directory. If unset, clustd's own account is used.
     std::optional<Account> ownerAccount;
     ExecSettings

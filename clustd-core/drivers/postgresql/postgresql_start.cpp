@@ -23,7 +23,8 @@ constexpr Duration kControlDataTimeout = 10s;
 /// The time limit for inspecting a database in single-user mode. It is long because the inspection
 /// may begin with a crash recovery.
 constexpr Duration kSingleUserInspectionTimeout = 24h;
-/// A former primary that is not elected within this time starts as a replica.
+/// How long a former primary stays shut down while it waits for an election. After that, it starts
+/// as a replica.
 constexpr std::chrono::milliseconds kFormerPrimaryElectionTimeout = 10s;
 constexpr Duration kSettingsCompareInterval = 10s;
 /// The first PostgreSQL version with the setting allow_alter_system.
@@ -190,7 +191,7 @@ void PostgresqlDriver::onDatabaseInspected(const QStringList &lines)
     m_userDataSystemId = found->hasUserData || found->writeHistory.lastEntryTerm() != Term{}
         ? m_controlData->systemIdentifier.toULongLong()
         : 0;
-    prepareStart(); // The survey has changed pg_control, so read it again.
+    prepareStart(); // The inspection has changed pg_control, so read it again.
 }
 
 /// Detects that someone has promoted this replica without clustd, in which case standby.signal is
@@ -205,7 +206,8 @@ void PostgresqlDriver::detectManualPromotion()
         = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
     if (!hasLeftRecovery || history.lastEntryTerm() == Term{})
         return;
-    // If the promotion created a timeline, its start is the divergence point. Otherwise the point
+    // Find the WAL position at which the local data diverge from the master's. If the manual
+    // promotion created a timeline, they diverge where that timeline starts. Otherwise the position
     // is unknown, which is recorded as 0.
     const quint64 newest = readNewestTimelineStartLsn(m_dataDirectory.path() + u"/pg_wal"_s);
     const quint64 divergence = newest > history.lastEntryStartLsn() ? newest : 0;
@@ -243,8 +245,8 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
         failAction(written.error().text());
         return;
     }
-    // Use synchronous replication if the cluster's committed state requires it, even if this
-    // machine's configuration file does not. No safety decision may depend on that file (J1).
+    // Use synchronous replication if the cluster has agreed on it, even if this machine's
+    // configuration file does not enable it. Safety must not depend on a local file (J1).
     PostgresqlSettings effective = settings();
     effective.isSynchronous = effective.isSynchronous || m_commitRule.isSynchronous();
     m_hasSyncCommitOverrides = effective.isSynchronous;
@@ -376,8 +378,8 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
         setStep(Step::Replica);
         m_standbySignalWatcher.addPath(m_dataDirectory.standbySignalPath());
         m_serverHealthMonitor.startPolling(false);
-        m_replicaLagMonitor.updateStreamingAlarm(
-            true); // Start measuring the time without a WAL stream.
+        // Restart the alarm's delay, so that the replica has time to connect to the master.
+        m_replicaLagMonitor.updateStreamingAlarm(true);
         restartIfSettingsTooLow();
         if (m_activation.isOfMaster()) {
             promote();
@@ -487,8 +489,8 @@ QString PostgresqlDriver::lastFatalLogLine() const
 }
 
 /// Whether a repaired replica cannot start because it keeps requesting WAL that the master has
-/// removed. The caller then discards the data. The result is therefore false unless the data were
-/// just repaired: other data may hold commits that no other machine has.
+/// removed. If so, the caller discards the data. That is safe only right after a repair, because
+/// other data may hold commits that no other machine has. For such data, the result is false.
 bool PostgresqlDriver::isWaitingForRemovedWal() const
 {
     constexpr int kFailedWalRequestsMin = 3;

@@ -132,9 +132,9 @@ void PrimarySettingsSync::applyAutoConfChanges(const QString &master, const QByt
 void PrimarySettingsSync::compareWithPrimary(const queries::FailoverRelevantSettings &onPrimary,
     const queries::FailoverRelevantSettings &local)
 {
-    // Reload the local server if its pg_hba.conf has changed, because no systemd unit is there to
-    // do so. The rules in `own` come from the file, and the server does not apply them until it
-    // reloads.
+    // Reload the local server if its pg_hba.conf has changed, because it applies new rules only
+    // after a reload. `systemctl reload` cannot do that, because clustd runs the server without its
+    // systemd unit.
     if (const QStringList rules = quotedHbaRulesNotIn(local, {});
         std::exchange(m_loadedHbaRules, rules) != rules)
         m_localSession.runQuery(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});

@@ -32,8 +32,9 @@ namespace clustd::drivers {
 /// database's user and executes the queries in order. The session connects at the first query, and
 /// again after a failure.
 ///
-/// Each time psql exits, the next attempt switches between a normal and a replication connection. A
-/// replication connection still works when clients have used up max_connections.
+/// A normal connection fails when clients have used up max_connections, but a replication
+/// connection still works. The session therefore tries the other kind of connection each time psql
+/// exits.
 ///
 /// Thread: the driver chain's thread. Owner: QObject parent. Errors: ErrorCode::System, with psql's
 /// message.
@@ -100,8 +101,8 @@ private:
     qsizetype m_currentResultBytes = 0; ///< The bytes received so far for the oldest pending query.
     QStringList m_currentResultLines; ///< The lines received so far for the oldest pending query.
     Descriptor m_errorPipe; ///< The pipe from psql's standard error.
-    QByteArray m_unconsumedErrorOutput; ///< Error output that has been read and belongs to pending
-                                        ///< queries.
+    /// The error output that has been read from psql, but not yet assigned to a query.
+    QByteArray m_unconsumedErrorOutput;
     QTimer m_queryTimer;
 };
 

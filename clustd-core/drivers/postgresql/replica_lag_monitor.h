@@ -28,8 +28,8 @@ public:
     {
         bool isReplica = false;
         bool isStreaming = false;
-        qint64 receivedPosition
-            = 0; ///< The end of the received WAL; on a primary, of the written WAL.
+        /// The end of the WAL that a replica has received, or that a primary has written.
+        qint64 receivedPosition = 0;
         qint64 replayedPosition = 0;
         /// The end of the master's WAL, as last reported over the replication connection; 0 if
         /// unknown.
@@ -38,7 +38,8 @@ public:
         bool hasApplyDelay = false; ///< Whether recovery_min_apply_delay is set.
     };
     void recordProgress(const WalProgress &progress);
-    /// Records whether the replica is receiving WAL. Pass false on a machine that has no data yet.
+    /// Records whether the replica is receiving WAL, and raises an alarm if it has received none
+    /// for too long. A machine that has no data yet passes false, so that it raises the alarm too.
     void updateStreamingAlarm(bool isReceiving);
     /// Clears the lag and the alarms, because the server is down or is not a replica.
     void clearLagAndAlarms();
@@ -77,8 +78,8 @@ private:
     std::optional<qint64> m_primaryWalPosition;
     bool m_isMaxLagExceeded = false;
     bool m_hasApplyDelay = false;
-    qint64 m_localWalEnd
-        = 0; ///< The greater of the received and replayed positions at the last poll.
+    /// The greater of the received and replayed positions at the last poll.
+    qint64 m_localWalEnd = 0;
     qint64 m_replayedPosition = 0;
     Instant m_lastReceiveProgressAt = clusterNow();
     Instant m_lastReplayProgressAt = clusterNow();

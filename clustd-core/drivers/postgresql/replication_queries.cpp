@@ -110,8 +110,8 @@ Query<StreamingStatus> streamingStatus()
     return {sql, parse};
 }
 
-/// The query does not count database roles as user data, because provisioning creates the same
-/// roles on every machine.
+/// Database roles do not count as user data. Provisioning creates the same roles on every machine,
+/// so even an unused database has them.
 Query<DatabaseInspection> inspectStoppedDatabase()
 {
     const QString sql

@@ -117,8 +117,10 @@ struct BackupProgress
 /// Whether every replica is streaming from the primary.
 /// @param machines the names of the replicas' machines and of the primary's machine
 [[nodiscard]] Query<bool> areAllReplicasStreaming(const QStringList &machines);
-/// Terminates the queries that block WAL replay, and resumes a paused replay. Both steps are
-/// skipped if the replica is streaming from @p host. Returns whether replay is still blocked.
+/// Terminates the queries that block WAL replay, and resumes a paused replay. A replica cannot
+/// follow a new master until it has replayed its WAL. Both steps are skipped if the replica already
+/// streams from the master. Returns whether replay is still blocked.
+/// @param host the master's address
 [[nodiscard]] Query<bool> unblockReplay(const QString &host);
 
 } // namespace clustd::drivers::queries

@@ -48,8 +48,8 @@ RewindWalBackup::~RewindWalBackup()
     if (const ScopedFileSystemUser fileSystemUser(m_serverAccount);
         QDir(m_hardLinkDirectory).removeRecursively())
         return;
-    // The removal failed, presumably because the database's user may not write to the parent
-    // directory. Remove the emptied directory with the account that created it.
+    // The database's user can delete the links, but may lack the permission to remove their
+    // directory. Remove the directory with the account that created it.
     const ScopedFileSystemUser fileSystemUser(m_hardLinkDirectoryCreator);
     ::rmdir(QFile::encodeName(m_hardLinkDirectory).constData());
 }

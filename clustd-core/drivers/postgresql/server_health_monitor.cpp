@@ -154,8 +154,9 @@ void ServerHealthMonitor::checkCollations()
         return;
     m_localSession.runQuery(
         queries::databasesWithCollationMismatch(), 5s, [this](const Result<QStringList> &lines) {
-            // If the server itself rejects the query, a locale is missing on this machine. Other
-            // failures, such as a lost connection, are ignored.
+            // The query asks for the installed version of each database's collation. An ERROR from
+            // the server therefore means that a locale is missing on this machine. Other failures,
+            // such as a lost connection, are ignored.
             const bool isRefused = !lines && lines.error().what.startsWith("ERROR:"_L1);
             if (!m_pollTimer.isActive() || (!lines && !isRefused))
                 return;
@@ -234,9 +235,9 @@ void ServerHealthMonitor::checkPendingRestart(const QStringList &waiting)
             u"pending-restart"_s, what.isEmpty() ? QString() : what + u". To fix: "_s + remedy);
 }
 
-/// Returns the advice for the operator when the primary needs a restart. The result is empty while
-/// the replicas may still be restarting, because a switchover helps only after they run with the
-/// new settings or version.
+/// Returns the advice for the operator when the primary needs a restart. The usual advice is a
+/// switchover, which helps only after the replicas have restarted with the new settings or version.
+/// The result is empty while they may still be restarting.
 QString ServerHealthMonitor::pendingRestartRemedy() const
 {
     const Duration waited = clusterNow() - m_restartPendingSince;

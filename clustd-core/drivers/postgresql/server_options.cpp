@@ -44,16 +44,16 @@ QStringList serverCommandLineOptions(ServerStartMode as, const PostgresqlSetting
     if (config.value(u"unix_socket_directories"_s).isEmpty()
         && config.contains(u"unix_socket_directories"_s))
         set(u"unix_socket_directories"_s, settings.dataDirectory);
-    // Pass the following settings on the command line, so that they cannot be changed at run time.
-    // A nonzero recovery_min_apply_delay would make a replica slow to follow a new master, because
-    // the replica must first replay all its WAL. A wal_receiver_status_interval of 0 would keep a
-    // replica from acknowledging commits.
+    // Synchronous replication depends on these two settings. On the command line, they cannot be
+    // changed by a reload. An apply delay would make a replica slow to follow a new master, because
+    // the replica must first replay all its WAL.
     if (settings.isSynchronous) {
         set(u"recovery_min_apply_delay"_s, u"0"_s);
         set(u"synchronous_commit"_s,
             config.value(u"synchronous_commit"_s).toLower() == u"remote_apply" ? u"remote_apply"_s
                                                                                : u"on"_s);
     }
+    // An interval of 0 would keep a replica from acknowledging commits.
     if (const QString interval = config.value(u"wal_receiver_status_interval"_s);
         interval.isEmpty() || interval.startsWith(u'0'))
         set(u"wal_receiver_status_interval"_s, u"10s"_s);

@@ -14,8 +14,8 @@ enum class ServerStartMode {
     Replica,
     /// The server was the primary when it stopped, and starts as the primary again.
     Primary,
-    PointInTimeRecovery ///< A restored backup, which runs a point-in-time recovery and is then
-                        ///< promoted.
+    /// The server runs a point-in-time recovery from a restored backup, and is then promoted.
+    PointInTimeRecovery
 };
 
 /// The "-c name=value" options for starting the server. They override settings that would prevent

@@ -7,9 +7,9 @@
 namespace clustd::drivers {
 
 /// Returns the changes to postgresql.auto.conf that apply the `parameters` key of the driver's
-/// configuration. A setting that was removed from that key has a null value. The result also sizes
-/// `wal_keep_size` and `max_slot_wal_keep_size` in proportion to the disk, unless the user has set
-/// them.
+/// configuration. A setting that is no longer in that key maps to a null string, which removes it
+/// from the file. The result also sizes `wal_keep_size` and `max_slot_wal_keep_size` in proportion
+/// to the disk, unless the user has set them.
 /// Thread: any.
 [[nodiscard]] DataDirectory::AutoConfSettings autoConfChangesForParameters(
     const PostgresqlSettings &settings);

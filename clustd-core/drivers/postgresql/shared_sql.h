@@ -20,8 +20,9 @@ inline constexpr QStringView kIsReplayBlockedSql
 
 /// An SQL condition that is true if a row of pg_stat_wal_receiver shows a live stream. The status
 /// stays 'streaming' if the receiver stalls or the primary dies, so the last message must also be
-/// recent. An idle primary sends a keepalive every 2.5 s (half of wal_sender_timeout). It sends
-/// none if the replica reports its status more often than that, so the time is then not checked.
+/// recent. An idle primary sends a keepalive after 2.5 s without a message from the replica (half
+/// of wal_sender_timeout). A replica that reports its status every 1 or 2 s therefore gets no
+/// keepalives. For such a replica, the age of the last message is not checked.
 inline constexpr QStringView kIsStreamingSql
     = u"(status = 'streaming' AND (last_msg_receipt_time > clock_timestamp() - interval '4s' OR "
       u"current_setting('wal_receiver_status_interval') IN ('1s', '2s')))";

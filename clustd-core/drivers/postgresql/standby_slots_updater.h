@@ -8,9 +8,10 @@
 namespace clustd::drivers {
 
 /// Maintains `synchronized_standby_slots` on a primary whose replicas synchronize its logical slots
-/// (PostgreSQL 17). The setting withholds a change from logical subscribers until all streaming
-/// replicas have it. A subscriber that is ahead of the replicas would miss the first writes after a
-/// failover (PostgreSQL 17 manual, 29.3). A value that the user has set is left unchanged.
+/// (PostgreSQL 17). A value that the user has set is left unchanged.
+/// The setting withholds a change from logical subscribers until all streaming replicas have it.
+/// Without it, a subscriber could get ahead of the replica that is promoted in a failover. It would
+/// then miss the new primary's first writes (PostgreSQL 17 manual, 29.3).
 ///
 /// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
 /// next poll.

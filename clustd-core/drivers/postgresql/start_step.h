@@ -24,9 +24,9 @@ struct StartDecisionInputs
     DataState dataState = DataState::NotInspected;
     MasterLocation masterLocation = MasterLocation::Unknown;
     bool wasCleanlyShutDownAsPrimary = false; ///< The server was shut down cleanly as a primary.
-    bool wasServerStartedByThisRunner
-        = false; ///< The server has been launched since clustd's runner started.
-    bool isClusterPaused = false; ///< The cluster is paused.
+    /// The server has been launched since clustd's runner started.
+    bool wasServerStartedByThisRunner = false;
+    bool isClusterPaused = false;
 };
 
 enum class StartStep {
@@ -54,13 +54,14 @@ enum class StartStep {
         return StartStep::StartAsReplica;
     if (isMaster)
         return StartStep::StartAsPrimary;
-    // Leave the server shut down (Rest) in two cases:
+    // The server stays shut down in two cases:
     // - No master is known yet.
-    // - The database has user data from before clustd, and has not been chosen as the master's
-    //   database (first start, D8).
-    // If the server has already run, start it as a replica anyway, because a primary that has
-    // stepped down must become a replica. In a paused cluster, however, it stays shut down: there
-    // may be no new master, and tools such as pg_upgrade need a primary's data directory.
+    // - The database has user data from before clustd, and the cluster's first election has not
+    //   chosen this machine (D8).
+    // There is one exception: a server that this runner has already run belongs to a master that
+    // has stepped down, so it starts as a replica. The exception does not apply in a paused
+    // cluster. There may be no new master then, and tools such as pg_upgrade need a primary's data
+    // directory.
     const bool mustWaitForMaster
         = facts.masterLocation == StartDecisionInputs::MasterLocation::Unknown
         || facts.dataState == DataState::UnmanagedWithUserData;
