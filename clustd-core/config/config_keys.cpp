@@ -129,8 +129,8 @@ template <auto... kPath> Setting settingWithChangeReport(const QString &key = {}
     return {key, &describeSettingChange<kPath...>, &copyMember<kPath...>};
 }
 
-/// Creates a Setting that adds no line of its own to the report of a configuration reload. Its
-/// changes are reported under other keys, or by the code that applies them.
+/// Creates a Setting whose changes are not listed in the report of a configuration reload. Use it
+/// if another Setting, or the code that applies the value, already reports the change.
 template <auto... kPath> Setting settingWithoutChangeReport()
 {
     return {{}, nullptr, &copyMember<kPath...>};

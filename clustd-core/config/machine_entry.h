@@ -26,10 +26,11 @@ struct MachineEntry
 /// Formats @p entry as YAML: "{uri: 'ws://10.0.0.3:3001', id: 'cm-3', role: witness}".
 [[nodiscard]] QString formatMachineEntry(const MachineEntry &entry);
 
-/// Returns the text of a configuration file with one entry of `cluster.machines` changed. The new
-/// entry replaces the entry that has the same id or address, or is appended if there is none. If
-/// nothing needs to change, the text is returned as it is. A machine that is removed is also
-/// removed from `cluster.prefer`.
+/// Adds, replaces or removes one entry of `cluster.machines`, and returns the new text of the
+/// configuration file. @p entry replaces the entry with the same id, or an entry that has the same
+/// address and no id. If there is no such entry, @p entry is appended. If @p entry has no role, the
+/// machine is removed from `cluster.machines` and `cluster.prefer` instead. If nothing needs to
+/// change, the text is returned as it is.
 /// Errors: Refused, if the address belongs to another machine or the list cannot be edited line by
 /// line.
 [[nodiscard]] Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry);

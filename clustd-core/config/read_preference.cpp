@@ -54,9 +54,10 @@ void readPreferredMachines(const Section &cluster, Config &config, Reading &read
     const QStringList names
         = readNameList(cluster, key, u"the id or address of a machine"_s, reading);
     const std::optional<NodeId> self = c.id.value().empty() ? std::nullopt : std::optional(c.id);
-    // Treat an unknown name in `cluster.prefer` as an error only if the ids of all machines are
-    // known. Otherwise the name may turn out to be valid. An id that the file omits is learned on
-    // the first connection, and a cluster of fewer than three machines is expected to grow.
+    // An unknown name in `cluster.prefer` is an error only if the file gives the id of every
+    // machine in the cluster. Otherwise the name may be an id that clustd learns when that machine
+    // first connects. With fewer than three machines, the name may also belong to one that has yet
+    // to join.
     const bool areAllNamed = c.election != ElectionMode::Etcd && c.machines.size() >= 2
         && reading.findings.faults.isEmpty()
         && std::all_of(c.machines.begin(), c.machines.end(),
