@@ -18,9 +18,9 @@ constexpr std::int64_t kObservationSecondsMin = 300;
 /// for hours may still stall for 100 ms in its busiest hour.
 constexpr std::int64_t kSecondsPerDay = 86'400;
 constexpr std::int64_t kProvisionalAdviceMsMin = 500;
-/// `failover_within` must be at least this many times the longest measured heartbeat delay. The
-/// master tolerates a delay of (lease - fence - heartbeat), which is a quarter of `failover_within`
-/// (election/timing.h).
+/// `failover_within` must be at least this many times the longest measured heartbeat delay. A delay
+/// of more than a quarter of `failover_within` can cost the master its lease (see
+/// election/timing.h).
 constexpr std::int64_t kHeartbeatDelayMultiplier = 4;
 /// `failover_within` must be at least this many times the duration of a synchronous disk write.
 constexpr std::int64_t kDiskWriteTimeMultiplier = 30;
@@ -47,9 +47,9 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
         const QString name = node.id.isEmpty() ? node.uri : node.id;
         if (node.state == u"unreachable")
             return {{}, u"%1 is unreachable, so its delays are not known"_s.arg(name)};
-        // Give no advice if a machine reports no delays, which means that it runs an earlier
-        // release. Earlier releases do not adopt the master's timing (T3), so it would be unsafe to
-        // change `failover_within` one machine at a time.
+        // A machine that reports no delays runs an earlier release, so give no advice. Operators
+        // change `failover_within` one machine at a time, which is safe only if every machine
+        // adopts the master's timing (rule T3). Earlier releases do not adopt it.
         if (!node.delays)
             return {{},
                 u"%1 runs an earlier release, with which different values are not safe, even for a moment"_s

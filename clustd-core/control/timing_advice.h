@@ -15,8 +15,8 @@ struct TimingAdvice
 };
 
 /// Recommends a value for `failover_within` from the delays that the machines have measured. The
-/// advice is valid only if the cluster uses the quorum election and derives all of its timeouts
-/// from `failover_within`.
+/// advice is not valid if the cluster elects its master through etcd, or if the configuration
+/// overrides a timeout that is normally derived from `failover_within`.
 /// Thread: any.
 [[nodiscard]] TimingAdvice adviseTiming(const ClusterStatus &status);
 
