@@ -31,8 +31,8 @@ void DriverChain::restart(const QStringList &names, const QString &reason)
     if (!m_up || isGoingDown())
         return;
     const std::vector<ManagedDriver *> all = drivers();
-    // Also restart the drivers that follow the first named vital driver (`on_failure: handover`),
-    // because they may depend on it.
+    // A driver may depend on any vital driver (`on_failure: handover`) before it in the
+    // configuration. Find the first vital driver in `names`, so that its dependents restart too.
     const auto first = std::find_if(all.begin(), all.end(), [&](const ManagedDriver *driver) {
         return driver->isVital() && names.contains(driver->name());
     });
@@ -49,8 +49,9 @@ void DriverChain::restart(const QStringList &names, const QString &reason)
     beginRestart(reason, needsRestart);
 }
 
-/// Withdraws the start command of the tenure @p token, or of an earlier tenure. Returns true if
-/// drivers remain to be stopped. Otherwise emits stopped() and returns false.
+/// Prepares to stop the tenure @p token: cancels the command to run the drivers, unless that
+/// command belongs to a later tenure. Returns true if the caller must now stop drivers. Otherwise
+/// emits stopped() and returns false.
 bool DriverChain::isToStopFor(Term token)
 {
     if (m_up && m_up->token <= token)
@@ -67,8 +68,9 @@ bool DriverChain::isToStopFor(Term token)
     return false;
 }
 
-/// Clears the start failures of the drivers that have since been stopped, and cancels any restart.
-/// Called when the chain's drivers are no longer meant to run.
+/// Cancels any restart, and marks drivers as healthy again if they failed to start and have since
+/// been stopped. Called when this chain's drivers must stop, because their start failures then no
+/// longer matter.
 void DriverChain::forgetFailures()
 {
     endRestart();
@@ -119,8 +121,8 @@ void DriverChain::cleanUp()
         return;
     }
     if (m_descent) {
-        // Schedule the clean-up for after the current stop. If that stop is itself a clean-up, its
-        // result answers this request too.
+        // A stop is in progress, so run the clean-up after it. If that stop is itself a clean-up,
+        // no second one is needed: it emits cleanedUp() when it ends.
         m_wantsClean = m_wantsClean || m_descent->kind != DescentKind::CleanUp;
         return;
     }
@@ -140,7 +142,8 @@ void DriverChain::shutdown()
             beginDescent(u"clustd ends"_s);
         return;
     }
-    // No driver is active, so a running clean-up can be abandoned.
+    // This process has no started service to stop. A clean-up may still be looking for services
+    // that were left running, but the shutdown does not wait for it.
     m_descent.reset();
     m_retryTimer.stop();
     m_pending.forget();
@@ -211,8 +214,8 @@ void DriverChain::interrupt()
     if (!m_busy) {
         advance();
     } else if (m_busy->part != Part::None && (m_action == Action::Start || m_descent->isForced)) {
-        // Abort a running start. Abort any other action, such as a graceful stop, only if the
-        // driver must be fenced.
+        // The busy driver must stop. If it is starting, abort the start. Let any other action, such
+        // as a graceful stop, finish unless the driver must be fenced.
         m_isCut = true;
         m_busy->abortAction();
     }

@@ -95,8 +95,8 @@ bool DriverList::isChangeDue(RunOn placement) const
 bool DriverList::change(RunOn placement)
 {
     std::vector<DriverConfig> added;
-    // One flag for each added driver. True means that the driver's service cannot be running,
-    // because the driver that it replaces has just stopped that service.
+    // For each added driver, whether its service is known to be stopped. That is the case if it
+    // replaces a stopped driver of the same name, and only clustd starts this type of service.
     std::vector<bool> isKnownStopped;
     for (const DriverConfig &configured : driversConfiguredFor(placement)) {
         ManagedDriver *existing = find(configured.name);

@@ -12,9 +12,12 @@
 namespace clustd::drivers {
 
 /// Owns this machine's drivers, in configuration order, and applies reloaded configurations to
-/// them. The drivers are grouped by *place*, which is their `run_on` value: the master, the other
-/// machines, or all machines. A promotable driver, such as a database, is in the master's group
-/// while this machine is master, and otherwise in the group for all machines.
+/// them.
+///
+/// The drivers form three groups by their `run_on` value: those that run on the master, on the
+/// other machines, or on all machines. A promotable driver, such as a database, runs everywhere and
+/// is promoted on the master. It belongs to the group RunOn::Master while this machine is master,
+/// and to RunOn::All otherwise.
 ///
 /// Thread: the driver thread. Owner: MachineDrivers.
 class DriverList : public QObject
@@ -30,20 +33,22 @@ public:
     [[nodiscard]] std::vector<ManagedDriver *> at(RunOn placement) const;
     [[nodiscard]] RunOn placeOf(const DriverConfig &driver) const;
     [[nodiscard]] const ProcessScope &scope() const { return m_processScope; }
-    /// Records whether this machine is master, which decides the group of the promotable drivers.
+    /// Records whether this machine is master. This moves the promotable drivers to the group
+    /// RunOn::Master if it is, and to RunOn::All if it is not.
     void moveRole(bool isMaster) { m_isMaster = isMaster; }
     [[nodiscard]] bool isRoleHere() const { return m_isMaster; }
 
     /// Stores a reloaded driver configuration. The drivers change only when change() is called for
     /// their group. Returns true if a driver must be started for the first time or restarted.
     bool setFile(std::vector<DriverConfig> drivers, const ProcessScope &scope);
-    /// Returns true if the drivers of the given `run_on` group differ from the configuration from
-    /// setFile(). The caller must then call change().
+    /// Returns true if a reload has changed the drivers of one `run_on` group, and change() has not
+    /// applied that change yet.
     [[nodiscard]] bool isChangeDue(RunOn placement) const;
-    /// Applies the configuration from setFile() to one `run_on` group. Deletes the removed drivers,
-    /// which must be inactive, and creates the added ones. Drivers that need no restart (see
-    /// driver_changes.h) only get their new settings.
-    /// Returns true if the service of an added driver may already be running.
+    /// Applies the reloaded configuration, which setFile() stored, to one `run_on` group. Deletes
+    /// the removed drivers, which must be inactive, and creates the added ones. Drivers that need
+    /// no restart (see driver_changes.h) only get their new settings.
+    /// Returns true if the service of an added driver may already be running, such as a systemd
+    /// unit that was started without clustd.
     bool change(RunOn placement);
 
     /// Builds the fence plan. The plan covers the existing drivers, the drivers that a reload is

@@ -61,8 +61,9 @@ QByteArray serializeRunRecord(const std::vector<DriverConfig> &drivers, const Pr
 void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessScope &scope)
 {
     ProcessScope previous = scope;
-    // If there is no drivers.json, assume that the previous run was an older release. Such releases
-    // marked their processes without the secret ProcessScope::salt.
+    // If there is no run record (drivers.json), assume that an older release ran before. clustd
+    // finds its processes by a mark that includes the secret ProcessScope::salt. Older releases
+    // used no salt, so search for their processes without it.
     previous.salt.clear();
     const auto text = readTrustedFile(
         scope.place + u'/' + QLatin1StringView(kRunRecordName), kRunRecordBytesMax);

@@ -88,8 +88,8 @@ void MachineExamination::setServing(bool isServing)
     if (isServing)
         m_nextCheckTimer.stop();
     else
-        // Resume the preflight checks after a delay, so that none starts if the service stopped
-        // because clustd is shutting down.
+        // Resume the preflight checks after a delay. The service also stops when clustd shuts down.
+        // The delay then lets the process exit before a check starts.
         m_nextCheckTimer.start(kPreflightRecheckDelay);
 }
 
@@ -100,9 +100,10 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
         [this](const DriverConfig &driver) {
             return std::none_of(
                 m_drivers.begin(), m_drivers.end(), [&driver](const DriverConfig &old) {
-                    // Skip a driver that the reload does not restart. A driver without processes,
-                    // such as a virtual IP, applies new settings without a restart, so check it if
-                    // its settings have changed.
+                    // Skip the preflight check of a driver that keeps running through the reload.
+                    // The exception is a driver without processes, such as a virtual IP, whose
+                    // settings have changed. It applies them without a restart, so they must be
+                    // checked.
                     return goesOn(old, driver)
                         && (driver.type->hasProcesses() || old.own == driver.own);
                 });

@@ -23,10 +23,11 @@ struct MissingPrerequisites
 };
 /// Runs the drivers' preflight checks and returns the missing prerequisites. This may take seconds.
 /// The result omits:
-/// - uncertain faults (Finding::isUncertain);
+/// - faults that the check cannot confirm (Finding::isUncertain);
 /// - missing files that may appear when an earlier driver mounts a file system;
 /// - faults of drivers with `on_failure: ignore`.
-/// @param mayOthersStop true if running drivers will first stop and free their ports
+/// @param mayOthersStop true if other drivers will stop before @p drivers start. A port or other
+/// resource that is in use is then not a fault, because the other drivers may release it.
 [[nodiscard]] MissingPrerequisites lackingFor(const std::vector<DriverConfig> &drivers,
     const ProcessScope &scope, bool mayOthersStop = false);
 
@@ -37,8 +38,8 @@ struct MissingPrerequisites
 /// Periodically checks, on a worker thread, whether this machine could run the service.
 ///
 /// A new fault is reported only when it is found twice in a row, because a package upgrade removes
-/// files briefly. An unanswered query counts as a fault only after several checks, because systemd,
-/// for example, does not answer while it reloads its units.
+/// files briefly. A check may also query another program, such as systemd, and get no answer. This
+/// is reported only if it happens several times in a row, because the program may just be busy.
 /// Thread: any with an event loop. Owner: QObject parent. The destructor waits for a running check.
 class MachineExamination : public QObject
 {

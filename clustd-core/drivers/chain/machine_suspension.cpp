@@ -28,8 +28,8 @@ void MachineDrivers::reportSuspendable()
     const Result<QList<QByteArray>> cgroups = cgroupsOfService();
     if (std::exchange(m_isSuspendable, cgroups.has_value()) != cgroups.has_value())
         say(SuspendableChanged{m_isSuspendable});
-    // Log why the service cannot be suspended, unless the configuration is the cause.
-    // `clustd check` already reports that case.
+    // Log why the service cannot be suspended. Log nothing if the configuration forbids suspension,
+    // because `clustd check` already reports that.
     const bool isUnexpected
         = !cgroups && cgroups.error().code == ErrorCode::System && chain(RunOn::Master).isWorking();
     if (isUnexpected

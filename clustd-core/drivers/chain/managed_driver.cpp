@@ -12,7 +12,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Logs program output on a separate line, so that it can be filtered out of a shared log.
+/// Logs the output of a driver's program in its own logging category. The output may contain a
+/// password, so operators must be able to filter it out.
 void logOutput(const QString &driver, const QString &output)
 {
     if (!output.isEmpty())
@@ -68,8 +69,8 @@ void ManagedDriver::createOrRemoveHealthCheck()
     connect(m_healthCheck.get(), &HealthCheck::turnedUnhealthy, this,
         [this](const QString &why, Duration took, const QString &output) {
             reportEvent(u"driver-failed"_s, Action::Check, why, output, took);
-            // Make setHealth() report this failure. The flag may still be set by a failure from
-            // before the driver's restart.
+            // setHealth() emits unhealthy() only if this flag is clear. Clear it, because a failure
+            // from before the driver's restart may have left it set.
             m_isFailureReported = false;
             setHealth(false, why, output);
         });
@@ -297,8 +298,8 @@ void ManagedDriver::changeSides(bool isOwnedByMasterChain)
     if (m_healthCheck)
         m_healthCheck->end();
     m_driver->cutShort(); // A health check may be in progress.
-    // On a new master, the service is still running as a replica. The driver becomes active only
-    // when its next start promotes the service.
+    // On a new master, the driver counts as inactive until its next start promotes the service,
+    // which still runs as a replica. On a former master, the driver counts as active.
     m_isActive = !isOwnedByMasterChain;
     m_isServiceStateUnknown = true;
     m_wasStartAttempted = m_hasPassedCheckSinceStart = m_isFailureReported = false;
@@ -379,8 +380,8 @@ void ManagedDriver::recordStopped(bool isRestart)
 {
     m_isAddedByReload = false;
     const bool wasActive = std::exchange(m_isActive, false);
-    // If the stop command failed, treat the service's state as unknown. The next clean-up then runs
-    // the command again.
+    // The driver can count as stopped although its stop command failed. Mark the service's state as
+    // unknown in that case, so that DriverChain::cleanUp() runs the command again.
     m_isServiceStateUnknown = !m_lastStopAttemptError.isEmpty();
     m_wasStartAttempted = false;
     setPhase(Phase::Stopped, isRestart ? m_statusDetail : QString(),

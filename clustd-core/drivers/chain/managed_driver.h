@@ -52,7 +52,8 @@ public:
     /// Returns true if a service that is already running must not be stopped, because the driver's
     /// next start will adopt it.
     [[nodiscard]] bool shouldAdoptRunningService() const { return m_shouldAdoptRunningService; }
-    /// Returns true once a start has been attempted. A completed stop or changeSides() resets it.
+    /// Returns true if a start has been attempted since the driver last stopped, or since
+    /// changeSides() moved it to another DriverChain.
     [[nodiscard]] bool isTried() const { return m_wasStartAttempted; }
     [[nodiscard]] bool isFailureTold() const { return m_isFailureReported; }
     [[nodiscard]] bool hasHealthCheck() const { return m_healthCheck != nullptr; }
@@ -80,13 +81,13 @@ public:
     /// Resets the state of a promotable driver, such as a database, when this machine becomes
     /// master or stops being master. The driver then moves to another DriverChain.
     void changeSides(bool isOwnedByMasterChain);
-    /// Makes the next start adopt the service if it is already running, so that the service is not
-    /// stopped first. Does nothing if the service cannot run without clustd
-    /// (DriverType::standsAlone()).
+    /// Makes the next start adopt the service if it is already running, instead of stopping it
+    /// first. This works only for services that can outlive clustd, such as systemd units
+    /// (DriverType::standsAlone()). For other services, the call does nothing.
     void takeOver();
-    /// Leaves the service running permanently. All later actions, including stops, do nothing and
-    /// report success. The call is ignored if the service cannot run without clustd
-    /// (DriverType::standsAlone()).
+    /// Stops managing the service and leaves it running. All later actions, including stops, do
+    /// nothing and report success. This works only for services that can outlive clustd, such as
+    /// systemd units (DriverType::standsAlone()). For other services, the call does nothing.
     void letGo();
     /// Ends the health checks and clears a reported failure.
     void prepareForDeletion();
@@ -98,8 +99,8 @@ public:
         Driver::Done done);
     /// Aborts the action in progress.
     void abortAction();
-    /// Tells a starting driver that the guard has confirmed the updated fence plan. The driver
-    /// requests such an update with Driver::runningChanged().
+    /// Tells a starting driver that the guard has confirmed the updated fence plan, so that the
+    /// start can continue. The driver requested that update by emitting Driver::runningChanged().
     void notePlanHeld();
     void checkNow();
     /// Stops the health checks before the service is frozen, because a frozen service would fail
