@@ -83,8 +83,9 @@ ComposeProjectLock::ComposeProjectLock(const ContainerSettings &settings, const 
         m_path = QFile::encodeName(scope.place) + "/compose-" + hash.toHex().left(16) + ".lock";
 }
 
-/// The lock file is in clustd's state directory, where no other user can lock it. If that directory
-/// is missing, this function returns true without locking, because no daemon can be running.
+/// The lock file is in clustd's state directory, so that no other user can hold the lock. If that
+/// directory is missing, no daemon is running that could compete for the lock. This function then
+/// returns true without locking.
 bool ComposeProjectLock::tryLock()
 {
     if (m_file.isOpen())

@@ -18,8 +18,8 @@ struct ComposeProject
         /// The service's image name. Empty if Compose builds the image and chooses its name.
         QString image;
         bool hasBuildSection = false;
-        /// True if the service has a `profiles` key in the Compose file.
-        /// Compose 2 prints such a service only if one of its profiles is active.
+        /// True if the service has a `profiles` key in the Compose file. In Compose 2,
+        /// `docker compose config` lists such a service only if one of its profiles is active.
         bool belongsToProfile = false;
         /// The NAME in `network_mode: service:NAME`: the service whose network this one shares.
         QString networkModeServiceName = {};
@@ -33,9 +33,9 @@ struct ComposeProject
 
     QList<Service> services;
     QList<ExternalResource> externalResources;
-    /// True if one of the project's volumes may be a shared disk that the master is using. Creating
-    /// a container on another machine is then unsafe, because Docker mounts the volumes at
-    /// creation.
+    /// True if one of the project's volumes may be a disk that several machines share. A follower
+    /// must then not create containers. Docker mounts the volumes when it creates a container, and
+    /// the master may be using the same disk.
     bool mightUseSharedStorage = false;
 
     /// Parses the configuration of a Compose project.

@@ -56,8 +56,9 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
     connect(&m_dockerEvents, &DockerEvents::containerCreatedOrStarted, this,
         [this] { m_sawNewContainerDuringStop = true; });
     connect(&m_dockerEvents, &DockerEvents::disconnected, this, [this] {
-        m_containerReplacementDeadline
-            = {}; // Treat the exits as an engine failure, not a manual change.
+        // The Docker engine may be stopping, which also stops its containers. Treat their exits as
+        // failures, instead of waiting for an operator to replace the containers.
+        m_containerReplacementDeadline = {};
         refreshContainers();
     });
     connect(&m_dockerEvents, &DockerEvents::containerSignalled, this,
@@ -156,7 +157,8 @@ void ContainerDriver::start(const Activation &activation, Done done)
     m_startDeadline = clusterNow() + config().timeouts.start;
     setActionTimeout(config().timeouts.start);
     m_dockerEvents.ensureListening();
-    // INVOCATION_ID is set if clustd runs as a systemd service.
+    // Connect to systemd for ensureDockerStopsAfterClustd(). That is needed only if clustd runs as
+    // a systemd service, in which case systemd sets INVOCATION_ID.
     if (qEnvironmentVariableIsSet("INVOCATION_ID"))
         m_systemdBus.open();
     // Read the Compose version unless a preflight check has already done so. An error is ignored
@@ -168,8 +170,9 @@ void ContainerDriver::start(const Activation &activation, Done done)
         prepareStart();
 }
 
-/// Makes systemd stop Docker only after clustd at shutdown. After=docker.service in clustd's unit
-/// would do the same, but a Docker engine that hangs at boot would then keep clustd from starting.
+/// Makes systemd stop clustd before Docker when the machine shuts down. The order is set at run
+/// time, not with After=docker.service in clustd's unit. That setting also applies at boot, where a
+/// hanging Docker engine would keep clustd from starting.
 void ContainerDriver::ensureDockerStopsAfterClustd()
 {
     findShutdownOrder(m_systemdBus, orderingSlice(u"%1-%2"_s.arg(scope().cluster, config().name)),
@@ -332,9 +335,9 @@ void ContainerDriver::startContainers()
         }));
 }
 
-/// Starts the containers that `docker compose start` skipped, because an operator created them with
-/// another profile or Compose file. It normally selects only containers with a restart policy:
-/// without clustd, Docker would have started those itself.
+/// Starts the containers that `docker compose start` skipped. Compose skips a container that an
+/// operator created with another profile or Compose file. Normally, only containers with a restart
+/// policy are started here, because Docker would start those at boot if clustd did not manage them.
 void ContainerDriver::startRemainingContainers(const Result<void> &started, const Containers &found)
 {
     Containers left = withoutOneOffContainers(found);
@@ -344,8 +347,8 @@ void ContainerDriver::startRemainingContainers(const Result<void> &started, cons
     Containers others = left;
     others.removeIf(
         [this](const Container &one) { return !m_restartPolicies.wouldRestartAfterExit(one); });
-    // If Compose started nothing because every service belongs to a profile, start all existing
-    // containers.
+    // Compose starts nothing if every service belongs to an inactive profile. If no container has
+    // run and none has a restart policy, start all the skipped containers.
     if (others.isEmpty() && std::none_of(found.begin(), found.end(), [this](const Container &one) {
             return hasRunSinceDriverStart(one);
         }))
@@ -354,8 +357,9 @@ void ContainerDriver::startRemainingContainers(const Result<void> &started, cons
         onContainersStarted(started, found);
         return;
     }
-    // If all remaining containers are started explicitly here, ignore the result of the earlier
-    // `docker compose start`. Compose 1 reports a failure when it has nothing to start.
+    // Compose 1 fails when it has nothing to start, so the earlier `docker compose start` may have
+    // failed harmlessly. Ignore its result if the call below starts every container that it
+    // skipped.
     const bool areAllSelected = others.size() == left.size();
     m_docker.startByServiceName(others, m_startDeadline - clusterNow(),
         m_pendingCallbacks.whileOn([this, started, areAllSelected](
@@ -467,14 +471,14 @@ bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*acti
 {
     if (!m_processes.addToFencePlan(plan))
         return false;
-    // Record the containers in the tenure's first fence plan, so that the start can skip a second
-    // update of the plan. That first plan is built while the driver is stopped and not yet queued
-    // to start.
+    // Remember which containers the tenure's first fence plan lists. If the start finds the same
+    // containers, it need not update the plan. This call builds the first plan if the driver is
+    // stopped and not yet queued to start.
     m_idsInFirstFencePlan
         = m_step == Step::Down && !isAwaited() ? idsOf(m_containers) : QStringList();
-    // Add `docker stop` to the fence plan only while a start is imminent or in progress. Docker
-    // completes an accepted start even if clustd dies, so killing the known processes would not be
-    // enough.
+    // Docker completes an accepted start even if clustd dies, so a container could start after the
+    // guard has killed the known processes. While a start is imminent or in progress, the fence
+    // plan therefore also runs `docker stop`.
     if (m_idsInFirstFencePlan.isEmpty() && m_step != Step::AwaitingGuard
         && !isStartOrRestartInFlight())
         return true;

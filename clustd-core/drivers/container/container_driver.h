@@ -147,8 +147,8 @@ private:
 
     Step m_step = Step::Unknown;
     PendingAction m_pendingStartOrStop; ///< The start or stop in progress.
-    /// Tracks the pending callbacks from Docker and from timers, so that the next start or stop can
-    /// drop them. The callbacks remain valid after a start has succeeded.
+    /// Tracks the pending callbacks from Docker and from timers. They are dropped when the next
+    /// start or stop begins, not when the current one completes.
     PendingAction m_pendingCallbacks;
     Activation m_activation;
     bool m_isDockerStartInFlight
@@ -197,8 +197,8 @@ private:
     QList<Instant> m_restartTimes;
     /// Number of restarts by container ID, for the exponential back-off.
     QHash<QString, int> m_restartCountByContainerId;
-    /// IDs of the containers that are being restarted. An ID is removed when Docker has listed the
-    /// container again.
+    /// IDs of the containers that the driver is restarting. An ID stays until the driver has read
+    /// the container's state from Docker after the restart.
     QSet<QString> m_restartingIds;
     bool m_isRefreshingContainers = false;
     bool m_needsAnotherRefresh = false;

@@ -55,8 +55,8 @@ bool isProgramInstalled(const QString &program)
 }
 
 /// Returns true only if the path certainly does not exist. Returns false if clustd is denied access
-/// to the path. Also returns false for the temporary directories, because clustd's systemd unit has
-/// private ones.
+/// to the path. Also returns false for paths in /var/tmp and, under systemd, in /tmp. clustd's unit
+/// has private copies of these directories, so clustd cannot see the files that Docker sees there.
 bool isPathDefinitelyMissing(const QString &path)
 {
     return !path.startsWith("/var/tmp/"_L1)
@@ -353,8 +353,8 @@ private:
 
     void recordMissingDockerObject(const QString &kind, const QString &name)
     {
-        // On a Docker Swarm node, mark a missing network as an uncertain fault. The network may
-        // exist in the swarm, because a node learns of it only when a container needs it.
+        // On a Docker Swarm node, a network that seems to be missing may still exist in the swarm.
+        // The node learns of it only when a container needs it, so mark the fault as uncertain.
         addFault(u"%1 %2 is missing"_s.arg(kind, name),
             u"make it as on the other machines: 'docker %1 create %2 ...'"_s.arg(kind, name))
             .isUncertain

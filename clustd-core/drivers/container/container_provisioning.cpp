@@ -61,7 +61,8 @@ public:
             QString::fromLatin1(kDropInSource), kDropInText, {u"cap_dac_read_search"_s}};
     }
 
-    /// Restores the restart policies that OriginalRestartPolicies has recorded.
+    /// Returns control of the containers to Docker by restoring their original restart policies.
+    /// clustd had disabled those policies and saved them in a file (OriginalRestartPolicies).
     [[nodiscard]] Result<QString> handBackToSystem(
         const DriverConfig &driver, const HandBackContext &context) const override
     {

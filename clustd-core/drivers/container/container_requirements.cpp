@@ -59,7 +59,8 @@ QList<ContainerRequirements::MissingNetwork> findMissingNetworks(
     for (auto one = networks.begin(); one != networks.end(); ++one) {
         const QString name = one.key();
         const QJsonValue endpoint = one.value();
-        // The network ID is empty until the container has been started once.
+        // Docker records the network's ID only when the container first starts. Until then, the
+        // network can be matched only by its name.
         const QString id = endpoint[u"NetworkID"].toString();
         const bool isBuiltIn = name == u"bridge" || name == u"host" || name == u"none";
         const bool exists
