@@ -112,7 +112,8 @@ Result<Departure::Plan> Departure::createPlan()
           u"that only this machine has"_s;
     if (m_isRemovalRequested)
         return fail(m_progressFile.failure(why));
-    // Timeout would mean that the departure is unfinished, but nothing has been changed yet.
+    // Report a timeout as Unreachable. Callers take the code Timeout to mean that the departure is
+    // half done, but nothing has changed yet.
     if (why.code == ErrorCode::Timeout)
         why.code = ErrorCode::Unreachable;
     return fail(why);
@@ -159,11 +160,12 @@ bool Departure::wouldBeLastMachineIfForced()
 bool Departure::isLastMachineByStoredState() const
 {
     const config::Cluster &cluster = m_config.cluster;
-    // With `election: naive`, the stored voter set is never updated. A single stored voter
-    // therefore proves nothing unless `cluster.machines` is empty too.
+    // With `election: naive`, the stored voter set is not updated when machines join. This machine
+    // is therefore the last one only if `cluster.machines` is empty too.
     if (cluster.election == config::ElectionMode::Naive)
         return cluster.machines.empty() && storedVoters(m_config).size() == 1;
-    // A learner may lack the data, so it is never treated as the last machine.
+    // The last machine keeps running the services after it leaves. A learner must not do that,
+    // because it may lack the data.
     return cluster.election == config::ElectionMode::Quorum && isOnlyVoter(m_config)
         && !readCommitmentFile(m_config).isLearner;
 }
@@ -216,8 +218,8 @@ Result<Departure::Plan> Departure::planForEtcdOrNaiveElection()
         return fail(status.error());
     if (m_config.cluster.election == config::ElectionMode::Etcd)
         return Plan();
-    // Assume that this machine is the last member if `cluster.machines` is empty. The daemon
-    // verifies the assumption later, when it handles the request `let_go`.
+    // Assume that this machine is the last member if `cluster.machines` is empty. If that is wrong,
+    // the daemon refuses the request `let_go` that stopAsLastMachine() sends later.
     if (m_config.cluster.machines.empty())
         return Plan{.isLastMachine = true};
     if (!status->master)
@@ -344,8 +346,9 @@ Result<void> Departure::awaitRemoval(Plan &plan)
                     u"another 'clustd leave' ends the cluster"_s);
             return true;
         }
-        // Assume from now on that the daemon has stored the request, even if no reply arrived.
-        // Errors are retried, because the daemon reports "no master" during a switchover.
+        // From now on, assume that the daemon has stored the removal request, even if no reply
+        // arrived. After an error, send the request again. The error may be temporary: there is no
+        // master during a switchover.
         m_isRemovalRequested = true;
         if (reply && reply->value(u"done"_s).toBool())
             return true;
@@ -402,12 +405,12 @@ void Departure::announceDeparture()
         bool isListed = true;
         const auto hasReceivedAnnouncement = [&] {
             const Result<control::ClusterStatus> remote = m_daemon.status(QUrl(row.uri));
-            // If the status request fails, assume that the other machine has removed this one. The
-            // announcement still reaches that machine over the connection that it has opened to
-            // this one.
+            // Stop waiting for a machine that does not answer the status request. It may have
+            // removed this machine already. If not, it still receives the announcement, because its
+            // daemon is connected to the local daemon.
             isListed = remote && remote->find(m_localMachineId) != nullptr;
-            // Stop waiting if the other machine raises a new alarm that it cannot update its file.
-            // An alarm that existed before the announcement is unrelated.
+            // Also stop waiting if the other machine raises the alarm that it cannot update its
+            // configuration file. Ignore that alarm if it was raised before the announcement.
             return !isListed
                 || (hasPendingAdmissionAlarm(*remote, row.id)
                     && !hasPendingAdmissionAlarm(*before, row.id));

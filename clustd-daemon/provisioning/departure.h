@@ -19,7 +19,7 @@ class Departure
 public:
     enum class ForceMode {
         None,
-        /// The master must approve the departure, but it may ignore machines that are down.
+        /// The master must approve the departure, but may do so while other machines are down.
         WithMasterApproval,
         Unconditional ///< This host leaves even if it cannot notify the other machines.
     };
@@ -44,7 +44,7 @@ public:
         /// The voters that remain after this host has left. Empty with `election: etcd` or
         /// `election: naive`.
         QStringList remainingVoters = {};
-        QStringList unreachableMachines = {}; ///< Machines that are unreachable
+        QStringList unreachableMachines = {};
         bool endsSynchronousReplication = false;
         /// Why the other machines cannot be notified. Only set with ForceMode::Unconditional.
         QString announcementError = {};
@@ -52,7 +52,8 @@ public:
     struct Outcome
     {
         bool wasLastMachine = false;
-        /// Whether the services work without clustd. It can be false only if the user gave --force.
+        /// False if the last machine failed to hand a service back to the operating system, or if
+        /// the service failed its check afterwards. run() tolerates that only with --force.
         bool doServicesWorkWithoutClustd = true;
         QString renamedConfigPath = {}; ///< The new path of the configuration file
     };
@@ -66,7 +67,8 @@ public:
 
     /// Returns one sentence for each consequence of @p plan, for the user to confirm.
     [[nodiscard]] QStringList describeConsequences(const Plan &plan) const;
-    /// Returns the consequences for the last machine of the cluster of @p config.
+    /// Returns the sentences that tell the user what happens when the last machine leaves, which
+    /// dissolves the cluster.
     [[nodiscard]] static QStringList describeClusterDissolution(const config::Config &config);
 
     /// Returns whether @p record describes an interrupted `leave` that got no further than asking

@@ -105,8 +105,8 @@ Result<QList<Finding>> HostSetup::begin(
     if (!units.isEmpty()) {
         if (const auto done = disableUnits(units); !done)
             return fail(m_progressRecord.failure(done.error()));
-        // Repeat the preflight checks. Only now that the units are disabled can the checks detect
-        // other software that would start them.
+        // Repeat the preflight checks. The first run stopped at the finding that a unit is enabled.
+        // Only this run can detect other units that would start it, such as a timer.
         for (const Finding &one : examineDrivers(*loaded.config)) {
             if (one.health == Health::Warning)
                 warnings += one;
@@ -145,9 +145,9 @@ Result<void> HostSetup::write(
     Result<void> done = prepareState();
     if (done)
         done = clearLeftClusterMarker(*loaded.config);
-    // Record whether this command has stopped keepalived. If --force replaces an existing
-    // configuration, do not overwrite the record with "no": an earlier command may have stopped
-    // keepalived.
+    // Record whether this command has stopped keepalived, so that `leave` can start it again. When
+    // --force replaces an existing configuration, never record "not stopped": the earlier `init` or
+    // `join` may have stopped keepalived.
     const bool hasEndedKeepalived = m_progressRecord.value(u"keepalived"_s).toBool();
     if (done && (hasEndedKeepalived || !QFileInfo::exists(m_configFile.path())))
         done = KeepalivedRestartPolicy::loadForThisHost(m_configFile.path())

@@ -37,8 +37,9 @@ public:
     /// Records that this join command has written the configuration.
     [[nodiscard]] Result<void> noteDone() const { return writeProgressFile(true); }
 
-    /// The inviting machine's reply to a join request. The first four members are authenticated
-    /// with the join key. The other members come from that machine's daemon and are not verified.
+    /// The inviting machine's reply to a join request. `yaml`, `admissions`, `pending` and `notes`
+    /// are authenticated with the join key. The other fields come from that machine's unprivileged
+    /// daemon and are not verified.
     struct Answer
     {
         QByteArray yaml;
@@ -55,11 +56,12 @@ public:
         QList<quint16> closed; ///< The requested ports that the inviter could not reach
     };
     /// Sends the join request. This machine may repeat the request, but no other machine can use
-    /// the join token afterwards. Errors: those of the protocol.
+    /// the join token afterwards. Errors: see docs/PROTOCOL.md, "Joining".
     /// @param name The id for this machine, if the configuration does not list it yet.
     /// @param ports The ports of this machine that the inviting machine should try to reach.
-    /// @param isWitness If set, asks the inviting machine to reserve that role (witness or not) for
-    /// this machine. Set it only in the last request before the configuration is written.
+    /// @param isWitness Whether this machine joins as a witness. If a value is given, the inviting
+    /// machine reserves that role for this machine. Give a value only in the last request before
+    /// the configuration is written.
     [[nodiscard]] tl::expected<Answer, wire::ResponseError> ask(const QString &name,
         const QList<quint16> &ports = {}, std::optional<bool> isWitness = {}) const;
 
@@ -70,9 +72,10 @@ private:
     QUrl m_inviterUri;
     QByteArray m_joinToken;
     std::optional<runner::JoinKey> m_joinKey;
-    /// The file that stores the invitation name, the nonce and whether the join is complete.
+    /// The file that lets a repeated `join` resume. It stores m_joinTokenName, m_nonce and whether
+    /// the configuration has been written.
     QString m_progressFilePath;
-    QByteArray m_joinTokenName; ///< The name in the join token
+    QByteArray m_joinTokenName; ///< Identifies the join token. It is part of the token's text.
     QByteArray m_nonce;
     bool m_hasWrittenConfig = false;
 };

@@ -18,8 +18,9 @@ inline const QString kKeepalivedConfigDirectory = QStringLiteral("/etc/keepalive
 /// Returns the keywords in keepalived's files for features that clustd does not take over, such as
 /// health checks, notification scripts and routes.
 [[nodiscard]] QStringList keepalivedExtras();
-/// Returns whether keepalived creates its own network interface for its addresses (`use_vmac` or
-/// `use_ipvlan`). clustd would not remove the addresses from such an interface.
+/// Returns whether keepalived creates its own network interface for its virtual IPs (`use_vmac` or
+/// `use_ipvlan`). clustd cannot take over from such a keepalived: the virtual IP would stay on that
+/// interface when clustd moves it to another machine.
 [[nodiscard]] bool keepalivedUsesOwnInterface(
     const QString &directory = kKeepalivedConfigDirectory);
 /// Returns the virtual IPs that appear in keepalived's configuration but not in @p config.
@@ -29,7 +30,8 @@ inline const QString kKeepalivedConfigDirectory = QStringLiteral("/etc/keepalive
 /// Whether keepalived is running or enabled.
 [[nodiscard]] bool isKeepalivedOn();
 
-/// Disables keepalived and kills it, so that it cannot remove its addresses. Errors: System.
+/// Disables keepalived and kills it with SIGKILL. The virtual IPs then stay on this machine,
+/// whereas a normal stop would remove them. Errors: System.
 [[nodiscard]] Result<void> disableAndKillKeepalived();
 
 /// Returns whether keepalived on another machine takes over the virtual IP @p floating. Call this
@@ -37,9 +39,9 @@ inline const QString kKeepalivedConfigDirectory = QStringLiteral("/etc/keepalive
 /// time that a VRRP backup waits before it takes over.
 [[nodiscard]] bool doesBackupTakeOver(const QString &floating, int port);
 
-/// Enables and starts keepalived, and waits long enough for it to become VRRP master. keepalived
-/// removes the virtual IP when it starts. If clustd is still running, clustd adds the address
-/// again. Errors: System.
+/// Enables and starts keepalived, and waits long enough for it to become VRRP master. Call it
+/// before stopping clustd: keepalived removes the virtual IP at startup, and a running clustd
+/// restores the address during the wait. Errors: System.
 [[nodiscard]] Result<void> enableAndStartKeepalived();
 
 } // namespace clustd::provisioning

@@ -14,8 +14,9 @@ namespace {
 
 constexpr const char *kKeepalivedStateFileName = "keepalived.state";
 
-/// Returns whether clustd may have stopped keepalived on this host. The result is also true if the
-/// state file is missing, because earlier releases stopped keepalived without writing that file.
+/// Returns whether clustd may have stopped keepalived on this host, according to the file
+/// `keepalived.state`. A missing file counts as true, because earlier releases stopped keepalived
+/// without writing the file.
 bool mayHaveStoppedKeepalived(const config::Config &config)
 {
     return runner::readStateFile(config.stateDir, kKeepalivedStateFileName) != "untouched";
@@ -45,7 +46,8 @@ Result<void> KeepalivedRestartPolicy::recordIfStoppedByClustd(
     const config::Config &config, bool hasEnded) const
 {
     // Also record keepalived as stopped if another clustd instance has stopped it. Only the first
-    // instance on a host stops keepalived, but whichever leaves last must restart it.
+    // instance that is set up on a host finds keepalived running. The last instance to leave must
+    // restart keepalived, so every instance needs the record.
     const bool isEnded = hasEnded
         || std::any_of(m_otherInstanceConfigs.begin(), m_otherInstanceConfigs.end(),
             [this](const auto &other) {

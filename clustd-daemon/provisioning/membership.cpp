@@ -55,8 +55,8 @@ Result<void> createStateDirectory(const config::Config &config)
     for (const auto &[path, missing] :
         {std::pair(QFileInfo(config.stateDir).path(), Missing::MadeWithParents),
             std::pair(config.stateDir, Missing::Made)}) {
-        // Skip the ownership and permission checks for an existing directory. They would reject a
-        // sticky, world-writable parent such as /tmp.
+        // Call TrustedFolder::open() only to create a missing directory. It also checks owners and
+        // permissions, and would reject an existing world-writable parent such as /tmp.
         if (QFileInfo::exists(path))
             continue;
         const auto directory = TrustedFolder::open(QFile::encodeName(path).toStdString(), missing);
@@ -160,8 +160,8 @@ Result<runner::JoinKey> joinKeyOf(const config::Config &config)
 Result<void> storeJoinKey(
     const config::Config &config, const runner::JoinKey &key, const runner::Admissions &admissions)
 {
-    // Write the list of applied admissions before the key. If a crash left the key without that
-    // list, old admissions would be applied to the configuration again.
+    // Write the list of applied admissions before the join key. After a crash in between, a key
+    // without the list would let the runner accept old admissions as new and apply them again.
     const Result<void> stored
         = writeStateFile(config, runner::kAdmissionsFileName, admissions.toFileContent());
     return stored ? writeStateFile(config, runner::kJoinKeyFileName, key.text() + '\n') : stored;

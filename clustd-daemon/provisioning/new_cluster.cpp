@@ -80,7 +80,7 @@ QString driverYamlForUnits(const NewCluster &cluster)
         text += drivers::systemdDriverYaml(names.last(), unit, cluster.checks.value(unit));
         if (cluster.areServicesEverywhere)
             text += kRunOnAllYaml;
-        else if (isServiceUnit(unit)) // Only a .service unit has processes to suspend.
+        else if (isServiceUnit(unit)) // Suspension freezes processes, so it needs a .service unit.
             text += drivers::suspendSettingYaml();
     }
     return text;

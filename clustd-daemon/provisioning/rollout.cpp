@@ -22,8 +22,9 @@ std::vector<RolloutTarget> listRolloutTargets(const config::Config &proposed,
         const auto entry = std::ranges::find_if(listed, [&row](const config::Machine &one) {
             return one.uri == QUrl(row.uri) || one.id == NodeId(row.id.toStdString());
         });
-        // Take the address from the configuration file, except with etcd. The status comes from the
-        // unprivileged daemon, which must not choose the hosts that receive the secret.
+        // Take the address from the configuration file, because the cluster secret will be sent
+        // there. The unprivileged daemon supplies the status, and must not choose who receives the
+        // secret. With etcd the file lists no machines, so the address has to come from the status.
         const QUrl uri = entry != listed.end()                        ? entry->uri
             : proposed.cluster.election == config::ElectionMode::Etcd ? QUrl(row.uri)
                                                                       : QUrl();
@@ -48,8 +49,8 @@ Result<QJsonObject> buildRolloutCheckRequest(const config::Loaded &loaded, bool 
         {u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(loaded.yaml.toBase64())}};
     if (config.cluster.machines.empty())
         return offer;
-    // If a join key is generated here, do not store it yet. Each machine stores the key after it
-    // has installed the configuration.
+    // Do not store a newly generated join key here, because this function must change nothing. The
+    // key is sent in the request, and each machine stores it after installing the configuration.
     const runner::JoinKey current
         = runner::JoinKey::readFrom(config.stateDir).value_or(runner::JoinKey::generate());
     const runner::JoinKey key = renewsJoinKey ? runner::JoinKey::generate() : current;

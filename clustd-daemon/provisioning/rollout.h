@@ -22,10 +22,11 @@ struct RolloutTarget
     std::function<Result<QJsonObject>(const QJsonObject &)> sendRequest = {};
 };
 
-/// Returns the members of the running cluster that the new configuration @p proposed still lists.
-/// They are in reload order: the other followers, this machine, and the master last. The addresses
-/// come from @p proposed. With etcd, the file lists no machines, so the addresses come from @p
-/// status and the user must confirm them.
+/// Returns the machines to update: the members of the running cluster that are still listed in the
+/// new configuration @p proposed. They are in update order: this machine comes after the other
+/// followers, and the master comes last.
+/// The addresses come from @p proposed. With etcd they come from @p status, because the file lists
+/// no machines. The user must then confirm them, because the status is not trusted.
 [[nodiscard]] std::vector<RolloutTarget> listRolloutTargets(const config::Config &proposed,
     const control::ClusterStatus &status, const QStringList &excluded);
 
@@ -40,8 +41,9 @@ struct RolloutCheckResult
     /// names those machines.
     QStringList changeDescriptions;
     QList<Error> refusals;
-    /// The existing configuration file of the last remote machine that was checked, in base64. It
-    /// is sent with the step `undo` (see ConfigApplySession). May be empty.
+    /// The current configuration file of one of the other machines, in base64. May be empty. It is
+    /// used to roll back this machine if the user edited the local file in place, which overwrote
+    /// the previous text.
     QString previousConfigBase64;
     QStringList changedConfigKeys; ///< The configuration keys that change on any machine.
 };

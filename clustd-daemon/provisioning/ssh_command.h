@@ -15,8 +15,9 @@ struct SshOptions
     bool usesSudo = false;
 };
 
-/// Runs a clustd command on another machine through the user's own ssh. clustd's network port is
-/// not used for this, because the process that listens there must not write files that root trusts.
+/// Runs a clustd command on another machine through the user's own ssh. Such commands write files
+/// that root trusts. They therefore cannot go through clustd's network port, which the unprivileged
+/// daemon serves.
 /// The remote command's standard error is passed through. ssh ignores Ctrl+C and the loss of the
 /// terminal, but it ends when this process ends.
 /// Thread: main; blocks.

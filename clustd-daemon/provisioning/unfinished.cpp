@@ -162,7 +162,8 @@ Result<CommandLock> CommandLock::acquire(const QString &file)
                 u"another init, join, leave or apply is running on this machine"_s,
                 u"wait until it has ended"_s);
         }
-        // The previous holder may have deleted the file between the open and the lock.
+        // Try again if the previous holder deleted the file between open() and fcntl(). A lock on a
+        // deleted file would not exclude other commands.
         struct stat info = {};
         if (::fstat(descriptor.get(), &info) != 0 || info.st_nlink > 0)
             return CommandLock(path, std::move(descriptor));
