@@ -18,9 +18,9 @@ ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &conf
           drivers::serializeRunRecord(started.drivers, services.scope())}
     , m_driversInUse(started.drivers)
 {
-    // Replace the result of kept.latest() with the configuration that was parsed at startup.
-    // kept.latest() parses the text again, which fails if a file that the configuration refers to
-    // has since been deleted.
+    // Use the configuration that was parsed at startup, not the one from configCache.latest(). That
+    // function parses the text again, which fails if a file that the configuration refers to has
+    // since been deleted.
     m_lastAcceptedRead.loadedConfig.config = m_lastAcceptedRead.loadedConfig.asFarAsRead = started;
 }
 
@@ -89,9 +89,11 @@ ConfigReader::ReadResult ConfigReader::parseAndCheckConfigFile(const runner::Rea
 
 bool ConfigReader::accept(Instant requestedAt)
 {
-    // Accept only the result of the matching request. Refuse the result of a dry run (its
-    // driversFileContent is empty), because its drivers were not checked. Also refuse while another
-    // read is running, because that read does not check its drivers against the ones accepted here.
+    // Refuse in three cases:
+    // - The result belongs to another request.
+    // - The result is from a dry run (empty driversFileContent), which does not check the drivers.
+    // - Another read is running. It checks whether its drivers can replace the current ones, and
+    // accepting different drivers now would invalidate that check.
     if (!m_readAwaitingAcceptance || m_readAwaitingAcceptance->replyToDaemon.askedAt != requestedAt
         || m_readAwaitingAcceptance->driversFileContent.isEmpty() || m_isReading)
         return false;

@@ -46,8 +46,9 @@ public:
     /// Returns the configuration that is in effect. This is latest(), except that keys that need a
     /// restart keep their startup values, and the drivers are the ones now in use.
     [[nodiscard]] config::Config inForce() const;
-    /// Returns the drivers of the last accepted configuration. Returns nothing if they cannot
-    /// replace the running drivers, because the guard's fence plan has no room for both sets.
+    /// Returns the drivers of the last accepted configuration, or nothing if they cannot replace
+    /// the running drivers. During the replacement, the guard's fence plan must cover both the old
+    /// and the new drivers, and its size is limited.
     [[nodiscard]] std::optional<DriverConfigs> latestDrivers() const;
     /// Returns the content of drivers.json for the last accepted configuration. The next run uses
     /// that file to find this run's processes; see drivers::serializeRunRecord().
@@ -72,8 +73,8 @@ private:
         runner::ConfigRead replyToDaemon = {};
     };
     /// Parses and checks the configuration file. Runs on the worker thread.
-    /// @param replaced all driver lists that the new drivers may have to replace: the current list,
-    /// and an accepted list that is not in use yet
+    /// @param replaced the driver lists that the new drivers must be able to replace: the running
+    /// drivers, and those of an earlier reload that has not taken effect yet
     [[nodiscard]] static ReadResult parseAndCheckConfigFile(const runner::ReadConfig &request,
         const config::Loaded &latest, const std::vector<DriverConfigs> &replaced,
         const drivers::ProcessScope &scope);

@@ -63,9 +63,9 @@ private:
 };
 
 /// Connects to a control socket and returns the pid of that clustd's guard process, or 0 if the
-/// guard has exited. Returns nothing if no process listens, or if the listener is untrusted and
-/// could therefore pass off any process as the guard. Trusted users are root, this user and
-/// @p directoryOwner.
+/// guard has exited. The guard is the parent of the process that listens.
+/// Returns nothing if no process listens. Also returns nothing unless the listener runs as root, as
+/// this user or as @p directoryOwner. Another user could pass off any process as the guard.
 std::optional<pid_t> guardPidOfSocket(const QString &path, uid_t directoryOwner)
 {
     const Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
@@ -79,8 +79,8 @@ std::optional<pid_t> guardPidOfSocket(const QString &path, uid_t directoryOwner)
     return stat && nameOf(stat->parent) == guard::kGuardName ? stat->parent : 0;
 }
 
-/// Returns the user who owns the directory. For a systemd runtime directory, which only systemd can
-/// create, this is the user that the unit runs as.
+/// Returns the uid of the owner of @p directory, or 0 on failure. The owner of a systemd runtime
+/// directory is the user that the unit runs as.
 uid_t ownerUidOfDirectory(const QString &directory)
 {
     struct stat info
@@ -143,8 +143,9 @@ Descriptor ControlSocket::takeFrom(std::vector<Descriptor> &files)
 
 std::optional<ControlSocket::Running> ControlSocket::find(const config::Config &config)
 {
-    // If the configuration file is unknown, for example because this user cannot see it, look for
-    // any control socket in the directories of the packaged systemd unit.
+    // A socket's name begins with a prefix that is derived from the configuration file's path. If
+    // the path is unknown, for example because this user cannot see the file, match every control
+    // socket.
     const QString begin = config.file.isEmpty() ? u"control-"_s : socketNamePrefix(config.file);
     const QString unitRuntimeDirectory = unitsRuntimeDirectory(config.file);
     QStringList directories{

@@ -30,9 +30,9 @@ std::vector<config::Config> otherInstanceConfigs(const QString &file)
     return others;
 }
 
-/// Returns whether the configuration file is in the directory that contains the files of all clustd
-/// instances. A file elsewhere is not checked for conflicts. It may be a draft of an instance's
-/// file, and would then seem to conflict with that instance.
+/// Returns whether the configuration file belongs to a clustd instance, that is, whether it is in
+/// the directory that holds all instances' files. A file elsewhere gets no conflict warnings. It
+/// may be an edited copy of an instance's file, which would appear to conflict with the original.
 bool isInstanceConfigFile(const config::Loaded &loaded)
 {
     return config::Instance::ofFile(loaded.asFarAsRead.file).has_value();

@@ -13,13 +13,15 @@ namespace clustd::daemon {
 /// Selects the other instances to compare with.
 enum class Against {
     All,
-    /// The instances whose configuration file names sort before this one's. If conflicting
-    /// instances start at the same time, the one whose name sorts first gets to run.
+    /// The instances whose configuration file names sort before this one's. At startup, this
+    /// instance waits briefly if it conflicts with one of them. The same instance then starts first
+    /// on every machine.
     Earlier,
     Running ///< Instances that are running now.
 };
-/// Returns the first resource conflict with other clustd instances that is too serious for a mere
-/// warning. This instance may start only if it has no such conflict with a running instance.
+/// Returns the first conflict with the selected instances that is serious enough to prevent a start
+/// (config::ResourceConflict::shouldPreventStart). This instance refuses to start if it has such a
+/// conflict with a running instance.
 [[nodiscard]] std::optional<yaml::Finding> harmfulConflict(
     const config::Loaded &loaded, Against against);
 

@@ -29,9 +29,10 @@ public:
     /// Writes the pending joins and departures to the configuration file. Call it when a new daemon
     /// has started, and after a reload.
     void follow();
-    /// Completes the answer to a joining machine. Adds the signed joins and departures, the lines
-    /// that `clustd invite` stored, and a MAC over the answer. Thread: any.
-    /// @param known a copy of knownLines()
+    /// Completes the answer to a joining machine. Adds the signed joins and departures, the
+    /// provisioning::JoinNotes, @p nonce and a MAC over the answer. Thread: any.
+    /// @param known the newest signed join or departure of each machine. Pass a copy of
+    /// knownLines(), which only the main thread may call.
     void complete(
         runner::ConfigReadFor &answer, const QString &nonce, const QStringList &known) const;
     [[nodiscard]] const QStringList &knownLines() const { return m_latestSignedAdmissions; }
@@ -48,8 +49,8 @@ private:
     // The next two functions run on the worker thread.
     [[nodiscard]] UpdateResult applyAdmissions(
         const QByteArray &loadedYaml, const QStringList &receivedLines);
-    /// Replaces the configuration file with `wantedYaml`, unless it was edited since it was loaded.
-    /// Returns the reason for a failure, or an empty string.
+    /// Replaces the configuration file with @p updatedYaml, unless the file was edited since it was
+    /// loaded. Returns the reason for a failure, or an empty string.
     [[nodiscard]] QString writeConfigFile(
         const QByteArray &loadedYaml, const QByteArray &updatedYaml);
 
@@ -66,10 +67,11 @@ private:
     bool m_isWorkerBusy = false;
     /// True if follow() must run again, because it was called while the worker thread was busy.
     bool m_isAnotherUpdatePending = false;
-    // Only the worker thread uses the next two members.
-    /// The valid joins and departures that have been received since the runner started.
+    /// The valid joins and departures that have been received since the runner started. Only the
+    /// worker thread uses this member.
     runner::Admissions m_receivedAdmissions;
     /// The text that this class last wrote to the configuration file. It may not be reloaded yet.
+    /// Only the worker thread uses this member.
     QByteArray m_lastWrittenYaml;
     QObject m_workerResultReceiver;
     /// Runs the file operations. It is the last member, so that its destructor waits for a running

@@ -37,10 +37,10 @@ public:
     /// Sends the daemon what is known about the other instances. Call it when a new daemon has
     /// started.
     void tell();
-    /// Recomputes whether this machine should be the last choice as master of this instance, and
-    /// sends any change to the daemon. It is the last choice while an instance in `avoided` is
-    /// master on this machine. While this instance is master here too, only
-    /// `higherPriorityInstances` are considered. Call this function when this instance becomes
+    /// Decides whether this instance should prefer any other machine as master, and tells the
+    /// daemon if the answer has changed. On a follower, the answer is yes if one of
+    /// `avoidedInstances` is master on this machine. On the master, only `higherPriorityInstances`
+    /// count, so that two instances do not both move away. Call it when this instance becomes
     /// master or steps down.
     void weigh();
 
@@ -59,8 +59,8 @@ private:
         /// moves to another machine. See config::AntiAffinity::higherPriorityInstances().
         QStringList higherPriorityInstances = {};
         QMap<QString, QString> urisByInstance = {}; ///< The URI of each other instance, by name.
-        /// The control sockets to connect to, by instance name. Lists the running instances in
-        /// `avoided` that have no connection yet.
+        /// The control socket of each instance in `avoidedInstances` that is running but not yet
+        /// connected, by instance name.
         QMap<QString, QUrl> socketsToConnect = {};
 
         // The next three functions read files, so they run on the worker thread.

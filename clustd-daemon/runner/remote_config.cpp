@@ -13,8 +13,9 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// The timeout for the runner to read the configuration file. A command waits 8 s for a reload,
-/// which must cover both this timeout and the preflight check of new drivers.
+/// How long the daemon waits for the runner to read the configuration file. A command that requests
+/// a reload gives up after 8 s, so this timeout plus the preflight check of new drivers must take
+/// less than that.
 constexpr std::chrono::seconds kConfigReadTimeout{4};
 
 } // namespace

@@ -28,7 +28,7 @@ public:
 
     /// Requests the configuration file from the runner, and calls `then` with the parsed result.
     /// Implements node::Setup::reread. Errors: Config; System if reading takes too long.
-    /// @param services When the configuration is accepted, this object is told whether the new
+    /// @param services If the caller accepts the configuration, @p services is told whether the new
     /// drivers can replace the running ones.
     void read(bool isDryRun, runner::RemoteServices &services, node::FreshConfig::Handler then);
     /// Requests the configuration for a joining machine from the runner, and calls `then` with it.

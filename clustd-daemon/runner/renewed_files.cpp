@@ -14,8 +14,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// The interval at which the files are checked for changes. It is short, so that a changed password
-/// is picked up before the lease expires.
+/// The interval at which the files are checked for changes. It is short because the master may need
+/// a changed etcd password to renew its lease.
 constexpr auto kRenewalPollInterval = 1s;
 /// The number of failed reads after which changed files count as invalid. A few failures are
 /// normal, because a certificate and its key are not replaced at the same instant.
@@ -56,8 +56,8 @@ void RenewedFiles::follow(const config::Config &config)
 {
     ++m_reloadCount;
     // If a FilesRenewed message was sent before this reload, send another with the current content.
-    // The daemon might process the older message after the reload, and would then keep outdated
-    // files.
+    // The daemon might process the older message after the reload, which would overwrite the
+    // reloaded content. The new message arrives later and corrects that.
     if (std::exchange(m_hasSentRenewedFiles, false))
         m_daemonConnection.say(runner::FilesRenewed{m_sharedConfigCache.content()});
     m_watchedFiles = config.renewed;
