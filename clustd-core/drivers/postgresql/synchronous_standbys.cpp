@@ -64,8 +64,9 @@ void SynchronousStandbys::setCommitRule(const CommitRule &rule)
     const CommitRule before = std::exchange(m_commitRule, rule);
     if (before == rule)
         return;
-    // When replication changes from asynchronous to synchronous, commits must wait for replicas. An
-    // approval to commit alone (D4) from an earlier synchronous period is no longer valid.
+    // If replication was asynchronous until now, make commits wait for replicas. The primary may
+    // have committed alone (D4) in an earlier synchronous period, but the approval for that period
+    // is no longer valid.
     const bool doCommitsWait = m_doCommitsWaitForReplicas || !before.isSynchronous();
     if (!m_isPrimary) {
         m_doCommitsWaitForReplicas = doCommitsWait;
@@ -89,8 +90,9 @@ void SynchronousStandbys::startForNewTenure()
 
 void SynchronousStandbys::resumeAfterServerRestart()
 {
-    // If startForNewTenure() was never called, this object was created by a configuration reload.
-    // Start from scratch, so that commits wait for replicas even if they did not before the reload.
+    // If startForNewTenure() was never called, a configuration reload has created this object
+    // during the tenure. The object does not know whether the primary was committing alone. It
+    // therefore starts as in a new tenure, with commits waiting for replicas.
     if (!m_wasEverStarted) {
         startForNewTenure();
         return;
@@ -177,9 +179,9 @@ void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
 
 void SynchronousStandbys::restoreStandbyNames()
 {
-    // If the server has never loaded the intended value, nobody has changed it outside clustd. The
-    // value differs only because the commit rule has changed since the server started, so write it
-    // without a warning.
+    // The server's `synchronous_standby_names` differs from the intended value. If the server has
+    // never had the intended value, the cause is a new commit rule, not a change outside clustd. In
+    // that case, write the value without a warning.
     if (!m_wereStandbyNamesEverLoaded) {
         applyStandbyNames(m_doCommitsWaitForReplicas);
         return;

@@ -73,9 +73,9 @@ private:
     PsqlSession &m_slowQuerySession;
     const QString m_driverName;
     CommitRule m_commitRule;
-    /// The election's approval to commit alone (D4), or 0 if there is none. The value is the number
-    /// of the caughtUpReplicasReported() report on which the approval is based. Copied from
-    /// Topology::commitAloneReportSequence.
+    /// The sequence number of the report for which the election has approved committing alone (D4),
+    /// or 0 if there is no approval. The reports list the replicas that have caught up, and are
+    /// sent by caughtUpReplicasReported().
     quint64 m_commitAloneReportSequence = 0;
     bool m_isPrimary
         = false; ///< True from startForNewTenure() or resumeAfterServerRestart() until stop().
@@ -90,8 +90,9 @@ private:
     /// The WAL position after which every commit has waited for replicas. A replica that has
     /// reached this position has every acknowledged commit.
     std::optional<quint64> m_synchronousCommitStartLsn;
-    /// The last report that told the election which replicas have all acknowledged commits. Report
-    /// numbers start at the current time, so that a new object does not reuse earlier numbers.
+    /// The last report that told the election which replicas have all acknowledged commits. Reports
+    /// are numbered. The first number is the current time in milliseconds, so that this object does
+    /// not reuse the numbers of an earlier instance of this class.
     CaughtUpReplicasReport m_lastCaughtUpReport{
         quint64(clusterNow().time_since_epoch() / std::chrono::milliseconds(1)), {}};
     bool m_wasEverStarted = false;

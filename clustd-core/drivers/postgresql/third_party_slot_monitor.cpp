@@ -18,9 +18,9 @@ QString fromClauseForInactiveSlot(const QString &name)
 }
 
 /// Returns SQL that creates or advances a mirror slot, which is a replica's copy of a slot on the
-/// primary. The mirror is dropped and created again if it retains WAL and the primary's slot does
-/// not, or vice versa. The same happens if a previous client has left an xmin in the mirror, which
-/// would hold back vacuum.
+/// primary. The SQL drops and recreates the mirror in two cases:
+/// - Only one of the two slots retains WAL.
+/// - A previous client has left an xmin in the mirror, which would hold back vacuum.
 /// @param position the restart_lsn of the primary's slot; empty if that slot retains no WAL
 QString syncMirrorSlotSql(const QString &name, const QString &position)
 {

@@ -17,7 +17,8 @@ struct RunningServerFacts
     DataCopy currentPosition;
     /// The replica's WAL position before its repair began; empty if no repair is in progress.
     std::optional<DataCopy> positionBeforeRepair = {};
-    bool hasDiverged = false; ///< The server was promoted by hand and is not yet rewound.
+    /// True if this server was promoted outside clustd, and its own writes are not yet rewound.
+    bool hasDiverged = false;
 };
 
 struct RunningPositionChoice
@@ -45,15 +46,16 @@ struct RunningPositionChoice
 /// The state of a data directory whose server does not accept queries.
 struct StoppedServerFacts
 {
-    /// True if a repair has begun, and the replica's WAL position from before it is still saved.
+    /// True if a repair has begun, and the replica's WAL position before the repair is still saved.
     bool isUnderRepair = false;
     /// False if the data directory is empty or broken, for example by an interrupted repair.
     bool isDataDirectoryUsable = true;
     bool isReplicationSynchronous = false; ///< Replication is synchronous.
     bool hasEverHadData = false; ///< This machine has had data, and may have acknowledged commits.
-    /// True if the end of the WAL can be read from disk. For that, clustd must have read
-    /// pg_control. The server must also be either starting, or left shut down until a master is
-    /// known.
+    /// True if the end of the WAL can be read from disk. This requires that clustd has read
+    /// pg_control, and that the server is in one of two states:
+    /// - It is starting.
+    /// - clustd keeps it shut down because no master is known yet.
     bool isWalReadable = false;
     /// True if an operator has restored a backup into the data directory for recovery.
     bool isRestoredBackup = false;

@@ -31,7 +31,10 @@ quint64 roundUpToRecordAlignment(quint64 position)
     return (position + kWalRecordAlignment - 1) / kWalRecordAlignment * kWalRecordAlignment;
 }
 
-/// Whether the WAL file is in use. A recycled file still has its old position in its first page.
+/// Whether the WAL file is in use. It is if its first page header holds the position @p begin.
+/// PostgreSQL recycles an old file by renaming it, so a recycled file's header holds an older
+/// position until the file is overwritten.
+/// @param begin the start position that the file's name implies
 bool isWalFileInUse(const QString &path, quint64 begin)
 {
     QFile file(path);

@@ -20,9 +20,10 @@ public:
     /// @param server a session with the local server
     WalReplayUnblocker(PsqlSession &server, QObject *parent);
 
-    /// Starts checking for queries that block WAL replay. The checks run for a short minimum time,
-    /// and then continue for as long as replay is blocked.
-    /// @param host the master's host name or address
+    /// Starts polling for queries that block WAL replay, and terminates them. Polling lasts for at
+    /// least 2 s, and ends once replay is no longer blocked.
+    /// @param host the master's host name or address. No query is terminated while the replica is
+    /// streaming from this host.
     void startPolling(const QString &host);
     void stopPolling() { m_pollTimer.stop(); }
 
