@@ -20,8 +20,8 @@ ScopedFileSystemUser::ScopedFileSystemUser(const std::optional<Account> &user)
     m_previousGroups.groups.resize(std::size_t(std::max(0, ::getgroups(0, nullptr))));
     if (::getgroups(int(m_previousGroups.groups.size()), m_previousGroups.groups.data()) < 0)
         m_previousGroups.groups.clear();
-    // Save the process's dumpable flag, so that it can be restored below. Changing the file system
-    // UID clears the flag, and clustd could then not read its own entries in /proc.
+    // Changing the file system UID clears the process's dumpable flag. Without that flag, clustd
+    // could not read its own files in /proc/self. Save the flag here, and restore it below.
     static const int isDumpable = ::prctl(PR_GET_DUMPABLE);
     // This call, setfsgid() and setfsuid() change the credentials of the current thread only.
     (void)takeGroups(*user);

@@ -32,8 +32,8 @@ private:
 
 /// Chooses the account with which to create, rename or remove a subdirectory of @p directory.
 /// Returns std::nullopt, which means root, if no other user can have placed a symbolic link in the
-/// path of
-/// @p directory. Otherwise returns @p owner.
+/// directory's path. Otherwise returns @p owner, so that such a link cannot redirect an operation
+/// that has root's privileges.
 /// @param owner the owner of the subdirectory
 [[nodiscard]] std::optional<Account> safeAccountToModifyDirectory(
     const QString &directory, const std::optional<Account> &owner);
