@@ -203,7 +203,8 @@ void SystemdDriver::explain(const QString &inShort)
         m_inStep.whileOn([this](const std::optional<QList<UnitState>> &units) {
             const bool isStart = m_action.isOn();
             if (units && units->first().isUp()) {
-                // systemd has already restarted the unit (Restart= without a delay).
+                // The unit is running again, so there is no failure to report. systemd has already
+                // restarted it because of its Restart= setting.
                 if (isStart) {
                     m_last = units->first();
                     onUp();

@@ -57,8 +57,8 @@ QStringList onCalendarExpressions(const UnitState &timer)
 }
 
 /// Returns the latest trigger time in the output of `systemd-analyze calendar` that is not after
-/// the limit. The result is invalid if there is none. If the local time zone is not UTC, the output
-/// has a line "(in UTC)" after each "Next elapse".
+/// the limit. The result is invalid if there is none. Only times in UTC are parsed. They are on the
+/// "Next elapse" lines if the local time zone is UTC, and on the "(in UTC)" lines otherwise.
 QDateTime latestTriggerTimeUpTo(const QStringList &lines, const QDateTime &limit)
 {
     static const QRegularExpression form(uR"((?:Next elapse|\(in UTC\)): \w+ (\S+) (\S+) UTC$)"_s);
