@@ -28,8 +28,9 @@ bool isAssignedOnThisHost(const InterfaceAddress &vip)
     return false;
 }
 
-/// Adds the virtual IP to its interface and announces it, unless this host already has it. The
-/// address is missing if this machine was not master when clustd stopped.
+/// Adds the virtual IP to its interface and announces it, unless this host already has it. This
+/// keeps the service reachable after the last machine has left the cluster. The address is missing
+/// if this machine was not master when clustd stopped.
 Result<void> addVipIfMissing(const InterfaceAddress &vip)
 {
     if (isAssignedOnThisHost(vip))
@@ -48,9 +49,10 @@ Result<void> addVipIfMissing(const InterfaceAddress &vip)
     return {};
 }
 
-/// Removes clustd's virtual IP if the interface has that address twice. This happens when
-/// keepalived has added it with a different prefix length. keepalived would later remove only its
-/// own entry, so the address would remain on this machine.
+/// Removes clustd's entry for the virtual IP if the interface has that address twice. The second
+/// entry appears when keepalived takes the address back with a different prefix length. On a later
+/// failover, keepalived would remove only its own entry, and clustd's entry would keep the address
+/// on this machine.
 void removeVipIfDuplicate(const InterfaceAddress &vip)
 {
     const QString host = vip.address.section(u'/', 0, 0);
