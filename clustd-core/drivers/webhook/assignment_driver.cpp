@@ -152,9 +152,10 @@ void AssignmentDriver::beginReconciliation()
         m_reconciliationTimer.start(timerSpan(initialPollInterval()));
         return;
     }
-    // Preset the cause of failure, in case the task below fails before it sends a request. That
-    // happens if the provider has told clustd to wait (rate limiting), or if the secret file is
-    // unreadable.
+    // Set the reason for a failure now, because the task below can fail before it sends a request.
+    // That happens in two cases:
+    // - The provider's rate limit requires clustd to wait, which is temporary.
+    // - The secret file is unreadable, which is permanent.
     m_unconfirmedReason = isToWait() ? UnconfirmedReason::ApiUnavailable
                                      : UnconfirmedReason::ReadBackFailedPermanently;
     m_pendingReconciliation.begin([this](const Outcome &outcome) {

@@ -47,8 +47,8 @@ private:
         /// The provider has accepted the assignment request, but has not moved the address yet.
         MoveInProgress,
         ApiUnavailable, ///< The failure may be temporary, so a retry may succeed.
-        ReadBackFailedPermanently, ///< The provider refuses the read-back, or the request cannot be
-                                   ///< made.
+        /// The provider refuses the read-back, or clustd cannot build the request.
+        ReadBackFailedPermanently,
         AssignmentRefused ///< The address is elsewhere, and the provider refuses the assignment.
     };
     /// The result of asking the provider which machine has the address.
