@@ -58,9 +58,10 @@ Approval ElectionEngine::decide(const ApprovalAsked &request)
         return {Verdict::Pending,
             "a command for " + reservation->approved.machine.value() + " is in progress"};
     if (request.machine == m_self.machine && !isDeparting(request.machine)) {
-        // The command is for the master itself, which will need a successor. Wait two heartbeat
-        // intervals after the last approval for another machine. Until then, a delayed status
-        // message could wrongly show that machine as an eligible successor.
+        // The command is for the master itself, which will need a successor. A machine whose own
+        // `leave` or `maintenance on` was just approved must not become that successor. A delayed
+        // status message could still show that machine as eligible, so wait two heartbeat intervals
+        // after that approval.
         if (m_now < m_mandate->reservedAt + 2 * m_timing.heartbeat)
             return {Verdict::Pending, "a command for another machine is in progress"};
         HandOverAsked handOver;
@@ -109,9 +110,9 @@ Approval ElectionEngine::decideDeparture(const NodeId &machine)
         return obstacle(Verdict::Refused, "no other machine could become a voter that serves");
     if (!isMajority(next, [this](const NodeId &id) { return hears(id); }))
         return obstacle(Verdict::Refused, "no majority of the remaining voters is reachable");
-    // Check that the change of voters cannot lose committed writes. Skip the check if the master
-    // itself leaves and only one voter remains. In that case the master hands over first, which
-    // sends all writes to the remaining voter (D7).
+    // Check that the change of voters cannot lose committed writes. The check is unnecessary if the
+    // master itself leaves and only one voter remains. The master first hands over to that voter,
+    // and a handover transfers all writes (D7).
     if (next.size() > 1 || machine != m_self.machine) {
         if (std::string why = dataRefusalOfSet(next); !why.empty())
             return obstacle(Verdict::Pending, std::move(why));

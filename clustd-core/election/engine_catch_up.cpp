@@ -43,8 +43,8 @@ void ElectionEngine::updateCommitRule()
     rule.requiredAckCount = std::uint32_t(m_set->majority() - (isVoter() ? 1 : 0));
     for (const Member &member : m_set->members()) {
         // Do not count acknowledgements from machines that the local configuration file lists as
-        // witnesses. This is safe even if the file is wrong, because fewer members only make the
-        // rule stricter.
+        // witnesses. This is safe even if the file is wrong: the required number stays the same, so
+        // leaving a machine out only makes the rule stricter.
         if (!isWitnessByFile(member.id))
             rule.acknowledgingMachines.push_back(member.id);
     }
@@ -63,9 +63,9 @@ bool ElectionEngine::areCommitsProtected() const
         return false;
     const bool isStored = m_set->isSynchronous() && isSetOfOwnTerm()
         && (!m_oldSet || (m_oldSet->isSynchronous() && m_oldSet->epoch().term >= m_mandate->token));
-    // It is enough that the primary has confirmed some synchronous commit rule, even if that is not
-    // the latest one. While the primary changes rules, every commit obeys either the old rule or
-    // the new one.
+    // The primary must have confirmed a synchronous commit rule, but not necessarily the latest
+    // one. During a change of rule, every commit obeys the old rule or the new one. Both rules are
+    // synchronous, so the commit is protected either way.
     return isStored && m_mandate->endsSynchronousSince == kNever
         && m_replication.rule.requiredAckCount > 0 && !isAlone();
 }
@@ -96,9 +96,11 @@ bool ElectionEngine::hearsEarlierRelease() const
 }
 
 /// Changes to asynchronous replication by issuing a new voter set. The set records the primary's
-/// position as the floor: the minimum data position of every later master. The floor must cover all
-/// commits that were reported as protected against loss, so it is read only after
-/// areCommitsProtected() has become false.
+/// position as the floor, which is the minimum data position of every later master.
+///
+/// The floor must include every commit that was made while areCommitsProtected() was true. The
+/// position is therefore read after `endsSynchronousSince`, the time at which that function became
+/// false. Until such a position is available, no set is issued.
 void ElectionEngine::endSynchronous()
 {
     std::optional<DataPosition> floor = DataPosition{};
@@ -142,7 +144,7 @@ bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
     if (peer.isEarlierRelease)
         return !isSynchronous() || !m_set->contains(id)
             || std::ranges::count(m_replication.whole, id) > 0;
-    if (!peer.membership.wantsSynchronous) // The peer keeps no data.
+    if (!peer.membership.wantsSynchronous) // The value is unset if the peer keeps no data.
         return false;
     m_mandate->barriers.requestPollingUntil(m_now + m_timing.failoverWithin);
     const std::optional<DataPosition> barrier
@@ -161,17 +163,18 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
     const Member *own = next.find(m_self.machine);
     if (own && !own->isWitness && countElectable(next.members()) == 1)
         return {};
-    // A change of the voter set cannot lose data if the members stay the same and no witness, other
-    // than this machine, becomes a full voter.
+    // The change is safe if both of these conditions hold:
+    // - The members stay the same.
+    // - Every witness on another machine stays a witness.
     const auto isNoRisk = [this](const Member &present, const Member &later) {
         return present.id == later.id
             && (later.isWitness || !present.isWitness || later.id == m_self.machine);
     };
     if (std::ranges::equal(m_set->members(), next.members(), isNoRisk))
         return {};
-    // Check only the writes from before the primary confirmed the commit rule. Each later write
-    // reaches a majority of the current voter set, and that majority overlaps every majority of the
-    // next set.
+    // With synchronous replication, check only that the replicas have the writes from before the
+    // primary confirmed the commit rule. Later writes need no check. Each of them reaches a
+    // majority of the current voter set, and that majority overlaps every majority of the next set.
     updateCommitRule();
     if (isSynchronous() && !isCommitRuleConfirmed())
         return "the primary has not confirmed yet that commits wait for replicas";
@@ -192,9 +195,13 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
 
 // ---- Learners (J3)
 
-/// Whether this machine's vote is restricted because the machine may lack committed writes. This
-/// applies to a learner. With synchronous replication, it also applies to a full voter (not a
-/// witness) that has no database configured.
+/// Whether this machine marks its vote as a learner's vote, because it may lack committed writes.
+/// Such a vote counts only if the election is unanimous (J3). Two kinds of machine mark their
+/// votes:
+/// - a learner
+/// - with synchronous replication, a voter that is not a witness but has no database configured
+///
+/// A vote for a candidate with `--accept-loss` is never marked.
 bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidateData) const
 {
     if (candidateData == kLossAccepted || mutated(Mutation::LearnerVotes))
@@ -203,10 +210,11 @@ bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidate
     return isLearner() || (!m_machine.data && m_set->isSynchronous() && own && !own->isWitness);
 }
 
-/// Whether this machine, as a learner, must refuse to vote for @p candidate. A learner's own data
-/// are no basis for a comparison, so it applies two other checks. It refuses a candidate:
-/// - whose data are behind the voter set's minimum data position (the floor), or
-/// - that runs an earlier release, which would count the learner's vote as a full vote.
+/// Whether this machine, as a learner, must refuse to vote for @p candidate. A learner may lack
+/// committed writes, so its own position cannot show that the candidate has them. It therefore
+/// refuses in two further cases:
+/// - The candidate's data are behind the voter set's minimum data position (the floor).
+/// - The candidate runs an earlier release, which would count a learner's vote like any other.
 bool ElectionEngine::refusesAsLearner(
     const NodeId &candidate, const std::optional<DataPosition> &candidateData) const
 {

@@ -12,8 +12,9 @@ namespace clustd::election {
 /// reads the position from the service, because the positions determine the order of candidates.
 void ElectionEngine::considerData()
 {
-    // While this machine is master or has promised to support one, its data may still change. Do
-    // not publish a position from the service during that time. There are two exceptions:
+    // Publish the position of the service's data only while no master can change those data. A
+    // master can change them while this machine is master or has promised to support one. There are
+    // two exceptions:
     // - A candidate has promised only to support itself, so no master is writing.
     // - A machine that is recovering lost election state (V4) must publish its position, because
     //   the cluster's first start depends on it (D8).
@@ -25,9 +26,9 @@ void ElectionEngine::considerData()
         if (m_machine.data && m_mandate)
             now = DataPosition{m_mandate->token, 0};
         m_machine.service.origin = 0;
-        // A master publishes only its fencing token, which tells the replicas which master's writes
-        // they are receiving. Send a new token at once, because commits may be waiting for those
-        // replicas.
+        // A master publishes its fencing token with offset 0. The token tells the replicas which
+        // master's writes they are receiving. Send a new token at once, because any delay for the
+        // replicas also delays synchronous commits.
         if (std::exchange(m_machine.service.data, now) != now && now)
             sendToAll(ownStatus());
     } else if (m_freeSince == kNever) {
@@ -97,17 +98,18 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
         if (remote.databaseId != m_dataRead->origin)
             return Refusal::OlderData;
     }
-    // Refuse a candidate that the local configuration does not list, provided that this machine has
-    // the same data and can be master instead (J1). This machine never replicates from an unlisted
-    // master, so that master's synchronous commits would block.
+    // This machine never replicates from a master that its configuration does not list, so such a
+    // master's synchronous commits would block. Refuse an unlisted candidate if this machine has
+    // the same data and can be master instead (J1).
     const bool isListed
         = !m_wanted.complete || std::ranges::count(m_wanted.others, asker.machine) > 0;
     if (!isListed && isSynchronous() && position == local && standingRefusal().empty())
         return Refusal::OlderData;
     if (position && *position >= local)
         return std::nullopt;
-    // Accept a candidate that lags by up to max_lag only if this machine cannot be a candidate
-    // itself.
+    // The candidate's data are older than the local data. If this machine can be master itself,
+    // refuse, because fewer writes are lost with this machine as master. Otherwise, accept a lag of
+    // up to max_lag.
     return position && mayLack(*position, local) && !standingRefusal().empty()
         ? std::nullopt
         : std::optional(Refusal::OlderData);
@@ -224,16 +226,17 @@ std::string ElectionEngine::rivalsText() const
 Term ElectionEngine::highestToken() const
 {
     Term highest;
-    // Ignore tokens far above the current term, because the other machines would reject such a
-    // large jump of the term.
+    // Ignore tokens far above the current term. Exceeding such a token would need a large jump of
+    // the term, which the other machines would reject.
     const Term credible{m_term.value() + kTermJumpMax / 2};
     const auto consider = [&](const std::optional<DataPosition> &data) {
         if (data && data->token <= credible)
             highest = std::max(highest, data->token);
     };
     consider(m_machine.service.data);
-    // A learner publishes its data position with token 0. Include its real token too, because this
-    // machine would append to those data if it became master.
+    // If this machine is a learner, the position above has token 0 instead of the real token.
+    // Include the real token too. If this machine becomes master, its new writes must have a higher
+    // token than the data that it already has.
     if (isLearner() && m_dataRead)
         consider(m_dataRead->position);
     for (const Peer &peer : m_peers.all())
@@ -278,10 +281,12 @@ std::vector<Member> ElectionEngine::aimedMembers() const
         return members;
     const auto replicaCount = std::count_if(
         members.begin(), members.end(), [](const Member &member) { return !member.isWitness; });
-    // The master may commit alone only if the cluster has no standbys. A standby is outside the
-    // voter set, so it cannot be demoted to a witness and could be elected with stale data.
+    // The master may commit alone only if no other machine can be elected. Demotion to a witness
+    // ensures that for a voter, but not for a standby, which is outside the voter set. The cluster
+    // must therefore have no standbys.
     const bool hasStandbys = m_wanted.others.size() + 1 > members.size();
-    // The master itself may still be a witness if it was elected with --accept-loss.
+    // The master must not commit alone while the voter set lists it as a witness. That can happen
+    // after an election with --accept-loss.
     const Member *local = m_set->find(m_self.machine);
     const bool mayCommitAlone = replicaCount == 2 && !hasStandbys && m_replication.number != 0
         && local && !local->isWitness;
@@ -298,15 +303,17 @@ std::vector<Member> ElectionEngine::aimedMembers() const
     return members;
 }
 
-/// Whether this machine is master and no other machine can be elected. Only this master can end
-/// that state, by changing the voter set, because no other master's voter set is in effect.
+/// Whether this machine is master and no other machine can be elected. That state lasts until this
+/// master itself changes the voter set, so it is safe to commit alone on that basis (D4).
 bool ElectionEngine::isAlone() const
 {
     const auto &members = m_set->members();
-    // Standbys must not be electable either. That is guaranteed in two cases:
-    // - The voter set is marked as synchronous. Voters then refuse a standby as long as all
-    //   voters except the master are witnesses.
-    // - The cluster has no standbys. This case covers earlier releases, which do not mark the set.
+    // All other voters must be witnesses. In addition, no standby may be electable, which is
+    // guaranteed in two cases:
+    // - The voter set is marked as synchronous. If such a set has only witnesses besides the
+    //   master, its voters refuse to vote for a standby.
+    // - The cluster has no standbys. This case is needed for voter sets from earlier releases,
+    //   which are never marked as synchronous.
     return isLeading() && (m_set->isSynchronous() || m_wanted.others.size() + 1 == members.size())
         && std::all_of(members.begin(), members.end(), [this](const Member &member) {
                return member.isWitness || member.id == m_self.machine;

@@ -66,7 +66,7 @@ void ElectionEngine::sendProbe()
 void ElectionEngine::onProbeAnswered(const NodeId &voter, const PreVoteReply &reply)
 {
     if (reply.term > m_term)
-        return; // The voter has a higher term, so seeNumber() ends the suspension.
+        return; // A higher term ends the suspension, which seeNumber() handles.
     // Ignore slow answers. Over a slow link, a heartbeat would renew the voter's promise and block
     // elections, but its acknowledgement would arrive too late to resume the service.
     const Instant sentAt{Duration(Duration::rep(reply.nonce))};
@@ -124,10 +124,11 @@ void ElectionEngine::considerResuming()
 /// That master could commit writes after the voters have read their data positions (D2), and the
 /// candidate could then win without those writes.
 ///
-/// To resume, a master needs a majority to acknowledge a heartbeat within a quarter of a lease. If
-/// it resumes after the pre-vote, that heartbeat was therefore sent at most a quarter of a lease
-/// before the pre-vote. The majority refuses other candidates for one promise duration after the
-/// heartbeat, and the deadline comes before those promises expire.
+/// Suppose that the master resumes after the pre-vote:
+/// - To resume, it needs a majority to acknowledge a heartbeat within a quarter of a lease. It
+///   therefore sent that heartbeat at most a quarter of a lease before the pre-vote.
+/// - That majority refuses other candidates for one promise duration after the heartbeat.
+/// - The deadline comes before those promises expire, so the candidate cannot win.
 Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
 {
     if (!isSynchronous())
@@ -136,7 +137,8 @@ Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
         ? std::min(m_commitment.promise, m_timing.promise)
         : m_timing.promise;
     // Subtract a quarter of a lease and the clock error from the promise duration. The previous
-    // master's lease is not known here, but is at most the promise minus the clock error.
+    // master's lease is not known here. A lease is always shorter than the promise, so 25% of the
+    // promise is subtracted instead.
     return preVoteAt + promise * (75 - 2 * kClockErrorPercent) / 100;
 }
 

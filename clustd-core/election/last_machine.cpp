@@ -10,8 +10,9 @@ bool isLastMachineInCluster(const View &view, const NodeId &self, bool isListedA
 {
     if (mutated(Mutation::LastByFile))
         return isListedAlone;
-    // Check the previous voter set as well as the current one. Even a cluster of one machine can be
-    // changing its voter set, for example to record the cluster's identity.
+    // During a change of the voter set, both the previous and the current set must contain only
+    // this machine. Such a change need not involve another machine: it may only record the
+    // cluster's identity.
     const auto isOnlySelf = [&self](const SharedVoterSet &set) {
         return set && set->size() == 1 && set->contains(self);
     };

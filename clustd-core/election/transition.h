@@ -8,10 +8,12 @@
 
 namespace clustd::election {
 
-/// Tracks a change of the election method, such as from quorum to etcd (T4). A machine that still
-/// uses the previous method could be master. This machine therefore neither votes nor runs the
-/// service until enough other machines have switched too:
-/// - If the previous method was quorum, a majority is enough, because the rest cannot elect a
+/// Tracks a change of the election method (T4). The configuration key `election` selects the
+/// method: `quorum` (majority vote), `etcd` or `naive`.
+///
+/// During a change, a machine that still uses the previous method could be master. This machine
+/// therefore neither votes nor runs the service until enough other machines have switched too:
+/// - If the previous method was `quorum`, a majority is enough, because the rest cannot elect a
 ///   master.
 /// - For any other previous method, all machines must switch.
 class Transition
@@ -35,7 +37,7 @@ public:
     void giveUp(const std::vector<NodeId> &gone);
 
     /// The machines that are not yet known to use the new election method. If the previous method
-    /// was the quorum election, the transition can end before this list is empty.
+    /// was `quorum`, a majority is enough, so the transition can end before this list is empty.
     [[nodiscard]] std::vector<NodeId> waitingFor() const;
     /// Returns a message for users that explains which machines must still switch to the new
     /// election method. Call this only while isOver() is false.
@@ -48,7 +50,7 @@ private:
     /// The election method that the cluster used before the change. Empty once the transition is
     /// over.
     std::string m_previousElectionMethod;
-    /// The voters of the previous election method. Null unless that method was the quorum election.
+    /// The voter set before the change. Null unless the previous setting was `election: quorum`.
     SharedVoterSet m_previousVoters;
     std::vector<NodeId> m_previousMachines;
     std::vector<NodeId> m_switchedMachines;
