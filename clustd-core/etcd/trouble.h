@@ -26,7 +26,7 @@ enum GrpcStatusCode : int {
 /// The reason why a request to an etcd server failed.
 struct Trouble
 {
-    int code = 0; ///< A gRPC status code (see Code), or 0 if the server gave none.
+    int code = 0; ///< A gRPC status code (see GrpcStatusCode), or 0 if the server gave none.
     QString what;
     QString remedy; ///< What the operator of etcd can do. Empty if no remedy is known.
 };
