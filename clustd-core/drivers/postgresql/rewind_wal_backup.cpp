@@ -7,6 +7,7 @@
 #include <QFile>
 #include <QFileInfo>
 
+#include <tuple>
 #include <utility>
 
 #include <unistd.h>
@@ -36,7 +37,7 @@ RewindWalBackup::RewindWalBackup(const QString &dataDirectory, std::optional<Acc
     const ScopedFileSystemUser fileSystemUser(m_serverAccount);
     for (const QString &name : QDir(m_walDirectory).entryList(QDir::Files)) {
         if (WalFile::startLsnFromName(name, 1))
-            (void)::link(QFile::encodeName(m_walDirectory + u'/' + name).constData(),
+            std::ignore = ::link(QFile::encodeName(m_walDirectory + u'/' + name).constData(),
                 QFile::encodeName(m_hardLinkDirectory + u'/' + name).constData());
     }
 }
