@@ -51,8 +51,8 @@ tl::expected<StatusWaitResult, ExitCode> awaitStatus(
     std::optional<ExitCode> failure;
     const auto isFinished = [&] {
         if (!last.session || !last.answer) {
-            // Keep waiting while this user has no way to reach the daemon. Some users may only use
-            // the local socket, which does not exist until clustd has started.
+            // A user who has no token file and cannot read the cluster secret needs the daemon's
+            // Unix socket. Wait until the daemon has created that socket, or until the timeout.
             if (arguments.tokenFile().isEmpty() && !end.hasExpired() && whyUserMayNotAsk(arguments))
                 return false;
             auto session = ControlSession::make(arguments);
@@ -68,8 +68,8 @@ tl::expected<StatusWaitResult, ExitCode> awaitStatus(
         last.isReached = statusMeetsWaitGoal(*last.answer, wait.goal);
         return last.isReached;
     };
-    // The result must contain a session. If the timeout expired before one was created, call
-    // isFinished() once more to create it.
+    // The caller needs either a control session or an error. If the wait timed out before the
+    // first attempt to open a session, poll once more to make that attempt.
     if (!provisioning::waitUntil(isFinished, wait.timeout) && !last.session)
         static_cast<void>(isFinished());
     if (failure)

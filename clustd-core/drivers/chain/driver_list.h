@@ -33,22 +33,22 @@ public:
     [[nodiscard]] std::vector<ManagedDriver *> at(RunOn placement) const;
     [[nodiscard]] RunOn placeOf(const DriverConfig &driver) const;
     [[nodiscard]] const ProcessScope &scope() const { return m_processScope; }
-    /// Records whether this machine is master. This moves the promotable drivers to the group
-    /// RunOn::Master if it is, and to RunOn::All if it is not.
+    /// Records whether this machine is master. Promotable drivers, such as databases, count as
+    /// RunOn::Master on the master, and as RunOn::All on any other machine.
     void moveRole(bool isMaster) { m_isMaster = isMaster; }
     [[nodiscard]] bool isRoleHere() const { return m_isMaster; }
 
-    /// Stores a reloaded driver configuration. The drivers change only when change() is called for
-    /// their group. Returns true if a driver must be started for the first time or restarted.
+    /// Stores a reloaded driver configuration, which change() applies later.
+    /// Returns true if the new configuration adds a driver or requires a driver to restart.
     bool setFile(std::vector<DriverConfig> drivers, const ProcessScope &scope);
     /// Returns true if a reload has changed the drivers of one `run_on` group, and change() has not
     /// applied that change yet.
     [[nodiscard]] bool isChangeDue(RunOn placement) const;
-    /// Applies the reloaded configuration, which setFile() stored, to one `run_on` group. Deletes
-    /// the removed drivers, which must be inactive, and creates the added ones. Drivers that need
-    /// no restart (see driver_changes.h) only get their new settings.
-    /// Returns true if the service of an added driver may already be running, such as a systemd
-    /// unit that was started without clustd.
+    /// Creates, updates and deletes the drivers of one `run_on` group to match the configuration
+    /// from setFile(). Drivers that the reload removes or restarts must already be inactive.
+    ///
+    /// Returns true if the caller must stop the new drivers first, because their services may
+    /// already be running outside clustd's control.
     bool change(RunOn placement);
 
     /// Builds the fence plan. The plan covers the existing drivers, the drivers that a reload is

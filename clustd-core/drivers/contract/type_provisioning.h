@@ -77,8 +77,8 @@ public:
 
     [[nodiscard]] virtual std::optional<InitOption> initOption() const;
     /// Returns true if @p word is a valid value for this type's option, such as "15/main" for
-    /// --postgresql. `clustd init` uses this hook when it asks the user what to run. It assigns a
-    /// word with a slash, other than an IP address, to the first type that returns true.
+    /// --postgresql. Interactive `clustd init` uses this hook to infer the driver type from the
+    /// user's answer. The hook is called only for words that contain a slash.
     [[nodiscard]] virtual bool isValidInitOptionValue(const QString &word) const;
     /// Returns the YAML lines for the new driver's configuration entry, apart from `name` and
     /// `type`. The lines are indented by four spaces. The function does no I/O.
