@@ -33,8 +33,10 @@ public:
         std::optional<quint64> seq, const control::ClusterStatus &status) const;
     /// Predicts which machine would be master if the given machines were down.
     [[nodiscard]] WhatIf whatIf(const QStringList &down) const;
-    /// Returns the error message for a refused switchover. The message combines the election's
-    /// reason with what is known about the machines.
+    /// Returns the error message for a refused switchover. It adds details, such as the target's
+    /// alarms, to @p why. If the target cannot start the service, it reports only that.
+    /// @param why the reason for the refusal
+    /// @param to the target machine, if the request named one
     [[nodiscard]] QString noHandOver(
         const std::string &why, const std::optional<NodeId> &to = {}) const;
 
@@ -44,9 +46,8 @@ private:
         /// True if there would be no master because no remaining machine can run the service.
         bool isForWantOfMeans = false;
     };
-    /// Predicts which machine would be master if the given machines were down. The prediction
-    /// ignores a pause of the cluster, because a switchover that an operator requests ignores it
-    /// too.
+    /// Like whatIf(), but predicts the master as if the cluster were not paused. This is needed to
+    /// explain a refused switchover, because a pause does not prevent switchovers.
     [[nodiscard]] Follower followerWithout(const QStringList &down) const;
     /// Returns why @p machine cannot be master, such as "cm-2 cannot run the service: there is no
     /// interface eth0 ...".
@@ -56,8 +57,7 @@ private:
     /// The cached result of causeOfChange().
     struct CachedMasterChangeCause
     {
-        /// The sequence number of the newest journal event at the time when this cache entry was
-        /// computed.
+        /// The last journal sequence number that this result covers. A newer event invalidates it.
         quint64 upTo = 0;
         QString master;
         QString text;

@@ -17,8 +17,8 @@
 /// and information for the status display. It never affects a vote.
 namespace clustd::node {
 
-/// Describes which machines the sender of a status message currently hears. It uses the election's
-/// timeouts, which are much shorter than the timeout of a network link.
+/// Describes which machines the sender of a status message currently hears. A silent machine counts
+/// as unreachable after the election's timeouts, long before its network link times out.
 struct ConnectivityReport
 {
     /// The voters from which the sender of this status has not heard recently.
@@ -45,8 +45,8 @@ struct PeerDetail
     QString role;
     bool isHealthy = true;
     bool isInMaintenance = false;
-    /// Who requested maintenance, why, and until when. `maintenance.on` may still be true after the
-    /// maintenance has expired.
+    /// Who requested maintenance, why, and until when. Meaningful only if `isInMaintenance` is
+    /// true. Do not test `maintenance.on`, which can stay true after the maintenance has expired.
     storage::Maintenance maintenance;
     /// The mechanisms that stop the sender's services if its daemon fails to do so, in the order in
     /// which they act.
@@ -60,8 +60,8 @@ struct PeerDetail
     /// True if the sender stops on purpose, so that its peers do not report it as missing.
     bool isShuttingDown = false;
     bool usesOldSecret = false;
-    /// True if a reload on the sender has configured a different database or data directory, for
-    /// which no master has been elected yet (rule D9).
+    /// True if the sender waits for an election because a reload has added a database or changed
+    /// its data directory. Such a change requires a new election (rule D9).
     bool isNewDatabaseAwaitingElection = false;
     /// True if the sender is master and synchronous replication is confirmed to be in effect.
     bool isSyncReplicationActive = false;
@@ -92,7 +92,8 @@ struct PeerDetail
     std::optional<control::OutageRow> outage;
     std::optional<control::ProbeRow> virtualIpProbe;
 
-    /// Lists the members that are serialized without conversion.
+    /// Lists the members that are serialized automatically. toCbor() and detailFromCbor() handle
+    /// the other members explicitly.
     [[nodiscard]] static constexpr auto fields()
     {
         using control::Field;

@@ -19,8 +19,7 @@ public:
     StatusSender(const OwnMachine &self, mesh::Mesh &mesh, std::function<PeerDetail()> detail);
 
     void send(const election::NodeIncarnation &to, const election::NodeStatus &status);
-    /// Discards the cached status details, so that the next status message to each peer carries
-    /// up-to-date ones.
+    /// Makes the next send() to each peer attach a newly built PeerDetail. Sends nothing itself.
     void renew();
 
 private:

@@ -18,9 +18,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// A margin that is added to the estimated time for which no machine ran the timer during a change
-/// of master. It allows for stopping the other drivers on the previous master, and for starting
-/// them on this machine.
+/// Extra time in the estimate of how long a failover takes. It allows for stopping the other
+/// drivers on the previous master, and for starting them on this machine.
 constexpr Duration kMasterChangeMargin = 10s;
 constexpr Duration kSystemdAnalyzeTimeout = 10s;
 /// How long the alarm `job-skipped` stays raised. This leaves enough time to send a notification.
@@ -56,11 +55,12 @@ QStringList onCalendarExpressions(const UnitState &timer)
     return expressions;
 }
 
-/// Returns the latest trigger time in the output of `systemd-analyze calendar` that is not after
-/// the limit. The result is invalid if there is none. Only times in UTC are parsed. They are on the
-/// "Next elapse" lines if the local time zone is UTC, and on the "(in UTC)" lines otherwise.
+/// Parses the output of `systemd-analyze calendar`, and returns the latest trigger time that is not
+/// after @p limit. Returns an invalid time if there is none.
 QDateTime latestTriggerTimeUpTo(const QStringList &lines, const QDateTime &limit)
 {
+    // Match only times in UTC. They follow "Next elapse" if the local time zone is UTC, and
+    // "(in UTC)" otherwise.
     static const QRegularExpression form(uR"((?:Next elapse|\(in UTC\)): \w+ (\S+) (\S+) UTC$)"_s);
     QDateTime latest;
     for (const QString &line : lines) {
@@ -139,9 +139,9 @@ void TimerWatch::stop()
     clearSkippedRunAlarm();
 }
 
-/// Raises an alarm if the job was due during the change of master, when no machine ran the timer.
-/// The length of that gap is unknown, so a typical failover duration is assumed. The timer's
-/// AccuracySec= and RandomizedDelaySec= are added, because they can postpone a run into the gap.
+/// Raises an alarm if the timer's job was due during the failover, because no machine runs the
+/// timer then. The failover's duration is unknown, so the check looks back by an estimate. It looks
+/// further back by AccuracySec= and RandomizedDelaySec=, because systemd may delay a run that long.
 void TimerWatch::checkForSkippedRun(const UnitState &timer, const Activation &activation)
 {
     const QStringList calendars = onCalendarExpressions(timer);
