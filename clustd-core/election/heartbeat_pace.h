@@ -16,8 +16,8 @@ class HeartbeatPace
 public:
     /// Records the arrival of a heartbeat, and returns the duration of the promise that this voter
     /// must give. The result is the locally configured promise, doubled until it covers the
-    /// master's estimated lease. The duration is stored on disk, so these coarse steps keep jitter
-    /// from causing disk writes.
+    /// master's estimated lease. Doubling keeps the result stable when the heartbeat interval
+    /// jitters. This matters because each change of the result costs a disk write.
     [[nodiscard]] Duration promiseAfter(
         const NodeIncarnation &master, std::uint64_t seq, Instant now, const Timing &localTiming)
     {

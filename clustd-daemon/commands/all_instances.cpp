@@ -43,7 +43,8 @@ std::vector<InstanceResult> runForEachInstance(
 {
     QStringList words = QCoreApplication::arguments().mid(1);
     words.removeAll(u"--all"_s);
-    // Collect ordinary exit codes. Only the worst of them is converted to a Nagios code, later.
+    // Run the child processes without --nagios, so that they return clustd's own exit codes. This
+    // process converts the worst of those codes to a Nagios code.
     words.removeAll(u"--nagios"_s);
     if (needsExactExitCode && !words.contains(u"--exit-code"_s))
         words += u"--exit-code"_s;

@@ -121,10 +121,10 @@ private:
     {
         return m_currentStepCallbacks.whileOn(then);
     }
-    /// Marks an operation on the server process or its data as running. Returns the callback that
-    /// the operation must call when it ends. Until that call, new actions such as start() or stop()
-    /// are queued. The callback calls @p then, and afterwards runs the queued action. If the queued
-    /// action has aborted the operation, @p then is skipped.
+    /// Makes actions such as start() and stop() wait until an operation on the server or its data
+    /// has ended. Returns the callback with which the operation must report its end.
+    /// @param then runs at that end, before any waiting action. It is skipped if the operation was
+    /// aborted.
     template <typename Then> [[nodiscard]] auto beginBlockingOperation(Then then)
     {
         m_isOperationRunning = true;
@@ -153,7 +153,8 @@ private:
     void awaitUnmanagedServerExit(Instant until, const Continuation &then);
     [[nodiscard]] bool isUnmanagedServerRunning() const;
 
-    // Health checks: postgresql_health.cpp
+    // Health checks and their helpers: postgresql_health.cpp
+    /// Passes @p outcome to @p done later, from the event loop.
     void reportOutcomeAsync(const Done &done, const Outcome &outcome);
     void onReplicationProgress(const queries::ReplicationProgress &row);
     [[nodiscard]] bool areWritesStalled(qint64 written);
@@ -253,7 +254,7 @@ private:
     Instant m_primarySince{}; ///< When the server last became the primary.
     /// Cancels the pending callbacks and timers of the current step when m_step changes.
     PendingAction m_currentStepCallbacks;
-    /// The running start(), stop(), fence() or sweep(), whose caller is waiting for the result.
+    /// Holds the completion callback of the action in progress, such as start() or stop().
     PendingAction m_runningAction;
     /// The server is starting or stopping, or a tool is working on the data directory.
     bool m_isOperationRunning = false;
@@ -328,8 +329,9 @@ private:
     PsqlSession m_masterPollSession;
     /// Stores on disk the TCP port on which a primary was last reached.
     const DriverStateFile m_masterPortFile;
-    /// The TCP port for connections to the master's server. It starts as the local server's port.
-    /// While the master cannot be reached, it alternates with the port in m_masterPortFile.
+    /// The TCP port for connections to the master's server. It is normally the local server's port,
+    /// but the two can differ after a major upgrade on Debian. While the master is unreachable, the
+    /// driver therefore tries the local port and the port in m_masterPortFile in turn.
     quint16 m_masterPort;
     /// The connection string of the primary from which the local server is configured to replicate.
     QString m_followedMasterConninfo;
