@@ -66,9 +66,9 @@ void ReplicationTopologySender::tell()
                 = std::max(topology.masterWritePosition, driver.writtenBytes.value_or(0));
             hasData = hasData || driver.name == m_self.dataDriver()->name;
         }
-        // A reload can configure a different database, and the master must then be elected again
-        // (rule D9). Do not start to follow the master before that election, because its copy of
-        // the new database may not be the most recent one.
+        // Do not start to follow a master that a reload has switched to a different database, until
+        // a new election has been held (rule D9). Another machine may have a newer copy of that
+        // database. Clearing hasData keeps the topology from being sent to the drivers.
         hasData = hasData
             && !(known->detail.isNewDatabaseAwaitingElection && m_sentTopology.master.isEmpty());
     }

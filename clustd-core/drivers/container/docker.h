@@ -50,8 +50,9 @@ public:
 
     /// Lists the driver's containers, running or not, in order of creation. This is normally also
     /// dependency order, because Compose creates a container after those in its `depends_on`.
-    /// @param known container IDs from an earlier call. These containers are listed for as long as
-    /// they run, even if they or their project were renamed.
+    /// @param known container IDs from an earlier call. If a container or its project is renamed,
+    /// it no longer matches the driver's settings. It is still listed if it is in @p known and is
+    /// running.
     void listContainers(const QStringList &known, const ListCallback &then);
     /// Finds the Compose options with which the project's existing containers were created. The
     /// result is empty if Compose finds the project's files without any option.
@@ -135,8 +136,8 @@ private:
     PendingAction m_pendingCalls;
 };
 
-/// Returns true if Compose 1 is used and a YAML file in the directory has `network_mode: service:`.
-/// This quick test avoids a slow call of Docker::repairServiceNetworkModes() where none is needed.
+/// Returns true if the project may need Docker::repairServiceNetworkModes(), which is slow. Only a
+/// project that runs under Compose 1 and has `network_mode: service:` in a YAML file may need it.
 [[nodiscard]] bool isNetworkModeCheckNeeded(const QString &directory);
 
 /// Returns true if the Compose files in the directory were modified after the newest of the given

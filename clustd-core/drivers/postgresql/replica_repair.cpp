@@ -132,10 +132,11 @@ void ReplicaRepair::awaitMasterCheckpoint(quint64 divergence)
         });
 }
 
-/// Runs pg_rewind with --dry-run to check the divergence point that it finds. The real run follows
-/// only if that point is at or before @p divergence. The check is needed because two machines
-/// that are promoted independently can choose the same timeline number. pg_rewind then mistakes the
-/// two timelines for one, and does not rewind far enough.
+/// Runs pg_rewind with --dry-run, and starts the real run only if it would rewind far enough.
+/// pg_rewind can stop too early if two machines were promoted independently and chose the same
+/// timeline number, because it mistakes the two timelines for one.
+/// @param divergence the WAL position at which the replica diverged, according to clustd's own
+/// records. pg_rewind must go back at least to this position.
 void ReplicaRepair::dryRunRewind(quint64 divergence)
 {
     QStringList argv{m_settings.binDirectory + u"/pg_rewind"_s, u"-D"_s, m_dataDirectory.path(),
@@ -153,7 +154,9 @@ void ReplicaRepair::dryRunRewind(quint64 divergence)
             if (m_isCancelled) {
                 finish(false);
             } else if (from > 0 && from <= divergence) {
-                // After the rewind, the replica needs the master's WAL from this position on.
+                // After the rewind, the replica needs the master's WAL from the divergence point
+                // on. Check that the master still has the segment that contains that point, unless
+                // a restore_command can fetch it.
                 const quint64 size = m_dataDirectory.walSegmentSize();
                 const WalFile next{0, size > 0 ? from / size * size : 0, size};
                 const auto rewind = [=, this] { runRewind(argv, from); };

@@ -49,8 +49,8 @@ RewindWalBackup::~RewindWalBackup()
     if (const ScopedFileSystemUser fileSystemUser(m_serverAccount);
         QDir(m_hardLinkDirectory).removeRecursively())
         return;
-    // The database's user can delete the links, but may lack the permission to remove their
-    // directory. Remove the directory with the account that created it.
+    // The database's user may lack the permission to remove the backup directory itself. Try again
+    // as the account with which the constructor created that directory.
     const ScopedFileSystemUser fileSystemUser(m_hardLinkDirectoryCreator);
     ::rmdir(QFile::encodeName(m_hardLinkDirectory).constData());
 }

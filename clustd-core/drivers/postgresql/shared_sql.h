@@ -18,11 +18,14 @@ inline constexpr QStringView kIsReplayBlockedSql
     = u"EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND (wait_event_type "
       u"IN ('Lock', 'BufferPin') OR wait_event LIKE 'RecoveryConflict%'))";
 
-/// An SQL condition that is true if a row of pg_stat_wal_receiver shows a live stream. The status
-/// stays 'streaming' if the receiver stalls or the primary dies, so the last message must also be
-/// recent. An idle primary sends a keepalive after 2.5 s without a message from the replica (half
-/// of wal_sender_timeout). A replica that reports its status every 1 or 2 s therefore gets no
-/// keepalives. For such a replica, the age of the last message is not checked.
+/// An SQL condition that is true if a row of pg_stat_wal_receiver shows a live stream.
+///
+/// The status stays 'streaming' if the receiver stalls or the primary dies. The condition therefore
+/// also requires a recent message from the primary. Even an idle primary sends one: a keepalive,
+/// once the replica has been silent for 2.5 s (half of the wal_sender_timeout that clustd sets).
+///
+/// Exception: if wal_receiver_status_interval is 1 or 2 s, only the status is checked. Such a
+/// replica is never silent for 2.5 s, so it gets no keepalives.
 inline constexpr QStringView kIsStreamingSql
     = u"(status = 'streaming' AND (last_msg_receipt_time > clock_timestamp() - interval '4s' OR "
       u"current_setting('wal_receiver_status_interval') IN ('1s', '2s')))";

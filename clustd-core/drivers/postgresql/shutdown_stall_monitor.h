@@ -39,8 +39,8 @@ private:
     const QString m_driverName;
     pid_t m_serverPid = 0;
     Instant m_shutdownStartedAt{};
-    /// The time since which the shutdown has been waiting only for WAL archiving, without any file
-    /// being archived.
+    /// When WAL archiving stopped making progress. The stall counts only while archiving is the
+    /// shutdown's last remaining step.
     Instant m_archivingStalledSince{};
     qsizetype m_unarchivedWalFileCount = 0;
     QTimer m_pollTimer;
