@@ -160,8 +160,8 @@ Result<runner::JoinKey> joinKeyOf(const config::Config &config)
 Result<void> storeJoinKey(
     const config::Config &config, const runner::JoinKey &key, const runner::Admissions &admissions)
 {
-    // Write the list of applied admissions before the join key. After a crash in between, a key
-    // without the list would let the runner accept old admissions as new and apply them again.
+    // Write the join key last, so that a crash cannot leave the key without the admissions file.
+    // Without that file, the runner would treat old admissions as new and apply them again.
     const Result<void> stored
         = writeStateFile(config, runner::kAdmissionsFileName, admissions.toFileContent());
     return stored ? writeStateFile(config, runner::kJoinKeyFileName, key.text() + '\n') : stored;

@@ -28,7 +28,7 @@ public:
     enum class Part {
         None, ///< The driver is not affected and keeps running.
         ToStop,
-        StopFinished ///< The driver has stopped, or even fencing it has failed.
+        StopFinished ///< The attempt to stop the driver has ended, in success or failure.
     };
 
     ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock, QObject *parent);
@@ -52,8 +52,8 @@ public:
     /// Returns true if a service that is already running must not be stopped, because the driver's
     /// next start will adopt it.
     [[nodiscard]] bool shouldAdoptRunningService() const { return m_shouldAdoptRunningService; }
-    /// Returns true if a start has been attempted since the driver last stopped, or since
-    /// changeSides() moved it to another DriverChain.
+    /// Returns true if a start has been attempted, even if it failed. A successful stop resets this
+    /// flag, and so does changeSides().
     [[nodiscard]] bool isTried() const { return m_wasStartAttempted; }
     [[nodiscard]] bool isFailureTold() const { return m_isFailureReported; }
     [[nodiscard]] bool hasHealthCheck() const { return m_healthCheck != nullptr; }
@@ -78,8 +78,11 @@ public:
     {
         m_isAddedByReload = m_isServiceStateUnknown = !isKnownStopped;
     }
-    /// Resets the state of a promotable driver, such as a database, when this machine becomes
-    /// master or stops being master. The driver then moves to another DriverChain.
+    /// Resets the driver's recorded health, errors and start attempt when this machine becomes
+    /// master or stops being master. Called only for a driver that runs on every machine and is
+    /// promoted on the master, such as PostgreSQL.
+    /// @param isOwnedByMasterChain true if the driver joins the chain that runs only on the master;
+    /// false if it returns to the chain that runs on every machine
     void changeSides(bool isOwnedByMasterChain);
     /// Makes the next start adopt the service if it is already running, instead of stopping it
     /// first. This works only for services that can outlive clustd, such as systemd units
@@ -93,14 +96,13 @@ public:
     void prepareForDeletion();
 
     /// Runs @p action on the driver and calls @p done with the outcome.
-    /// @param timeout the time that this driver may take to fence; if unset, the default timeouts
-    /// apply
+    /// @param timeout overrides the default timeouts of Action::Fence; other actions ignore it
     void carryOut(Action action, const Activation &activation, std::optional<Duration> timeout,
         Driver::Done done);
     /// Aborts the action in progress.
     void abortAction();
-    /// Tells a starting driver that the guard has confirmed the updated fence plan, so that the
-    /// start can continue. The driver requested that update by emitting Driver::runningChanged().
+    /// Lets the driver continue its start, if it is waiting for the guard to confirm a new fence
+    /// plan.
     void notePlanHeld();
     void checkNow();
     /// Stops the health checks before the service is frozen, because a frozen service would fail
@@ -138,8 +140,8 @@ public:
 Q_SIGNALS:
     /// Emitted when the driver's line in `clustd status`, which row() returns, may have changed.
     void changed();
-    /// Emitted when the driver reports that its service has exited. A suspected exit
-    /// (Driver::inDoubt()) is reported too, unless a health check is available to verify it.
+    /// Emitted when the driver reports that its service has exited. Also emitted when the driver
+    /// only suspects an exit and no health check can test the service.
     void ended(const QString &why, const QString &output);
     void revived();
     /// Emitted when the driver's health check has passed.
@@ -161,8 +163,8 @@ private:
     void setAlarm(const QString &code, const QString &what);
     void reportEvent(const QString &name, Action action, const QString &why,
         const QString &output = {}, std::optional<Duration> took = {});
-    /// Returns true if the driver is promotable and acts for the master, so that a start means
-    /// promoting the running service.
+    /// Returns true if starting the driver promotes its service, for example from replica to
+    /// primary. That is the case on the master, for a driver with RunOn::Promotable.
     [[nodiscard]] bool isStartAPromotion() const;
 
     const Clock &m_clock;
@@ -172,7 +174,7 @@ private:
     /// The context, such as the fencing token, that was passed with the most recent action.
     Activation m_activation;
     Action m_lastAction = Action::Start; ///< The most recent action.
-    /// When the most recent action began, or when the service exited or reappeared by itself.
+    /// The time from which reportEvent() measures the duration of an action.
     Instant m_actionStartedAt{};
     Phase m_phase = Phase::Stopped;
     QString m_statusDetail;
