@@ -23,6 +23,7 @@ public:
     /// Records a renewal of the master's lease.
     /// @param token the fencing token of the lease
     /// @param deadline the time at which the renewed lease expires
+    /// @param isSuspendable true if the service can be suspended, and so tolerates a longer stall
     void recordRenewal(Term token, Instant deadline, bool isSuspendable, Instant now);
     /// Returns the text of the alarm `near-miss`, or an empty string if no lease renewal was
     /// dangerously late in the last hour.

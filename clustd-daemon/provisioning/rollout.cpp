@@ -22,9 +22,9 @@ std::vector<RolloutTarget> listRolloutTargets(const config::Config &proposed,
         const auto entry = std::ranges::find_if(listed, [&row](const config::Machine &one) {
             return one.uri == QUrl(row.uri) || one.id == NodeId(row.id.toStdString());
         });
-        // Take the address from the configuration file, because the cluster secret will be sent
-        // there. The unprivileged daemon supplies the status, and must not choose who receives the
-        // secret. With etcd the file lists no machines, so the address has to come from the status.
+        // Prefer the address in the configuration file, because the cluster secret will be sent to
+        // it. The address in the status is less trustworthy, since the unprivileged daemon supplies
+        // it. Fall back to that address only with etcd, where the file lists no machines.
         const QUrl uri = entry != listed.end()                        ? entry->uri
             : proposed.cluster.election == config::ElectionMode::Etcd ? QUrl(row.uri)
                                                                       : QUrl();

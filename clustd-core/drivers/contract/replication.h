@@ -22,14 +22,14 @@ struct Topology
     Term fencingToken; ///< The master's fencing token; 0 if not known yet.
     /// The names of all machines that keep a replica of the data, including the master.
     QStringList machines;
-    /// 0 unless the master may commit alone (rule D4). The election grants that permission in
-    /// response to a CaughtUpReplicasReport, and this is the `sequenceNumber` of that report.
+    /// Identifies the CaughtUpReplicasReport for which a majority has allowed the master to commit
+    /// alone (rule D4). 0 if the master has no such approval. An approval is valid only while its
+    /// report is the latest one.
     quint64 commitAloneReportSequence = 0;
     /// The password with which the database servers authenticate to each other; letters and digits
     /// only.
     QByteArray password;
-    /// The master's write position in bytes, as last received from it
-    /// (control::DriverRow::writtenBytes).
+    /// The master's position in its log, in bytes, according to the master's latest status message.
     qint64 masterWritePosition = 0;
     /// True if the machines had unrelated databases at the first start, and an operator has chosen
     /// to keep the master's database (rule D8).
@@ -45,8 +45,8 @@ struct Topology
 };
 
 /// Specifies which replicas, and how many of them, must acknowledge a commit while this machine is
-/// master. The election derives the rule from the voter set, so that all machines agree on it (rule
-/// J1). The driver's `synchronous` key does not set the rule directly. See election::CommitRule.
+/// master. The election derives this from the voter set, so that all machines agree (rule J1). The
+/// configuration key `synchronous` takes effect only once the voter set records its value.
 struct CommitRule
 {
     QStringList members;
@@ -63,14 +63,15 @@ struct DataCopy
 {
     Term token; ///< Term of the master that wrote the most recent record.
     quint64 offset = 0;
-    /// False while the replica is being rewound or cloned, and is therefore inconsistent. `token`
-    /// and `offset` then give the position from before that repair.
+    /// True if the data is usable, so that this machine may become master. It is false, for
+    /// example, during a rewind or a base backup. `token` and `offset` keep their earlier values
+    /// until that operation ends.
     bool isWhole = true;
     /// Identifies the database, and is equal on all its replicas. 0 if the database is empty or its
     /// identity is unknown.
     quint64 origin = 0;
-    /// True if the database server is the primary, or has received data from the current master
-    /// since the server started. See election::DataRead.
+    /// True if the data is known to come from the current master. A running primary always
+    /// qualifies. A replica qualifies once it has received data from that master since starting.
     bool isReplicating = true;
 
     friend bool operator==(const DataCopy &, const DataCopy &) = default;
@@ -94,7 +95,8 @@ struct CaughtUpReplicasReport
 struct DataKept
 {
     bool isSynchronous = false;
-    quint64 maxLagBytes = 0; ///< The permitted replication lag in bytes.
+    /// With asynchronous replication, the largest lag at which a replica can still become master.
+    quint64 maxLagBytes = 0;
     /// True if the driver reports a replication lag whenever its replica accepts read queries. The
     /// HTTP health checks then treat a replica that reports no lag as still starting.
     bool saysLag = false;

@@ -39,7 +39,7 @@ public:
     [[nodiscard]] QString hangDescription() const;
 
 Q_SIGNALS:
-    /// Raises or clears an alarm, like Driver::alarmed().
+    /// Raises the alarm @p code with the message @p what. An empty message clears the alarm.
     void alarmed(const QString &code, const QString &what);
 
 private:

@@ -57,8 +57,8 @@ Result<void> LocalDatabase::returnControlToSystemd() const
     const DataDirectory dataDirectory(m_settings.dataDirectory, m_settings.ownerAccount);
     DataDirectory::AutoConfSettings autoConf{{u"synchronous_standby_names"_s, {}},
         {u"primary_conninfo"_s, {}}, {u"primary_slot_name"_s, {}}};
-    // Write listen_addresses and port to postgresql.auto.conf, so that clients can still connect.
-    // clustd passes these settings on the server's command line, but the systemd unit does not.
+    // Save listen_addresses and port in postgresql.auto.conf, so that clients can still connect
+    // once systemd starts the server. Until now, clustd has passed both on the command line.
     QMap<QString, QString> effective{
         {u"listen_addresses"_s, u"*"_s}, {u"port"_s, QString::number(m_settings.port)}};
     for (const auto &[name, value] : m_settings.serverParameters) {
@@ -76,13 +76,13 @@ Result<void> LocalDatabase::returnControlToSystemd() const
         detached = dataDirectory.updateAutoConf(autoConf);
     if (!detached)
         return detached;
-    // Delete clustd's replication slots, which would otherwise retain WAL until the disk is full.
-    // `rm` and `sed` run as the database's user, because that user could redirect them to other
-    // files with symbolic links.
+    // Run the commands that change files as the database's user. As root, they could be redirected
+    // to any file by a symbolic link that this user has created.
     const QStringList asOwner = m_settings.ownerAccount
         ? QStringList{u"setpriv"_s, u"--reuid=%1"_s.arg(m_settings.ownerAccount->uid),
             u"--regid=%1"_s.arg(m_settings.ownerAccount->gid), u"--clear-groups"_s}
         : QStringList();
+    // Delete clustd's replication slots, which would otherwise retain WAL until the disk is full.
     QList<QStringList> commands{asOwner
         + QStringList{
             u"sh"_s, u"-c"_s, u"rm -rf \"$0\"/pg_replslot/clustd_*"_s, dataDirectory.path()}};
@@ -158,9 +158,8 @@ std::optional<QString> LocalDatabase::readHbaFile() const
 QStringList LocalDatabase::accessRules() const
 {
     const QStringList rules = portableHbaRules(readHbaFile().value_or(QString()));
-    // Skip the two rules that clustd adds at the top of pg_hba.conf, if they are present. They are
-    // recognized by the second rule alone, because the first contains the name of the database's
-    // user, which varies.
+    // Return only the operator's rules, without the two that clustd adds at the top of pg_hba.conf.
+    // To detect those two, compare only the second. The first contains a user name that varies.
     const QStringList clustdRules = portableHbaRules(requiredHbaRules(u"postgres"_s));
     return rules.value(clustdRules.size() - 1) == clustdRules.last() ? rules.mid(clustdRules.size())
                                                                      : rules;

@@ -12,8 +12,8 @@ namespace clustd::drivers {
 template <typename Value> struct Query
 {
     QString sql;
-    /// Takes psql's output, one row per line with '|' between the columns. Returns nothing if the
-    /// output does not have the form that `sql` produces.
+    /// Parses psql's output. Each row is one line, with '|' between the columns. Returns
+    /// std::nullopt if the rows do not have the expected format.
     std::function<std::optional<Value>(const QStringList &rows)> parse;
 };
 

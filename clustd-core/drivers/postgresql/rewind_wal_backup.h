@@ -21,8 +21,9 @@ public:
     ~RewindWalBackup();
     Q_DISABLE_COPY_MOVE(RewindWalBackup)
 
-    /// Restores the WAL files that pg_rewind deleted, if they end before @p divergencePoint. Such
-    /// files are identical on all machines.
+    /// Restores the WAL segments that pg_rewind deleted. Only segments that end at or before
+    /// @p divergencePoint are restored, because those are identical on all machines.
+    /// @param fileSize the size of one WAL segment in bytes
     void restoreDeletedSegments(quint64 divergencePoint, quint64 fileSize) const;
 
 private:
