@@ -49,8 +49,9 @@ Result<JoinRequest> JoinRequest::read(
 
 bool JoinRequest::isFor(const config::Config &config) const
 {
-    // Accept a match of either the join key or the cluster secret. One of the two may have been
-    // rotated since the join command was issued.
+    // The join command belongs to this cluster if it contains the cluster's join key, or if its
+    // token derives from the cluster secret. One match is enough, because the key or the secret may
+    // have been rotated since the command was issued.
     if (m_joinKey == runner::JoinKey::readFrom(config.stateDir))
         return true;
     const auto token = crypto::parseToken(m_joinToken);
@@ -99,8 +100,9 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     for (const QCborValue port : data->value(u"closed"_s).toArray())
         answer.closed += quint16(port.toInteger());
     const QStringList lines = toStringListFromCbor(data->value(u"admissions"_s));
-    // Verify the MAC (`seal`), because the configuration contains commands that root runs. It has
-    // passed through the inviting machine's daemon, which is exposed to the network.
+    // Verify the configuration against its signature in the field "seal". The configuration
+    // contains commands that root runs. The inviting machine's daemon relayed the configuration,
+    // and that daemon is exposed to the network.
     if (m_joinKey->signJoinConfig(answer.yaml, lines)
         != data->value(u"seal"_s).toString().toLatin1())
         return tl::unexpected(wire::ResponseError{u"refused"_s,

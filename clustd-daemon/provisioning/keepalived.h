@@ -5,8 +5,8 @@
 
 #include <QStringList>
 
-/// Detects, stops and restores a keepalived that moves the same virtual IP as clustd. Thread: main;
-/// all block.
+/// Functions that detect, stop and restore a keepalived that manages the same virtual IP as clustd.
+/// They all block, and run on the main thread.
 namespace clustd::provisioning {
 
 inline const QString kKeepalivedConfigDirectory = QStringLiteral("/etc/keepalived");
@@ -39,9 +39,9 @@ inline const QString kKeepalivedConfigDirectory = QStringLiteral("/etc/keepalive
 /// time that a VRRP backup waits before it takes over.
 [[nodiscard]] bool doesBackupTakeOver(const QString &floating, int port);
 
-/// Enables and starts keepalived, and waits long enough for it to become VRRP master. Call it
-/// before stopping clustd: keepalived removes the virtual IP at startup, and a running clustd
-/// restores the address during the wait. Errors: System.
+/// Enables and starts keepalived, and waits long enough for it to become VRRP master. Call this
+/// while clustd still runs. keepalived removes the virtual IP when it starts. clustd then adds the
+/// IP back, which keeps the service reachable during the wait. Errors: System.
 [[nodiscard]] Result<void> enableAndStartKeepalived();
 
 } // namespace clustd::provisioning

@@ -136,27 +136,28 @@ private:
     Docker m_docker;
     DockerEvents m_dockerEvents;
     OriginalRestartPolicies m_restartPolicies;
-    /// Keeps a preflight check from creating containers. The driver holds this lock while it
-    /// prepares a start and while the cluster is paused.
+    /// The lock for creating the project's containers. A preflight check also creates missing
+    /// containers, but only if it gets this lock. The driver holds the lock while it prepares a
+    /// start and while the cluster is paused.
     ComposeProjectLock m_projectLock;
     ContainerProcesses m_processes;
     Containers m_containers; ///< The containers as Docker last described them.
-    /// IDs of the containers in the fence plan that the guard received when this machine became
-    /// master.
+    /// IDs of the containers in the tenure's first fence plan, as recorded by addFence(). If the
+    /// start finds the same containers, it need not send the guard a new plan.
     mutable QStringList m_idsInFirstFencePlan;
 
     Step m_step = Step::Unknown;
     PendingAction m_pendingStartOrStop; ///< The start or stop in progress.
-    /// Tracks the pending callbacks from Docker and from timers. They are dropped when the next
-    /// start or stop begins, not when the current one completes.
+    /// Tracks the pending callbacks from Docker and from timers, so that they can be cancelled.
+    /// They are cancelled whenever a start or stop begins or ends, except after a successful start.
     PendingAction m_pendingCallbacks;
     Activation m_activation;
     bool m_isDockerStartInFlight
         = false; ///< True while Docker may still carry out a start command.
-    /// When the driver began its last start. The driver does not supervise containers that have not
-    /// run since then, such as those of an inactive Compose profile.
+    /// The time of the last start() call. The driver supervises only the containers that have run
+    /// since this time. That excludes, for example, the containers of an inactive Compose profile.
     QDateTime m_startRequestedAt;
-    /// IDs of the containers that were already running when the driver started. The driver
+    /// IDs of the containers that the last start() call found already running. The driver
     /// supervises them like the containers that it started itself.
     QStringList m_alreadyRunningIds;
     /// The time at which the start times out. Container restarts before this time do not count
@@ -174,7 +175,8 @@ private:
     /// How long the containers may take to exit after SIGKILL before the stop counts as failed.
     Duration m_killTimeout{};
     bool m_wasSigkillSent = false;
-    /// True if the current stop is a forced one, begun by fence() or sweep().
+    /// True if the current stop is forced. A forced stop sends SIGKILL after a short timeout,
+    /// and ignores the containers' own grace periods.
     bool m_isStopForced = false;
     /// True while the current stop waits for Docker to list or stop further containers.
     bool m_isStopAwaitingDocker = false;
@@ -182,8 +184,8 @@ private:
         = false; ///< True if a container was created or started during the stop.
     /// True while the driver is stopping containers that someone started without clustd.
     bool m_isStoppingUnauthorized = false;
-    /// True if, when the start began, the driver was still stopping containers that someone had
-    /// started without clustd. That stop must finish first.
+    /// True if start() interrupted a stop of containers that were running without clustd's
+    /// permission. The driver must finish that stop before it starts any container.
     bool m_mustFinishStopBeforeStart = false;
     bool m_shouldLeaveContainersRunning = false;
     /// True if the cluster was paused at the last poll. The driver uses this to detect the end of a

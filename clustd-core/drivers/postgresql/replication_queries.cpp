@@ -110,8 +110,8 @@ Query<StreamingStatus> streamingStatus()
     return {sql, parse};
 }
 
-/// Database roles do not count as user data. Provisioning creates the same roles on every machine,
-/// so even an unused database has them.
+/// The query looks for user data: additional databases, relations outside the system schemas, and
+/// large objects. It ignores roles, because provisioning creates roles even in an unused database.
 Query<DatabaseInspection> inspectStoppedDatabase()
 {
     const QString sql

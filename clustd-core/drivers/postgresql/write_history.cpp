@@ -66,8 +66,8 @@ bool WriteHistory::isPrefixOf(const WriteHistory &master, quint64 end) const
             return false;
         ++next;
     }
-    // `next` is the master's first tenure that is missing from the local history. The local WAL is
-    // a prefix if there is no such tenure, or if the WAL ends at or before that tenure's start.
+    // `next` is the tenure that follows the last local one in the master's history, if any. Local
+    // WAL that extends past the start of `next` has diverged from the master's WAL.
     return next == master.m_entries.end() || end <= next->startLsn;
 }
 
