@@ -24,9 +24,8 @@ public:
     /// Records the current master. Returns true if the master has changed or was lost. Call it
     /// after each step of the election.
     bool note(const election::Situation &situation);
-    /// Records this machine as master, with the time of its last election in the journal. Call it
-    /// when this daemon replaces one that was master. Does nothing if the journal has no such
-    /// election.
+    /// Marks this machine as master, and reads from @p journal when it was last elected. Does
+    /// nothing if the journal has no such event. Call it when the daemon restarts on the master.
     void recall(const storage::Journal &journal);
 
     /// Returns the time at which the current master took over. If there is no master, returns the

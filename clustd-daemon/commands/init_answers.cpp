@@ -25,8 +25,8 @@ tl::unexpected<Error> failMissingOption(const QString &option, const QString &re
     return fail(ErrorCode::Usage, u"init"_s, u"--%1 is missing"_s.arg(option), remedy);
 }
 
-/// Finds the first driver-specific option of `init` whose driver type recognizes @p word, and sets
-/// that option to @p word. For example, PostgreSQL recognizes "15/main".
+/// Stores @p word, which the user typed at a prompt, in the first driver option that accepts it.
+/// For example, "15/main" has the same effect as `--postgresql 15/main`.
 void assignToMatchingDriverOption(NewCluster &cluster, const QString &word)
 {
     for (const TypeOption &option : typeOptions()) {
@@ -116,9 +116,9 @@ bool isClusterIndependentOfVip(const NewCluster &cluster)
     const QList<Member> members = QList<Member>{cluster.self} + cluster.others;
     return std::all_of(members.begin(), members.end(), [&cluster](const Member &member) {
         const Result<QString> source = addressTowards(member.uri);
-        // The route to the member must not use the virtual IP as its source. A loopback source
-        // counts as doubtful, because the other machines may resolve the same host name to the
-        // virtual IP.
+        // This machine must not send to the member from the virtual IP. A loopback source address
+        // is rejected too: the member's host name then resolves to loopback here, and could resolve
+        // to the virtual IP on the other machines.
         return source && !QHostAddress(*source).isLoopback()
             && QHostAddress(*source) != QHostAddress(cluster.address.section(u'/', 0, 0));
     });
@@ -138,8 +138,8 @@ Result<Member> readOwnMember(const QString &text, int port)
             u"%1 is not an address of this machine (%2)"_s.arg(self->uri.host(), host.text()),
             u"use one of these addresses; behind NAT, use a host name that resolves to this "
             u"machine"_s);
-    // Always set an id, so that it is written to the configuration file. Hosts that are cloned from
-    // this one can then be told apart.
+    // Always set an id, so that the configuration file ties it to this machine's address. The host
+    // name alone may not identify the machine, because cloned hosts can share a name.
     if (self->id.isEmpty())
         self->id = host.id.isEmpty() ? host.shortName() : host.id;
     if (!isName(self->id))

@@ -45,9 +45,8 @@ KeepalivedRestartPolicy::KeepalivedRestartPolicy(
 Result<void> KeepalivedRestartPolicy::recordIfStoppedByClustd(
     const config::Config &config, bool hasEnded) const
 {
-    // Also record keepalived as stopped if another clustd instance has stopped it. Only the first
-    // instance that is set up on a host finds keepalived running. The last instance to leave must
-    // restart keepalived, so every instance needs the record.
+    // Count keepalived as stopped by clustd even if another instance on this host stopped it. This
+    // instance may be the last to leave, and must then restart keepalived.
     const bool isEnded = hasEnded
         || std::any_of(m_otherInstanceConfigs.begin(), m_otherInstanceConfigs.end(),
             [this](const auto &other) {

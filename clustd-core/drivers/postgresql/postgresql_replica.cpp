@@ -87,9 +87,11 @@ void PostgresqlDriver::configureMasterSessions()
     m_masterPollSession.setPsqlCommand(psql);
 }
 
-/// Switches the port for connections to the master between the local server's port and the port on
-/// which a primary was last reached. The ports can differ after a major upgrade on Debian: the new
-/// local cluster gets the next free port, while the upgraded primary keeps its old one.
+/// Switches to the other port on which the master's PostgreSQL may listen. The two candidates are:
+/// - the port of the local server;
+/// - the port on which a primary was last reached.
+/// They can differ after a major upgrade on Debian. The replica's new server gets the next free
+/// port, while the upgraded primary keeps its old port.
 void PostgresqlDriver::switchToAlternateMasterPort()
 {
     const quint16 recorded = m_masterPortFile.readAll().toUShort();
@@ -308,7 +310,8 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
     const QString names = SynchronousStandbys::formatStandbyNames(m_commitRule);
     const QString rule
         = names.isEmpty() ? QString() : SynchronousStandbys::setStandbyNamesSql(names);
-    // The settings are reloaded at once, because commits may be waiting for this replica.
+    // Reload the settings in the same query, so that streaming starts without delay. Synchronous
+    // commits on the master may be blocked until this replica streams.
     m_localSession.runQuery(extraSql
             + u"ALTER SYSTEM SET primary_slot_name = '%1'; ALTER SYSTEM SET primary_conninfo = %2; "
               u"SELECT pg_reload_conf(); "_s.arg(

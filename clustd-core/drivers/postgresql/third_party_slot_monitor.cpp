@@ -19,7 +19,8 @@ QString fromClauseForInactiveSlot(const QString &name)
 
 /// Returns SQL that creates or advances a mirror slot, which is a replica's copy of a slot on the
 /// primary. The SQL drops and recreates the mirror in two cases:
-/// - Only one of the two slots retains WAL.
+/// - The mirror retains WAL but the primary's slot does not, or the reverse. PostgreSQL has no
+///   command that changes this for an existing slot.
 /// - A previous client has left an xmin in the mirror, which would hold back vacuum.
 /// @param position the restart_lsn of the primary's slot; empty if that slot retains no WAL
 QString syncMirrorSlotSql(const QString &name, const QString &position)

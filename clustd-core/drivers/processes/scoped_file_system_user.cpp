@@ -23,7 +23,7 @@ ScopedFileSystemUser::ScopedFileSystemUser(const std::optional<Account> &user)
     // Changing the file system UID clears the process's dumpable flag. Without that flag, clustd
     // could not read its own files in /proc/self. Save the flag here, and restore it below.
     static const int isDumpable = ::prctl(PR_GET_DUMPABLE);
-    // This call, setfsgid() and setfsuid() change the credentials of the current thread only.
+    // The next three calls change the credentials of the current thread only.
     (void)takeGroups(*user);
     m_previousGid = gid_t(::setfsgid(user->gid));
     m_previousUid = uid_t(::setfsuid(user->uid));
