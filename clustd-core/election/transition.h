@@ -19,18 +19,20 @@ namespace clustd::election {
 class Transition
 {
 public:
-    /// @param stored the election state that was loaded from disk. No transition is needed if there
-    /// is none, or if it was written by a release that did not record the election method.
-    /// @param elector the current election method, as in Commitment::elector
+    /// Begins a transition if @p stored records an election method other than the current one.
+    /// @param stored the election state that was loaded from disk, if any. Older releases did not
+    /// record a method in it.
+    /// @param elector the name of the current election method, in the form that is stored on disk
     Transition(const std::optional<DurableState> &stored, const std::string &elector, NodeId self);
 
     [[nodiscard]] bool isOver() const { return m_previousElectionMethod.empty(); }
     /// Records that machine @p id uses the current election method.
     void noteHere(const NodeId &id);
-    /// Records that machine @p id may have returned to the previous election method.
+    /// Records that contact with machine @p id is lost. The machine no longer counts as using the
+    /// new election method, because it could restart with the previous one.
     void noteGone(const NodeId &id);
-    /// Ends the transition. Call this once the new method has elected a master. The machines that
-    /// elected that master have already completed their own transition.
+    /// Ends the transition. Call this once the new method has elected a master: that election
+    /// proves that enough machines have switched.
     void end() { m_previousElectionMethod.clear(); }
     /// Stops waiting for the given machines to switch to the new election method, because an
     /// operator has declared them permanently gone.

@@ -18,9 +18,9 @@ struct FaultToleranceSearch
     QStringList assumedDownMachines = {};
     int combinationsLeft = 2000;
 
-    /// Whether a master can still be elected after any combination of additional machine failures.
-    /// @param more the number of additional machines that fail
-    /// @param first the index in `liveMachines` of the first machine that may be chosen to fail
+    /// Whether a master can still be elected if @p more additional machines fail, no matter which.
+    /// @param first Only the machines from this index of `liveMachines` onwards may fail. The
+    /// recursion uses it to test each combination only once.
     bool survivesMoreFailures(int more, qsizetype first)
     {
         if (more == 0) {
@@ -82,9 +82,9 @@ bool Reach::hasMajority(const QString &machine, const QStringList &down) const
 
 int Reach::toleratedFailureCount(const QStringList &eligible, int limit) const
 {
-    // To keep the search small, include at most `limit` + 1 of the eligible machines that do not
-    // vote. The search treats them as interchangeable, and one of them survives any `limit`
-    // failures.
+    // Keep the search small by leaving out surplus non-voters. At most `limit` failures are tested,
+    // so `limit` + 1 eligible non-voters are enough for one to survive. The search assumes that it
+    // does not matter which one survives.
     QStringList counted;
     int standbys = 0;
     for (const QString &machine : eligible) {

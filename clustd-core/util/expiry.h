@@ -6,9 +6,10 @@
 /// Decides when to warn users that a certificate or a similar credential expires. Thread: any.
 namespace clustd {
 
-/// Whether a credential has expired or expires within two weeks. A credential with a lifetime under
-/// three days is assumed to be renewed automatically. For such a credential, the warning period is
-/// the last quarter of its lifetime instead of two weeks.
+/// Whether a credential has expired or expires soon. "Soon" means:
+/// - normally, within two weeks;
+/// - for a lifetime under three days, within a quarter of that lifetime, because such a credential
+///   is assumed to be renewed automatically.
 /// @param begin, end the period in which the credential is valid
 [[nodiscard]] bool endsSoon(const QDateTime &begin, const QDateTime &end, const QDateTime &now);
 

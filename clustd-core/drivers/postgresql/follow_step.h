@@ -37,8 +37,11 @@ struct FollowDecisionInputs
 enum class FollowStep {
     CloneOnRequest, ///< Take the base backup that an operator has requested.
     CloneBecauseNoUsableData, ///< Take a base backup, because there are no usable data.
-    CloneOverEmptyDatabase, ///< Replace a different database that holds no user data.
-    /// Replace a different database with a base backup, but only if the old data can be set aside.
+    /// Replace the local database with a base backup. The local database is unrelated to the
+    /// master's and holds no user data.
+    CloneOverEmptyDatabase,
+    /// Move the local database aside and take a base backup. The local database is unrelated to the
+    /// master's and may hold user data, so no backup is taken if it cannot be kept.
     CloneAndKeepOldData,
     AwaitOperator, ///< Leave the data untouched and raise an alarm.
     /// Start the server as a replica, because the write histories can only be compared while it
@@ -98,10 +101,10 @@ struct HistoryComparisonResult
     if (!facts.recordedDivergenceLsn) {
         if (facts.localHistory.isPrefixOf(facts.masterHistory, facts.localEndLsn))
             return {Action::Follow};
-        // Wait, because the divergence may be only apparent. If the master changed after the
-        // replica's pg_rewind or base backup, the replica's write history lacks the new master. The
-        // replica already receives that master's WAL, so it seems to have diverged. Its write
-        // history is updated once it has replayed that WAL.
+        // Wait until the replica has replayed more WAL, because its write history may just be out
+        // of date. This happens if the master changed after the pg_rewind or base backup: the
+        // replica has received the new master's WAL, but has not yet replayed the entry that adds
+        // that master to the history.
         if (facts.isJustRepaired && facts.isStreaming
             && facts.masterHistory.extendsOrEquals(facts.localHistory))
             return {Action::Wait};

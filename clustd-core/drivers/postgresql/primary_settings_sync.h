@@ -43,7 +43,7 @@ public:
     void clearAlarm();
 
 Q_SIGNALS:
-    /// Raises or clears an alarm, like Driver::alarmed().
+    /// Raises the alarm @p code with the message @p what. An empty @p what clears the alarm.
     void alarmed(const QString &code, const QString &what);
 
 private:

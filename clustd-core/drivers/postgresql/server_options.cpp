@@ -44,9 +44,10 @@ QStringList serverCommandLineOptions(ServerStartMode as, const PostgresqlSetting
     if (config.value(u"unix_socket_directories"_s).isEmpty()
         && config.contains(u"unix_socket_directories"_s))
         set(u"unix_socket_directories"_s, settings.dataDirectory);
-    // Synchronous replication depends on these two settings. On the command line, they cannot be
-    // changed by a reload. An apply delay would make a replica slow to follow a new master, because
-    // the replica must first replay all its WAL.
+    // For synchronous replication, set two options that a reload must not be able to change:
+    // - recovery_min_apply_delay is 0. A replica must replay all its WAL before it follows a new
+    //   master, so a delay would hold up commits after a failover.
+    // - synchronous_commit is at least `on`, so that a commit waits for a replica's flush.
     if (settings.isSynchronous) {
         set(u"recovery_min_apply_delay"_s, u"0"_s);
         set(u"synchronous_commit"_s,
