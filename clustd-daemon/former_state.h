@@ -2,8 +2,8 @@
 
 #include "config/config.h"
 
-/// Finds the state of a previous run after the machine id or `state_dir` was changed in the
-/// configuration. Thread: any.
+/// Finds the state that a previous run stored under a different machine id or `state_dir`.
+/// Thread: any.
 namespace clustd::daemon {
 
 /// Returns the state directory that this machine used before its id or `state_dir` was changed. The

@@ -61,9 +61,8 @@ QByteArray serializeRunRecord(const std::vector<DriverConfig> &drivers, const Pr
 void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessScope &scope)
 {
     ProcessScope previous = scope;
-    // If there is no run record (drivers.json), assume that an older release ran before. clustd
-    // finds its processes by a mark that includes the secret ProcessScope::salt. Older releases
-    // used no salt, so search for their processes without it.
+    // Assume that the previous run marked its processes without a salt, as older releases did. If
+    // that run left a record (drivers.json), the salt is read from the record below.
     previous.salt.clear();
     const auto text = readTrustedFile(
         scope.place + u'/' + QLatin1StringView(kRunRecordName), kRunRecordBytesMax);

@@ -26,7 +26,8 @@ struct ReplicaSummary
 /// Determines which streaming replicas have received every acknowledged commit, and whether any
 /// replica is nearly up to date.
 /// @param members the machines that may act as synchronous standbys
-/// @param commitsWaitFrom the WAL position from which every commit has waited for replicas, if any
+/// @param commitsWaitFrom the WAL position since which all commits have been synchronous. If it is
+/// not set, no replica counts as having every commit.
 [[nodiscard]] inline ReplicaSummary summarizeReplicas(const queries::StreamingStatus &standbys,
     const QStringList &members, std::optional<quint64> commitsWaitFrom)
 {
@@ -55,8 +56,8 @@ struct CommitWaitInputs
     /// The sequence number of the driver's latest report to the election. Each report lists the
     /// up-to-date replicas.
     quint64 latestReportNumber = 0;
-    /// The value of latestReportNumber for which a majority approved committing alone; 0 if there
-    /// is no approval.
+    /// A majority approves committing alone based on one report of up-to-date replicas. This is
+    /// the sequence number of that report; 0 if there is no approval.
     quint64 approvedReportNumber = 0;
 };
 
@@ -67,9 +68,8 @@ enum class CommitWaitStep { NoChange, CommitWithoutReplicas, WaitForReplicas };
     if (!facts.areCommitsSynchronous)
         return facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::WaitForReplicas
                                                 : CommitWaitStep::NoChange;
-    // An approval to commit alone is valid only for the latest report of up-to-date replicas. A
-    // report sent after the approval may list a replica as up to date again. That replica could
-    // then become master, although it would lack the commits made alone.
+    // Ignore the approval if the driver has since sent the election a newer list of up-to-date
+    // replicas. A replica on that list could become master and lose the unreplicated commits.
     const bool isPermitted
         = facts.approvedReportNumber != 0 && facts.approvedReportNumber == facts.latestReportNumber;
     return isPermitted && !facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::CommitWithoutReplicas

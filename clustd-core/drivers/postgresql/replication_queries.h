@@ -51,8 +51,8 @@ struct MasterState
 };
 [[nodiscard]] Query<MasterState> masterState();
 
-/// The start of a tenure: the WAL position at which the new master's writes begin, and the history
-/// of which masters wrote the earlier WAL.
+/// The database's WAL position and write history at the start of a tenure. The new master's writes
+/// begin at that position.
 struct TenureStart
 {
     quint64 walPosition = 0;
@@ -117,9 +117,9 @@ struct BackupProgress
 /// Whether every replica is streaming from the primary.
 /// @param machines the names of the replicas' machines and of the primary's machine
 [[nodiscard]] Query<bool> areAllReplicasStreaming(const QStringList &machines);
-/// Terminates the queries that block WAL replay, and resumes a paused replay. A replica cannot
-/// follow a new master until it has replayed its WAL. Both steps are skipped if the replica already
-/// streams from the master. Returns whether replay is still blocked.
+/// Terminates the queries that block WAL replay, and resumes a paused replay. A replica must finish
+/// its replay before it can follow a new master. Changes nothing if the replica already streams
+/// from the master. Returns whether replay is still blocked.
 /// @param host the master's address
 [[nodiscard]] Query<bool> unblockReplay(const QString &host);
 

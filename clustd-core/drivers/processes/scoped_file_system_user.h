@@ -31,9 +31,8 @@ private:
 };
 
 /// Chooses the account with which to create, rename or remove a subdirectory of @p directory.
-/// Returns std::nullopt, which means root, if no other user can have placed a symbolic link in the
-/// directory's path. Otherwise returns @p owner, so that such a link cannot redirect an operation
-/// that has root's privileges.
+/// If another user could place a symbolic link in the path, returns @p owner, because the link
+/// could misdirect root. Otherwise returns std::nullopt, which means root.
 /// @param owner the owner of the subdirectory
 [[nodiscard]] std::optional<Account> safeAccountToModifyDirectory(
     const QString &directory, const std::optional<Account> &owner);
