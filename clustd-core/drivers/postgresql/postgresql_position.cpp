@@ -27,9 +27,10 @@ void PostgresqlDriver::queryRunningServerPosition(
         });
 }
 
-/// Computes the local data position from a query result. The position includes WAL that is received
-/// but not yet replayed, because the replica has acknowledged that WAL. The write history in
-/// clustd's state files is preferred, because the history in the database covers only replayed WAL.
+/// Computes the local data position (write history and end of the WAL) from a query result. WAL
+/// that is received but not yet replayed counts, because the replica has acknowledged it. The
+/// database's write history covers only replayed WAL, so the copy in clustd's state files is used
+/// if it extends that history.
 std::optional<PostgresqlDriver::LocalDataPosition> PostgresqlDriver::positionFromQueryResult(
     const queries::LocalWalState &row)
 {
@@ -38,8 +39,8 @@ std::optional<PostgresqlDriver::LocalDataPosition> PostgresqlDriver::positionFro
     const quint64 replayed = row.replayedPosition;
     const WriteHistory &known = row.writeHistory;
     if (isReplica && received == 0 && !m_walEndBeforeLaunch) {
-        // Find the end of the WAL on disk first. The replica has received nothing since its start,
-        // but may still have unreplayed WAL from before.
+        // The replica has received no WAL since it started, but its disk may hold unreplayed WAL
+        // from an earlier run. Report no position until the end of that WAL has been found.
         findWalEnd([this](quint64 end) { m_walEndBeforeLaunch = end; });
         return std::nullopt;
     }
@@ -50,9 +51,9 @@ std::optional<PostgresqlDriver::LocalDataPosition> PostgresqlDriver::positionFro
         = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
     const WriteHistory history
         = recorded.extendsOrEquals(known) ? recorded.truncatedAt(end) : known;
-    // Report no position if the master was re-elected after this replica last read the master's
-    // write history. A position includes the term in which its WAL was written. The replica cannot
-    // tell whether its unreplayed WAL is from the old or the new term.
+    // Report no position if the term of the unreplayed WAL is unknown, because a position includes
+    // that term. This happens if the master was re-elected after this replica last read the
+    // master's write history: the WAL may then belong to the old or the new term.
     const bool isHistoryStale = isReplica && replayed < end
         && m_followedMasterConninfo == masterConninfo()
         && m_topology.fencingToken != m_followedMasterTerm;
@@ -84,7 +85,8 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
                 : std::nullopt;
             if (end)
                 then(*end);
-            else if (lines && file.startLsn >= file.segmentBytes) // No record begins in this file.
+            // If pg_waldump ran but found no record, try the previous WAL segment, if there is one.
+            else if (lines && file.startLsn >= file.segmentBytes)
                 findWalEnd(
                     WalFile{file.timeline, file.startLsn - file.segmentBytes, file.segmentBytes},
                     then);
@@ -93,8 +95,9 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
 
 DataCopy PostgresqlDriver::toDataCopy(const LocalDataPosition &position) const
 {
-    // A database without user data reports 1 as its WAL position. In an election it then ranks
-    // above a machine with no database (position 0), and below every database with user data (D8).
+    // An empty database has no write history and no user data. Report the placeholder 1 as its WAL
+    // position, so that elections rank it above a machine with no database (position 0) and below
+    // every database with user data (D8).
     const bool isEmpty = position.writeHistory.lastEntryTerm() == Term{} && m_userDataSystemId == 0;
     return {position.writeHistory.lastEntryTerm(), isEmpty ? 1 : position.walEndLsn, true,
         m_userDataSystemId};
@@ -173,11 +176,12 @@ void PostgresqlDriver::readPositionFromWalOnDisk(const DataRead &then)
             = toDataCopy({m_inspectedDataPosition ? m_inspectedDataPosition->writeHistory
                                                   : recorded.truncatedAt(end),
                 end});
-        // Add one byte to the position of a former primary that has stayed shut down since clustd
-        // started. It then wins the election over replicas with the same WAL. It is the better
-        // master, because replicas lack the contents of unlogged tables.
+        // Let a former primary win a tie against its replicas, because they lack the contents of
+        // unlogged tables. To break the tie, add 1 to its position. This applies only if its server
+        // has stayed shut down since clustd started, and its database is not empty (offset > 1).
         dataPosition.offset += isResting && !m_wasServerLaunched && dataPosition.offset > 1 ? 1 : 0;
-        // While its server is still starting, the machine votes but does not campaign.
+        // `isWhole` allows this machine to campaign. Allow that while the server is shut down and
+        // waits for an election (`isResting`), but not while the server is starting.
         dataPosition.isWhole = isResting;
         then(dataPosition);
     };

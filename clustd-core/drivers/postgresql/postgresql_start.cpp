@@ -23,8 +23,8 @@ constexpr Duration kControlDataTimeout = 10s;
 /// The time limit for inspecting a database in single-user mode. It is long because the inspection
 /// may begin with a crash recovery.
 constexpr Duration kSingleUserInspectionTimeout = 24h;
-/// How long a former primary stays shut down while it waits for an election. After that, it starts
-/// as a replica.
+/// How long a former primary stays shut down while no master is known, so that it can resume as
+/// primary if it wins the election. After this time, it starts as a replica.
 constexpr std::chrono::milliseconds kFormerPrimaryElectionTimeout = 10s;
 constexpr Duration kSettingsCompareInterval = 10s;
 /// The first PostgreSQL version with the setting allow_alter_system.
@@ -391,9 +391,10 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
     }
 }
 
-/// Whether the server needs a restart to make synchronous replication safe. That is the case if it
-/// was started while replication was asynchronous, and its `synchronous_commit` is weaker than `on`
-/// or its `recovery_min_apply_delay` is set.
+/// Whether the server runs with a setting that is unsafe for synchronous replication: a
+/// `synchronous_commit` weaker than `on`, or a `recovery_min_apply_delay`. This can happen if
+/// replication became synchronous after the server was launched. The server then needs a restart,
+/// because clustd overrides both settings on the command line.
 bool PostgresqlDriver::hasWeakSyncCommitSettings() const
 {
     if (!m_commitRule.isSynchronous() || m_hasSyncCommitOverrides)
@@ -488,9 +489,9 @@ QString PostgresqlDriver::lastFatalLogLine() const
     return reason == lines.rend() ? QString() : *reason;
 }
 
-/// Whether a repaired replica cannot start because it keeps requesting WAL that the master has
-/// removed. If so, the caller discards the data. That is safe only right after a repair, because
-/// other data may hold commits that no other machine has. For such data, the result is false.
+/// Whether the replica cannot start because it keeps requesting WAL that the master has removed.
+/// A true result causes the local data to be discarded, so it is returned only right after a
+/// pg_rewind or a base backup. At any other time, the data may hold the only copy of a commit.
 bool PostgresqlDriver::isWaitingForRemovedWal() const
 {
     constexpr int kFailedWalRequestsMin = 3;
