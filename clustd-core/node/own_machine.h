@@ -35,10 +35,10 @@ struct OwnMachine
     /// The other clustd instances on this machine, which manage other services. Maps each
     /// instance's name to its address.
     QMap<QString, QString> instances;
-    /// The fingerprint and age of the configuration, as measured at `revisedAt`. Empty until they
-    /// are known.
+    /// Describes the last change of the configuration; empty until it is known. The age stored here
+    /// is always 0. Use currentConfigRevision() to get the real age.
     std::optional<Revision> revision = {};
-    Instant revisedAt{};
+    Instant revisedAt{}; ///< The time at which the configuration last changed.
 
     [[nodiscard]] std::optional<Revision> currentConfigRevision() const
     {

@@ -18,9 +18,11 @@ namespace clustd::provisioning {
 ///   could run its drivers. The reply lists the `changes`, and contains the current file as
 ///   `previous`.
 /// - `put` saves the current file as FILE.old, writes the new file and reloads the daemon.
-/// - `undo` reverts `put`. If the user edited this machine's file before running `apply`, the edit
-///   stays in the file. The daemon then returns to the configuration in the request's field
-///   `previous`, provided that this machine used that configuration before.
+/// - `undo` restores the file as it was before `put`, and reloads the daemon.
+///
+/// If the user made the change directly in this machine's file, `undo` keeps that file and reverts
+/// only the running daemon. The request supplies the old configuration in its field `previous`.
+/// `undo` accepts only the configuration that this machine was using before `put`.
 ///
 /// This object acquires the CommandLock in `check` and keeps it.
 ///
@@ -62,8 +64,8 @@ private:
     QJsonObject m_checkRequest;
     config::Loaded m_previousConfig;
     config::Loaded m_proposedConfig;
-    /// The content of the revision file before installProposedConfig(), as
-    /// runner::recordAppliedRevision() returned it. It is needed to undo installProposedConfig().
+    /// The old content of the revision file, kept for a rollback. That file records when and how
+    /// the configuration last changed.
     std::optional<QByteArray> m_previousRevisionContent;
     /// The content of the backup file (FILE.old) before installProposedConfig() replaced it. Empty
     /// if there was none.

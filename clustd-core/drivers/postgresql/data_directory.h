@@ -15,9 +15,9 @@
 
 namespace clustd::drivers {
 
-/// Reads and changes the documented files of a PostgreSQL data directory. It uses the privileges of
-/// the directory's owner, because that user can create symbolic links there. Thread: any. Errors:
-/// System.
+/// Reads and changes files in a PostgreSQL data directory. It does so as the directory's owner.
+/// Otherwise that user could create a symbolic link there and make root access any file.
+/// Thread: any. Errors: System.
 class DataDirectory
 {
 public:
@@ -105,10 +105,16 @@ private:
     std::optional<Account> m_ownerAccount;
 };
 
-/// Returns the account with whose privileges clustd edits @p file; std::nullopt means root. The
-/// account is normally the database's user, @p owner. Root is used only if @p file is in the same
-/// directory as @p configFile, and root controls that directory. This is safe because the path of
-/// @p configFile comes from clustd's configuration, which the database's user cannot change.
+/// Chooses the account with which clustd edits @p file. Returns std::nullopt, which means root, if
+/// all of these conditions hold:
+///
+/// - @p file is in the same directory as @p configFile.
+/// - No user other than root can modify that directory.
+/// - @p file is not a symbolic link.
+///
+/// Otherwise returns @p owner, the database's user. The conditions prevent that user from making
+/// root edit an arbitrary file.
+/// @param configFile the path of postgresql.conf, taken from clustd's own configuration
 [[nodiscard]] std::optional<Account> accountForEditingFile(
     const QString &file, const QString &configFile, const std::optional<Account> &owner);
 
