@@ -160,12 +160,12 @@ bool Departure::wouldBeLastMachineIfForced()
 bool Departure::isLastMachineByStoredState() const
 {
     const config::Cluster &cluster = m_config.cluster;
-    // With `election: naive`, the stored voter set is not updated when machines join. This machine
-    // is therefore the last one only if `cluster.machines` is empty too.
+    // With `election: naive`, the stored voter set is not updated when machines join. A single
+    // stored voter is therefore not enough: the configuration must also list no other machine.
     if (cluster.election == config::ElectionMode::Naive)
         return cluster.machines.empty() && storedVoters(m_config).size() == 1;
-    // The last machine keeps running the services after it leaves. A learner must not do that,
-    // because it may lack the data.
+    // A learner never counts as the last machine, even if it is the only voter. When the last
+    // machine leaves, its services keep running without clustd, and a learner may lack their data.
     return cluster.election == config::ElectionMode::Quorum && isOnlyVoter(m_config)
         && !readCommitmentFile(m_config).isLearner;
 }
@@ -218,8 +218,8 @@ Result<Departure::Plan> Departure::planForEtcdOrNaiveElection()
         return fail(status.error());
     if (m_config.cluster.election == config::ElectionMode::Etcd)
         return Plan();
-    // Assume that this machine is the last member if `cluster.machines` is empty. If that is wrong,
-    // the daemon refuses the request `let_go` that stopAsLastMachine() sends later.
+    // Assume that this machine is the last member if its configuration lists no other machine. The
+    // daemon verifies this assumption later, in stopAsLastMachine().
     if (m_config.cluster.machines.empty())
         return Plan{.isLastMachine = true};
     if (!status->master)
@@ -346,9 +346,9 @@ Result<void> Departure::awaitRemoval(Plan &plan)
                     u"another 'clustd leave' ends the cluster"_s);
             return true;
         }
-        // From now on, assume that the daemon has stored the removal request, even if no reply
-        // arrived. After an error, send the request again. The error may be temporary: there is no
-        // master during a switchover.
+        // The daemon may have stored the removal request, even if no reply arrived. From now on,
+        // retry after every error instead of giving up. An error may be temporary: for example,
+        // there is no master during a switchover.
         m_isRemovalRequested = true;
         if (reply && reply->value(u"done"_s).toBool())
             return true;
@@ -405,9 +405,9 @@ void Departure::announceDeparture()
         bool isListed = true;
         const auto hasReceivedAnnouncement = [&] {
             const Result<control::ClusterStatus> remote = m_daemon.status(QUrl(row.uri));
-            // Stop waiting for a machine that does not answer the status request. It may have
-            // removed this machine already. If not, it still receives the announcement, because its
-            // daemon is connected to the local daemon.
+            // Stop waiting if the peer does not answer the status request. The peer may be silent
+            // because it has already removed this machine. Otherwise, the announcement still
+            // reaches the peer over the link between the two daemons.
             isListed = remote && remote->find(m_localMachineId) != nullptr;
             // Also stop waiting if the other machine raises the alarm that it cannot update its
             // configuration file. Ignore that alarm if it was raised before the announcement.
@@ -450,8 +450,9 @@ Result<void> Departure::stopAsLastMachine()
     }
     if (const Result<void> stopped = stopClustd(); !stopped)
         return fail(m_progressFile.failure(stopped.error()));
-    // Check the voter set again, because it may have changed before clustd stopped. A new voter
-    // could start the service while the service also keeps running here.
+    // Check again that this machine is the last member, because another machine may have become a
+    // voter before clustd stopped. The last member leaves its service running without clustd, so
+    // the new voter would start a second copy.
     if (haveVotersChanged()) {
         const std::optional<config::Instance> instance = config::Instance::ofFile(m_config.file);
         const bool isRestarted

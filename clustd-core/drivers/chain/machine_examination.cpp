@@ -88,8 +88,8 @@ void MachineExamination::setServing(bool isServing)
     if (isServing)
         m_nextCheckTimer.stop();
     else
-        // Resume the preflight checks after a delay. The service also stops when clustd shuts down.
-        // The delay then lets the process exit before a check starts.
+        // The service has stopped, so resume the preflight checks. Delay the first one: if clustd
+        // is shutting down, the process can then exit before a check starts.
         m_nextCheckTimer.start(kPreflightRecheckDelay);
 }
 
@@ -100,10 +100,9 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
         [this](const DriverConfig &driver) {
             return std::none_of(
                 m_drivers.begin(), m_drivers.end(), [&driver](const DriverConfig &old) {
-                    // Skip the preflight check of a driver that keeps running through the reload.
-                    // The exception is a driver without processes, such as a virtual IP, whose
-                    // settings have changed. It applies them without a restart, so they must be
-                    // checked.
+                    // Skip the preflight check of a driver that the reload does not restart. Do
+                    // check a changed driver that has no processes, such as a virtual IP, because
+                    // such a driver applies new settings without a restart.
                     return goesOn(old, driver)
                         && (driver.type->hasProcesses() || old.own == driver.own);
                 });
