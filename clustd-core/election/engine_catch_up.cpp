@@ -10,8 +10,9 @@
 namespace clustd::election {
 
 namespace {
-/// The maximum age of a barrier (barriers.h), as a multiple of failover_within. A replica that lags
-/// by more than this time has not caught up (Ongaro 2014, §4.2.1).
+/// How long the master keeps each sample of the primary's write position, as a multiple of
+/// failover_within. A replica must reach one of these samples to count as caught up, so this time
+/// also limits its lag (Ongaro 2014, §4.2.1).
 constexpr int kBarrierAgeMaxFactor = 4;
 } // namespace
 
@@ -63,9 +64,9 @@ bool ElectionEngine::areCommitsProtected() const
         return false;
     const bool isStored = m_set->isSynchronous() && isSetOfOwnTerm()
         && (!m_oldSet || (m_oldSet->isSynchronous() && m_oldSet->epoch().term >= m_mandate->token));
-    // The primary must have confirmed a synchronous commit rule, but not necessarily the latest
-    // one. During a change of rule, every commit obeys the old rule or the new one. Both rules are
-    // synchronous, so the commit is protected either way.
+    // `m_replication.rule` is the last commit rule that the primary confirmed. It may be out of
+    // date, but any rule that makes commits wait for replicas protects them.
+    // `endsSynchronousSince` is kNever unless the master is about to end synchronous replication.
     return isStored && m_mandate->endsSynchronousSince == kNever
         && m_replication.rule.requiredAckCount > 0 && !isAlone();
 }
@@ -95,12 +96,12 @@ bool ElectionEngine::hearsEarlierRelease() const
         [this](const Peer &peer) { return peer.isEarlierRelease && hears(peer.id); });
 }
 
-/// Changes to asynchronous replication by issuing a new voter set. The set records the primary's
-/// position as the floor, which is the minimum data position of every later master.
+/// Switches to asynchronous replication by issuing a new voter set. The set records the primary's
+/// write position as the *floor*: the minimum data position of every later master.
 ///
-/// The floor must include every commit that was made while areCommitsProtected() was true. The
-/// position is therefore read after `endsSynchronousSince`, the time at which that function became
-/// false. Until such a position is available, no set is issued.
+/// The floor must cover every commit that was guaranteed to survive a failover. That guarantee ends
+/// when the master decides to switch (`endsSynchronousSince`). No set is issued until the primary's
+/// position has been read after that decision.
 void ElectionEngine::endSynchronous()
 {
     std::optional<DataPosition> floor = DataPosition{};
@@ -123,13 +124,11 @@ void ElectionEngine::readBarrier()
         m_effects.isDataWanted = true;
 }
 
-/// Whether the replica on machine @p id has caught up with the primary. The replica must have every
-/// write that was committed before the later of two times:
-/// - @p since
-/// - the master's first contact with the machine's current incarnation
+/// Whether the replica on machine @p id has every write that was committed before @p since. If the
+/// master first heard from the machine's current incarnation after @p since, that later time is
+/// used instead. With asynchronous replication, the replica may be up to `max_lag` behind.
 ///
-/// As a side effect, the master keeps polling the primary's position, so that a later call can
-/// succeed.
+/// The call also keeps the master polling the primary's position, which the comparison needs.
 bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
 {
     if (id == m_self.machine)
@@ -144,7 +143,8 @@ bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
     if (peer.isEarlierRelease)
         return !isSynchronous() || !m_set->contains(id)
             || std::ranges::count(m_replication.whole, id) > 0;
-    if (!peer.membership.wantsSynchronous) // The value is unset if the peer keeps no data.
+    // A peer without a database cannot catch up. Such a peer leaves this std::optional empty.
+    if (!peer.membership.wantsSynchronous)
         return false;
     m_mandate->barriers.requestPollingUntil(m_now + m_timing.failoverWithin);
     const std::optional<DataPosition> barrier
@@ -163,18 +163,17 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
     const Member *own = next.find(m_self.machine);
     if (own && !own->isWitness && countElectable(next.members()) == 1)
         return {};
-    // The change is safe if both of these conditions hold:
-    // - The members stay the same.
-    // - Every witness on another machine stays a witness.
+    // The next voter set cannot lose committed writes if it has the same members and turns no
+    // witness into a voter with data. The master itself is exempt, because it has every write.
     const auto isNoRisk = [this](const Member &present, const Member &later) {
         return present.id == later.id
             && (later.isWitness || !present.isWitness || later.id == m_self.machine);
     };
     if (std::ranges::equal(m_set->members(), next.members(), isNoRisk))
         return {};
-    // With synchronous replication, check only that the replicas have the writes from before the
-    // primary confirmed the commit rule. Later writes need no check. Each of them reaches a
-    // majority of the current voter set, and that majority overlaps every majority of the next set.
+    // With synchronous replication, only older writes need a check: those made before the primary
+    // confirmed that commits wait for replicas. Every newer write is on a majority of the current
+    // voters, so any majority of the next voter set includes a machine that has it.
     updateCommitRule();
     if (isSynchronous() && !isCommitRuleConfirmed())
         return "the primary has not confirmed yet that commits wait for replicas";
@@ -195,13 +194,11 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
 
 // ---- Learners (J3)
 
-/// Whether this machine marks its vote as a learner's vote, because it may lack committed writes.
-/// Such a vote counts only if the election is unanimous (J3). Two kinds of machine mark their
-/// votes:
-/// - a learner
-/// - with synchronous replication, a voter that is not a witness but has no database configured
+/// Whether this machine must vote as a learner, because it may lack committed writes. A learner's
+/// vote counts only if all voters vote for the same candidate (J3).
 ///
-/// A vote for a candidate with `--accept-loss` is never marked.
+/// With synchronous replication, a voter that has no database also votes as a learner, unless it is
+/// a witness. The result is always false if the operator chose the candidate with `--accept-loss`.
 bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidateData) const
 {
     if (candidateData == kLossAccepted || mutated(Mutation::LearnerVotes))
@@ -210,11 +207,10 @@ bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidate
     return isLearner() || (!m_machine.data && m_set->isSynchronous() && own && !own->isWitness);
 }
 
-/// Whether this machine, as a learner, must refuse to vote for @p candidate. A learner may lack
-/// committed writes, so its own position cannot show that the candidate has them. It therefore
-/// refuses in two further cases:
-/// - The candidate's data are behind the voter set's minimum data position (the floor).
-/// - The candidate runs an earlier release, which would count a learner's vote like any other.
+/// Whether this machine, as a learner, must refuse to vote for @p candidate. It refuses if:
+/// - The candidate is behind the minimum data position that the voter set requires of a master.
+///   Comparing with the learner's own position is not enough, because its data may be incomplete.
+/// - The candidate runs an earlier release, which would count a learner's vote as a full vote.
 bool ElectionEngine::refusesAsLearner(
     const NodeId &candidate, const std::optional<DataPosition> &candidateData) const
 {

@@ -18,11 +18,11 @@ namespace clustd {
 /// often mean seconds, as in most other programs.
 struct Unitless
 {
-    /// If a number without a unit yields a shorter duration than this, the unit was certainly
-    /// forgotten (Meaning::Impossible).
+    /// A bare number below this threshold is too short to be meant as milliseconds. For example,
+    /// "5" would be only 5 ms, so meaningOf() returns Meaning::Impossible.
     Duration plausibleMin = std::chrono::milliseconds(100);
-    /// If a number without a unit yields at least this duration, the user certainly meant
-    /// milliseconds (Meaning::Clear).
+    /// A bare number at or above this threshold is assumed to be meant as milliseconds. For
+    /// example, meaningOf() returns Meaning::Clear for "5000".
     Duration unambiguousMin = std::chrono::seconds(1);
 };
 enum class Meaning { Clear, Doubtful, Impossible };

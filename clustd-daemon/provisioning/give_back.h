@@ -12,8 +12,9 @@ namespace clustd::provisioning {
 [[nodiscard]] bool handServicesBackToSystem(
     const config::Config &config, const ProgressCallback &report);
 
-/// Leaves the services stopped after this machine has left a cluster that continues to exist. Only
-/// enabled systemd units with `run_on: all` are restarted.
+/// Called after this machine has left a cluster that continues to exist. Starts the enabled systemd
+/// units that have `run_on: all`. Leaves all other services stopped, because another machine may be
+/// running them.
 void keepServicesStopped(const config::Config &config, const ProgressCallback &report);
 
 } // namespace clustd::provisioning

@@ -20,7 +20,8 @@ struct Finding
     bool isUncertain = false;
     /// True if the fault is a missing file, which a later mount may provide.
     bool isMissingFile = false;
-    /// True if the fault is a timeout of a program that may only be busy.
+    /// True if the fault is that a program, such as Docker, did not respond. The program might be
+    /// busy rather than broken.
     bool isSilence = false;
     /// True if the remedy is to configure `last_resort: reset`, which reboots a machine that cannot
     /// stop its service in time. The finding is hidden if the configuration already has that
