@@ -118,10 +118,9 @@ bool takeFormerState(const config::Config &config)
         plans += planDirectoryIn(previousDir);
     plans.removeAll(planDirectory(config));
     for (const QString &directory : std::as_const(plans)) {
-        // If a guard process still uses this directory, leave the old state alone and report
-        // success. There are two cases. The guard may belong to another cluster member on this
-        // host, whose state must not be taken. Or it belongs to this member's previous clustd. That
-        // clustd still holds the port, so this start will fail anyway.
+        // Leave the old state alone if a running clustd still uses it. This is not an error,
+        // because that clustd may be another instance on this host. If it is an earlier run of this
+        // instance, it still holds the port, and startup fails later for that reason.
         if (hasRunningGuard(directory))
             return true;
         if (QFileInfo(directory).isDir()

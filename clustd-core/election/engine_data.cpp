@@ -12,12 +12,9 @@ namespace clustd::election {
 /// reads the position from the service, because the positions determine the order of candidates.
 void ElectionEngine::considerData()
 {
-    // Publish the position of the service's data only while no master can change those data. A
-    // master can change them while this machine is master or has promised to support one. There are
-    // two exceptions:
-    // - A candidate has promised only to support itself, so no master is writing.
-    // - A machine that is recovering lost election state (V4) must publish its position, because
-    //   the cluster's first start depends on it (D8).
+    // Do not publish the service's data position while a master may still be writing. That is the
+    // case while this machine is master or has promised to support a master. A candidate's promise
+    // to itself does not count.
     const bool isBound = m_mandate || (m_now < m_promise.freeForAll() && !m_candidacy);
     if (!m_machine.data || isBound) {
         m_freeSince = kNever;
@@ -26,9 +23,9 @@ void ElectionEngine::considerData()
         if (m_machine.data && m_mandate)
             now = DataPosition{m_mandate->token, 0};
         m_machine.service.origin = 0;
-        // A master publishes its fencing token with offset 0. The token tells the replicas which
-        // master's writes they are receiving. Send a new token at once, because any delay for the
-        // replicas also delays synchronous commits.
+        // A master publishes only its fencing token; the offset is a placeholder. Send a new token
+        // at once: the replicas need it to follow this master, and synchronous commits wait for the
+        // replicas.
         if (std::exchange(m_machine.service.data, now) != now && now)
             sendToAll(ownStatus());
     } else if (m_freeSince == kNever) {
@@ -98,18 +95,18 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
         if (remote.databaseId != m_dataRead->origin)
             return Refusal::OlderData;
     }
-    // This machine never replicates from a master that its configuration does not list, so such a
-    // master's synchronous commits would block. Refuse an unlisted candidate if this machine has
-    // the same data and can be master instead (J1).
+    // Refuse a candidate that is missing from the local configuration file, if this machine has the
+    // same data and can be master instead (J1). This machine would not replicate from that
+    // candidate, so synchronous commits would block.
     const bool isListed
         = !m_wanted.complete || std::ranges::count(m_wanted.others, asker.machine) > 0;
     if (!isListed && isSynchronous() && position == local && standingRefusal().empty())
         return Refusal::OlderData;
     if (position && *position >= local)
         return std::nullopt;
-    // The candidate's data are older than the local data. If this machine can be master itself,
-    // refuse, because fewer writes are lost with this machine as master. Otherwise, accept a lag of
-    // up to max_lag.
+    // The candidate's data are older than the local data. Accept the candidate only if it lags by
+    // at most max_lag and this machine cannot be master. If this machine can be master, electing it
+    // loses fewer writes.
     return position && mayLack(*position, local) && !standingRefusal().empty()
         ? std::nullopt
         : std::optional(Refusal::OlderData);
@@ -124,18 +121,17 @@ bool ElectionEngine::mayLack(const DataPosition &behind, const DataPosition &new
         && newest.offset - behind.offset <= m_machine.data->candidateLagMax;
 }
 
-/// Whether the data at this position contain no write from any master of this cluster (D8). Before
-/// the cluster's first election, this is true of all data: any term in them must come from a
-/// previous cluster.
+/// Returns true if no master of this cluster has written to the data at @p position (D8). Before
+/// the cluster's first election, this is true even if the position has a fencing token, because
+/// that token comes from another cluster.
 bool ElectionEngine::isUnwritten(const DataPosition &position) const
 {
     return position.token == Term{} || m_set->epoch().term == Term{};
 }
 
-/// Checks whether this machine may campaign although its data contain no write from this cluster,
-/// as at the first start (D8). Returns the reason why it may not, or an empty string if it may.
-/// Without this check, an empty machine could win just because the machine with the real data is
-/// down or slow.
+/// Returns the reason why this machine must not campaign at the cluster's first start (D8), or an
+/// empty string if it may. The check keeps an empty machine from winning while the machine with the
+/// real data is down or slow. It applies until a master of this cluster writes to the local data.
 std::string ElectionEngine::firstStartRefusal() const
 {
     const std::optional<DataPosition> &position = m_machine.service.data;
@@ -174,8 +170,9 @@ std::string ElectionEngine::firstStartRefusal() const
                 + m_self.machine.value() + " --accept-loss' starts without it";
         }
     }
-    // An operator created the cluster on this machine with this database (`clustd init`, S7), so
-    // there is no need to wait for other machines.
+    // Do not wait for the other machines to report their data if `clustd init` made this machine
+    // the only voter and it has a database (S7). The operator has chosen that database for the
+    // cluster.
     if (m_set->size() == 1 && m_set->contains(m_self.machine) && !local.isEmpty()
         && m_set->epoch().term != Term{} && !isLearner())
         missing.clear();
@@ -220,23 +217,23 @@ std::string ElectionEngine::rivalsText() const
     return rivals;
 }
 
-/// Returns the highest fencing token in the data position of any machine. A new term must exceed
-/// this token, so that old data cannot outrank future writes. Exceeding the stored term is not
-/// enough: the state directories may have been lost or recreated while the data survived (V4).
+/// Returns the highest fencing token in the data position of any machine. A candidate chooses a
+/// term above this token, so that its writes rank as newer than all existing data. The token can be
+/// higher than every stored term if the machines lost their state directories but kept their data.
 Term ElectionEngine::highestToken() const
 {
     Term highest;
-    // Ignore tokens far above the current term. Exceeding such a token would need a large jump of
-    // the term, which the other machines would reject.
+    // Treat a token that is billions of terms ahead as corrupt, and ignore it. Real elections never
+    // get that far, and the other machines drop messages with such a term.
     const Term credible{m_term.value() + kTermJumpMax / 2};
     const auto consider = [&](const std::optional<DataPosition> &data) {
         if (data && data->token <= credible)
             highest = std::max(highest, data->token);
     };
     consider(m_machine.service.data);
-    // If this machine is a learner, the position above has token 0 instead of the real token.
-    // Include the real token too. If this machine becomes master, its new writes must have a higher
-    // token than the data that it already has.
+    // A learner publishes token 0, because its data may come from another cluster. Include the real
+    // token of its data too, because the learner's term must exceed that token if it becomes
+    // master.
     if (isLearner() && m_dataRead)
         consider(m_dataRead->position);
     for (const Peer &peer : m_peers.all())
@@ -281,12 +278,11 @@ std::vector<Member> ElectionEngine::aimedMembers() const
         return members;
     const auto replicaCount = std::count_if(
         members.begin(), members.end(), [](const Member &member) { return !member.isWitness; });
-    // The master may commit alone only if no other machine can be elected. Demotion to a witness
-    // ensures that for a voter, but not for a standby, which is outside the voter set. The cluster
-    // must therefore have no standbys.
+    // A standby is a machine that does not vote but can be elected. The master must not commit
+    // alone if there is one, because the standby could become master without those commits.
     const bool hasStandbys = m_wanted.others.size() + 1 > members.size();
-    // The master must not commit alone while the voter set lists it as a witness. That can happen
-    // after an election with --accept-loss.
+    // After an election with --accept-loss, the voter set may still list this master as a witness.
+    // Do not demote the replica then, because the set would contain only witnesses.
     const Member *local = m_set->find(m_self.machine);
     const bool mayCommitAlone = replicaCount == 2 && !hasStandbys && m_replication.number != 0
         && local && !local->isWitness;
@@ -308,12 +304,10 @@ std::vector<Member> ElectionEngine::aimedMembers() const
 bool ElectionEngine::isAlone() const
 {
     const auto &members = m_set->members();
-    // All other voters must be witnesses. In addition, no standby may be electable, which is
-    // guaranteed in two cases:
-    // - The voter set is marked as synchronous. If such a set has only witnesses besides the
-    //   master, its voters refuse to vote for a standby.
-    // - The cluster has no standbys. This case is needed for voter sets from earlier releases,
-    //   which are never marked as synchronous.
+    // All other voters must be witnesses, which cannot be elected. Standbys (non-voting machines
+    // that can become master) must be ruled out too. If the voter set records synchronous
+    // replication, the voters refuse to elect a standby (D4). Earlier releases do not record that,
+    // so with their voter sets the cluster must have no standbys.
     return isLeading() && (m_set->isSynchronous() || m_wanted.others.size() + 1 == members.size())
         && std::all_of(members.begin(), members.end(), [this](const Member &member) {
                return member.isWitness || member.id == m_self.machine;

@@ -45,8 +45,8 @@ private:
     std::size_t m_currentAddressIndex = 0;
     std::uint64_t m_activeTerm = 0;
     Instant m_termChangedAt{};
-    /// While downtime is being measured, the time of the last answer from the virtual IP. Before
-    /// the first answer, the time at which the master changed. Empty at other times.
+    /// The time of the last answer during the current downtime measurement, or the start of the
+    /// measurement if there has been no answer yet. Empty if no measurement is running.
     std::optional<Instant> m_lastAnswerAt;
     Duration m_longestTimeBetweenAnswers{};
     /// The number of consecutive unanswered probes, not counting the rapid probes just after a

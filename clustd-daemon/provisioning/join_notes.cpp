@@ -9,8 +9,9 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-// The notes are sent in the same list of lines as the admissions. The colon in these prefixes tells
-// them apart: an admission names a machine id, and ids contain no colon.
+// A join reply carries JoinNotes and admissions in one list of lines. Each JoinNotes line starts
+// with a word and a colon. It cannot be mistaken for an admission, because machine ids contain no
+// colon.
 const QString kAccessRuleLinePrefix = u"pg_hba: "_s;
 const QString kEmptyDatabaseLine = u"database: empty"_s;
 /// The maximum total length of the access rules. They must fit into one message together with the

@@ -6,15 +6,16 @@
 namespace clustd::drivers {
 
 /// Drives a service that runs on every machine and is promoted on the master (RunOn::Promotable).
+/// With any other `run_on`, this class behaves like ExecDriver.
 ///
-/// On the master, start() starts the service if necessary and promotes it. When the machine stops
-/// being master, stop() and fence() demote the service and leave it running. If fence() cannot
-/// demote the service, it stops the service and kills any remaining processes. On other machines,
-/// start() demotes the service if it might still be promoted, and stop() stops it. nextRoleStep()
-/// decides which command runs next.
+/// - start() starts the service if necessary. It then promotes the service on the master. On a
+///   follower, it demotes the service if the service might still be promoted.
+/// - When the master gives up its role, stop() and fence() only demote the service. If fence()
+///   cannot demote the service, it stops the service and kills any remaining processes.
+/// - In all other cases, stop() and fence() stop the service.
 ///
-/// With any other `run_on`, this class behaves like ExecDriver. It never runs two commands at once,
-/// because some services cannot handle that: a running check is aborted before an action begins.
+/// The driver never runs two commands at once, because some services cannot handle that. It aborts
+/// a running check before a start, stop or fence.
 class PromotableDriver : public ExecDriver
 {
     Q_OBJECT
