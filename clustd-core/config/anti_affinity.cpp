@@ -28,8 +28,8 @@ bool AntiAffinity::avoidsTransitively(const QString &from, const QString &to) co
 QStringList AntiAffinity::avoidedInstances() const
 {
     QStringList names = m_settingsByInstance.value(m_thisInstanceName).avoidedInstances;
-    // If the `avoid` settings form a cycle, every instance in the cycle avoids all the others,
-    // including those that it does not name directly.
+    // Add the clustd instances that form a cycle of `cluster.avoid` settings with this one. For
+    // example, if A avoids B, B avoids C and C avoids A, then A also avoids C.
     for (auto file = m_settingsByInstance.keyBegin(); file != m_settingsByInstance.keyEnd();
          ++file) {
         const QString &other = *file;

@@ -87,7 +87,7 @@ public:
     }
 
     /// Returns the text of the file with one entry replaced, appended or removed.
-    /// @param index the entry to change, or the number of entries to append one
+    /// @param index the position of the entry in the list. To append, pass the size of the list.
     /// @param entry the new entry, or nothing to remove the existing one
     /// @return nothing if the layout of the list is not supported
     [[nodiscard]] std::optional<QByteArray> replaceOrRemoveEntry(

@@ -12,8 +12,8 @@ namespace clustd::election {
 /// rule applies while this machine is master and replication is synchronous (D3, J1).
 struct CommitRule
 {
-    /// The machines whose acknowledgements of a write count towards `acks`. The list may include
-    /// the master.
+    /// The machines whose acknowledgements count towards `requiredAckCount`. The master may be
+    /// listed too, but only replicas send acknowledgements.
     std::vector<NodeId> acknowledgingMachines;
     std::uint32_t requiredAckCount
         = 0; ///< The number of replicas that must have a write. 0: asynchronous.

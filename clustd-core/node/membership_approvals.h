@@ -25,7 +25,8 @@ namespace clustd::node {
 class MembershipApprovals
 {
 public:
-    /// All arguments must outlive this object. The constructor does not use @p control.
+    /// All arguments must outlive this object. @p control may be constructed later, because this
+    /// constructor only stores the reference.
     MembershipApprovals(const OwnMachine &self, const DriverRollout &rollout,
         mastership::ElectionLoop &election, serving::ControlServer &control);
 

@@ -29,8 +29,8 @@ Result<void> ClusterDissolution::checkPreconditions()
         || m_config.cluster.election == config::ElectionMode::Etcd)
         return fail(ErrorCode::Usage, u"--all"_s, u"is not for a witness, nor with etcd"_s,
             u"run it on the machine that is to keep the service, or without --all on each"_s);
-    // Start with the hosts in the progress file of an interrupted `leave --all`. A host that had
-    // almost finished leaving is missing from the configuration, but must still finish.
+    // When resuming an interrupted `leave --all`, load the hosts that have not finished leaving
+    // from the progress file. The configuration may no longer list all of them.
     m_remainingMachineIdByHost = m_progressFile.value(u"others"_s).toObject();
     m_hostsInLeaveOrder = m_remainingMachineIdByHost.keys();
     const bool isLastMachine = m_progressFile.exists()
@@ -61,8 +61,8 @@ Result<void> ClusterDissolution::findOtherMachines(const control::ClusterStatus 
     for (const control::NodeRow &row : status.nodes) {
         const QString host = QUrl(row.uri).host();
         const QString name = row.id.isEmpty() ? host : row.id;
-        // Skip this machine and those that have already left. A read-only configuration file still
-        // lists the machines that have left.
+        // Skip this machine and those that have already left. The status still lists departed
+        // machines if `leave` could not remove them from a read-only configuration file.
         if (row.id == status.self || departedHosts.contains(host))
             continue;
         if (row.link != u"up") {
@@ -77,7 +77,8 @@ Result<void> ClusterDissolution::findOtherMachines(const control::ClusterStatus 
         }
         m_remainingMachineIdByHost[host] = name;
         m_hostsInLeaveOrder.removeAll(host);
-        // Witnesses leave first, while the machines with data still have a majority.
+        // Witnesses leave first. Removing a voter needs a majority, which the machines with data
+        // can provide while they are all still members.
         m_hostsInLeaveOrder.insert(row.role == u"witness" ? 0 : m_hostsInLeaveOrder.size(), host);
     }
     if (down.isEmpty())
@@ -144,16 +145,16 @@ Result<Departure::Outcome> ClusterDissolution::run()
             return failWith(stored.error());
     }
     Result<Departure::Outcome> outcome = leaveAsLastMachine();
-    // Return a Timeout error unchanged, because it already tells the user which command to repeat.
+    // failWith() tells the user which command to repeat. A Timeout error already says that.
     return outcome || outcome.error().code == ErrorCode::Timeout ? outcome
                                                                  : failWith(outcome.error());
 }
 
 Result<Departure::Outcome> ClusterDissolution::leaveAsLastMachine()
 {
-    // Allow this machine to leave although others are unreachable, provided that the master
-    // approves. This is needed with a read-only configuration file. Such a file still lists the
-    // machines that have just left, so they look unreachable.
+    // If other machines have left, force this machine's departure; the master must still approve. A
+    // read-only configuration file still lists the departed machines. They therefore look
+    // unreachable, which would block an unforced departure.
     Departure::Options options = m_options;
     if (options.force == Departure::ForceMode::None
         && !m_progressFile.value(u"gone"_s).toArray().isEmpty())

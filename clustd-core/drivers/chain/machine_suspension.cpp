@@ -48,8 +48,8 @@ void MachineDrivers::suspend(Suspension &suspension, Term token, Duration fenceT
         = cgroups ? suspension.run(activeDrivers(), *cgroups, onSuspended) : fail(cgroups.error());
     if (end && *end == Suspension::End::Resume)
         return;
-    // Fence the service now, not from the event loop. Every driver must know that the
-    // service is ending before it handles another event.
+    // Start fencing before returning to the event loop. Otherwise a driver could handle an event
+    // without knowing that its service is being stopped.
     fence(token, end ? u"the suspension has ended"_s : u"the suspension has failed"_s, fenceTime);
     if (!end)
         say(SuspensionFailed{end.error().text().toStdString()});

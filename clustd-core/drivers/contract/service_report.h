@@ -25,16 +25,14 @@ struct DriverFailed
     /// True if the failure may cause a failover; false if the driver has `on_failure: ignore`.
     bool movesRole = true;
     RestartLimit restarts;
-    /// True if the driver runs independently of a tenure, as with `run_on: all` or
-    /// `run_on: others`. On the master, it is false for a service that is promoted there, such as
-    /// PostgreSQL.
+    /// True if the driver runs without the master role: it has `run_on: all` or `run_on: others`. A
+    /// promotable driver, such as PostgreSQL, counts only while this machine is not master.
     bool isOutsideRole = false;
     /// How long the last start of the service on this machine took, from the start command until
     /// all drivers worked. 0 if unknown.
     Duration startTook{};
-    /// True if a restart of this driver has already been ordered. The runner sets this before it
-    /// repeats the report to a replacement daemon, so that the new daemon does not order a second
-    /// restart.
+    /// True if a previous daemon has already ordered a restart of this driver. A replacement daemon
+    /// then does not order a second restart.
     bool isRestarting = false;
     [[nodiscard]] auto fields()
     {
@@ -49,7 +47,8 @@ struct DriverRecovered
     [[nodiscard]] auto fields() { return std::tie(driver); }
 };
 
-/// Reports that all drivers have started, and that each one with a health check has passed it.
+/// Reports that the master's service is healthy: every driver is running and has passed its health
+/// check, if it has one. ServiceStarted, in contrast, reports only the start.
 struct ServiceChecked
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
@@ -84,8 +83,8 @@ struct ServiceNotStopped
 struct CleanUpEnded
 {
     bool isClean = false;
-    /// If `isClean` is false: why the service may still be running on this machine.
-    /// If `isClean` is true: any stop commands that failed, although the service is not running.
+    /// If `isClean` is false, this text says why the service may still be running. Otherwise the
+    /// service is down, and the text only lists any stop commands that failed.
     std::string why;
     [[nodiscard]] auto fields() { return std::tie(isClean, why); }
 };
