@@ -11,10 +11,10 @@ namespace clustd::drivers {
 /// Stores facts about this machine's data directory in clustd's state files: the replication role,
 /// the write history and the state of a repair (a pg_rewind or a base backup).
 ///
-/// A replica's data position must cover every commit that it has acknowledged (D2 of
-/// docs/RULES.md), and is computed from the write history. The history inside the database is not
-/// enough, because it changes only when WAL is replayed, possibly hours after the acknowledgement.
-/// The master's history is therefore stored here before the replica receives that master's WAL.
+/// A replica stores the master's write history here before it receives that master's WAL. The
+/// history supplies the term in the replica's data position, which must cover every acknowledged
+/// commit (D2 of docs/RULES.md). The history inside the database can be hours too old for that,
+/// because it changes only when the WAL is replayed.
 ///
 /// Thread: the driver chain's. Errors: handled as in DriverStateFile.
 class PersistentReplicationState
@@ -33,8 +33,9 @@ public:
     };
     void recordRoleAndHistory(Role role, const QString &system, const WriteHistory &history);
     [[nodiscard]] Role recordedRole() const { return m_recordedRole; }
-    /// Whether @p system is the system identifier of the database that clustd has run on this
-    /// machine. If no identifier is recorded, returns whether this machine has ever had data.
+    /// Whether clustd has already run the database with the system identifier @p system on this
+    /// machine. Older releases recorded no identifier. If none is recorded, any database therefore
+    /// counts as managed, provided that hasEverHadData() is true.
     [[nodiscard]] bool isManagedDatabase(const QString &system) const
     {
         return m_recordedRole == Role::Unknown ? hasEverHadData() : system == m_systemId;
@@ -54,12 +55,12 @@ public:
     }
     void recordPositionBeforeRepair(DataCopy position);
     void clearPositionBeforeRepair();
-    /// Lowers positionBeforeRepair() to @p end, the master's data position, if it is higher. This
-    /// hides no acknowledged commit from the election, because the master has all of them.
+    /// Limits positionBeforeRepair() to at most @p end, the master's data position. The lowered
+    /// position still covers every acknowledged commit, because the master has all of them.
     void capPositionBeforeRepair(const DataCopy &end);
 
-    /// The WAL position from which the local data contain writes that no elected master made. It is
-    /// 0 if that position is unknown, and empty if no such writes are recorded.
+    /// The WAL position at which the local database diverged because it was promoted outside
+    /// clustd. Empty if no such promotion is recorded; 0 if one is, but its position is unknown.
     [[nodiscard]] std::optional<quint64> divergenceLsn() const { return m_divergenceLsn; }
     void setDivergenceLsn(std::optional<quint64> from);
 

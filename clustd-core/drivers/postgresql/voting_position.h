@@ -52,10 +52,9 @@ struct StoppedServerFacts
     bool isDataDirectoryUsable = true;
     bool isReplicationSynchronous = false; ///< Replication is synchronous.
     bool hasEverHadData = false; ///< This machine has had data, and may have acknowledged commits.
-    /// True if the end of the WAL can be read from disk. This requires that clustd has read
-    /// pg_control, and that the server is in one of two states:
-    /// - It is starting.
-    /// - clustd keeps it shut down because no master is known yet.
+    /// True if clustd can look up the end of the WAL on disk. For that, clustd must have read
+    /// pg_control. The server must also be either starting, or shut down with consistent data while
+    /// clustd waits for a master.
     bool isWalReadable = false;
     /// True if an operator has restored a backup into the data directory for recovery.
     bool isRestoredBackup = false;
