@@ -53,9 +53,9 @@ void MembershipApprovals::requestUntilDeadline(
     });
 }
 
-/// Whether this machine is likely to know a master soon. An election is likely if this machine is
-/// eligible and the cluster is not paused. A daemon that has just started may simply not have heard
-/// from the master yet.
+/// Returns true in two cases in which it is worth waiting for a master:
+/// - An election is likely, because this machine is eligible and the cluster is not paused.
+/// - This daemon has just started, so it may not have heard from the current master yet.
 bool MembershipApprovals::isMasterExpectedSoon() const
 {
     const election::View view = m_election.view();

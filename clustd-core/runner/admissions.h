@@ -91,9 +91,9 @@ private:
     QMap<QString, Admission> m_admissionsByMachineId; ///< Keyed by the machine id in lower case.
 };
 
-/// In the reply to a joining machine, this prefix marks an admission that the inviting machine has
-/// received but not yet applied to its configuration file. The joining machine needs the sequence
-/// number of that admission, because its own admission must have a higher number.
+/// Marks an admission in the join reply that is not yet applied to the sender's configuration file.
+/// The reply includes such admissions because a machine that rejoins must choose a sequence number
+/// higher than that of its last join or departure.
 inline constexpr QLatin1StringView kPendingAdmissionPrefix("pending: ");
 
 /// Formats a joining machine's nonce as a line of the signed join reply. The nonce prevents the

@@ -31,14 +31,14 @@ struct HealthCheckChoice
 };
 
 /// Chooses a health check among the ports on which a service listens.
-/// @param mayUseHttp Pass false if the service's web pages may depend on something that clustd
-/// starts later. Only a TCP check is considered then.
+/// @param mayUseHttp If false, only a TCP check is considered. Pass false if the service may need a
+/// backend that starts later, such as a database: an HTTP check would fail until that backend runs.
 [[nodiscard]] HealthCheckChoice chooseHealthCheck(
     QList<ListeningSocket> listeners, bool mayUseHttp, const PortProbes &probes);
 
-/// Returns whether clustd starts @p unit after all services that its web pages may depend on. Only
-/// then is an HTTP health check safe: clustd waits for the check to pass before it starts the next
-/// service.
+/// Returns whether @p unit starts after every service that could be its backend. If not, an HTTP
+/// health check could deadlock the start: the check needs the backend, but clustd starts the
+/// backend only after the check has passed.
 [[nodiscard]] bool startsAfterItsBackends(const QString &unit, const NewCluster &cluster);
 
 /// Chooses a health check for each running service unit and stores it in @p cluster. Returns one

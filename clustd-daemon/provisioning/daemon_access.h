@@ -32,7 +32,8 @@ public:
     /// Stops a clustd that was not started by systemd, and waits for it to exit. Errors: System.
     [[nodiscard]] virtual Result<void> stopDaemon() = 0;
 
-    /// Sends a request to the daemon of this host. Errors: as control::toError().
+    /// Sends a request to the daemon of this host and waits for the reply.
+    /// Errors: Unreachable, Timeout, Forbidden, NoMaster, Refused, Internal.
     [[nodiscard]] Result<QCborMap> request(const QString &method, const QCborMap &params = {},
         std::chrono::milliseconds timeout = kDefaultRequestTimeout);
     [[nodiscard]] Result<control::ClusterStatus> status(const QUrl &machine = {});

@@ -24,8 +24,10 @@ enum class RestartIfRunning { No, Yes };
 /// Disables and stops the unit. A master first hands its services over. Errors: System.
 [[nodiscard]] Result<void> disableAndStopClustdUnit(const config::Instance &instance);
 
-/// Disables the systemd @p units of a service. If a unit file is a symbolic link in @p directory,
-/// the link is recreated afterwards, so that systemd still finds the unit. Errors: System.
+/// Disables the systemd @p units of a service. `systemctl disable` also deletes the symbolic links
+/// that `systemctl link` created. This function restores them, so that systemd still finds the
+/// units. Errors: System.
+/// @param directory The systemd unit directory that holds these links.
 [[nodiscard]] Result<void> disableUnits(
     const QStringList &units, const QString &directory = QStringLiteral("/etc/systemd/system"));
 

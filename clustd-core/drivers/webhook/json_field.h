@@ -8,8 +8,7 @@
 namespace clustd::drivers {
 
 /// Returns the string, integer or boolean at @p path in @p json, as text. Returns an empty string
-/// if there is no such value, which is how APIs report an unassigned address. Returns std::nullopt
-/// if @p json is not valid JSON.
+/// if there is no such value. Returns std::nullopt if @p json is not valid JSON.
 /// @param path keys and array indices, separated by dots: "addresses.0.server.id"
 [[nodiscard]] std::optional<QString> jsonValueAtPath(const QByteArray &json, const QString &path);
 
