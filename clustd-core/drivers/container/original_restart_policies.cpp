@@ -18,8 +18,8 @@ void OriginalRestartPolicies::record(const Containers &containers)
     QHash<QString, QString> newPolicies;
     QByteArray text;
     for (const Container &one : containers) {
-        // If Docker reports the policy "no", keep the stored policy, because clustd itself sets
-        // "no".
+        // clustd overrides each container's restart policy with "no". If Docker reports "no", keep
+        // the stored policy, so that the override does not replace the user's original.
         QString &policy = newPolicies[one.id];
         policy = one.restartPolicy == u"no" ? m_policyByContainerId.value(one.id, u"no"_s)
                                             : one.restartPolicy;

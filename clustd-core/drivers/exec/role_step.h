@@ -21,8 +21,8 @@ struct PromotionStateRange
 enum class RoleGoal : std::uint8_t {
     Promoted, ///< Running and promoted, as on the master.
     Started, ///< Running as a replica, and not promoted.
-    /// Not promoted. A running service keeps running, and a stopped one is not started. Used when a
-    /// master steps down.
+    /// Demote the service if it is promoted. Unlike `Started`, this goal does not start a stopped
+    /// service. Used when a master steps down.
     Demoted,
     Stopped
 };
@@ -38,7 +38,7 @@ enum class RoleStep : std::uint8_t {
     GiveUp ///< The service could not be demoted.
 };
 
-/// The state that a start, stop or fence must bring the service to, and the progress made so far.
+/// The goal and progress of one operation that starts, stops or fences a promotable service.
 struct RoleTransition
 {
     RoleGoal goal = RoleGoal::Stopped;

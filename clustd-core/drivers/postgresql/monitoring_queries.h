@@ -28,9 +28,9 @@ struct PrimaryHealth
     /// The archive_command or archive_library that is failing; empty if archiving works or is off.
     QString failingArchiveCommand;
     qint64 checksumFailures = 0;
-    /// The scopes ("all roles" or "database NAME") in which synchronous_commit is set so that
-    /// commits do not wait for a replica's disk. Values set for a single role or session are not
-    /// listed.
+    /// The scopes whose default for synchronous_commit is weaker than `on`. Each entry is either
+    /// "database NAME" or "all roles" (from ALTER ROLE ALL). Per-user and per-session values are
+    /// ignored.
     QStringList scopesWithWeakSyncCommit;
     /// The configuration file that sets synchronous_commit to a level weaker than `on`; empty if no
     /// file does.
@@ -49,7 +49,8 @@ struct PrimaryHealth
 /// WAL archiving rely on them being the same after a failover.
 struct FailoverRelevantSettings
 {
-    /// The setting values by name. Settings that are disabled or wait for a restart are omitted.
+    /// The value of each setting, by name. A setting is omitted if it has a change that needs a
+    /// restart. archive_command is omitted while archiving is off.
     QMap<QString, QString> valuesByName;
     /// The rules in pg_hba.conf. Their authentication options are omitted, because those may
     /// contain passwords.
@@ -67,9 +68,11 @@ struct ReplicationSlot
 };
 /// The permanent replication slots that belong neither to clustd nor to PostgreSQL itself.
 [[nodiscard]] Query<QList<ReplicationSlot>> thirdPartySlots();
-/// Lists other programs' inactive replication slots that should be reported. A slot is listed if it
-/// retains more WAL than both wal_keep_size and max_wal_size. On a replica, an inactive logical
-/// slot is always listed, unless PostgreSQL synchronizes it from the primary.
+/// Lists the inactive third-party replication slots that need an alarm:
+/// - slots whose retained WAL exceeds the larger of wal_keep_size and max_wal_size;
+/// - logical slots on a replica.
+///
+/// On a replica, the query ignores slots that PostgreSQL synchronizes from the primary.
 [[nodiscard]] Query<QList<ReplicationSlot>> inactiveThirdPartySlots();
 /// Creates the physical slot @p name if it is missing, and returns the names of the failover slots.
 [[nodiscard]] Query<QStringList> createSlotAndListFailoverSlots(const QString &name);
@@ -77,10 +80,13 @@ struct ReplicationSlot
 struct SynchronizedStandbySlotsUpdate
 {
     bool isNeeded = false;
-    QString slotNames; ///< Slot names separated by commas, safe in SQL. Empty resets the setting.
+    /// The new value of synchronized_standby_slots: a comma-separated list, which may be empty.
+    /// The names are validated, so they need no escaping in SQL.
+    QString slotNames;
 };
-/// Computes the value of synchronized_standby_slots that lists the slots of the currently streaming
-/// replicas. No change is requested if the user has set the value.
+/// Checks whether synchronized_standby_slots needs an update. The setting should list the slots of
+/// the replicas that are streaming now. If the user has added a slot that does not belong to
+/// clustd, the result is that no update is needed.
 [[nodiscard]] Query<SynchronizedStandbySlotsUpdate> synchronizedStandbySlotsUpdate();
 
 } // namespace clustd::drivers::queries
