@@ -114,9 +114,9 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , http(viewSources, clusterView, control, alarms, std::move(setup.httpPorts))
 {
     events.setTermSource(election);
-    // Update the mastership policy as soon as the stored settings change. The settings record the
-    // service's recent failures on this machine. The master must learn of a failure promptly, or it
-    // could fail back to this machine too early.
+    // PersistentSettings also records the service's recent failures on this machine. Pass each
+    // change to the mastership policy at once, so that this machine reports a failure to the master
+    // promptly. Otherwise the master could fail back to this machine too early.
     QObject::connect(&persistentSettings, &PersistentSettings::changed, &policy,
         [this] { policy.tell(suitability.now()); });
 }

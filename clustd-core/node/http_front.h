@@ -48,8 +48,8 @@ private:
     Alarms &m_alarms;
     http::Server m_server;
     std::optional<Instant> m_dueAt; ///< When to retry listening on a port that was in use.
-    /// Caches whether this machine is recovering lost election state (rule V4). A daemon recovers
-    /// at most once, so the election is no longer asked after this has become false.
+    /// True while this machine may still be recovering lost election state (rule V4). Once false,
+    /// it stays false, which saves an expensive query of the election.
     bool m_isRecovering = true;
 };
 

@@ -19,12 +19,12 @@ namespace clustd::node {
 /// The configuration and membership records that are sent to a machine that joins the cluster.
 struct JoinConfig
 {
-    /// The most recently read configuration, parsed for the joining host. `cluster.id` in it is
-    /// therefore the id of that host.
+    /// The text of the configuration, and the result of looking up the joining host in it. If the
+    /// host was found, its machine id is in `config->cluster.id`.
     config::Loaded loadedConfig;
-    /// The admissions of the machines that have joined or left. `signature` is a MAC over them and
-    /// the configuration; see runner/admissions.h.
+    /// The admissions of the machines that have joined or left, in their signed text form.
     QStringList signedAdmissions = {};
+    /// A MAC over the configuration and the admissions, made with the join key.
     QByteArray signature = {};
 };
 
@@ -35,8 +35,8 @@ struct FreshConfig
 
     config::Config config;
     /// A callback that tells the runner that the daemon has accepted this configuration. Call it
-    /// just before the node applies the configuration. Do not call it after a dry run, or once the
-    /// file has been read again.
+    /// just before applying the configuration, and never for a dry run. The callback is valid only
+    /// until the next read of the configuration file begins.
     std::function<void()> markAccepted;
 };
 
@@ -45,8 +45,8 @@ struct Setup
 {
     config::Config config;
     Incarnation incarnation;
-    /// The ids of earlier runs of clustd on this machine that the guard has fenced. The services of
-    /// those runs are known to have stopped (rule G3).
+    /// This machine's earlier incarnations, whose services are known to have stopped (rule G3). An
+    /// incarnation is one run of the runner process.
     std::vector<Incarnation> deadIncarnations;
     /// The saved state of a daemon that has died or hung. If it is set, this process replaces that
     /// daemon and continues from its state. If that is not possible, Node::start() fails with a
@@ -81,8 +81,8 @@ struct Setup
     /// A function that reads the configuration file without blocking, and calls `then` once with
     /// the result. Only one read runs at a time. Null if there is no configuration file.
     std::function<void(bool isDryRun, FreshConfig::Handler then)> reread;
-    /// A function that prepares the configuration for a joining host without blocking, and calls
-    /// `then` once with the result. If the function is null, no machine can join.
+    /// An asynchronous function that builds the JoinConfig for a joining host. Its last argument is
+    /// a callback, which receives the result once. Null if this daemon cannot accept joins.
     std::function<void(
         const config::Host &, const QString &nonce, std::function<void(const JoinConfig &)> then)>
         handout;

@@ -60,8 +60,8 @@ bool canHostWebServer(const config::Config &config)
 
 QString webPageMismatchWarning(const WebServerAddresses &servers)
 {
-    // Send the virtual IP as the Host header to both servers, as clients would before and after a
-    // failover.
+    // Request the page from the local web server and from the one at the virtual IP. Both requests
+    // use the virtual IP as the Host header, as real clients do.
     const QString &address = servers.virtualIp;
     const QString host = address.contains(u':') ? u"[%1]"_s.arg(address) : address;
     const QByteArray request = "GET / HTTP/1.0\r\nHost: " + host.toLatin1() + "\r\n\r\n";

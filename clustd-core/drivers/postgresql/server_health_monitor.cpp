@@ -154,9 +154,9 @@ void ServerHealthMonitor::checkCollations()
         return;
     m_localSession.runQuery(
         queries::databasesWithCollationMismatch(), 5s, [this](const Result<QStringList> &lines) {
-            // The query asks for the installed version of each database's collation. An ERROR from
-            // the server therefore means that a locale is missing on this machine. Other failures,
-            // such as a lost connection, are ignored.
+            // The server fails this query with an ERROR if a database's locale is not installed on
+            // this machine. Report that as an alarm. Ignore other failures, such as a lost
+            // connection.
             const bool isRefused = !lines && lines.error().what.startsWith("ERROR:"_L1);
             if (!m_pollTimer.isActive() || (!lines && !isRefused))
                 return;
@@ -214,9 +214,10 @@ void ServerHealthMonitor::collectRestartReasons(const queries::PendingRestartInf
         });
 }
 
-/// Handles a pending restart: a replica asks to be restarted, and a primary raises an alarm. This
-/// happens only when two consecutive polls find the same reasons, because a package installation or
-/// a file edit may still be in progress.
+/// If the server needs a restart, asks the driver to restart it (on a replica) or raises an alarm
+/// (on a primary). Acts only when two consecutive polls agree, because a package upgrade or a file
+/// edit may still be in progress.
+/// @param waiting the reasons why the server needs a restart; empty if it needs none
 void ServerHealthMonitor::checkPendingRestart(const QStringList &waiting)
 {
     const QString what = waiting.join(u", and "_s);
@@ -235,9 +236,9 @@ void ServerHealthMonitor::checkPendingRestart(const QStringList &waiting)
             u"pending-restart"_s, what.isEmpty() ? QString() : what + u". To fix: "_s + remedy);
 }
 
-/// Returns the advice for the operator when the primary needs a restart. The usual advice is a
-/// switchover, which helps only after the replicas have restarted with the new settings or version.
-/// The result is empty while they may still be restarting.
+/// Returns the advice for the operator when the primary needs a restart, usually to switch over.
+/// Returns an empty string while the replicas may still be restarting, because a switchover helps
+/// only once the replicas run with the new settings or version.
 QString ServerHealthMonitor::pendingRestartRemedy() const
 {
     const Duration waited = clusterNow() - m_restartPendingSince;
