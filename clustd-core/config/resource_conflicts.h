@@ -11,9 +11,8 @@ struct ResourceConflict
 {
     /// The warning. Its location refers to the file that is being checked, not to the other file.
     yaml::Finding warning;
-    /// True if two instances would undo each other's work on the resource, so the second must not
-    /// start. False if the operating system grants the resource to only one of them, as with a
-    /// port.
+    /// True if the second instance must not start, because the two instances would undo each
+    /// other's work. False if a warning is enough, as with a port, which only one of them can bind.
     bool shouldPreventStart = false;
 };
 

@@ -5,8 +5,8 @@
 #include <tuple>
 #include <utility>
 
-/// Describes the members of the structs that make up the status (rows). Each struct lists its
-/// members once, in fields(), and all serialization code uses that list (row_codec.h,
+/// Field lists for serializing the cluster status. The status consists of structs called rows. Each
+/// row lists its members once, in fields(). All serialization code uses that list (row_codec.h,
 /// runner/packets.h). Thread: any.
 namespace clustd::control {
 
@@ -50,8 +50,8 @@ namespace detail {
 template <typename Row, typename... Value>
 consteval bool coversAllMembers(const std::tuple<Field<Row, Value>...> & /*fields*/)
 {
-    // fields() lists every member if Row can be initialized with one value per listed field, but
-    // not with one value more.
+    // Aggregate initialization accepts at most one value per member. If Row accepts an extra value
+    // after the listed fields, it has a member that fields() omits.
     return requires
     {
         Row{std::declval<Value>()...};

@@ -27,8 +27,8 @@ inline constexpr DataPosition kLossAccepted{
 struct DataRules
 {
     /// True if the configuration asks for synchronous replication, in which a write commits only
-    /// once a majority has it (D3). The mode that is actually in effect can differ, and is stored
-    /// in the voter set (J1).
+    /// once a majority has it (D3). A change of this setting takes effect only after the master has
+    /// committed it together with the voter set (J1).
     bool isSynchronous = false;
     /// With asynchronous replication, the maximum replication lag at which a candidate can still be
     /// elected (D6). The unit is that of DataPosition::offset.

@@ -4,11 +4,11 @@
 
 namespace clustd::election {
 
-/// Whether this machine (@p self) is the last one in the cluster, so that no other machine can
-/// become master without it. If so, `clustd leave` may keep the service running here. The voter set
-/// must confirm this; the configuration file alone is not enough (J1).
+/// Whether this machine (@p self) is the only one left in the cluster. If so, no other machine can
+/// become master, and `clustd leave` may keep the service running here. The answer comes from the
+/// voter set, because the configuration file may omit machines that still vote (J1).
 ///
-/// @param isListedAlone true if this machine's configuration lists no other machine
+/// @param isListedAlone true if the configuration lists no other machine (for mutation tests only)
 [[nodiscard]] bool isLastMachineInCluster(const View &view, const NodeId &self, bool isListedAlone);
 
 } // namespace clustd::election

@@ -18,9 +18,9 @@ inline constexpr qsizetype kUntrustedFileBytesMax = qsizetype{1024} * 1024;
 /// or is larger than kUntrustedFileBytesMax.
 [[nodiscard]] std::optional<QByteArray> readUntrustedFile(const QString &path);
 
-/// Returns the user who controls which file @p path resolves to. If the path passes through
-/// symbolic links that root does not own, this is the owner of the first such link. Otherwise it is
-/// the owner of the file, or of its nearest existing parent directory.
+/// Returns the owner of the first symbolic link in @p path that does not belong to root. That user
+/// can redirect the path. If there is no such link, returns the owner of the file. For a missing
+/// file, the owner of its nearest existing parent directory is used.
 [[nodiscard]] uid_t untrustedLinkOrFileOwner(const QString &path);
 
 } // namespace clustd::drivers
