@@ -35,8 +35,9 @@ public:
 
     /// Returns the admissions that this machine sends to its peers.
     [[nodiscard]] const QStringList &admissions() const { return m_admissions; }
-    /// Replaces the list that admissions() returns. Returns true if the list has changed.
-    /// @param hasKey whether the runner has the join key
+    /// Stores @p lines as the admissions to send to peers. Returns true if they have changed.
+    /// @param hasKey whether the runner has the join key, with which it verifies admissions. When
+    /// this changes, the peers' admissions are forwarded to the runner again.
     bool setAdmissions(const QStringList &lines, bool hasKey);
     /// Forwards new admissions from a peer's status to the runner, which verifies their signatures.
     /// It is therefore safe to pass the status of a peer that is not a member.
@@ -74,8 +75,8 @@ private:
     serving::Invitations m_joinTokens;
     QStringList m_admissions;
     QSet<QString> m_forwardedAdmissions;
-    /// The earliest time at which m_forwardedAdmissions may be cleared again after it has reached
-    /// its size limit.
+    /// m_forwardedAdmissions is cleared when it is full, but at most once a minute. This is the
+    /// earliest time for the next clearing.
     Instant m_nextAdmissionPurgeAt = Instant::min();
     bool m_hasJoinKey = false;
     QObject m_portProbeParent; ///< The parent of the timers and sockets that probe ports.

@@ -29,10 +29,10 @@ void MembershipRequests::handleMaintenanceRequest(
 {
     if (!request.on || m_collaborators.sources.settings.isInMaintenance())
         return m_collaborators.roleRequests.handleMaintenance(request, reply);
-    // Ask the master to approve the maintenance. Fail the request only on the error `busy`, which
-    // means that the master cannot decide yet. Ignore other errors, because maintenance must also
-    // work without a master. RoleRequests still refuses the request if this machine is master and
-    // no other machine can take over.
+    // Ask the master first, so that this maintenance does not overlap a conflicting command. If the
+    // master still answers `busy` after the retries, fail the request. After any other answer, let
+    // RoleRequests decide, because maintenance must also work without a master. RoleRequests
+    // refuses if this machine is master and no other machine can take over.
     m_collaborators.approvals.requestWithRetries(
         {ApprovalRequest::Command::Maintenance, m_collaborators.sources.self.id()},
         [this, request, reply](const auto &answer) {
@@ -97,8 +97,8 @@ void MembershipRequests::handleLeaveRequest(
     const ApprovalRequest approvalRequest{
         ApprovalRequest::Command::Leave, self.id(), request.isDryRun};
     if (isLeavingCluster()) {
-        // This machine has already begun to leave, so it needs no new approval. Send the request to
-        // the master as a dry run, because the reply says what the departure is still waiting for.
+        // The departure is already under way, so only report its progress. To learn what it is
+        // still waiting for, repeat the approval request as a dry run.
         m_collaborators.approvals.requestOnce(
             {approvalRequest.command, approvalRequest.id, true}, [this, reply](const auto &answer) {
                 reply(buildLeaveReply(

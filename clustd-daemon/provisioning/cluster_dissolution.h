@@ -41,11 +41,15 @@ private:
     QStringList m_hostsInLeaveOrder; ///< The other hosts, in the order in which they leave.
 };
 
-/// Handles the requests that `clustd leave --all` sends to this machine over SSH.
-/// The request `check` acquires the CommandLock. The request `leave` removes this machine from the
-/// cluster, unless it is the last member. The reply contains `notes` for the user. Both requests
-/// succeed if the machine has already left.
-/// Thread: main; blocks. Errors: as Departure.
+/// Handles the two requests that `clustd leave --all` sends to this machine over SSH:
+/// - `check` verifies that the configuration is valid and that the CommandLock can be acquired.
+///   This object then holds the lock.
+/// - `leave` removes this machine from the cluster, and returns progress messages in the field
+///   `notes`. It fails if this machine is the last member.
+///
+/// Both requests succeed if the machine has already left.
+///
+/// Thread: main; blocks. Errors: the same as those of the class Departure.
 class RemoteLeaveHandler
 {
 public:

@@ -14,7 +14,8 @@ namespace clustd::daemon {
 
 /// The Unix socket through which local commands reach the daemon. The runner keeps it open while
 /// the daemon restarts, so clients wait instead of failing. Root and the daemon's user may use it.
-/// In the service manager's runtime directory, members of the group `clustd` may use it too.
+/// If systemd provides a runtime directory, the socket is created there, and members of the group
+/// `clustd` may use it too.
 ///
 /// Thread: the runner's main thread. Owner: the runner.
 class ControlSocket
@@ -41,9 +42,9 @@ public:
         QUrl uri; ///< The socket's address, for ControlClient.
         pid_t guard = 0; ///< The guard's process id, or 0 if the guard has exited.
     };
-    /// Finds the running clustd that was started with the path `config.file`, even if that file has
-    /// been edited since. If several were started with that path, $CLUSTD_ID or the configured id
-    /// selects one. Returns nothing if none is running, or if this user may not use its socket.
+    /// Finds the running clustd whose configuration file has the path `config.file`. If several
+    /// match, $CLUSTD_ID or the machine id in @p config selects one. Returns nothing if none is
+    /// running, or if this user may not use its socket.
     [[nodiscard]] static std::optional<Running> find(const config::Config &config);
 
 private:

@@ -27,9 +27,12 @@ public:
     RemoteConfig(runner::RunnerLine &line, QString file);
 
     /// Requests the configuration file from the runner, and calls `then` with the parsed result.
-    /// Implements node::Setup::reread. Errors: Config; System if reading takes too long.
-    /// @param services If the caller accepts the configuration, @p services is told whether the new
-    /// drivers can replace the running ones.
+    /// Implements node::Setup::reread.
+    /// @param isDryRun only validate the file; the result cannot be applied
+    /// @param services the proxy for the runner's drivers. When the caller applies the result, the
+    /// proxy is told whether the new drivers can replace the running ones.
+    ///
+    /// Errors: Config if the file is rejected. System if the reply is late or damaged.
     void read(bool isDryRun, runner::RemoteServices &services, node::FreshConfig::Handler then);
     /// Requests the configuration for a joining machine from the runner, and calls `then` with it.
     /// The result is empty if reading takes too long. Implements node::Setup::handout.
