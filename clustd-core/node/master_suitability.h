@@ -8,7 +8,8 @@
 namespace clustd::node {
 
 /// Determines how suitable this machine is as master, from its configuration, operator requests,
-/// its past failures and the state of its data. Thread: the cluster thread.
+/// its past failures and the state of its data. Each setter returns true if it changed the value.
+/// Thread: the cluster thread.
 class MasterSuitability
 {
 public:
@@ -26,12 +27,12 @@ public:
     /// changed.
     [[nodiscard]] mastership::RoleSettings now() const;
     [[nodiscard]] std::int64_t priority() const;
-    /// Sets whether this machine has the lowest election priority instead of its configured
-    /// priority, as `cluster.avoid` requests. This and the following setters return true if the
-    /// value has changed.
+    /// Sets whether this machine gets the lowest election priority. It does while it is master of
+    /// another clustd instance that the setting `cluster.avoid` lists.
     bool setLast(bool isLastChoice);
-    /// Sets whether all machines have reloaded a configuration with a new database or data
-    /// directory, so that a new election is due (rule D9).
+    /// Sets whether a switch to another database or data directory is due. It is due once all
+    /// machines with data have reloaded the new configuration. The master must then step down,
+    /// because it was elected on the basis of the old data (rule D9).
     bool setDataDue(bool isDue);
     /// Sets whether the database server is waiting for its turn in a rolling restart (rule J6).
     bool setRestartDue(bool isDue);

@@ -89,11 +89,12 @@ ConfigReader::ReadResult ConfigReader::parseAndCheckConfigFile(const runner::Rea
 
 bool ConfigReader::accept(Instant requestedAt)
 {
-    // Refuse in three cases:
-    // - The result belongs to another request.
-    // - The result is from a dry run (empty driversFileContent), which does not check the drivers.
-    // - Another read is running. It checks whether its drivers can replace the current ones, and
-    // accepting different drivers now would invalidate that check.
+    // Do not accept the configuration that was just read if:
+    // - It was read for a different request.
+    // - It was read in a dry run, which skips the driver checks and leaves driversFileContent
+    //   empty.
+    // - Another read is in progress. That read compares its drivers with the accepted ones, so
+    //   these must not change until it ends.
     if (!m_readAwaitingAcceptance || m_readAwaitingAcceptance->replyToDaemon.askedAt != requestedAt
         || m_readAwaitingAcceptance->driversFileContent.isEmpty() || m_isReading)
         return false;

@@ -56,8 +56,8 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
     connect(&m_dockerEvents, &DockerEvents::containerCreatedOrStarted, this,
         [this] { m_sawNewContainerDuringStop = true; });
     connect(&m_dockerEvents, &DockerEvents::disconnected, this, [this] {
-        // The Docker engine may be stopping, which also stops its containers. Treat their exits as
-        // failures, instead of waiting for an operator to replace the containers.
+        // Treat container exits as failures from now on, without waiting for replacements. The lost
+        // connection suggests that the Docker engine is shutting down and stopping the containers.
         m_containerReplacementDeadline = {};
         refreshContainers();
     });
@@ -244,9 +244,9 @@ void ContainerDriver::prepareStart()
             m_step = Step::AwaitingGuard;
             m_projectLock.release();
             const bool isPlanned = std::exchange(m_idsInFirstFencePlan, {}) == idsOf(m_containers);
-            // Add the containers to the guard's fence plan before they start. Start them at once if
-            // the plan already lists them, or if there is no guard: `clustd driver test` leaves the
-            // signal unconnected.
+            // Emit runningChanged() to add the containers to the guard's fence plan. onPlanHeld()
+            // then starts them. Start them at once if the plan already lists them, or if
+            // runningChanged() has no receiver, as in `clustd driver test`, which has no guard.
             if (!isPlanned && isSignalConnected(QMetaMethod::fromSignal(&Driver::runningChanged)))
                 Q_EMIT runningChanged();
             else
@@ -335,9 +335,9 @@ void ContainerDriver::startContainers()
         }));
 }
 
-/// Starts the containers that `docker compose start` skipped. Compose skips a container that an
-/// operator created with another profile or Compose file. Normally, only containers with a restart
-/// policy are started here, because Docker would start those at boot if clustd did not manage them.
+/// Starts containers that `docker compose start` skipped because an operator created them with
+/// another profile or Compose file. Selects those with a restart policy, because Docker would start
+/// them at boot without clustd. If nothing would run otherwise, selects all of them.
 void ContainerDriver::startRemainingContainers(const Result<void> &started, const Containers &found)
 {
     Containers left = withoutOneOffContainers(found);
@@ -347,8 +347,8 @@ void ContainerDriver::startRemainingContainers(const Result<void> &started, cons
     Containers others = left;
     others.removeIf(
         [this](const Container &one) { return !m_restartPolicies.wouldRestartAfterExit(one); });
-    // Compose starts nothing if every service belongs to an inactive profile. If no container has
-    // run and none has a restart policy, start all the skipped containers.
+    // Start all the skipped containers if nothing would run otherwise. This happens when every
+    // service belongs to an inactive Compose profile and no container has a restart policy.
     if (others.isEmpty() && std::none_of(found.begin(), found.end(), [this](const Container &one) {
             return hasRunSinceDriverStart(one);
         }))
@@ -357,9 +357,8 @@ void ContainerDriver::startRemainingContainers(const Result<void> &started, cons
         onContainersStarted(started, found);
         return;
     }
-    // Compose 1 fails when it has nothing to start, so the earlier `docker compose start` may have
-    // failed harmlessly. Ignore its result if the call below starts every container that it
-    // skipped.
+    // If the call below starts all the skipped containers, ignore an error from the earlier `docker
+    // compose start`. Compose 1 reports an error even if it merely had nothing to start.
     const bool areAllSelected = others.size() == left.size();
     m_docker.startByServiceName(others, m_startDeadline - clusterNow(),
         m_pendingCallbacks.whileOn([this, started, areAllSelected](
@@ -471,14 +470,14 @@ bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*acti
 {
     if (!m_processes.addToFencePlan(plan))
         return false;
-    // Remember which containers the tenure's first fence plan lists. If the start finds the same
-    // containers, it need not update the plan. This call builds the first plan if the driver is
-    // stopped and not yet queued to start.
+    // Remember the containers in the tenure's first fence plan, so that prepareStart() can skip
+    // updating the plan if they have not changed. The first plan is the one that is built while the
+    // driver is stopped and not yet queued to start.
     m_idsInFirstFencePlan
         = m_step == Step::Down && !isAwaited() ? idsOf(m_containers) : QStringList();
-    // Docker completes an accepted start even if clustd dies, so a container could start after the
-    // guard has killed the known processes. While a start is imminent or in progress, the fence
-    // plan therefore also runs `docker stop`.
+    // Return early unless a start is imminent or in progress. During a start, the fence plan must
+    // also run `docker stop`: Docker completes the start even if clustd dies, so a container could
+    // appear after the guard has killed the known processes.
     if (m_idsInFirstFencePlan.isEmpty() && m_step != Step::AwaitingGuard
         && !isStartOrRestartInFlight())
         return true;

@@ -32,13 +32,13 @@ PromotionStateRange PromotableDriver::unknownStateRange() const
         isPromotable() ? PromotionState::Promoted : PromotionState::Started};
 }
 
-// ---- actions
+// ---- starting, stopping and fencing
 
 void PromotableDriver::start(const Activation &activation, Done done)
 {
     if (!isPromotable())
-        // Force the `start` command to run, by assuming that the service may be stopped. A service
-        // that is not promotable counts as running only after that command has succeeded.
+        // Assume that the service might not be running, which forces the `start` command to run.
+        // Without a promotion step, only that command's success shows that the service has started.
         m_possibleStates.lowest = PromotionState::Stopped;
     const bool isMaster = isPromotable() && activation.isOfMaster();
     beginRoleAction({{.goal = isMaster ? RoleGoal::Promoted : RoleGoal::Started,
@@ -81,7 +81,7 @@ void PromotableDriver::cutShort()
     ExecDriver::cutShort();
 }
 
-// ---- the steps of an action
+// ---- the steps of a start, stop or fence
 
 void PromotableDriver::beginRoleAction(Action action)
 {
@@ -173,7 +173,7 @@ void PromotableDriver::finishRoleAction(const Outcome &outcome)
         done(outcome);
 }
 
-// ---- commands outside an action
+// ---- health checks, background demotion and helpers
 
 void PromotableDriver::check(const Activation &activation, Done done)
 {

@@ -18,9 +18,9 @@
 /// stop.
 namespace clustd::drivers {
 
-/// Builds the command that creates the empty slice @p slice, which makes systemd stop clustd before
-/// @p units. Passes the command to @p then. If clustd does not run as a systemd service, @p then is
-/// never called.
+/// Looks up clustd's own systemd unit, and calls @p then with a command line that creates the empty
+/// slice @p slice. While that slice exists, systemd stops clustd before @p units. If clustd does
+/// not run as a systemd service, @p then is never called.
 void findShutdownOrder(SystemdBus &bus, const QString &slice, const QStringList &units,
     const std::function<void(const QStringList &)> &then);
 
