@@ -13,9 +13,10 @@ inline constexpr auto kKeptName = "machine";
 /// Returns the text to write to the file that stores this machine's id and address (kKeptName).
 [[nodiscard]] QByteArray keptNameText(const Config &config);
 
-/// Returns the id that this machine had before its host was renamed. The id is read from the state
-/// directory whose stored address matches the configured address. The result is empty if there is
-/// no such directory, or if the id has not changed.
+/// Returns the machine id to keep using after the host was renamed: the previous host name. It is
+/// read from the state directory whose stored address matches the configured address. The result is
+/// empty if there is no such directory, if the host was not renamed, or if the id does not come
+/// from the host name.
 [[nodiscard]] QString keptName(const Config &config);
 
 /// All directories `state-<id>` next to the configuration file, for any id.

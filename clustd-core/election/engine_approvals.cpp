@@ -29,9 +29,9 @@ void ElectionEngine::on(const ApprovalAsked &event)
     peer->isEligible = false;
 }
 
-/// Treats a peer as ineligible to become master while an approved `leave` or `maintenance on` has
-/// not yet taken effect there. This reservation ends when the peer's status shows that the command
-/// has taken effect, or after failover_within at the latest.
+/// Keeps @p peer from becoming master if it has a reservation. A reservation records that the
+/// master has approved `leave` or `maintenance on` for that peer. It ends when the peer's status
+/// shows the command's effect, or when the time `failover_within` has passed.
 void ElectionEngine::applyReservation(Peer &peer)
 {
     if (!m_mandate || !m_mandate->reservation
@@ -58,10 +58,10 @@ Approval ElectionEngine::decide(const ApprovalAsked &request)
         return {Verdict::Pending,
             "a command for " + reservation->approved.machine.value() + " is in progress"};
     if (request.machine == m_self.machine && !isDeparting(request.machine)) {
-        // The command is for the master itself, which will need a successor. A machine whose own
-        // `leave` or `maintenance on` was just approved must not become that successor. A delayed
-        // status message could still show that machine as eligible, so wait two heartbeat intervals
-        // after that approval.
+        // The master must hand over to run this command. Wait until two heartbeat intervals have
+        // passed since the last approval for a peer. Until then, a delayed status message could
+        // make that peer look like an eligible successor, although it is leaving or entering
+        // maintenance.
         if (m_now < m_mandate->reservedAt + 2 * m_timing.heartbeat)
             return {Verdict::Pending, "a command for another machine is in progress"};
         HandOverAsked handOver;
@@ -110,9 +110,9 @@ Approval ElectionEngine::decideDeparture(const NodeId &machine)
         return obstacle(Verdict::Refused, "no other machine could become a voter that serves");
     if (!isMajority(next, [this](const NodeId &id) { return hears(id); }))
         return obstacle(Verdict::Refused, "no majority of the remaining voters is reachable");
-    // Check that the change of voters cannot lose committed writes. The check is unnecessary if the
-    // master itself leaves and only one voter remains. The master first hands over to that voter,
-    // and a handover transfers all writes (D7).
+    // Check that the change of voters cannot lose committed writes. Skip the check if the master
+    // itself leaves and only one voter remains, because the handover gives that voter all writes
+    // (D7).
     if (next.size() > 1 || machine != m_self.machine) {
         if (std::string why = dataRefusalOfSet(next); !why.empty())
             return obstacle(Verdict::Pending, std::move(why));

@@ -6,9 +6,8 @@
 
 namespace clustd::election {
 
-/// Describes the database that a machine has at the cluster's first start, before any master of
-/// this cluster has written to it (D8). It holds an identifier as well as a position, because the
-/// positions of unrelated databases cannot be compared.
+/// A machine's copy of the database before any master of this cluster has written to it. The
+/// election compares these copies to choose the cluster's first master (D8).
 struct FirstCopy
 {
     DataPosition position;

@@ -10,9 +10,9 @@ bool isLastMachineInCluster(const View &view, const NodeId &self, bool isListedA
 {
     if (mutated(Mutation::LastByFile))
         return isListedAlone;
-    // During a change of the voter set, both the previous and the current set must contain only
-    // this machine. Such a change need not involve another machine: it may only record the
-    // cluster's identity.
+    // This machine is the last one only if it is the only voter. While one voter set replaces
+    // another, it must be the only voter in both. Even a cluster of one machine replaces its set,
+    // for example to store the cluster's ID in it.
     const auto isOnlySelf = [&self](const SharedVoterSet &set) {
         return set && set->size() == 1 && set->contains(self);
     };

@@ -10,13 +10,15 @@
 
 namespace clustd::provisioning {
 
-/// Makes the changes to a host for `clustd init` and `clustd join`. The configuration file is
-/// written last. If the command is interrupted before the file is written, the next run repeats all
-/// steps. If it is interrupted later, the next run only calls start(). The caller must hold the
-/// CommandLock and defer signals.
+/// Makes the changes to a host for `clustd init` and `clustd join`. The caller must hold a
+/// CommandLock and a DeferredSignals object.
+///
+/// An interrupted command can be run again. If the configuration file has not been written yet, the
+/// new run repeats all steps. Otherwise it only calls start().
 ///
 /// Thread: main; blocks.
-/// Errors: Timeout means that the command is unfinished. After any other error nothing has changed.
+/// Errors: begin(), write() and start() return Timeout for any failure that leaves the host partly
+/// set up.
 class HostSetup
 {
 public:
@@ -42,8 +44,9 @@ public:
     [[nodiscard]] Unfinished &record() { return m_progressRecord; }
 
     /// Starts the setup. It first stores @p details on disk, so that an interrupted command can be
-    /// resumed. It then disables the service's systemd units and stops keepalived.
-    /// @return the preflight warnings that remain once the units are disabled
+    /// resumed. It then disables the service's systemd units and stops keepalived. If it disables
+    /// any units, it also repeats the drivers' preflight checks.
+    /// @return the warnings from those checks
     [[nodiscard]] Result<QList<Finding>> begin(
         const config::Loaded &loaded, const ConflictingSoftware &obstacles, QJsonObject details);
     /// Stops clustd if it is still running with the previous configuration. Then deletes the stored
@@ -56,8 +59,8 @@ public:
     /// Starts clustd, unless the user will start it manually. Then deletes the file that marks the
     /// command as unfinished.
     [[nodiscard]] Result<void> start(const config::Config &config, DaemonAccess &daemon);
-    /// Starts clustd on a host that is already set up. Unlike start(), this function does not use
-    /// the file that marks a command as unfinished. Errors: System.
+    /// Starts clustd on a host where `init` or `join` has already finished. A running clustd is not
+    /// restarted. Errors: System.
     [[nodiscard]] Result<void> startClustdOnConfiguredHost(const config::Config &config) const;
 
 private:

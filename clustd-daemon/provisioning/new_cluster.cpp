@@ -53,8 +53,9 @@ QString uniqueDriverNameForUnit(const QString &unit, const QStringList &taken)
     return name;
 }
 
-/// Returns the YAML entries for the drivers that the user requested with type-specific options of
-/// `init`. Only drivers with the start position @p order are included.
+/// Returns the YAML entries for the drivers that were requested with `init` options such as
+/// `--postgresql`.
+/// @param order selects either the drivers that start first or those that start last
 QString driverYamlForInitOptions(const NewCluster &cluster, TypeOption::StartOrder order)
 {
     QString text;

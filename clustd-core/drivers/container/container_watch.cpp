@@ -55,8 +55,9 @@ void ContainerDriver::handleContainerList(const Containers &containers)
     if (isSupervisingContainers()) {
         if (haveProcessesChanged)
             Q_EMIT runningChanged();
-        // Disable the restart policies again. An operator may have recreated a container, which
-        // restores its original policy.
+        // clustd applies the restart policies itself, so Docker must not restart the containers.
+        // Disable Docker's policies on every refresh, because a recreated container has its
+        // original policy again.
         disableRestartPolicies(containers, [this] { applyRestartPolicies(); });
     } else if (m_step == Step::ExitReported && !running.isEmpty() && !hasUnexpectedExit()) {
         m_step = Step::Up;
@@ -121,9 +122,10 @@ void ContainerDriver::applyRestartPolicies()
                                            : u"%1 ended"_s.arg(joinContainerNames(ended)));
 }
 
-/// Restarts a container after a back-off delay. Restarts within the start timeout do not count
-/// towards the restart limit, because a container may keep failing until its dependencies are
+/// Restarts a container after a back-off delay. The restart limit applies only once the driver's
+/// start timeout has elapsed, because a container may keep failing until its dependencies are
 /// ready.
+/// @param what describes the container's exit, for messages
 /// @return false if the restart limit is exceeded
 bool ContainerDriver::scheduleContainerRestart(const Container &container, const QString &what)
 {
@@ -150,8 +152,9 @@ bool ContainerDriver::scheduleContainerRestart(const Container &container, const
     const std::chrono::milliseconds pause
         = kFirstRestartDelay * (1 << std::min(tries++, kBackOffExponentMax));
     m_restartingIds += container.id;
-    // Update the fence plan before the delay, so that the guard already knows about the restart
-    // when the container starts.
+    // This signal adds `docker stop` to the fence plan, so that the guard can stop the restarted
+    // container before its PID is known. Emit it before the delay, to give the guard time to
+    // receive the plan.
     Q_EMIT runningChanged();
     QTimer::singleShot(pause, this, m_pendingCallbacks.whileOn([this, container] {
         // Do not restart the container if the master's lease has expired. The container may have
