@@ -122,8 +122,9 @@ template <auto... kPath> void copyMember(Config &config, const Config &from)
     nestedMember<kPath...>(config) = nestedMember<kPath...>(from);
 }
 
-/// Creates a Setting whose changes are listed in the report of a configuration reload.
-/// @param key the configuration key. It is needed only if the setting's KeyRow covers several keys.
+/// Creates the Setting for the Config member at kPath. A reload reports changes to that member.
+/// @param key the configuration key to show in the report. The default is the first key of the
+/// keyTable() row that contains the Setting.
 template <auto... kPath> Setting settingWithChangeReport(const QString &key = {})
 {
     return {key, &describeSettingChange<kPath...>, &copyMember<kPath...>};

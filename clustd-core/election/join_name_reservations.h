@@ -30,9 +30,8 @@ public:
     /// Frees the name and the reserved role of a machine that leaves the cluster.
     void release(const std::string &name);
 
-    /// Returns the roles that other joining hosts have announced with recordRole(), keyed by
-    /// machine name in lower case.
-    /// @param name the host to leave out of the result
+    /// Returns the recorded roles of all joining hosts except the one that reserved @p name. The
+    /// map's keys are machine names in lower case.
     [[nodiscard]] std::map<std::string, MachineRole> rolesOfOtherJoiningHosts(
         const std::string &name, Instant now) const;
 

@@ -21,13 +21,13 @@ class ConfigReloader : public QObject
     Q_OBJECT
 public:
     using ReadConfigFunction = decltype(Setup::reread);
-    /// A function that applies the settings that can change at run time. It may append messages for
-    /// the user to `lines`. It returns true if some other changed setting needs a restart of the
-    /// daemon.
+    /// A function that applies a new configuration to the running daemon. It may append messages
+    /// for the user to its second argument.
+    /// @return true if a change takes effect only after the daemon restarts
     using ApplyConfigFunction
         = std::function<bool(const config::Config &newConfig, QStringList &lines)>;
-    /// A callback that receives the result of a reload: one line of text for each change. Errors:
-    /// Config, Refused.
+    /// A callback that receives the result of a reload: one line of text for each change. A failed
+    /// reload has the error code ErrorCode::Config or ErrorCode::Refused.
     using ReloadResultHandler = std::function<void(const Result<QStringList> &)>;
 
     /// All references must outlive this object.
@@ -41,8 +41,8 @@ public:
     /// Returns the configuration keys that the current reload changes. The list is valid only while
     /// the reload's ReloadResultHandler runs.
     [[nodiscard]] const QStringList &changedKeys() const { return m_changedKeys; }
-    /// Stops waiting for the preflight check of reloaded drivers if the check has timed out. Call
-    /// it about once a second.
+    /// Enforces the timeout of the new drivers' preflight check. After the timeout, the reload
+    /// continues as if the check had passed. Call this function about once a second.
     void look();
 
 private:

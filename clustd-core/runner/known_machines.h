@@ -17,9 +17,9 @@ class KnownMachines
 public:
     void load(const config::Config &config);
 
-    /// Validates a topology from the daemon and returns it. If the master's host is not in the
-    /// configuration, the master is removed from the result, so that no data are copied from that
-    /// host. Returns nothing if the topology is one that a correct daemon would never send.
+    /// Returns a safe copy of the topology that the daemon reported. If the master's host is not in
+    /// the configuration, the copy has no master, so that the database does not replicate from it.
+    /// @return nothing if the topology has an invalid machine name or too many machines
     [[nodiscard]] std::optional<drivers::Topology> confirm(drivers::Topology reported) const;
 
 private:

@@ -29,10 +29,10 @@ public:
     /// Writes the pending joins and departures to the configuration file. Call it when a new daemon
     /// has started, and after a reload.
     void follow();
-    /// Completes the answer to a joining machine. Adds the signed joins and departures, the
-    /// provisioning::JoinNotes, @p nonce and a MAC over the answer. Thread: any.
-    /// @param known the newest signed join or departure of each machine. Pass a copy of
-    /// knownLines(), which only the main thread may call.
+    /// Completes and signs @p answer, the reply that gives a joining machine its configuration.
+    /// Adds the signed joins and departures, the notes that `clustd invite` stored, and @p nonce.
+    /// Does nothing if this machine has no join key. Thread: any.
+    /// @param known a copy of knownLines(), made on the main thread
     void complete(
         runner::ConfigReadFor &answer, const QString &nonce, const QStringList &known) const;
     [[nodiscard]] const QStringList &knownLines() const { return m_latestSignedAdmissions; }

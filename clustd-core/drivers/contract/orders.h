@@ -6,14 +6,12 @@
 #include <tuple>
 #include <variant>
 
-/// Commands to drivers other than start and stop. The daemon sends each as one value through the
-/// runner to MachineDrivers::tell(), which dispatches it by type:
+/// The commands that the daemon sends to the drivers, except for start and stop. The runner passes
+/// each command to MachineDrivers::tell().
 ///
-/// - Topology, CommitRule and RebuildCopy go to every Driver::take(). Drivers ignore commands
-/// that
-///   do not apply to them. A new command takes this path by default.
-/// - Pause, ReadData, PrepareStop, AwaitElection and LetGo are for the chain and never reach
-///   Driver::take(). Each has an overload of MachineDrivers::handle().
+/// By default, MachineDrivers forwards a command to Driver::take() of every driver. Drivers ignore
+/// commands that do not apply to them. The exceptions are Pause, ReadData, PrepareStop,
+/// AwaitElection and LetGo, which MachineDrivers::handle() executes itself.
 namespace clustd::drivers {
 
 /// Tells the drivers whether an operator has paused the cluster (rule C4). While it is paused,
@@ -45,8 +43,8 @@ struct RebuildCopy
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
-/// Delays the start of the drivers with `run_on: others`, which run only on non-masters. `isOn` is
-/// true while an election may still make this machine master.
+/// Tells the drivers whether an election may still make this machine master. While `isOn` is true,
+/// the drivers that run only on non-masters (`run_on: others`) are not started.
 struct AwaitElection
 {
     bool isOn = false;

@@ -94,16 +94,17 @@ private:
     UnconfirmedReason m_unconfirmedReason
         = UnconfirmedReason::ApiUnavailable; ///< Why the current or last round failed.
     Outcome m_lastFailure;
-    int m_consecutiveFailureCount
-        = 0; ///< Consecutive failed rounds, not counting UnconfirmedReason::MoveInProgress.
+    /// The number of consecutive failed rounds. A round that only finds the provider still moving
+    /// the address is not counted.
+    int m_consecutiveFailureCount = 0;
     Instant m_unconfirmedSince{};
     /// After the provider has accepted an assignment request, no other is sent before this time.
     Instant m_earliestResendAt{};
-    /// Until this time, rounds are more frequent, because a late request of the previous master may
-    /// still move the address.
+    /// The end of the period of frequent rounds after this machine gains the address. These rounds
+    /// detect whether a delayed request from the previous master has moved the address back.
     Instant m_fastPollingUntil{};
-    /// Set when the provider refuses a request. Until this time, a start() in the same tenure fails
-    /// without contacting the provider.
+    /// Until this time, start() in the same tenure fails without contacting the provider, because
+    /// the provider has just refused a request. Repeated starts could exhaust its rate limit.
     Instant m_refusalCachedUntil{};
 };
 
