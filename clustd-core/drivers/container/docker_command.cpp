@@ -31,9 +31,8 @@ QString homeDirectory()
     return user ? QFile::decodeName(user->pw_dir) : u"/"_s;
 }
 
-/// Returns true if systemd manages the Docker engine and the engine has run since boot. If such an
-/// engine is now inactive, an operator may have stopped it on purpose, so a command must not start
-/// it through socket activation. An engine that has not run yet may be started that way.
+/// Returns true if the Docker engine is managed by systemd and has run since boot. In that case,
+/// clustd avoids socket activation, which would restart an engine that an operator has stopped.
 bool hasEngineRunUnderSystemd(const QByteArray &host)
 {
     return (host == "unix:///var/run/docker.sock" || host == "unix:///run/docker.sock")
@@ -142,9 +141,9 @@ ChildSpec composeCommand(const QString &directory, const QStringList &arguments)
     return spec;
 }
 
-/// Compose 1 lists the containers of all profiles by default. Compose 2 is given `--profile '*'`
-/// and `--orphans=false`. Versions before 2.21 reject that command, so the script then runs `ps`
-/// without those options.
+/// Builds a command that lists a project's container IDs in all profiles. Compose 1 includes all
+/// profiles by default. Compose 2 gets extra options, which versions before 2.21 reject, so the
+/// command falls back to a plain `ps`.
 ChildSpec composeContainerIdsCommand(const QString &directory, const QStringList &options)
 {
     if (!hasComposeV2OrLater())

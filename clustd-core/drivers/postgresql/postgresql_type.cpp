@@ -122,7 +122,8 @@ public:
         resolveServerAccount(pgSettings);
         const ServerConfig config = readServerConfig(pgSettings);
         const QString hbaFile = config.value(u"hba_file"_s);
-        // A Debian cluster that does not exist yet will have pg_hba.conf next to postgresql.conf.
+        // Look for pg_hba.conf in the data directory by default. If postgresql.conf is missing,
+        // Debian's pg_createcluster has yet to run, and will put both files in the same directory.
         const QDir directory(pgSettings.missingConfigFileError().isEmpty()
                 ? pgSettings.dataDirectory
                 : QFileInfo(pgSettings.externalConfigFile).path());
@@ -148,8 +149,8 @@ public:
         return Settings(pgSettings);
     }
 
-    /// The timeouts are long, because a large database needs time for crash recovery and for its
-    /// shutdown checkpoint.
+    /// Returns this driver type's defaults. The start and stop timeouts are long, because a large
+    /// database needs time for crash recovery and for its shutdown checkpoint.
     [[nodiscard]] Advice advice(const Settings & /*own*/) const override
     {
         Advice advice;

@@ -27,8 +27,8 @@ public:
     /// @param divergence the WAL position from which the replica has writes that the master lacks
     void startRewind(const MasterEndpoint &source, quint64 divergence);
     void startBaseBackup(const MasterEndpoint &source, BaseBackupJob::LocalDataState existingData);
-    /// Switches a running repair to a new master. If pg_rewind has not changed the data yet, the
-    /// repair is cancelled instead.
+    /// Switches a running repair to a new master. A rewind that has not changed the data yet is
+    /// cancelled, because its divergence point is valid only for the previous master.
     void setMasterEndpoint(const MasterEndpoint &source);
 
     [[nodiscard]] bool isRunning() const { return m_isRunning; }
@@ -57,8 +57,9 @@ private:
     void runRewind(const QStringList &argv, quint64 divergence);
     void checkWalForRecovery();
     [[nodiscard]] bool hasRestoreCommand() const;
-    /// Calls @p then if the master still has a given WAL file, and takes a base backup otherwise.
-    /// @param nameEnd the whole WAL file name, or its last 16 digits to accept any timeline
+    /// Calls @p then if the master still has a WAL file whose name ends with @p nameEnd. Otherwise
+    /// takes a base backup.
+    /// @param nameEnd a WAL file name. Omit its timeline prefix to match any timeline.
     void requireWalOrTakeBaseBackup(const QString &nameEnd, const std::function<void()> &then);
     void fallBackToBaseBackup(const QString &reason);
     void retryAfter(std::chrono::milliseconds after, const std::function<void()> &what);

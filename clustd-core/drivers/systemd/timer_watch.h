@@ -24,8 +24,8 @@ class TimerWatch : public QObject
 public:
     explicit TimerWatch(QObject *parent);
 
-    /// Call this before starting the stopped timer. If this machine has just taken over from a
-    /// previous master, the next updateAlarms() checks whether a run was skipped in between.
+    /// Makes the next updateAlarms() check for a skipped run of the job, if this machine has just
+    /// taken over from another master. Call this before starting the systemd timer.
     void expectStart(const Activation &activation);
     /// Raises or clears the alarms according to the current state of the timer and its job.
     /// @param units the timer, followed by the unit that it triggers. The call does nothing unless
@@ -38,7 +38,8 @@ public:
     void stop();
 
 Q_SIGNALS:
-    /// Emitted when an alarm about the timer's job is raised or cleared. See Driver::alarmed().
+    /// Emitted when an alarm about the timer's job is raised or cleared.
+    /// @param what the alarm's message; empty if the alarm is cleared
     void alarmed(const QString &code, const QString &what);
 
 private:
@@ -59,7 +60,7 @@ private:
     Term m_lastSkippedRunCheckTerm;
     /// The running systemd-analyze command, or null. A QObject child.
     ToolRun *m_systemdAnalyzeRun = nullptr;
-    /// Runs while the alarm `job-skipped` is raised, and clears the alarm when it expires.
+    /// Clears the alarm `job-skipped` after a fixed delay. Active only while that alarm is raised.
     QTimer m_skippedRunAlarmTimer;
 };
 

@@ -29,8 +29,7 @@ bool isAssignedOnThisHost(const InterfaceAddress &vip)
 }
 
 /// Adds the virtual IP to its interface and announces it, unless this host already has it. This
-/// keeps the service reachable after the last machine has left the cluster. The address is missing
-/// if this machine was not master when clustd stopped.
+/// keeps the service reachable when the cluster is dissolved and clustd no longer manages the IP.
 Result<void> addVipIfMissing(const InterfaceAddress &vip)
 {
     if (isAssignedOnThisHost(vip))
@@ -49,10 +48,9 @@ Result<void> addVipIfMissing(const InterfaceAddress &vip)
     return {};
 }
 
-/// Removes clustd's entry for the virtual IP if the interface has that address twice. The second
-/// entry appears when keepalived takes the address back with a different prefix length. On a later
-/// failover, keepalived would remove only its own entry, and clustd's entry would keep the address
-/// on this machine.
+/// Removes clustd's copy of the virtual IP if the interface has the address twice. This can happen
+/// when clustd hands the address back to keepalived, which may add it with another prefix length.
+/// keepalived removes only its own copy on a failover, so clustd's copy would stay on this machine.
 void removeVipIfDuplicate(const InterfaceAddress &vip)
 {
     const QString host = vip.address.section(u'/', 0, 0);
