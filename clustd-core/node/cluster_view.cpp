@@ -288,9 +288,8 @@ void ClusterView::fillOutage(control::ClusterStatus &status) const
     if (!status.master)
         status.hearsay = m_sources.lookout.hearsay();
     status.outage = m_sources.lookout.currentOutage();
-    // Hide the outage as soon as the master is active, without waiting for the master to report its
-    // end. The exception is an outage that a failure of the service caused: it lasts until the
-    // master reports that the service works again.
+    // Treat the outage as over as soon as the master is active. However, if the service itself
+    // failed, keep showing the outage until the master reports that the service works again.
     const bool isOver = status.outage && status.active && status.outage->failedOn.isEmpty();
     if (isOver || control::isCutOff(status))
         status.outage.reset();
@@ -322,8 +321,8 @@ static std::ptrdiff_t spareReplicaCount(
     return machines > 2 ? usableReplicas - machines / 2 - 1 : machines;
 }
 
-/// Fills in how many more machines may fail without an outage. The remaining machines must include
-/// a majority of the voters, and one machine on which the service has not failed.
+/// Fills in how many more machines the cluster can lose without an outage. A majority of the voters
+/// must remain, and so must one machine that can run the service.
 void ClusterView::fillFailureTolerance(
     control::ClusterStatus &status, const election::View &view) const
 {
@@ -350,8 +349,8 @@ void ClusterView::fillFailureTolerance(
                           return node.id == text(id) && (node.state == u"starting" || node.learner);
                       });
           });
-    // Compute how many votes the cluster can lose and still have a majority. With etcd, the
-    // machines do not vote, so any of the eligible machines may fail.
+    // Compute how many votes the cluster can lose and still have a majority. With etcd, no majority
+    // of machines is needed, so use the number of machines that could become master.
     const std::ptrdiff_t votes
         = m_sources.fleet ? eligibleCount : voting - std::ptrdiff_t(view.set->majority());
     status.canLose = int(std::clamp<std::ptrdiff_t>(
@@ -421,9 +420,9 @@ control::ClusterStatus ClusterView::status() const
         status.set = toVoterSetRow(view.oldSet ? *view.oldSet : *view.set);
         if (view.oldSet)
             status.newSet = toVoterSetRow(*view.set);
-        // Add a note to each machine that is configured as a voter but is a witness in the voter
-        // set. The master temporarily demotes a voter in this way when its replica is lost (rule
-        // D4).
+        // Add a note to each machine that the master has temporarily demoted to a witness. The
+        // master does this when it loses the machine's replica (rule D4). Such a machine still
+        // votes, but cannot become master.
         for (control::NodeRow &node : status.nodes) {
             const election::Member *member = view.set->find(NodeId{node.id.toStdString()});
             if (node.detail.isEmpty() && node.role == u"voter" && member && member->isWitness)

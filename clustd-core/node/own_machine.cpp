@@ -14,7 +14,7 @@ const drivers::DriverConfig *findReplicatedDataDriver(
     return found == drivers.end() ? nullptr : &*found;
 }
 
-/// If the driver type has no data directory, the hash uses the driver's name instead.
+/// Hashes the driver's type and data directory, or its type and name if it has no data directory.
 std::uint64_t dataLocationHash(const drivers::DriverConfig &driver)
 {
     QString location = driver.name;

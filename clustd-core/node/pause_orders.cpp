@@ -70,10 +70,10 @@ void PauseOrders::resume(const serving::Asker &asker, serving::Reply reply)
     const bool isMaster = view.role == election::Role::Master;
     if (const std::optional<NodeId> master = m_peers.displayedMaster(view); !isMaster && master)
         return refuseAsNotMaster(reply, master, u"the master is %1"_s.arg(text(*master)));
-    // Normally only the master ends a pause. If there is no master, any machine may end it, because
-    // a paused cluster would never elect one. The machines adopt the pause state with the highest
-    // term and sequence number. A machine that is not master keeps the stored term and increments
-    // the sequence number.
+    // End the pause. If there is no master, any machine may do so, because a paused cluster would
+    // never elect one.
+    // The peers adopt the pause record with the highest term and sequence number, so next() raises
+    // one of the two. Only a master may raise the term.
     m_settings.modifyAndSave([&](storage::Settings &settings) {
         settings.pause = settings.pause.next(isMaster ? view.token : settings.pause.term);
     });

@@ -132,8 +132,9 @@ Result<void> ConfigApplySession::installProposedConfig()
         return {};
     if (m_previousRevisionContent)
         runner::restoreRevisionFile(m_proposedConfig, *m_previousRevisionContent);
-    // Restore the previous configuration. If the reload request got no reply, the daemon may have
-    // loaded the new file, so only another successful reload proves the restoration.
+    // Restore the previous configuration. If the reload above got no reply, the daemon may be using
+    // the new configuration. In that case, the rollback is certain only once the daemon has
+    // reloaded the restored file.
     Error why = reloaded.error();
     const bool mayBeInForce = why.code == ErrorCode::Timeout || why.code == ErrorCode::Unreachable;
     const bool isRestored = isEditedInPlace()
@@ -171,19 +172,21 @@ Result<void> ConfigApplySession::rollBackConfig(const QByteArray &previous)
     if (!isEditedInPlace())
         return reloadAfter(restoreConfigAndBackup());
     const QByteArray record = m_previousRevisionContent.value_or(QByteArray());
-    // There is nothing to undo if no daemon runs, or if it already used this configuration before.
+    // There is nothing to undo if no daemon runs, or if the daemon was already using the proposed
+    // configuration before this `apply` began.
     if (!m_daemon.isRunning() || runner::revisionMatchesConfig(record, m_proposedConfig))
         return {};
-    // Accept `previous` only if it matches this machine's revision file from before
-    // installProposedConfig(). The text comes from another machine, which must not choose the
-    // commands that root runs here.
+    // Accept `previous` only if it is the configuration that this machine used before this `apply`.
+    // Another machine sent `previous`, and must not be able to choose the commands that root runs
+    // here.
     const config::Loaded restored = config::parseConfig(previous, m_configFilePath);
     if (!restored.config || restored.config->cluster.id != m_proposedConfig.config->cluster.id
         || !runner::revisionMatchesConfig(record, restored))
         return fail(ErrorCode::Refused, m_configFilePath,
             u"was edited in place, and has no previous text"_s);
-    // The daemon can reload only from the configuration file. So save the user's edit as
-    // FILE.edited, write and reload the previous text, and then put the edit back.
+    // Roll back the running daemon, but keep the user's edit in the configuration file. The daemon
+    // can reload only from that file. So save the edit as FILE.edited, write and reload the
+    // previous configuration, and then put the edit back.
     const QString edit = m_configFilePath + u".edited"_s;
     if (Result<void> saved = replaceTrustedFile(edit, m_proposedConfig.yaml); !saved)
         return saved;
@@ -210,8 +213,9 @@ Result<void> ConfigApplySession::storeJoinKeyIfInstalled() const
     const auto key = runner::JoinKey::fromText(m_checkRequest[u"key"_s].toString().toLatin1());
     if (!m_isProposedConfigInstalled || !key)
         return {};
-    // Store the admissions from the `check` request as already applied. The configuration from that
-    // request already includes those joins and departures.
+    // Add the admissions that `clustd apply` sent to this machine's list of applied admissions, so
+    // that the runner does not apply them again. The new configuration already includes those joins
+    // and departures.
     const runner::Admissions storedAdmissions = runner::Admissions::readFrom(*key, config.stateDir);
     const runner::Admissions all(*key,
         storedAdmissions.signedTexts()

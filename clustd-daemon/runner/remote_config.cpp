@@ -13,9 +13,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// How long the daemon waits for the runner to read the configuration file. A command that requests
-/// a reload gives up after 8 s, so this timeout plus the preflight check of new drivers must take
-/// less than that.
+/// How long the daemon waits for the runner to read the configuration file. A client waits only 8 s
+/// for a whole reload, which also includes the preflight check of new drivers.
 constexpr std::chrono::seconds kConfigReadTimeout{4};
 
 } // namespace
