@@ -7,9 +7,9 @@ namespace clustd::node {
 
 namespace {
 
-/// The number of clock samples to keep. Messages that queue up while this daemon is stalled are
-/// read late, so their samples are too low. This number exceeds the length of such a queue, so at
-/// least one accurate sample remains.
+/// The number of clock samples to keep, one per message. After a stall, this daemon reads several
+/// messages late, which makes their samples inaccurate. The limit is high enough that an accurate
+/// sample from before the stall remains.
 constexpr std::size_t kClockSamplesMax = 12;
 constexpr std::int64_t kClockSkewToleranceMs = 1000;
 constexpr std::int64_t kUnixTimeMsMax = 253'402'300'799'000; ///< The end of the year 9999.
@@ -33,8 +33,8 @@ std::int64_t PeerClockOffset::offsetMs(std::int64_t wallMs, Instant now) const
 {
     if (m_offsetSamplesMs.empty())
         return 0;
-    // Use the highest sample. It is the most accurate, because network delay can only lower a
-    // sample.
+    // Use the highest sample. A sample is a message's send time minus its receive time, so the
+    // highest one comes from the least delayed message.
     const std::int64_t peerMs = millisecondsSinceBoot(now)
         + *std::max_element(m_offsetSamplesMs.begin(), m_offsetSamplesMs.end());
     return std::abs(wallMs - peerMs) < kClockSkewToleranceMs ? 0 : wallMs - peerMs;

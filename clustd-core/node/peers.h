@@ -31,7 +31,9 @@ public:
     {
         return m_election.counts(machine);
     }
-    /// Returns the configured machines and the other members, with the state of the link to each.
+    /// Returns the machines in the configuration file, with the state of the link to each. Also
+    /// includes connected cluster members that the file does not list. If etcd elects the master,
+    /// returns the machines registered in etcd instead.
     [[nodiscard]] std::vector<mesh::PeerView> machinesWithLinkState() const;
     /// Returns the machine that users are shown as master. Client requests for the master are
     /// directed to that machine.

@@ -15,11 +15,11 @@ struct SshOptions
     bool usesSudo = false;
 };
 
-/// Runs a clustd command on another machine through the user's own ssh. Such commands write files
-/// that root trusts. They therefore cannot go through clustd's network port, which the unprivileged
-/// daemon serves.
-/// The remote command's standard error is passed through. ssh ignores Ctrl+C and the loss of the
-/// terminal, but it ends when this process ends.
+/// Runs a clustd command on another machine over SSH. clustd's own network port cannot be used: the
+/// command writes files that root trusts, and the daemon behind that port is unprivileged.
+///
+/// The ssh process is started with SIGINT, SIGHUP and SIGQUIT ignored. It shares this process's
+/// standard error, and ends when this process ends.
 /// Thread: main; blocks.
 class SshCommand
 {

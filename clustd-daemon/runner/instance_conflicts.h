@@ -13,15 +13,13 @@ namespace clustd::daemon {
 /// Selects the other instances to compare with.
 enum class Against {
     All,
-    /// The instances whose configuration file names sort before this one's. At startup, this
-    /// instance waits briefly if it conflicts with one of them. The same instance then starts first
-    /// on every machine.
+    /// Instances whose configuration file name sorts before this instance's. They get a head start
+    /// at boot, so that every machine resolves a conflict in favour of the same instance.
     Earlier,
     Running ///< Instances that are running now.
 };
-/// Returns the first conflict with the selected instances that is serious enough to prevent a start
-/// (config::ResourceConflict::shouldPreventStart). This instance refuses to start if it has such a
-/// conflict with a running instance.
+/// Returns the first harmful conflict with the instances that @p against selects. A conflict is
+/// harmful if the two instances would undo each other's work, and so must not both run.
 [[nodiscard]] std::optional<yaml::Finding> harmfulConflict(
     const config::Loaded &loaded, Against against);
 

@@ -66,8 +66,8 @@ public:
                 || QFileInfo::exists(QDir::homePath() + u"/.pgpass"_s);
             if (const Result<Account> usual = findAccount(u"postgres"_s, {}))
                 settings.psqlAccount = *usual;
-            // If there is no user `postgres`, run psql as another unprivileged user. However, if
-            // root has a password file, psql keeps running as root so that it can read the file.
+            // Fall back to clustd's unprivileged helper account, unless psql must run as root to
+            // read root's password file.
             else if (!hasPasswords)
                 settings.psqlAccount = helperAccount();
         }
