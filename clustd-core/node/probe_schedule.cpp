@@ -69,8 +69,9 @@ Duration ProbeSchedule::recordAnswer(Instant now)
     if (m_lastAnswerAt)
         m_longestTimeBetweenAnswers
             = std::max(m_longestTimeBetweenAnswers, now - *std::exchange(m_lastAnswerAt, now));
-    // An answer while no master is active does not end the measurement. It comes from the previous
-    // master, which still has the virtual IP, or from the next one, which is still starting.
+    // While no master is active, keep measuring the downtime even though a probe was answered. The
+    // answer came from the old master, which still has the virtual IP, or from the new master,
+    // which is still starting.
     if (m_activeTerm == 0)
         return hasMasterJustChanged(now) ? kProbeFastInterval : kProbeRetryInterval;
     if (m_lastAnswerAt)

@@ -30,10 +30,9 @@ void ServiceFailureTracker::recall(const storage::Journal &journal)
             continue;
         const EventKind kind = control::kindOf(*it);
         const QDateTime time = QDateTime::fromString(it->time, Qt::ISODateWithMs);
-        // A Fencing event normally means that the failure has already been stored. But if the guard
-        // died, the daemon may have been killed between writing the event and storing the failure.
-        // In that case, skip the event. The loop then reaches the preceding Active event and stores
-        // the failure.
+        // Skip a Fencing event whose failure was never stored. This happens if the guard died and
+        // the daemon was killed just after it wrote the event. The search continues backwards to
+        // the event that made this machine the active master, and then stores the failure.
         const QDateTime recordedUntil = m_settings.current().failures.until();
         if (kind == EventKind::Fencing && !(recordedUntil.isValid() && recordedUntil >= time))
             continue;

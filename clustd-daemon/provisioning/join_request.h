@@ -55,13 +55,13 @@ public:
         bool reservesRole = false;
         QList<quint16> closed; ///< The requested ports that the inviter could not reach
     };
-    /// Sends the join request. This machine may repeat the request, but no other machine can use
-    /// the join token afterwards. Errors: see docs/PROTOCOL.md, "Joining".
+    /// Sends the join request and returns the reply. The first call binds the join token to this
+    /// machine, which may then repeat the request. Errors: see docs/PROTOCOL.md, "Joining".
     /// @param name The id for this machine, if the configuration does not list it yet.
     /// @param ports The ports of this machine that the inviting machine should try to reach.
-    /// @param isWitness Whether this machine joins as a witness. If a value is given, the inviting
-    /// machine reserves that role for this machine. Give a value only in the last request before
-    /// the configuration is written.
+    /// @param isWitness The role to reserve for this machine: witness (true) or ordinary member
+    /// (false). Pass nullopt, which reserves no role, until the configuration is about to be
+    /// written.
     [[nodiscard]] tl::expected<Answer, wire::ResponseError> ask(const QString &name,
         const QList<quint16> &ports = {}, std::optional<bool> isWitness = {}) const;
 

@@ -62,10 +62,11 @@ private:
     int m_previousGid = -1;
 };
 
-/// Connects to a control socket and returns the pid of that clustd's guard process, or 0 if the
-/// guard has exited. The guard is the parent of the process that listens.
-/// Returns nothing if no process listens. Also returns nothing unless the listener runs as root, as
-/// this user or as @p directoryOwner. Another user could pass off any process as the guard.
+/// Returns the pid of the guard, which is the parent of the process that listens on @p path.
+/// Returns 0 if the guard has exited, and nullopt if there is no trusted listener.
+///
+/// A listener is trusted if it runs as root, as this user or as @p directoryOwner. This check keeps
+/// other users from passing off an arbitrary process as the guard.
 std::optional<pid_t> guardPidOfSocket(const QString &path, uid_t directoryOwner)
 {
     const Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));

@@ -55,9 +55,8 @@ RenewedFiles::RenewedFiles(const KeptConfig &configCache, runner::DaemonLine &li
 void RenewedFiles::follow(const config::Config &config)
 {
     ++m_reloadCount;
-    // If a FilesRenewed message was sent before this reload, send another with the current content.
-    // The daemon might process the older message after the reload, which would overwrite the
-    // reloaded content. The new message arrives later and corrects that.
+    // Send the current content of the files to the daemon. A FilesRenewed message from before this
+    // reload may still be in transit, and would leave the daemon with outdated content.
     if (std::exchange(m_hasSentRenewedFiles, false))
         m_daemonConnection.say(runner::FilesRenewed{m_sharedConfigCache.content()});
     m_watchedFiles = config.renewed;

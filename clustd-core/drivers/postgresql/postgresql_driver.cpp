@@ -224,8 +224,8 @@ void PostgresqlDriver::queueAction(Done done, bool isStop, const Continuation &n
     m_masterPollTimer.stop();
     const auto answer = [this, done = std::move(done)](
                             const Outcome &outcome) { reportOutcomeAsync(done, outcome); };
-    // Any new action aborts a running pg_rewind or base backup, because those may take hours. Other
-    // operations, such as a start of the server, are aborted only by a stop.
+    // A stop aborts whatever work is in progress. Other actions wait for that work to end, unless
+    // it is a repair (pg_rewind or a base backup), which may take hours.
     m_queuedAction = QueuedAction{answer, next, isStop || m_repair.isRunning()};
     if (!isOperationOrRepairRunning())
         runQueuedAction();
@@ -252,8 +252,9 @@ void PostgresqlDriver::abortOperationOrRepair()
         ExecDriver::cutShort();
 }
 
-/// Reports @p outcome to the caller of the running action. If no action is running, a failed
-/// outcome is emitted through ended(), as if the server had exited.
+/// Passes @p outcome to the callback of the action in progress, such as start() or stop(). If no
+/// action is in progress, reports a failure with the signal ended(), which means that the service
+/// has stopped unexpectedly.
 void PostgresqlDriver::finishAction(const Outcome &outcome)
 {
     if (m_runningAction.isOn())
@@ -291,8 +292,8 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
         if (m_diskProbe.isDiskHung() && (isOfMaster || m_step != Step::Replica)) {
             failAction(m_diskProbe.hangDescription());
         } else if (const QString missing = settings().pathValidationError(); !missing.isEmpty()) {
-            // Fail on a replica too. If the configuration file is missing because pg_createcluster
-            // has not run yet, that command must run before a base backup fills the data directory.
+            // Fail before a base backup can fill the data directory. If the configuration file is
+            // missing, the operator must run pg_createcluster while that directory is still empty.
             failAction(missing);
         } else if (!hasUsableData() && isOfMaster) {
             failAction(
@@ -302,8 +303,8 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
             promote();
         } else if (!hasUsableData() || m_step == Step::Replica
             || (m_isRebuildRequested && !isOfMaster && !m_topology.master.isEmpty())) {
-            // There is no server to start now: either the replica is already running, or a base
-            // backup must be taken first.
+            // Report success without starting the local server. Either it already runs as a
+            // replica, or it needs a base backup from the master first.
             finishAction(Outcome::ok());
             scheduleMasterPoll(0ms);
         } else {
@@ -341,8 +342,8 @@ void PostgresqlDriver::stopMonitorsAndCloseSessions()
         m_thirdPartySlotMonitor.recordLocalPrimarySlots(m_dataDirectory.slotNames());
     m_localSession.close(u"the server has stopped"_s);
     m_slowQuerySession.close(u"the server has stopped"_s);
-    // Close the sessions with the master too. Otherwise their psql processes would be mistaken for
-    // leftover processes of the local server.
+    // Each session with the remote master runs a psql process on this machine. End those processes,
+    // so that they are not mistaken for leftover processes of the local server.
     m_masterSession.close(u"the server here has stopped"_s);
     m_masterPollSession.close(u"the server here has stopped"_s);
     m_repair.cancelLeftoverCleanup();
