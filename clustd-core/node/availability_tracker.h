@@ -79,8 +79,8 @@ private:
     election::Phase m_tenurePhase = election::Phase::None;
     /// True once the service has passed its health checks since this machine last became master.
     bool m_hasPassedHealthChecks = false;
-    /// The start time of the last downtime for which the failed master's name was copied from
-    /// m_masterChangeTracker to m_outage. The name is copied only once for each downtime.
+    /// The start time of the last downtime that was attributed to a failed master. It ensures that
+    /// each downtime is attributed only once.
     Instant m_lastAttributedDowntimeAt{};
     ConnectivityReport m_reportedConnectivity;
     Instant m_connectivityUpdatedAt{};

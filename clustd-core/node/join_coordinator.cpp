@@ -218,9 +218,9 @@ void JoinCoordinator::hear(const QCborMap &detail)
 {
     const QCborArray lines
         = m_forwardAdmissionToRunner ? detail.value(u"admissions"_s).toArray() : QCborArray();
-    // m_forwardedAdmissions prevents forwarding an admission twice, and nothing is forwarded while
-    // it is full. Forged admissions can fill it, because the daemon cannot verify them. Clear a
-    // full set, at most once a minute, so that valid admissions are not blocked forever.
+    // Clear the set of already forwarded admissions when it is full, at most once a minute. A full
+    // set blocks all further admissions. Forged admissions can fill the set, because the daemon
+    // cannot verify them.
     if (m_forwardedAdmissions.size() >= kForwardedAdmissionsMax
         && m_self.clock.now() >= m_nextAdmissionPurgeAt) {
         m_forwardedAdmissions.clear();

@@ -17,9 +17,8 @@ void NearMissDetector::recordRenewal(Term token, Instant deadline, bool isSuspen
     if (std::exchange(m_fencingToken, token) != token)
         return;
     const Duration stall = now - (previous - m_timing.lease) - m_timing.heartbeat;
-    // Ignore short stalls, which are harmless. Also ignore stalls longer than the followers'
-    // promise. Those are not near misses: a failover would have happened if another machine could
-    // have been elected.
+    // Ignore short stalls, which are harmless. Also ignore stalls that outlast the followers'
+    // promise not to elect another master. Those are outages, not near misses.
     if (stall <= m_timing.toleratedStall(isSuspendable) / 2 || stall > m_timing.promise)
         return;
     m_worstStall = now < m_alarmExpiresAt ? std::max(m_worstStall, stall) : stall;

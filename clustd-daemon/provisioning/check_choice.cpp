@@ -165,9 +165,9 @@ HealthCheckChoice chooseHealthCheck(
 bool startsAfterItsBackends(const QString &unit, const NewCluster &cluster)
 {
     const QStringList later = cluster.services.mid(cluster.services.indexOf(unit) + 1);
-    // Also return false if an option of `init` adds another driver, such as a database. The unit
-    // may connect to that database at the virtual IP, which clustd adds only after it has started
-    // the units.
+    // Two kinds of backend can start too late: a later unit, and a driver that an option of `init`
+    // adds, such as a database. The unit may reach that database through the virtual IP, which
+    // comes up only after all units have started.
     return std::none_of(later.begin(), later.end(), isServiceUnit)
         && cluster.optionValues.isEmpty();
 }

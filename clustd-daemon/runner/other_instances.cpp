@@ -109,8 +109,9 @@ void OtherInstances::InstanceScan::readInstanceUris()
     }
 }
 
-/// Determines which instances this one must avoid. It follows `cluster.avoid` transitively through
-/// the configuration files of the other instances.
+/// Determines the clustd instances whose master should not share a machine with this instance's
+/// master. Reads `cluster.avoid`, and then the same key of each instance that it names,
+/// recursively.
 void OtherInstances::InstanceScan::readAntiAffinityRules()
 {
     const QString self = QFileInfo(localConfigFilePath).completeBaseName();

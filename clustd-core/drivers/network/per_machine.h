@@ -4,9 +4,9 @@
 
 namespace clustd::drivers {
 
-/// Reads a configuration key whose value can differ between machines. The key holds either a single
-/// value, or a map from machine id to value. Calls @p read with the YAML section and key at which
-/// this machine's value is found. On a witness, @p read is not called for a map.
+/// Reads a configuration key that holds either a single value or a map from machine id to value.
+/// Calls `read(driver, key)` for a single value, and `read(map, localMachineId)` for a map. A
+/// witness skips the map, because it runs no drivers.
 template <typename Read>
 void readPerMachine(
     const yaml::Section &driver, const QString &key, yaml::Reading &reading, Read read)

@@ -64,9 +64,8 @@ void SynchronousStandbys::setCommitRule(const CommitRule &rule)
     const CommitRule before = std::exchange(m_commitRule, rule);
     if (before == rule)
         return;
-    // If replication was asynchronous until now, make commits wait for replicas. The primary may
-    // have committed alone (D4) in an earlier synchronous period, but the approval for that period
-    // is no longer valid.
+    // When synchronous replication is turned on, commits always start out waiting for replicas. Any
+    // earlier approval to commit alone (D4) is no longer valid.
     const bool doCommitsWait = m_doCommitsWaitForReplicas || !before.isSynchronous();
     if (!m_isPrimary) {
         m_doCommitsWaitForReplicas = doCommitsWait;
@@ -90,9 +89,8 @@ void SynchronousStandbys::startForNewTenure()
 
 void SynchronousStandbys::resumeAfterServerRestart()
 {
-    // If startForNewTenure() was never called, a configuration reload has created this object
-    // during the tenure. The object does not know whether the primary was committing alone. It
-    // therefore starts as in a new tenure, with commits waiting for replicas.
+    // A configuration reload can create this object in the middle of a tenure. Treat that case as a
+    // new tenure, because the object does not know whether the primary may commit alone.
     if (!m_wasEverStarted) {
         startForNewTenure();
         return;
@@ -131,9 +129,9 @@ void SynchronousStandbys::applyStandbyNames(bool doCommitsWait)
         });
 }
 
-/// Waits until the server has loaded `synchronous_standby_names`, then runs a checkpoint. Commits
-/// wait for replicas only once the checkpointer process has seen the new value, and a running
-/// checkpoint can delay that. The end of a new checkpoint proves that the checkpointer has seen it.
+/// Waits until the server has loaded `synchronous_standby_names`. If commits must wait for
+/// replicas, it then runs a checkpoint. PostgreSQL enforces the setting only after its checkpointer
+/// process has loaded it, and a completed checkpoint proves that this has happened.
 /// @param until if the server does not have the value by this deadline, the value is written again
 void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
 {

@@ -50,8 +50,8 @@ public:
 
 Q_SIGNALS:
     void caughtUpReplicasReported(const clustd::drivers::CaughtUpReplicasReport &report);
-    /// Emitted with true when no replica has been nearly up to date for several seconds, so that
-    /// commits are blocked. Emitted with false when commits can proceed again.
+    /// Emitted with true once commits have been blocked for several seconds, because every replica
+    /// is disconnected or far behind. Emitted with false when commits can proceed again.
     void commitsBlockedChanged(bool isDelayed);
     /// Emitted after clustd has restored `synchronous_standby_names`, which someone else had
     /// changed. Commits made in the meantime may not have waited for replicas.
@@ -73,9 +73,8 @@ private:
     PsqlSession &m_slowQuerySession;
     const QString m_driverName;
     CommitRule m_commitRule;
-    /// The sequence number of the report for which the election has approved committing alone (D4),
-    /// or 0 if there is no approval. The reports list the replicas that have caught up, and are
-    /// sent by caughtUpReplicasReported().
+    /// Identifies the CaughtUpReplicasReport on whose basis a majority has allowed the primary to
+    /// commit alone (D4). A newer report invalidates that approval. 0 if there is no approval.
     quint64 m_commitAloneReportSequence = 0;
     bool m_isPrimary
         = false; ///< True from startForNewTenure() or resumeAfterServerRestart() until stop().
@@ -90,9 +89,8 @@ private:
     /// The WAL position after which every commit has waited for replicas. A replica that has
     /// reached this position has every acknowledged commit.
     std::optional<quint64> m_synchronousCommitStartLsn;
-    /// The last report that told the election which replicas have all acknowledged commits. Reports
-    /// are numbered. The first number is the current time in milliseconds, so that this object does
-    /// not reuse the numbers of an earlier instance of this class.
+    /// The last report sent to the election. Its sequence number starts at the current time in
+    /// milliseconds, to avoid the numbers that an earlier object of this class has used.
     CaughtUpReplicasReport m_lastCaughtUpReport{
         quint64(clusterNow().time_since_epoch() / std::chrono::milliseconds(1)), {}};
     bool m_wasEverStarted = false;
