@@ -18,15 +18,17 @@ struct RolloutTarget
     /// The machine's address. Empty if the target is the local machine.
     QUrl uri = {};
     bool isConnectedToLocalDaemon = true; ///< The local daemon has a link to that machine
-    /// Sends a request to the machine's ConfigApplySession. Errors: System, if the reply was lost.
+    /// Sends a request to the machine's ConfigApplySession and returns the reply. Fails with
+    /// ErrorCode::System if the reply is lost.
     std::function<Result<QJsonObject>(const QJsonObject &)> sendRequest = {};
 };
 
-/// Returns the machines to update: the members of the running cluster that are still listed in the
-/// new configuration @p proposed. They are in update order: this machine comes after the other
-/// followers, and the master comes last.
-/// The addresses come from @p proposed. With etcd they come from @p status, because the file lists
-/// no machines. The user must then confirm them, because the status is not trusted.
+/// Returns the cluster members to update, in this order: the other followers, this machine, the
+/// master. Omits any other machine that is in @p excluded or is not listed in @p proposed.
+///
+/// With etcd, @p proposed lists no machines, so all members and their addresses come from
+/// @p status. The caller must have the user confirm those addresses, because the unprivileged
+/// daemon supplies them and they will receive the cluster secret.
 [[nodiscard]] std::vector<RolloutTarget> listRolloutTargets(const config::Config &proposed,
     const control::ClusterStatus &status, const QStringList &excluded);
 
@@ -41,9 +43,9 @@ struct RolloutCheckResult
     /// names those machines.
     QStringList changeDescriptions;
     QList<Error> refusals;
-    /// The current configuration file of one of the other machines, in base64. May be empty. It is
-    /// used to roll back this machine if the user edited the local file in place, which overwrote
-    /// the previous text.
+    /// The old configuration file in base64, for rolling back this machine. If the user edited the
+    /// local file in place, its old text is lost, so this copy is fetched from another machine.
+    /// Empty if no other machine supplied one.
     QString previousConfigBase64;
     QStringList changedConfigKeys; ///< The configuration keys that change on any machine.
 };

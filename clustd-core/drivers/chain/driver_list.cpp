@@ -68,8 +68,8 @@ bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &
         });
 }
 
-/// Returns the configured drivers of one `run_on` group. If a reload moves a driver to this group,
-/// the driver is omitted until change() has deleted it from its old group.
+/// Returns the drivers that the configuration assigns to the `run_on` group @p placement. Omits a
+/// driver that still exists in another group, which happens when a reload changes its `run_on`.
 std::vector<DriverConfig> DriverList::driversConfiguredFor(RunOn placement) const
 {
     std::vector<DriverConfig> result;

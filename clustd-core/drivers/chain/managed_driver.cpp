@@ -298,8 +298,9 @@ void ManagedDriver::changeSides(bool isOwnedByMasterChain)
     if (m_healthCheck)
         m_healthCheck->end();
     m_driver->cutShort(); // A health check may be in progress.
-    // On a new master, the driver counts as inactive until its next start promotes the service,
-    // which still runs as a replica. On a former master, the driver counts as active.
+    // The master's chain must still promote the service, which it does by starting the driver. Mark
+    // the driver as inactive for that chain, although the service already runs as a replica. The
+    // `run_on: all` chain receives the driver as active.
     m_isActive = !isOwnedByMasterChain;
     m_isServiceStateUnknown = true;
     m_wasStartAttempted = m_hasPassedCheckSinceStart = m_isFailureReported = false;
@@ -337,7 +338,7 @@ void ManagedDriver::stopHealthChecks(bool isAboutToStop)
         m_healthCheck->end();
 }
 
-// ---- Outcomes
+// ---- Recording the results of starts, stops and checks
 
 void ManagedDriver::noteStarted()
 {

@@ -334,10 +334,9 @@ void Docker::queryDeclaredContainerIds(const Containers &all, const std::functio
         });
 }
 
-/// Finds the containers that an operator created with additional Compose files, and counts them as
-/// declared. Reads the names of those files from the labels of the newest undeclared container, and
-/// asks Compose which containers those files declare. A container that Compose still does not list
-/// belongs to the project, but must not be started.
+/// Adds the containers that an operator created with extra Compose files to m_declaredContainerIds.
+/// The driver starts only the containers in that set. The names of the extra files come from the
+/// labels of the project's newest container that is not yet in the set.
 void Docker::queryIdsFromExtraComposeFiles(const Containers &all, const std::function<void()> &then)
 {
     const auto last = std::find_if(all.rbegin(), all.rend(),
