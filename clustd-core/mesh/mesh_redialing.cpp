@@ -61,9 +61,8 @@ void Mesh::Private::redial(Target &target, const Peer &peer)
     link::refreshNeighbourCacheEntry(QHostAddress(settings.uri.host()));
     target.redialAt = clock.now() + 2 * peer.rtt;
 
-    // The peer limits concurrent handshakes from one machine, so count the attempts that are still
-    // in progress. If they have reached that limit, abandon the oldest one that is still
-    // connecting.
+    // Forget the finished attempts, and keep the rest within the peer's limit on concurrent
+    // handshakes. At the limit, make room by closing the oldest attempt that has no WebSocket yet.
     std::erase_if(target.attempts, [](const QPointer<Link> &one) { return !one || one->isUp(); });
     if (target.attempts.size() >= std::size_t(link::kUnauthenticatedMaxPerMachine)) {
         const auto oldest = std::ranges::find_if(

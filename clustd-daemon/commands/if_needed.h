@@ -11,9 +11,8 @@ namespace clustd::daemon {
 
 [[nodiscard]] QCommandLineOption ifNeededOption();
 
-/// Tells the user that nothing had to change, by printing "already as requested: " and @p fact.
-/// With --json, it also prints @p reply with the fields `ok` and `changed` added. The text then
-/// goes to standard error.
+/// Prints the message "already as requested: " followed by @p fact. With --json, the message goes
+/// to standard error, and @p reply goes to standard output with `ok: true` and `changed: false`.
 [[nodiscard]] ExitCode reportUnchanged(
     const QString &fact, const Arguments &arguments, QJsonObject reply);
 
@@ -27,9 +26,9 @@ namespace clustd::daemon {
 [[nodiscard]] ExitCode reportDifferences(
     const QStringList &differences, const QString &file, const Arguments &arguments);
 
-/// Finishes an `init` or `join` that finds the requested configuration already in place. If clustd
-/// is stopped, this function starts it and reports a change. If the user has to start clustd
-/// manually, it prints the start command instead.
+/// Finishes an `init` or `join` on a machine that already has the requested configuration. Starts
+/// clustd if it is stopped. If @p start does not allow starting clustd, prints the start command
+/// for the user instead.
 [[nodiscard]] ExitCode confirmMember(
     const config::Config &config, FirstStart &start, const Arguments &arguments, QJsonObject reply);
 

@@ -52,8 +52,8 @@ public:
     struct Outcome
     {
         bool wasLastMachine = false;
-        /// False if the last machine failed to hand a service back to the operating system, or if
-        /// the service failed its check afterwards. run() tolerates that only with --force.
+        /// Whether the services still work after the last machine has left and clustd no longer
+        /// manages them. Can be false only with --force; without it, run() returns an error.
         bool doServicesWorkWithoutClustd = true;
         QString renamedConfigPath = {}; ///< The new path of the configuration file
     };
@@ -71,9 +71,8 @@ public:
     /// dissolves the cluster.
     [[nodiscard]] static QStringList describeClusterDissolution(const config::Config &config);
 
-    /// Returns whether @p record describes an interrupted `leave` that got no further than asking
-    /// the daemon to remove this machine. In that state, the daemon raises the alarm
-    /// `leave-unfinished`, and the user can cancel the departure with `maintenance off`.
+    /// Whether @p record describes a `leave` that was interrupted while it was asking the daemon to
+    /// remove this machine. The user can still cancel such a departure.
     [[nodiscard]] static bool isOnlyRequested(const Unfinished &record);
     /// Finishes a departure that was interrupted after it had renamed the configuration @p file.
     /// Returns nothing if there is no such departure.

@@ -26,16 +26,16 @@ public:
     using DriverConfigs = std::vector<drivers::DriverConfig>;
 
     /// All arguments outlive this object.
-    /// @param started the configuration with which the runner started
+    /// @p started is the configuration that the runner read at startup.
     ConfigReader(const config::Config &started, const KeptConfig &configCache,
         const runner::ServiceControl &services, Worker &worker);
 
     /// Reads the configuration file on the worker thread and then emits fileRead(). If several
     /// requests arrive during a read, only the last one is answered.
     void read(const runner::ReadConfig &request);
-    /// Accepts the configuration that was just read, so that latest() returns it.
-    /// @param requestedAt the time of the read request, which identifies it. If the configuration
-    /// was read for another request, the function returns false and changes nothing.
+    /// Accepts the configuration that was just read, so that latest() returns it. @p requestedAt
+    /// identifies the read request by its timestamp. Returns false and changes nothing if the last
+    /// read was for another request, failed or was a dry run, or if a new read is in progress.
     [[nodiscard]] bool accept(Instant requestedAt);
     /// Records that the drivers of the last accepted configuration have replaced the previous
     /// drivers.
@@ -46,12 +46,12 @@ public:
     /// Returns the configuration that is in effect. This is latest(), except that keys that need a
     /// restart keep their startup values, and the drivers are the ones now in use.
     [[nodiscard]] config::Config inForce() const;
-    /// Returns the drivers of the last accepted configuration, or nothing if they cannot replace
-    /// the running drivers. During the replacement, the guard's fence plan must cover both the old
-    /// and the new drivers, and its size is limited.
+    /// Returns the drivers of the last accepted configuration. Returns nothing if the guard's fence
+    /// plan cannot hold both these drivers and the running ones. The plan needs both sets while one
+    /// replaces the other.
     [[nodiscard]] std::optional<DriverConfigs> latestDrivers() const;
-    /// Returns the content of drivers.json for the last accepted configuration. The next run uses
-    /// that file to find this run's processes; see drivers::serializeRunRecord().
+    /// Returns the content of drivers.json, which names the drivers of the last accepted
+    /// configuration. When clustd next starts, it uses that file to find leftover driver processes.
     [[nodiscard]] const QByteArray &runRecord() const
     {
         return m_lastAcceptedRead.driversFileContent;
@@ -73,8 +73,9 @@ private:
         runner::ConfigRead replyToDaemon = {};
     };
     /// Parses and checks the configuration file. Runs on the worker thread.
-    /// @param replaced the driver lists that the new drivers must be able to replace: the running
-    /// drivers, and those of an earlier reload that has not taken effect yet
+    ///
+    /// @p replaced holds the list of running drivers, and the list from a pending reload if there
+    /// is one. The new drivers must fit into the guard's fence plan together with each list.
     [[nodiscard]] static ReadResult parseAndCheckConfigFile(const runner::ReadConfig &request,
         const config::Loaded &latest, const std::vector<DriverConfigs> &replaced,
         const drivers::ProcessScope &scope);
@@ -85,8 +86,8 @@ private:
     const runner::ServiceControl &m_serviceControl;
     Worker &m_worker;
     ReadResult m_lastAcceptedRead;
-    /// The drivers that are in use. After a reload, they differ from latestDrivers() until the new
-    /// drivers replace them, which may have to wait for the other machines.
+    /// The drivers that are in use. A reload can take effect late: for example, a change
+    /// that restarts the database waits for this machine's turn in a rolling restart.
     DriverConfigs m_driversInUse;
     std::optional<ReadResult> m_readAwaitingAcceptance;
     std::optional<runner::ReadConfig> m_queuedReadRequest;
