@@ -27,12 +27,13 @@ public:
 
     // ---- this machine as master
 
-    /// Tracks this machine's phase as master. Call it after each step of the election.
+    /// Ends the downtime when this machine becomes the active master, and starts a new downtime
+    /// when it stops being active. Call it after each step of the election.
     void note(const election::Situation &situation);
     /// Records which operator has asked this master to step down, and the operator's reason.
     void noteOrder(const QString &by, const QString &reason);
-    /// Records the reason in @p command, with which the election stops or fences the service on
-    /// this machine.
+    /// Records why this master steps down, if @p command stops or fences the service. Ignores other
+    /// commands.
     void noteStop(const election::ServiceCommand &command);
     /// Records that the service has failed on this machine, or works again.
     void noteService(bool isFailing);
@@ -49,8 +50,8 @@ public:
     /// @param since the last time at which that master was known to be active
     void noteLoss(const NodeId &master, EventKind kind, Instant since);
     void recordOtherMasterActive() { m_downtime.reset(); }
-    /// Moves the start of the downtime forward to the given time. Call it when a peer reports that
-    /// the master was still active then, although this machine could not hear the master.
+    /// Records a peer's report that @p master was still active at time @p at. The downtime then
+    /// counts from no earlier than @p at, even if this machine lost contact with the master sooner.
     void recordMasterActiveUntil(const NodeId &master, Instant at);
 
     /// Returns the fields for the journal event `active`: the previous master, the cause of the

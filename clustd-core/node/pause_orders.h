@@ -28,8 +28,8 @@ public:
     void pause(const serving::PauseRequest &request, serving::Reply reply);
     void resume(const serving::Asker &asker, serving::Reply reply);
 
-    /// Ends the pause if it has expired, and replies to pause and resume requests that need not
-    /// wait any longer. Call it about once a second.
+    /// Ends the pause if it has expired. Then calls answer() to send any replies that are due. Call
+    /// it about once a second.
     void look();
     /// Replies to the pending pause and resume requests once all reachable peers have confirmed the
     /// new state, or after a timeout.

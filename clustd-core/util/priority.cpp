@@ -44,9 +44,9 @@ void lockUsedMemory()
     rlimit limit{};
     const bool isUnlimited
         = getrlimit(RLIMIT_MEMLOCK, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
-    // In a user namespace, this condition can be true although RLIMIT_MEMLOCK still applies,
-    // because CAP_IPC_LOCK has no effect there. Calling mlockall() is then harmless: the libraries
-    // alone exceed the usual limit, so the call fails and locks nothing.
+    // Lock memory only if RLIMIT_MEMLOCK does not apply. In a user namespace, the limit applies
+    // even with CAP_IPC_LOCK. There, mlockall() fails harmlessly and locks nothing, because the
+    // libraries alone exceed the usual limit.
     if (isUnlimited || hasCapability(CAP_IPC_LOCK))
         mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT);
 }

@@ -34,9 +34,9 @@ void Docker::createMissingContainers(
                 then(created);
                 return;
             }
-            // Ignore the failure if `compose config` lists no service. That happens when all
-            // services belong to inactive profiles, and Compose 2 then fails only because it has
-            // nothing to create.
+            // `compose up` has failed. Ignore that failure if the project has no active service,
+            // because Compose 2 fails when it has nothing to create. `compose config` lists the
+            // active services: it omits those in inactive profiles.
             runCommand(projectComposeCommand({u"config"_s}), timeout,
                 [created, then](const Result<QStringList> &config) {
                     const bool isIdle = config && ComposeProject::parse(*config).services.isEmpty();
