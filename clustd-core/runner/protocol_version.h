@@ -3,7 +3,8 @@
 namespace clustd::runner {
 
 /// Version of the protocol between the daemon and the runner (messages.h). `clustd upgrade`
-/// replaces the daemon under running services only if both programs have the same version.
+/// replaces the daemon without stopping the services only if the old and the new clustd binary have
+/// the same protocol version.
 ///
 /// Raise the version whenever the encoding or the meaning of a message changes. tst_runner_protocol
 /// detects only changes of the encoding. CONTRIBUTING.md describes the steps.

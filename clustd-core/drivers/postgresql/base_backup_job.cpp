@@ -199,9 +199,11 @@ void BaseBackupJob::runBackup()
         !isCustomCommand);
 }
 
-/// Checks whether pg_basebackup failed because the master has pages with bad checksums.
-/// pg_basebackup keeps its output only after that kind of failure, so a staged pg_control reveals
-/// it. Later attempts then skip checksum verification, because they would fail in the same way.
+/// Turns off checksum verification for later attempts if pg_basebackup failed on a bad checksum.
+/// They would otherwise fail on the same damaged page of the master.
+///
+/// After any other failure, pg_basebackup deletes the files that it has copied. So if pg_control is
+/// still in the target directory, the cause was a bad checksum.
 void BaseBackupJob::detectChecksumFailure()
 {
     if (!QFile::exists(m_directories->stagingDirectory() + u"/global/pg_control"_s)

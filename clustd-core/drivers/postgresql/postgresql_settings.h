@@ -51,12 +51,13 @@ struct PostgresqlSettings
             .arg(externalConfigFile, externalConfigFile.section(u'/', 3, 4).replace(u'/', u' '));
     }
 
-    /// Returns an error message if clustd must not use the data directory; otherwise an empty
-    /// string. There are two errors:
-    /// - postgresql.conf is missing.
-    /// - A non-root user controls postgresql.conf, but does not own the data directory that the
-    ///   file names. clustd creates and moves the data directory as root, so that user must not be
-    ///   able to choose an arbitrary path.
+    /// Returns an error message if postgresql.conf is missing or the data directory is unsafe to
+    /// use. Otherwise returns an empty string.
+    ///
+    /// clustd creates and moves the data directory as root, and takes its path from
+    /// postgresql.conf. A non-root owner of that file could point clustd at any directory. So if
+    /// the file has such an owner, the directory (or its nearest existing parent) must belong to
+    /// ownerAccount.
     [[nodiscard]] QString pathValidationError() const
     {
         if (!missingConfigFileError().isEmpty() || externalConfigFile.isEmpty() || !ownerAccount

@@ -38,8 +38,8 @@ public:
         bool hasApplyDelay = false; ///< Whether recovery_min_apply_delay is set.
     };
     void recordProgress(const WalProgress &progress);
-    /// Records whether the replica is receiving WAL, and raises an alarm if it has received none
-    /// for too long. A machine that has no data yet passes false, so that it raises the alarm too.
+    /// Raises an alarm if the replica has received no WAL for too long, and clears it otherwise.
+    /// Also call this, with false, while the server is down because it has no usable data.
     void updateStreamingAlarm(bool isReceiving);
     /// Clears the lag and the alarms, because the server is down or is not a replica.
     void clearLagAndAlarms();
@@ -63,7 +63,7 @@ public:
 
 Q_SIGNALS:
     void lagChanged();
-    /// Raises or clears an alarm, like Driver::alarmed().
+    /// Raises the alarm @p code with the message @p what. An empty message clears the alarm.
     void alarmed(const QString &code, const QString &what);
 
 private:
