@@ -6,10 +6,10 @@
 
 namespace clustd {
 
-/// Returns the time reserved at the end of the lease for killing a service that could not be
-/// suspended in time (G9). The margin can be short because a suspendable service needs no stop
-/// command: SIGKILL and the removal of its virtual IPs are enough.
-/// @param fence the time reserved for ordinary fencing (`timing.fence`)
+/// Returns how long before the end of the lease a service is killed if it has not been suspended by
+/// then (G9). The margin is only a fraction of @p fence, because a suspendable service needs no
+/// stop command: SIGKILL and the removal of its virtual IPs are enough.
+/// @param fence the time allowed for fencing with stop commands (`timing.fence`)
 [[nodiscard]] constexpr Duration killMargin(Duration fence)
 {
     return std::min<Duration>(fence / 8, std::chrono::milliseconds(40));

@@ -12,9 +12,8 @@ namespace clustd {
 namespace {
 
 /// Drops the pages of read-only segments, which the kernel can reload from the file. Writable
-/// segments are skipped, because their changes would be lost. This also protects the pages that the
-/// loader has relocated and then write-protected (RELRO): their segment is still flagged as
-/// writable.
+/// segments are skipped, because their changes would be lost. Pages that the loader has modified
+/// (RELRO) are skipped too, because they lie in a segment that is flagged as writable.
 int releaseReadOnlySegments(dl_phdr_info *object, std::size_t, void *keep)
 {
     const std::string_view name = object->dlpi_name; // The name is empty for the executable itself.

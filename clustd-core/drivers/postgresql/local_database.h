@@ -9,14 +9,15 @@
 
 namespace clustd::drivers {
 
-/// The PostgreSQL server of a driver, as the provisioning commands find it on this machine.
+/// Lets provisioning commands, such as `join` and `leave`, inspect and configure the PostgreSQL
+/// server on this machine.
 ///
 /// Thread: the main thread of a command. The functions may block.
 class LocalDatabase final : public LocalData
 {
 public:
-    /// @param scope locates the driver's state files. It may be omitted unless
-    /// setReplacementRequested() is called.
+    /// @param scope identifies this clustd instance and its state directory. Only
+    /// setReplacementRequested() needs it.
     explicit LocalDatabase(const DriverConfig &driver, ProcessScope scope = {});
 
     [[nodiscard]] QString name() const override;

@@ -48,8 +48,8 @@ public:
     explicit PsqlSession(QObject *parent = nullptr);
     ~PsqlSession() override;
 
-    /// Sets the PostgreSQL server to connect to. If it changes, the current connection is closed.
-    /// @param spec the psql command and its environment
+    /// Sets the command line and environment of psql, which select the server. If either changes,
+    /// the current connection is closed.
     void setPsqlCommand(const ChildSpec &spec);
     /// Runs @p sql asynchronously. The callback @p then is called once from the event loop, unless
     /// this object is destroyed first.

@@ -12,7 +12,8 @@ struct StartDecisionInputs
         UnmanagedWithUserData, ///< clustd has never run this database, and it holds user data.
         /// An operator has restored a backup into the data directory for recovery.
         RestoredBackup,
-        /// A replica. It may be under repair, or an operator may have promoted it by hand.
+        /// clustd treats the database as a replica. This state includes a database under repair,
+        /// and a replica that an operator has promoted by hand.
         Replica,
         /// The database last ran as the primary, in an earlier tenure of this machine.
         PrimaryInEarlierTenure,
@@ -54,14 +55,16 @@ enum class StartStep {
         return StartStep::StartAsReplica;
     if (isMaster)
         return StartStep::StartAsPrimary;
-    // The server stays shut down in two cases:
+    // The server waits, shut down, in two cases:
     // - No master is known yet.
     // - The database has user data from before clustd, and the cluster's first election has not
     //   chosen this machine (D8).
-    // There is one exception: a server that this runner has already run belongs to a master that
-    // has stepped down, so it starts as a replica. The exception does not apply in a paused
-    // cluster. There may be no new master then, and tools such as pg_upgrade need a primary's data
-    // directory.
+    //
+    // If this runner has started the server before, this machine has stepped down as master. The
+    // server then starts as a replica without waiting.
+    //
+    // In a paused cluster, the server waits even after a step-down. There may be no new master, and
+    // tools such as pg_upgrade need a primary's data directory.
     const bool mustWaitForMaster
         = facts.masterLocation == StartDecisionInputs::MasterLocation::Unknown
         || facts.dataState == DataState::UnmanagedWithUserData;

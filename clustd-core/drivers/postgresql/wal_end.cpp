@@ -31,9 +31,9 @@ quint64 roundUpToRecordAlignment(quint64 position)
     return (position + kWalRecordAlignment - 1) / kWalRecordAlignment * kWalRecordAlignment;
 }
 
-/// Whether the WAL file is in use. It is if its first page header holds the position @p begin.
-/// PostgreSQL recycles an old file by renaming it, so a recycled file's header holds an older
-/// position until the file is overwritten.
+/// Returns true if the WAL file's first page header holds the position @p begin. This check rejects
+/// recycled files: PostgreSQL only renames them, so they hold an older position until they are
+/// overwritten.
 /// @param begin the start position that the file's name implies
 bool isWalFileInUse(const QString &path, quint64 begin)
 {
