@@ -60,9 +60,8 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
             return std::nullopt;
     }
     if (changesDatabaseLocation()) {
-        // The pending settings name a different database. If the master already runs that database
-        // and was elected after switching to it, no further election is needed. Apply the settings
-        // now.
+        // Switching to a different database requires a new election (D9). If the current master was
+        // elected with the new database, that election has already happened, so switch now.
         if (masterPeer != nullptr && !masterPeer->detail.isNewDatabaseAwaitingElection
             && peerRunsNewDatabase(masterPeer->detail))
             return take();
@@ -85,9 +84,9 @@ bool DriverRollout::isDataDue() const
 {
     if (m_newDatabaseAgreedAt == kNever)
         return false;
-    // A machine switches to the newly configured database only after it learns that all machines
-    // have reloaded. The master waits a few heartbeats for that before it steps down. Otherwise a
-    // machine could enter the election with the data position of its old database.
+    // The master delays stepping down by a few heartbeats, so that the other machines also learn
+    // that every machine has reloaded. A machine that has not learned this keeps its old database,
+    // and would enter the election with that database's data position.
     const bool isMaster = m_election.situation().phase == election::Phase::Active;
     return !isMaster
         || m_self.clock.now() >= m_newDatabaseAgreedAt + 3 * m_self.config.timing.heartbeat;
@@ -134,8 +133,8 @@ bool DriverRollout::changesDatabaseLocation() const
         && (present == nullptr || dataLocationHash(*present) != dataLocationHash(*reloaded));
 }
 
-/// Returns true if the peer already runs the database driver that is still pending on this machine.
-/// For example, a peer whose daemon has restarted applies its new configuration without waiting.
+/// Returns true if the peer already runs the database named in this machine's reloaded
+/// configuration. A peer can switch before this machine does, for example when its daemon restarts.
 bool DriverRollout::peerRunsNewDatabase(const PeerDetail &detail) const
 {
     const drivers::DriverConfig &reloaded = *findReplicatedDataDriver(*m_waitingDrivers);

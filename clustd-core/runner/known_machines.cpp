@@ -23,10 +23,11 @@ std::optional<drivers::Topology> KnownMachines::confirm(drivers::Topology report
             [](const QString &name) { return isName(name); });
     if (!areNamesValid || reported.machines.size() > m_machineCountMax)
         return std::nullopt;
-    // Check a remote master by its address only, because the configuration need not list the ids of
-    // the other machines. Accept this machine's address only together with this machine's id.
-    // Otherwise a compromised daemon could listen on that address, pose as a remote master, and
-    // feed its own data to the database.
+    // Check that the reported master is in the configuration. A remote master is matched by address
+    // only, because the configuration need not list the ids of other machines.
+    //
+    // That address must belong to a listed peer. If this machine's address were accepted too, a
+    // compromised daemon could listen on it and feed its own data to the database.
     const bool isKnown = reported.master == m_localMachineId ? reported.host == m_localMachineHost
                                                              : m_peerHosts.contains(reported.host);
     if (reported.host.isEmpty() || !isKnown) {

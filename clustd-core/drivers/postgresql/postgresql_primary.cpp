@@ -20,8 +20,9 @@ constexpr Duration kBlockingQueryGracePeriod = 100ms;
 /// A script that copies each WAL file NAME.partial back to NAME, and marks the copy as archived.
 ///
 /// With archiving on, a promotion renames the last WAL file of the previous timeline to
-/// NAME.partial. The server does not send such a file to replicas. If two promotions fall within
-/// one WAL file, a replica that was offline needs the renamed file, and would request it forever.
+/// NAME.partial. After two promotions within one WAL segment, a replica that missed both still
+/// needs the file NAME. Without the copy, the primary cannot find that file, and the replica
+/// retries forever.
 ///
 /// A hard link cannot replace the copy. The server would recycle the two names as two WAL segments,
 /// which would then share one file.
@@ -53,7 +54,9 @@ void PostgresqlDriver::readPositionAndPromote()
                     kPromotionPollInterval, [this] { readPositionAndPromote(); });
             else if (position->isReplayPaused)
                 compareSettingsWithPrimary([this, position](bool isTooSmall) {
-                    if (isTooSmall) // The server would exit if it were promoted.
+                    // If a setting such as max_connections is lower than on the former primary, a
+                    // promotion would make the server exit. Restart it with the higher value first.
+                    if (isTooSmall)
                         restartServer(u"the former primary had larger settings"_s);
                     else
                         promoteAtPosition(*position);
@@ -133,8 +136,9 @@ void PostgresqlDriver::recordTenureInWriteHistory()
             // date.
             const Term token = m_activation.token;
             WriteHistory history = tenure->writeHistory;
-            // Fall back to the history on disk if the database has none. That happens if someone
-            // has dropped the database role that stores the history.
+            // If the database has no write history, use the copy in clustd's state files. The
+            // database stores the history as a setting of the role `clustd` (ALTER ROLE ... SET),
+            // so dropping that role deletes the history.
             if (history.lastEntryTerm() == Term{})
                 history
                     = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
