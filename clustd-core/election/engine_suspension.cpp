@@ -14,9 +14,11 @@ using namespace std::chrono_literals;
 // ---- On the master
 
 /// Whether this master may suspend its service, instead of fencing it, when the lease runs out
-/// (U1). Suspension is forbidden while the master campaigns for a higher term (M4). During that
-/// campaign, voters acknowledge heartbeats even if they have seen a higher term. Their
-/// acknowledgements would therefore not prove that no other master was elected (U3).
+/// (U1).
+///
+/// A master that has seen a higher term keeps serving while it asks for re-election (M4). It must
+/// not suspend during that re-election, because it could not resume safely. Voters then acknowledge
+/// heartbeats of an outdated term, so an acknowledgement does not rule out another master (U3).
 bool ElectionEngine::maySuspend() const
 {
     return m_machine.isSuspendable && m_mandate->phase == Phase::Active && !m_mandate->renewal;
@@ -66,9 +68,10 @@ void ElectionEngine::sendProbe()
 void ElectionEngine::onProbeAnswered(const NodeId &voter, const PreVoteReply &reply)
 {
     if (reply.term > m_term)
-        return; // A higher term ends the suspension, which seeNumber() handles.
-    // Ignore slow answers. Over a slow link, a heartbeat would renew the voter's promise and block
-    // elections, but its acknowledgement would arrive too late to resume the service.
+        return; // seeNumber() reacts to the higher term by fencing the service.
+    // Count only fast answers, because a majority of answers triggers a heartbeat below. Over a
+    // slow link, that heartbeat would be acknowledged too late to resume the service. It would
+    // still renew the voters' promises, and so block the election of another master.
     const Instant sentAt{Duration(Duration::rep(reply.nonce))};
     if (sentAt > m_now || sentAt < m_now - m_timing.resumeRoundTripMax())
         return;
@@ -120,15 +123,13 @@ void ElectionEngine::considerResuming()
 
 /// Returns the deadline by which a candidate must win, given the time of its pre-vote (U5).
 ///
-/// The deadline prevents the loss of commits when a suspended master resumes during the campaign.
-/// That master could commit writes after the voters have read their data positions (D2), and the
-/// candidate could then win without those writes.
+/// The deadline ensures that the candidate loses if a suspended master resumes during the campaign.
+/// Otherwise the candidate could win without the writes that the resumed master has committed.
 ///
-/// Suppose that the master resumes after the pre-vote:
-/// - To resume, it needs a majority to acknowledge a heartbeat within a quarter of a lease. It
-///   therefore sent that heartbeat at most a quarter of a lease before the pre-vote.
-/// - That majority refuses other candidates for one promise duration after the heartbeat.
-/// - The deadline comes before those promises expire, so the candidate cannot win.
+/// The deadline comes before any promise to the resumed master can expire:
+/// 1. The master resumes only if a majority acknowledges a heartbeat within a quarter of a lease.
+/// 2. That heartbeat was therefore sent no earlier than `preVoteAt - lease / 4`.
+/// 3. That majority therefore refuses all candidates until `preVoteAt - lease / 4 + promise`.
 Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
 {
     if (!isSynchronous())
@@ -136,9 +137,9 @@ Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
     const Duration promise = m_commitment.promise > 0ms
         ? std::min(m_commitment.promise, m_timing.promise)
         : m_timing.promise;
-    // Subtract a quarter of a lease and the clock error from the promise duration. The previous
-    // master's lease is not known here. A lease is always shorter than the promise, so 25% of the
-    // promise is subtracted instead.
+    // The deadline is `preVoteAt + promise - lease / 4`, less a margin for clock error. The
+    // previous master's lease is unknown here, so use its upper bound, `promise`. That leaves 75%
+    // of `promise`.
     return preVoteAt + promise * (75 - 2 * kClockErrorPercent) / 100;
 }
 

@@ -77,7 +77,8 @@ bool AvailabilityTracker::look()
     if (m_tenurePhase != Phase::None) {
         updateOutageAsMaster(m_tenurePhase);
     } else if (master != nullptr) {
-        // Ignore a PeerDetail that the master sent while it was still a follower.
+        // Adopt the outage only if the master's last report was sent after its election. Reports
+        // from before the election have no `masterSince`.
         if (master->detail.masterSince.isValid())
             adoptPeerOutage(*master, isOtherActive);
     } else if (const std::optional<NodeId> other = peerThatHearsMaster()) {
@@ -89,8 +90,8 @@ bool AvailabilityTracker::look()
         adoptPeerOutage(peer, true);
     }
     const bool hasOutageChanged = std::exchange(m_reportedOutage, m_outage) != m_outage;
-    // With etcd, only the master sends a new status when the outage changes. The other machines
-    // then take the outage from the master alone, so a follower's update would be wasted traffic.
+    // In quorum mode, every machine reports a change of the outage or phase. In the other modes
+    // only the master does, because the followers read the outage from the master alone.
     const bool isWorthReporting = isOfQuorum() || m_tenurePhase != Phase::None;
     return updateConnectivityReport()
         || (isWorthReporting && (hasOutageChanged || hasPhaseChanged));
@@ -143,8 +144,8 @@ void AvailabilityTracker::updateOutageAsMaster(Phase phase)
         m_outage.reset();
         return;
     }
-    // Treat the service as failing until it passes its health checks. If this machine stops being
-    // master before then, its time as the active master counts as downtime.
+    // Record the service as failing until it passes its health checks. Otherwise a service that
+    // starts but never works would be counted as uptime.
     if (phase == Phase::Active && !isTrusted)
         m_masterChangeTracker.noteService(true);
     // If the failed driver is not known yet, take its name from the previous master's report. That
@@ -225,8 +226,8 @@ bool AvailabilityTracker::updateConnectivityReport()
     if (before.unreachableVoters != m_reportedConnectivity.unreachableVoters
         || before.reachableMaster != m_reportedConnectivity.reachableMaster)
         return true;
-    // While this machine hears the master and a peer does not, keep sending this machine's status.
-    // That peer learns from it when the master's last heartbeat arrived here.
+    // Keep sending status reports while a peer cannot hear the master but this machine can. The
+    // reports tell that peer that the master is still alive.
     const auto missesMaster = [this](const auto &entry) {
         const std::optional<ConnectivityReport> &connectivity = entry.second.detail.connectivity;
         return connectivity
@@ -246,8 +247,9 @@ std::optional<NodeId> AvailabilityTracker::peerThatHearsMaster() const
     const Instant now = m_self.clock.now();
     for (const auto &[id, peer] : m_peers.all()) {
         const std::optional<ConnectivityReport> &connectivity = peer.detail.connectivity;
-        // Ignore a connectivity report that is more than a few heartbeats old. A peer that still
-        // hears the master would have sent a newer one; see updateConnectivityReport().
+        // Trust only a recent report. A peer keeps sending reports while it hears the master and
+        // this machine does not. An old report therefore suggests that the peer lost the master
+        // too.
         const bool isRecent = peer.detailReceivedAt
             && now - *peer.detailReceivedAt
                 <= kMissedHeartbeatsMax * heartbeatTimingOf(peer).heartbeat;

@@ -7,9 +7,9 @@
 
 namespace clustd::node {
 
-/// Handles the client requests that take this machine out of service, such as `maintenance` and
-/// `leave`. The master approves those two, one request at a time (rule J4). Thread: the cluster
-/// thread.
+/// Handles the client requests that withdraw this machine from the cluster, temporarily or for
+/// good. `maintenance on` and `leave` first ask the master, which approves one request at a time
+/// (J4). Thread: the cluster thread.
 class MembershipRequests
 {
 public:
@@ -32,8 +32,9 @@ public:
     /// Begins to remove this machine from the cluster. If the removal has already begun, reports
     /// its progress. See docs/PROTOCOL.md, Joining.
     void handleLeaveRequest(const serving::LeaveRequest &request, const serving::Reply &reply);
-    /// Handles `let_go`: if clustd is stopped shortly afterwards, the services keep running. Only
-    /// the last machine of a cluster accepts the request.
+    /// Arranges for the services to keep running if clustd stops within the next two minutes.
+    /// Refuses unless this is the cluster's only remaining machine. The protocol calls this request
+    /// `let_go`.
     void handleKeepServicesRunning(const serving::Asker &asker, const serving::Reply &reply);
     /// Whether the daemon should leave its services running if it stops now.
     [[nodiscard]] bool releasesServices() const;

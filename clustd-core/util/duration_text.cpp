@@ -60,8 +60,7 @@ Meaning meaningOf(QStringView text, Duration span, const Unitless &unitless)
 
 QString durationText(Duration span)
 {
-    // Round before choosing the unit. Otherwise 1.0000001 s would print as "1000ms", but as "1s"
-    // after that text is parsed and printed again.
+    // Round before choosing the unit, so that 1.0000001 s prints as "1s" and not as "1000ms".
     span = std::chrono::round<std::chrono::microseconds>(span);
     for (auto unit = kDurationUnits.rbegin(); unit != kDurationUnits.rend(); ++unit) {
         if (span >= unit->length && span % unit->length == Duration::zero())

@@ -8,8 +8,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// In an IPv6 address without brackets, the digits after the last colon are ambiguous. They are
-/// read as a port if there are at least this many, or if they equal the default port.
+/// In an IPv6 address without brackets, the number after the last colon may be a port or part of
+/// the address. A number with at least this many digits is read as a port. So is the default port.
 constexpr qsizetype kPortDigitsMin = 3;
 
 bool isIpv6(const QString &text)

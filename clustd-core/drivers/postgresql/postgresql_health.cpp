@@ -120,8 +120,8 @@ bool PostgresqlDriver::areWritesStalled(qint64 written)
         >= 2 * config().timeouts.check;
 }
 
-/// Monitors the replication slots that other programs have created on the primary. A replica also
-/// mirrors those slots, and copies the primary's ALTER SYSTEM changes.
+/// On every machine, checks the primary's third-party replication slots. On a replica, also mirrors
+/// those slots locally and copies the primary's ALTER SYSTEM changes.
 void PostgresqlDriver::syncSlotsAndSettingsFromPrimary()
 {
     // Skip this poll if the disk is slow, because reading files would block this thread.
@@ -135,7 +135,8 @@ void PostgresqlDriver::syncSlotsAndSettingsFromPrimary()
         return;
     m_thirdPartySlotMonitor.syncFromPrimary(m_topology.master, m_masterPollSession);
     m_primarySettingsSync.syncFromPrimary(m_topology.master, m_masterPollSession);
-    // Close the session once the queries above have finished, to free a connection on the master.
+    // Queue an empty query, whose callback runs after the queries above have finished. The callback
+    // closes the session, to free a connection on the master.
     m_masterPollSession.runQuery(QString(), 5s, [this](const auto &) {
         if (m_masterPollSession.isIdle())
             m_masterPollSession.close({});
