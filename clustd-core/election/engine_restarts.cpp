@@ -6,9 +6,10 @@
 
 namespace clustd::election {
 
-/// Records when a planned restart of the local database server becomes due
-/// (SelfChanged::isRestartDue is set), and when it begins (the flag is cleared). Call this whenever
+/// Records when a planned restart of the local database server becomes due, and when it begins. A
+/// restart begins when SelfChanged::isRestartDue changes back to false. Call this function whenever
 /// that flag may have changed.
+/// @param wasDue the flag's previous value
 void ElectionEngine::trackRestart(bool wasDue)
 {
     if (m_machine.isRestartDue && !wasDue) {
@@ -26,9 +27,9 @@ void ElectionEngine::trackRestart(bool wasDue)
         m_restartedAt = kNever;
 }
 
-/// Whether a restart is due and the local database server is already down or not replicating. Such
-/// a server restarts without waiting for its turn in the rolling restart, and must not delay the
-/// other machines.
+/// Whether the local database server is down or not replicating. Always false if no restart is due.
+/// A server that is down restarts without waiting for its turn, and must not delay the rolling
+/// restart of the other machines.
 bool ElectionEngine::isServerDown() const
 {
     if (m_restartDueSince == kNever)
@@ -39,8 +40,8 @@ bool ElectionEngine::isServerDown() const
 }
 
 /// Marks the planned restart as finished once the local database server replicates again. If the
-/// server runs but does not replicate, the restart is marked as finished after a timeout. Such a
-/// replica may be unable to replicate until the primary has also restarted with the new settings.
+/// server runs but does not replicate, the wait ends after a timeout. The timeout prevents a
+/// deadlock: the primary restarts last, but the replica may need the primary's new settings.
 void ElectionEngine::trackRestart(const DataRead &read)
 {
     constexpr Duration kReplicationTimeout = std::chrono::seconds(30);

@@ -14,9 +14,9 @@ namespace clustd::runner {
 /// The file, in the state directory, that says when and how the configuration last changed.
 inline constexpr const char *kRevisionFileName = "revision";
 
-/// Writes to the revision file that `clustd apply` has installed this configuration. Call it before
-/// the reload. `loaded.config` must be set. Returns the file's previous content, which is empty if
-/// there was no file.
+/// Marks the configuration in @p loaded as installed by `clustd apply`, in the revision file. Call
+/// it before the reload. `loaded.config` must be set. Returns the file's previous content, which is
+/// empty if there was no file.
 QByteArray recordAppliedRevision(const config::Loaded &loaded);
 
 /// Restores the revision file to the previous content that recordAppliedRevision() returned.

@@ -84,8 +84,8 @@ ExitCode confirmMember(
         return reportUnchanged(u"%1. Now start clustd here: %2"_s.arg(fact, start.startCommand()),
             arguments, std::move(reply));
 
-    // Check the host again before starting clustd. If the host was set up with --no-start, the
-    // service's systemd units may still be enabled, although only clustd may start them.
+    // Check the host again, and refuse to start clustd if systemd would also start the service at
+    // boot. A set-up with --no-start may have left the service's units enabled.
     const bool isReady = start.look(config, false);
     if (!isReady || !start.enabledUnits().isEmpty() || start.replacesKeepalived())
         return report({ErrorCode::Refused, {}, fact + u", but clustd is stopped and cannot start"_s,

@@ -24,15 +24,16 @@ struct MissingPrerequisites
 /// Runs the drivers' preflight checks and returns the missing prerequisites. This may take seconds.
 /// The result omits:
 /// - faults that the check cannot confirm (Finding::isUncertain);
-/// - missing files that may appear when an earlier driver mounts a file system;
+/// - missing files that may appear at startup, for example when a driver mounts a file system;
 /// - faults of drivers with `on_failure: ignore`.
-/// @param mayOthersStop true if other drivers will stop before @p drivers start. A port or other
-/// resource that is in use is then not a fault, because the other drivers may release it.
+/// @param mayOthersStop true if running drivers will be stopped before @p drivers start. A busy
+/// resource, such as a port, is then not a fault, because one of those drivers may be holding it.
 [[nodiscard]] MissingPrerequisites lackingFor(const std::vector<DriverConfig> &drivers,
     const ProcessScope &scope, bool mayOthersStop = false);
 
-/// Returns the delay until the next preflight check. The longer the last check took, the longer the
-/// delay, which limits the load. After a fault the delay is always the minimum.
+/// Returns the delay until the next preflight check. The delay grows with the duration of the last
+/// check (@p took), so that costly checks run less often. After a fault, it is the minimum delay,
+/// so that a repair is noticed soon.
 [[nodiscard]] Duration nextPreflightDelay(bool hasFault, Duration took);
 
 /// Periodically checks, on a worker thread, whether this machine could run the service.
@@ -56,9 +57,9 @@ public:
     /// Records whether the service is running on this machine. Preflight checks are skipped while
     /// it runs, and resume shortly after it stops.
     void setServing(bool isServing);
-    /// Runs the preflight checks for a new configuration, and emits freshExamined() with the
-    /// result. Checks only the drivers that the reload would start or restart, and changed drivers
-    /// without processes, such as a virtual IP.
+    /// Runs the preflight checks for a reloaded configuration, and emits freshExamined() with the
+    /// result. A driver is checked if the reload would start or restart it. A driver without
+    /// processes, such as a virtual IP, needs no restart, so it is checked if its settings changed.
     void examineFresh(const std::vector<DriverConfig> &drivers);
 
 Q_SIGNALS:

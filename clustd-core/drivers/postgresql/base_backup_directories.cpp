@@ -287,8 +287,8 @@ Result<void> BaseBackupDirectories::moveOldDataToTrash() const
     return {};
 }
 
-/// The old data directory is moved with a single rename, so that a power failure cannot leave its
-/// files in two places.
+/// Renames the data directory to `NAME.replaced-TIMESTAMP`, and returns that path. A single rename
+/// is atomic, so a power failure cannot split the old files between two directories.
 Result<QString> BaseBackupDirectories::preserveOldData() const
 {
     const QFileInfo data(m_dataDirectory);

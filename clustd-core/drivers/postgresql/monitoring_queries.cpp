@@ -155,8 +155,8 @@ Query<QList<ReplicationSlot>> thirdPartySlots()
     return {u"SELECT %1 %2;"_s.arg(kSlotColumns, kThirdPartySlotsFromClause), parseSlots};
 }
 
-/// The query skips slots with the flag `synced` only on a replica. On a primary the flag means
-/// nothing, because a slot keeps it after the server's promotion.
+/// On a replica, the query skips `synced` slots, because they are only copies of the primary's
+/// slots. On a primary it includes them, because a slot stays marked `synced` after a promotion.
 Query<QList<ReplicationSlot>> inactiveThirdPartySlots()
 {
     const QString sql
