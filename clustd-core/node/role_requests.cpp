@@ -71,8 +71,8 @@ void RoleRequests::startSwitchoverAsMaster(
             });
         return;
     }
-    // Set no timeout if the client does not wait for completion. Such a client gets its reply when
-    // the switchover begins, however long the drivers take to prepare.
+    // `waitMs` is how long the client waits for the switchover to complete. If it is 0, the client
+    // asks only that the switchover begins, and no timeout applies.
     const Instant giveUpAt = request.waitMs > 0
         ? m_collaborators.self.clock.now() + std::chrono::milliseconds(request.waitMs)
         : Instant::max();
@@ -126,8 +126,9 @@ void RoleRequests::campaignAcceptingDataLoss(
     const serving::SwitchoverRequest &request, serving::Reply reply)
 {
     if (request.to != m_collaborators.self.id()) {
-        // Only the target machine can handle this request. Reply with the error `not-master` and
-        // name the target as master, because the control server then forwards the request there.
+        // Have the control server forward this request to the target machine, which must handle it.
+        // The control server forwards a request to the machine that a `not-master` error names. The
+        // error therefore names the target, although there is no master yet.
         wire::ResponseError error{u"not-master"_s, u"there is no master"_s, {}};
         error.detail[u"master"_s] = request.to;
         reply(tl::unexpected(error));
@@ -238,7 +239,7 @@ void RoleRequests::look()
     m_pendingSwitchover.giveUpIfDue(m_collaborators.self.clock.now());
 }
 
-// ---- recovery without machines that are permanently lost
+// ---- adopt: stop waiting for machines that are permanently lost
 
 void RoleRequests::handleAdopt(
     const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply)

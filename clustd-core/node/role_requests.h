@@ -36,8 +36,8 @@ public:
     void handleAdopt(
         const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply);
 
-    /// Tells a pending switchover when this machine has become the active master. Call it after
-    /// each step of the election.
+    /// Checks whether this machine has just become the active master, which decides the result of
+    /// any switchover that is pending here. Call it after each step of the election.
     void note(const election::Situation &situation);
     /// Handles the expiry of maintenance and the timeout of a switchover. Call it about once a
     /// second.

@@ -7,10 +7,11 @@
 
 namespace clustd::provisioning {
 
-/// Information about the inviting host that a joining machine needs in addition to the
-/// configuration. `clustd invite` stores these notes. The runner sends them in the join reply, as
-/// extra lines in the list of admissions. Earlier releases ignore the extra lines, because those
-/// lines have no signature. Thread: main.
+/// What a joining machine needs to know about the inviting host's database. `clustd invite` stores
+/// these notes, and the runner sends them in the join reply.
+///
+/// In the reply, the notes are unsigned lines in the same list as the signed admissions. Earlier
+/// releases skip unsigned lines, so they can still read the reply. Thread: main.
 struct JoinNotes
 {
     /// The client access rules of the inviting host's database (pg_hba.conf).
@@ -22,7 +23,7 @@ struct JoinNotes
     /// the reply is authentic.
     [[nodiscard]] static JoinNotes fromReplyLines(const QStringList &lines);
     [[nodiscard]] QStringList toReplyLines() const;
-    /// Writes the notes to the state directory. Errors: System.
+    /// Writes the notes to the state directory. Returns a `System` error if the write fails.
     [[nodiscard]] Result<void> store(const config::Config &config) const;
 };
 

@@ -37,11 +37,12 @@ public:
     /// Sends the daemon what is known about the other instances. Call it when a new daemon has
     /// started.
     void tell();
-    /// Decides whether this instance should prefer any other machine as master, and tells the
-    /// daemon if the answer has changed. On a follower, the answer is yes if one of
-    /// `avoidedInstances` is master on this machine. On the master, only `higherPriorityInstances`
-    /// count, so that two instances do not both move away. Call it when this instance becomes
-    /// master or steps down.
+    /// Decides whether this machine should rank last as a candidate for master, and tells the
+    /// daemon of any change. Call it when this instance becomes master or steps down.
+    ///
+    /// A follower ranks last if one of `avoidedInstances` is master on this machine. A master ranks
+    /// last only if one of `higherPriorityInstances` is. Thus, when two masters share a machine,
+    /// only the one with the lower priority moves away.
     void weigh();
 
 private:

@@ -49,9 +49,10 @@ void DriverChain::restart(const QStringList &names, const QString &reason)
     beginRestart(reason, needsRestart);
 }
 
-/// Prepares to stop the tenure @p token: cancels the command to run the drivers, unless that
-/// command belongs to a later tenure. Returns true if the caller must now stop drivers. Otherwise
-/// emits stopped() and returns false.
+/// The first step of stop() and fence(). Cancels the start command, unless it belongs to a tenure
+/// later than @p token.
+/// @return true if the caller must now stop drivers; false if there is nothing to stop for this
+/// tenure, in which case stopped() has been emitted
 bool DriverChain::isToStopFor(Term token)
 {
     if (m_up && m_up->token <= token)
@@ -68,9 +69,8 @@ bool DriverChain::isToStopFor(Term token)
     return false;
 }
 
-/// Cancels any restart, and marks drivers as healthy again if they failed to start and have since
-/// been stopped. Called when this chain's drivers must stop, because their start failures then no
-/// longer matter.
+/// Cancels any restart, and clears the start failure of each driver that is now stopped. Called
+/// when the drivers are no longer meant to run, so a failed start no longer counts as a fault.
 void DriverChain::forgetFailures()
 {
     endRestart();
@@ -121,8 +121,9 @@ void DriverChain::cleanUp()
         return;
     }
     if (m_descent) {
-        // A stop is in progress, so run the clean-up after it. If that stop is itself a clean-up,
-        // no second one is needed: it emits cleanedUp() when it ends.
+        // Drivers are being stopped, so repeat this call when that has finished. No repeat is
+        // needed if an earlier cleanUp() began the stop, because its cleanedUp() answers both
+        // calls.
         m_wantsClean = m_wantsClean || m_descent->kind != DescentKind::CleanUp;
         return;
     }
@@ -142,8 +143,8 @@ void DriverChain::shutdown()
             beginDescent(u"clustd ends"_s);
         return;
     }
-    // This process has no started service to stop. A clean-up may still be looking for services
-    // that were left running, but the shutdown does not wait for it.
+    // No driver is active, so shut down at once. Abandon any cleanUp() that is still searching for
+    // leftover services.
     m_descent.reset();
     m_retryTimer.stop();
     m_pending.forget();
@@ -214,8 +215,8 @@ void DriverChain::interrupt()
     if (!m_busy) {
         advance();
     } else if (m_busy->part != Part::None && (m_action == Action::Start || m_descent->isForced)) {
-        // The busy driver must stop. If it is starting, abort the start. Let any other action, such
-        // as a graceful stop, finish unless the driver must be fenced.
+        // A driver that must stop is still performing an action, so abort that action. A forced
+        // stop aborts any action, whereas a graceful stop aborts only a start.
         m_isCut = true;
         m_busy->abortAction();
     }

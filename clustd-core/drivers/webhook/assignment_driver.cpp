@@ -64,9 +64,9 @@ void AssignmentDriver::start(const Activation &activation, Done done)
 
 void AssignmentDriver::handleStartTimeout()
 {
-    // On a master, raise the alarm, report success and keep trying in the background. A start
-    // without a lease comes from `clustd driver test`. That command does not wait for further
-    // attempts, so its start fails.
+    // A master (which has a lease) raises an alarm and keeps trying in the background. It reports
+    // the start as successful, because the provider would be unavailable to the next master too.
+    // Without a lease, the caller is `clustd driver test`, which reports the timeout as a failure.
     if (m_activation.lease) {
         setUnconfirmedAlarm(true);
         m_pendingStart.answer(Outcome::ok());
@@ -223,8 +223,8 @@ void AssignmentDriver::handleAssigneeQueryResult(
                                    : UnconfirmedReason::ApiUnavailable,
             holder.assignmentCheckOutcome);
     else
-        // Send the assignment request even if the read-back failed, because an API may have a
-        // separate rate limit for reads.
+        // Request the assignment even if the query for the current assignee failed. The query may
+        // have hit a rate limit that applies only to reads.
         sendAssignmentRequest(task);
 }
 
