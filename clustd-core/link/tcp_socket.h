@@ -29,8 +29,8 @@ struct TcpCounters
 {
     quint64 bytesAcked = 0;
     quint32 segmentsSent = 0; ///< Segments that carry data, including retransmissions.
-    /// The number of segments that were retransmitted, minus those that the receiver reported as
-    /// duplicates.
+    /// An estimate of the lost segments. Each retransmission counts as one loss, unless the
+    /// receiver reports that it got the segment twice.
     quint32 segmentsLost = 0;
 };
 /// Returns nothing if the kernel does not report the counters (TCP_INFO, Linux 4.19). Thread: any.

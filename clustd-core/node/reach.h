@@ -29,9 +29,9 @@ struct Reach
     /// Returns how many voters would still be up if the given machines were down.
     [[nodiscard]] int votersLeft(const QStringList &down) const;
     [[nodiscard]] bool hasMajority(const QString &machine, const QStringList &down) const;
-    /// Returns how many machines may fail, in any combination, while a master can still be elected.
-    /// @param eligible the machines that may become master
-    /// @param limit the largest number of failures to test
+    /// Returns the largest N for which a master can still be elected after any N machines fail.
+    /// @param eligible the machines that are allowed to become master
+    /// @param limit the maximum value to return
     [[nodiscard]] int toleratedFailureCount(const QStringList &eligible, int limit) const;
 };
 

@@ -4,7 +4,8 @@ namespace clustd {
 
 enum class Keep {
     Nothing,
-    /// Keeps the executable and libc in memory, for a process that must work when the disks hang.
+    /// Makes releaseStartupPages() keep the pages of the executable and libc. Use this in a process
+    /// that must keep running when the disk hangs, because reloading a page would block it.
     OwnCode
 };
 

@@ -53,9 +53,9 @@ HostSetup::HostSetup(const NewConfigFile &file, Unfinished::Kind kind, bool star
 
 bool HostSetup::hasWritten(const Unfinished &record, const QString &file)
 {
-    // Accept either the flag `written` or a matching checksum, because neither is always present.
-    // The flag is missing if the command was interrupted right after writing the file. The checksum
-    // differs if the file was edited later.
+    // The configuration file counts as written if the record has the flag `written`, or if the file
+    // matches the record's checksum. Both tests are needed. An interruption right after the write
+    // leaves the flag unset, and a later edit of the file changes its checksum.
     return record.exists() && QFileInfo::exists(file)
         && (record.value(u"written"_s).toBool()
             || record.value(u"checksum"_s) == configChecksum(config::loadConfig(file).yaml));
@@ -105,8 +105,9 @@ Result<QList<Finding>> HostSetup::begin(
     if (!units.isEmpty()) {
         if (const auto done = disableUnits(units); !done)
             return fail(m_progressRecord.failure(done.error()));
-        // Repeat the preflight checks. The first run stopped at the finding that a unit is enabled.
-        // Only this run can detect other units that would start it, such as a timer.
+        // Repeat the preflight checks, now that the service's systemd units are disabled. While a
+        // unit is enabled, its check reports only that fault. The check can now find other units
+        // that would start the service, such as a timer.
         for (const Finding &one : examineDrivers(*loaded.config)) {
             if (one.health == Health::Warning)
                 warnings += one;
@@ -145,9 +146,9 @@ Result<void> HostSetup::write(
     Result<void> done = prepareState();
     if (done)
         done = clearLeftClusterMarker(*loaded.config);
-    // Record whether this command has stopped keepalived, so that `leave` can start it again. When
-    // --force replaces an existing configuration, never record "not stopped": the earlier `init` or
-    // `join` may have stopped keepalived.
+    // Record whether this command has stopped keepalived, so that `clustd leave` can restart it.
+    // If this command left keepalived alone and replaces a configuration (--force), keep the old
+    // record. The previous setup may have stopped keepalived.
     const bool hasEndedKeepalived = m_progressRecord.value(u"keepalived"_s).toBool();
     if (done && (hasEndedKeepalived || !QFileInfo::exists(m_configFile.path())))
         done = KeepalivedRestartPolicy::loadForThisHost(m_configFile.path())

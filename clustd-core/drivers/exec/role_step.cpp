@@ -8,8 +8,8 @@ RoleStep nextRoleStep(const RoleTransition &transition, const PromotionStateRang
 {
     const bool mayBePromoted = possible.highest == PromotionState::Promoted;
     if (transition.goal == RoleGoal::Promoted || transition.goal == RoleGoal::Started) {
-        // If the service may already be running, ask for its state first. Starting it twice may do
-        // harm.
+        // Start the service if it may be stopped. If it may also be running, query its state first,
+        // because starting it twice could do harm.
         if (possible.lowest == PromotionState::Stopped)
             return transition.canQueryState && possible.highest != PromotionState::Stopped
                 ? RoleStep::QueryState

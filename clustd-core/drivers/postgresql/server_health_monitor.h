@@ -42,7 +42,8 @@ public:
     void startPolling(bool isPrimary);
     void stopPolling();
     void setSynchronous(bool isSynchronous) { m_isSynchronous = isSynchronous; }
-    /// Records that clustd had to restore synchronous_standby_names after an outside change.
+    /// Raises the alarm `unsafe-commits` for a limited time, if replication is synchronous. Call
+    /// this after clustd has reverted someone else's change to synchronous_standby_names.
     void recordStandbyNamesRestored();
     /// Whether this machine's collation version differs from the one that built the indexes.
     [[nodiscard]] bool hasCollationMismatch() const
@@ -80,11 +81,11 @@ private:
     std::optional<Instant> m_standbyNamesRestoredAt;
     QString m_pendingRestartReasons; ///< Why a restart was pending at the last poll.
     Instant m_restartPendingSince{};
-    /// True if a pending restart would lower a setting such as max_connections. The primary must
-    /// lower such a setting before its replicas can.
+    /// True if the primary must restart before its replicas do. This applies when a setting such as
+    /// max_connections is being lowered, because a replica's value must be at least the primary's.
     bool m_mustRestartBeforeReplicas = false;
-    std::optional<Duration>
-        m_oldestReplicaConnectionAge; ///< How long the oldest replica has been connected.
+    /// The age of the oldest connection from a replica; empty if no replica is connected.
+    std::optional<Duration> m_oldestReplicaConnectionAge;
     QMap<QString, QString> m_reportedAlarms; ///< The text of each raised alarm, by alarm code.
     ToolRun m_versionProcess;
     QTimer m_pollTimer;
